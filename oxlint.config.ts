@@ -14,7 +14,7 @@ const floors: Record<string, readonly string[]> = {
   tee: ['core'],
   'tee-image': ['core', 'tee'],
   node: ['core', 'libp2p', 'discovery', 'streams', 'raft', 'collections', 'inspect', 'tee'],
-  cli: ['node'],
+  cli: ['core', 'node'],
 }
 
 /** Globals of the machine, with what takes their place above `core/system` and `libp2p`. */
@@ -114,6 +114,7 @@ const rules: Rules = {
 
 /** Later entries win over earlier ones, rule by rule. */
 const overrides: { files: string[]; rules: Rules }[] = [
+  { files: ['tools/test/released/*.ts'], rules: { 'max-lines': 'off' } }, // generated lists of names
   {
     files: ['packages/*/src/**'],
     rules: {

@@ -195,6 +195,9 @@ catalogs:
     weald:
       specifier: 1.1.3
       version: 1.1.3
+    xz-decompress:
+      specifier: 0.2.3
+      version: 0.2.3
     zod:
       specifier: 4.6.7
       version: 4.6.7
@@ -260,6 +263,9 @@ importers:
       '@mosaik/node':
         specifier: workspace:^
         version: link:../../packages/node
+      '@mosaik/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
       env-paths:
         specifier: 'catalog:'
         version: 4.0.0
@@ -354,6 +360,9 @@ importers:
 
   packages/cli:
     dependencies:
+      '@mosaik/core':
+        specifier: workspace:^
+        version: link:../core
       '@mosaik/node':
         specifier: workspace:^
         version: link:../node
@@ -372,9 +381,6 @@ importers:
       '@mosaik/raft':
         specifier: workspace:^
         version: link:../raft
-      sorted-btree:
-        specifier: 'catalog:'
-        version: 2.1.0
     devDependencies:
       '@mosaik/discovery':
         specifier: workspace:^
@@ -404,9 +410,6 @@ importers:
       cbor-x:
         specifier: 'catalog:'
         version: 1.6.8
-      rolldown:
-        specifier: 'catalog:'
-        version: 1.3.2
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -655,6 +658,9 @@ importers:
       modern-tar:
         specifier: 'catalog:'
         version: 0.8.7
+      xz-decompress:
+        specifier: 'catalog:'
+        version: 0.2.3
 
   tools:
     devDependencies:
@@ -3047,6 +3053,10 @@ packages:
     resolution: {integrity: sha512-fDlsI/kFEx7gLvbecc0/ohLG50fugQp8ryHzMTuW9vSa1GJ0XYWKnhsUx7oie3G98+r56aTQIUB4kht42R3JvA==}
     engines: {node: '>=4.0'}
 
+  xz-decompress@0.2.3:
+    resolution: {integrity: sha512-O8v6HG8T0PrKBcpyWA13GkSYWFvncwzuzcLx5A7++l3HsE3atmoetXjIxrZ/JV/nbvSZ7WS4+3XvREZuVn+rEA==}
+    engines: {node: '>=16'}
+
   y18n@5.0.8:
     resolution: {integrity: sha512-0pfFzegeDWJHJIAmTLRP2DwHjdF5s7jo9tuztdQxAhINCdvS+3nGINqPd00AphqJR/0LhANUS6/+7SCb98YOfA==}
     engines: {node: '>=10'}
@@ -5330,6 +5340,8 @@ snapshots:
       xmlbuilder: 11.0.1
 
   xmlbuilder@11.0.1: {}
+
+  xz-decompress@0.2.3: {}
 
   y18n@5.0.8: {}
 

@@ -69,4 +69,5 @@ catalog:
   uplot: 1.6.32
   vitest: 5.1.1
   weald: 1.1.3
+  xz-decompress: 0.2.3
   zod: 4.6.7

@@ -9,7 +9,7 @@ const name = (file: string): string => basename(file, '.js')
 const doors = Object.values(manifest.exports).flatMap((door) =>
   typeof door === 'string' ? [] : [[name(door.default), door['@mosaik/source']]],
 )
-const programs = Object.values(manifest.bin).map((program) => [name(program), `apps/${name(program)}/src/main.ts`])
+const programs = Object.entries(manifest.bin).map(([program, file]) => [name(file), `apps/${program.replace('mosaik-', '')}/src/main.ts`])
 
 const shared = {
   platform: 'node',

@@ -5,7 +5,8 @@ import { defineConfig } from 'vitest/config'
 const conditions = ['@mosaik/source']
 /** Labs of NATs, and installs: a dozen processes at once. */
 const LAST = ['packages/*/test/*.nat.test.ts', 'tools/test/install.process.test.ts']
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
+/** Limits of real time are for a file alone on an idle machine; here three share its cores, with all the processes that they start. */
+const factor = Number(process.env['TIME_FACTOR'] ?? 2)
 
 export default defineConfig({
   resolve: { conditions },
@@ -20,10 +21,11 @@ export default defineConfig({
           exclude: [...LAST, '**/node_modules/**'],
         },
       },
-      // They come last, one file at a time, since they and others measure time.
-      { extends: true, test: { name: 'last', include: LAST, sequence: { groupOrder: 1 }, maxWorkers: 1 } },
+      // They come last, two files at a time, since they and others measure time.
+      { extends: true, test: { name: 'last', include: LAST, sequence: { groupOrder: 1 }, maxWorkers: 2 } },
     ],
     env: {
+      TIME_FACTOR: String(factor),
       // Tests start hundreds of processes, and half of what a start costs is the compiling of the same modules.
       NODE_COMPILE_CACHE: fileURLToPath(new URL('node_modules/.cache/compiled', import.meta.url)),
       // Whatever a test or a program asks for: nothing is looked for beyond this machine.

@@ -1,4 +1,4 @@
-import { canonical, compareBytes, decodeCanonical, MosaikError } from '@mosaik/core'
+import { canonical, canonicalPooled, compareBytes, decodeCanonical, MosaikError } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -212,4 +212,13 @@ describe('decodeCanonical', () => {
       { numRuns: 3000 },
     )
   })
+})
+
+test('pooled bytes are the canonical ones, and later calls leave them alone', () => {
+  const same = (values: CanonicalValue[]): void => {
+    expect(values.map((value) => canonicalPooled(value)).map(hex)).toEqual(values.map((value) => hex(canonical(value))))
+  }
+  fc.assert(fc.property(fc.array(anyValue), same), { seed: 1 })
+  same(['x'.repeat(100_000), 1])
+  expect(() => canonicalPooled({ total: Promise.resolve(1) } as never)).toThrow('value.total is a Promise')
 })

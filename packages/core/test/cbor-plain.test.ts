@@ -124,4 +124,19 @@ describe('the fast path', () => {
     expect(decodePlain(Uint8Array.of(0x62, 0xc3, 0xa9))).toBe('é')
     expect(decodePlain(Uint8Array.of(0x61, 0xe9))).toBe('\ufffd')
   })
+
+  test('a name that is expected is told from all that differ in one letter, and from one that is cut off', () => {
+    const encoded = (value: unknown): Uint8Array => Uint8Array.from(encodePlain(value) as Uint8Array)
+    for (let length = 1; length <= 13; length++) {
+      const name = 'abcdefghijklm'.slice(0, length)
+      const usual = encoded({ [name]: 1, '-': 2 })
+      const others = Array.from(name, (_, i) => ({ [`${name.slice(0, i)}#${name.slice(i + 1)}`]: 1 }))
+      for (const other of others) {
+        for (let i = 0; i < 3; i++) expect(decodePlain(usual)).toEqual({ [name]: 1, '-': 2 })
+        expect(decodePlain(encoded(other))).toEqual(other)
+      }
+      for (let i = 0; i < 3; i++) decodePlain(usual)
+      for (let end = 1; end < usual.length; end++) expect(decodePlain(usual.subarray(0, end))).toBe(OTHER)
+    }
+  })
 })

@@ -1,4 +1,5 @@
 import { MosaikError } from '../check/error.ts'
+import { createClosing } from './closing.ts'
 
 /** What ends with its owner: work, and things to let go of. */
 export interface Scope extends AsyncDisposable {
@@ -35,7 +36,7 @@ class WorkScope implements Scope {
   readonly #work = new Set<Promise<void>>()
   readonly #errors: unknown[] = []
   readonly #onError: (error: unknown) => void
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(onError: ((error: unknown) => void) | undefined) {
     this.#onError = onError ?? ((error) => void (this.#errors.length < MAX_ERRORS && this.#errors.push(error)))
@@ -47,25 +48,19 @@ class WorkScope implements Scope {
 
   add(dispose: () => unknown): () => void {
     const entry = { run: dispose }
-    if (this.#closing === undefined) this.#disposers.add(entry)
+    if (!this.#closing.hasBegun) this.#disposers.add(entry)
     else this.#track(entry.run)
     return () => void this.#disposers.delete(entry)
   }
 
   spawn(task: (signal: AbortSignal) => Promise<unknown>): boolean {
-    if (this.#closing !== undefined) return false
+    if (this.#closing.hasBegun) return false
     this.#track(() => task(this.signal))
     return true
   }
 
   close(reason: Error = new MosaikError('ERR_CLOSED', 'its owner was closed')): Promise<void> {
-    if (this.#closing === undefined) {
-      // Set before anything runs: what is called from here may call close again.
-      const { promise, resolve, reject } = Promise.withResolvers<void>()
-      this.#closing = promise
-      this.#end(reason).then(resolve, reject)
-    }
-    return this.#closing
+    return this.#closing.run(() => this.#end(reason))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,3 +1,4 @@
+import { editDistance } from './edit-distance.ts'
 import type { WaitOptions } from '../async/watch.ts'
 import type { Logger } from '../observe/logger.ts'
 import { warnOnce } from '../observe/logger.ts'
@@ -64,19 +65,5 @@ function isSimilar(given: string, known: string): boolean {
   const [a, b] = [given.toLowerCase(), known.toLowerCase()]
   const shorter = Math.min(a.length, b.length)
   if (shorter > MAX_TYPOS && (a.includes(b) || b.includes(a))) return true
-  return Math.abs(a.length - b.length) <= MAX_TYPOS && typos(a, b) <= Math.min(MAX_TYPOS, Math.floor(shorter / 3))
-}
-
-/** The Levenshtein distance. */
-function typos(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const replaced = (row[j - 1] as number) + (a[i - 1] === b[j - 1] ? 0 : 1)
-      next.push(Math.min(replaced, (row[j] as number) + 1, (next[j - 1] as number) + 1))
-    }
-    row = next
-  }
-  return row[b.length] as number
+  return Math.abs(a.length - b.length) <= MAX_TYPOS && editDistance(a, b) <= Math.min(MAX_TYPOS, Math.floor(shorter / 3))
 }

@@ -57,8 +57,10 @@ export const check = {
   /** Text, `min` to `max` UTF-16 units long (default at least 1). */
   text<D extends string | undefined = never>(name: string, value: string | undefined, rule: Range<number, D> = {}): string | Missing<D> {
     if (value === undefined && 'default' in rule) return rule.default as string | Missing<D>
-    if (typeof value === 'string' && within(value.length, { min: 1, ...rule })) return value
-    return refuse(name, value, `text of a length ${range(rule.min ?? 1, rule.max)}`)
+    const { min = 1, max } = rule
+    if (typeof value === 'string' && within(value.length, { min, ...(max !== undefined && { max }) })) return value
+    if (value === '') throw new MosaikError('ERR_INVALID_OPTION', `${name} must not be empty`, { value })
+    return refuse(name, value, max === undefined ? 'text' : `text of ${min} to ${max} characters`)
   },
 
   oneOf<const T, D extends T | undefined = never>(name: string, value: unknown, allowed: readonly T[], rule: Rule<D> = {}): T | Missing<D> {

@@ -1,6 +1,6 @@
 const START_BYTES = 512
 /** A larger buffer is not kept for the next value. */
-const MAX_KEPT_BYTES = 64 * 1024
+const MAX_KEPT_BYTES = 1024 * 1024
 const SHORT_TEXT = 24
 const UINT32_RANGE = 2 ** 32
 
@@ -15,6 +15,13 @@ export class ByteWriter {
   /** A copy of what was written. */
   finish(): Uint8Array {
     return this.#bytes.slice(0, this.#length)
+  }
+
+  /** The same, a small one in Node's shared pool. */
+  finishPooled(): Uint8Array {
+    const copy = Buffer.allocUnsafe(this.#length)
+    this.#buffer.copy(copy, 0, 0, this.#length)
+    return copy
   }
 
   /** Bytes so far: a place to come back to with `rewind`. */
@@ -79,10 +86,14 @@ export class ByteWriter {
   /** A text with its head. */
   text(value: string): void {
     if (value.length < SHORT_TEXT && this.#shortText(value)) return
-    const length = Buffer.byteLength(value)
+    this.#reserve(9 + 3 * value.length)
+    // The head is written when the length is known; its place is guessed, and right for ASCII.
+    const guess = this.#length + headBytes(value.length)
+    const length = this.#buffer.write(value, guess)
+    const start = this.#length + headBytes(length)
+    if (start !== guess) this.#buffer.copyWithin(start, guess, guess + length)
     this.head(3, length)
-    this.#reserve(length)
-    this.#length += this.#buffer.write(value, this.#length)
+    this.#length = start + length
   }
 
   /** A float in the fewest bytes that keep its value; one NaN for all. */
@@ -136,3 +147,5 @@ export class ByteWriter {
     this.#bytes = new Uint8Array(this.#buffer.buffer)
   }
 }
+
+const headBytes = (argument: number): number => (argument < 24 ? 1 : argument < 0x100 ? 2 : argument < 0x10000 ? 3 : 5)

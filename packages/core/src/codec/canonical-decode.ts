@@ -16,6 +16,7 @@ const TAG_SET = 258
 const TAG_MAP = 259
 /** V8 puts longer texts together as ropes, which are slow to make, to compare and to keep. */
 const SHORT_TEXT = 12
+const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -39,10 +40,16 @@ class Reader {
   readonly #depth: number
   /** Made when it is needed: most values have neither floats nor long heads. */
   #lazyView: DataView | undefined
+  #lazyLetters: Buffer | undefined
 
   constructor(bytes: Uint8Array, depth: number) {
     this.#bytes = bytes
     this.#depth = depth
+  }
+
+  get #letters(): Buffer {
+    const { buffer, byteOffset, byteLength } = this.#bytes
+    return (this.#lazyLetters ??= Buffer.from(buffer as ArrayBuffer, byteOffset, byteLength))
   }
 
   get #view(): DataView {
@@ -117,6 +124,12 @@ class Reader {
       for (; at < end && (this.#bytes[at] as number) < 0x80; at++) text += String.fromCharCode(this.#bytes[at] as number)
       if (at === end) return text
     }
+    const text = this.#letters.toString('utf8', start, end)
+    // The sign for what is no UTF-8 may also be part of a text: then the strict decoder tells, which takes twice as long.
+    return text.includes(REPLACED) ? this.#strictText(start, end) : text
+  }
+
+  #strictText(start: number, end: number): string {
     try {
       return utf8.decode(this.#bytes.subarray(start, end))
     } catch {

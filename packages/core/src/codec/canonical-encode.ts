@@ -54,13 +54,25 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
   }
 }
 
-function encode(value: unknown): Uint8Array {
+/**
+ * The bytes of `canonical`, small ones in Node's shared pool of buffers: memory of their own takes longer than encoding them. For bytes that are
+ * soon copied or dropped, since they keep their whole piece of the pool alive.
+ */
+export function canonicalPooled(value: CanonicalValue): Uint8Array {
+  try {
+    return encode(value, true)
+  } catch (cause) {
+    throw refusal('cannot be stored', 'value', value, encode, cause)
+  }
+}
+
+function encode(value: unknown, isPooled: boolean = false): Uint8Array {
   // One buffer for all calls; a getter that calls back finds none and makes its own.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
     write(writer, value, 0)
-    return writer.finish()
+    return isPooled ? writer.finishPooled() : writer.finish()
   } finally {
     writer.reset()
     pooled = writer

@@ -1,8 +1,10 @@
 const MAX_DEPTH = 64
 /** Texts up to this length are looked up before they are made: names of fields come again and again, and many values do. */
 const SHORT_TEXT = 12
-/** A power of two. */
+/** How many texts are remembered, and names of fields; a power of two. One takes another's place. */
 const KNOWN_TEXTS = 512
+/** Longer names, with their head, are read like any text: three words cover no more. */
+const MAX_NAME_BYTES = 12
 /** Larger memory is let go of at once, and not when the next value is read. */
 const MAX_KEPT_BYTES = 256 * 1024
 
@@ -19,6 +21,23 @@ let at = 0
 let end = 0
 let depth = 0
 const known: string[] = new Array<string>(KNOWN_TEXTS).fill('')
+
+/** The name of a field, and its bytes with their head. */
+interface Name {
+  readonly text: string
+  readonly size: number
+  /** Four bytes each, from the beginning, the middle and the end: they overlap. */
+  readonly first: number
+  readonly middle: number
+  readonly final: number
+  /** The place of the name that came behind it, the last time: values of one kind have their fields in one order. */
+  next: number
+}
+
+const NO_NAME: Name = { text: '', size: 0, first: 0, middle: 0, final: 0, next: 0 }
+const names: Name[] = new Array<Name>(KNOWN_TEXTS).fill(NO_NAME)
+/** The name that was read last. */
+let last: Name = NO_NAME
 
 /**
  * The value of these bytes when they are exactly one item of what `encodePlain` writes; `OTHER` for any other bytes, which the
@@ -106,9 +125,7 @@ function text(length: number): string | typeof OTHER {
 }
 
 function shortText(start: number, length: number): string {
-  const slot =
-    (length + (source[start] as number) * 5 + (source[start + (length >> 1)] as number) * 17 + (source[at - 1] as number) * 31) &
-    (KNOWN_TEXTS - 1)
+  const slot = slotOf(start, length) & (KNOWN_TEXTS - 1)
   const candidate = known[slot] as string
   if (candidate.length === length) {
     let i = 0
@@ -131,7 +148,7 @@ function array(length: number): unknown {
   const items: unknown[] = []
   for (let i = 0; i < length; i++) {
     const value = item()
-    if (value === OTHER) return OTHER
+    if (typeof value === 'symbol') return OTHER
     items.push(value)
   }
   depth--
@@ -142,15 +159,61 @@ function object(length: number): unknown {
   if (length < 0 || length * 2 > end - at || ++depth > MAX_DEPTH) return OTHER
   const fields: Record<string, unknown> = {}
   for (let i = 0; i < length; i++) {
-    const head = source[at] as number
-    if (at >= end || head >> 5 !== 3) return OTHER
-    at++
-    const name = text(argument(head & 31))
-    if (name === OTHER || name === '__proto__') return OTHER
+    const name = nameOfField()
+    if (typeof name === 'symbol') return OTHER // quicker than to compare
     const value = item()
-    if (value === OTHER) return OTHER
+    if (typeof value === 'symbol') return OTHER
     fields[name] = value
   }
   depth--
   return fields
+}
+
+function nameOfField(): string | typeof OTHER {
+  const next = names[last.next] as Name
+  if (isHere(next)) return take(next)
+  const start = at
+  const head = source[at] as number
+  if (at >= end || head >> 5 !== 3) return OTHER
+  const size = head - 0x5f
+  const isShort = size > 1 && size <= MAX_NAME_BYTES && size <= end - at
+  const slot = isShort ? slotOf(start + 1, size - 1) & (KNOWN_TEXTS - 1) : 0
+  if (isShort) {
+    last.next = slot
+    const other = names[slot] as Name
+    if (isHere(other)) return take(other)
+  }
+  at++
+  const before = known[slot]
+  const name = text(argument(head & 31))
+  if (name === OTHER || name === '__proto__') return OTHER
+  // Only what comes again is remembered: keys of a table may all be different.
+  if (isShort && name === before && name.length === size - 1) names[slot] = last = nameAt(start, name)
+  return name
+}
+
+function take(name: Name): string {
+  at += name.size
+  last = name
+  return name.text
+}
+
+/** Is this name what comes next? */
+function isHere({ size, first, middle, final }: Name): boolean {
+  if (size === 0 || size > end - at) return false
+  if (size < 4) return view.getUint16(at) === first && source[at + size - 1] === final
+  return view.getInt32(at) === first && view.getInt32(at + size - 4) === final && view.getInt32(at + ((size - 4) >> 1)) === middle
+}
+
+function nameAt(start: number, text: string): Name {
+  const size = text.length + 1
+  if (size < 4) return { text, size, first: view.getUint16(start), middle: 0, final: source[start + size - 1] as number, next: 0 }
+  const [first, middle, final] = [view.getInt32(start), view.getInt32(start + ((size - 4) >> 1)), view.getInt32(start + size - 4)]
+  return { text, size, first, middle, final, next: 0 }
+}
+
+/** Where a text of these bytes would be remembered. */
+function slotOf(start: number, length: number): number {
+  const middle = source[start + (length >> 1)] as number
+  return length + (source[start] as number) * 5 + middle * 17 + (source[start + length - 1] as number) * 31
 }

@@ -6,6 +6,10 @@ import type { PeerId } from '../id/types.ts'
 const HEADER = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 const KEY_BYTES = 32
 const TEXT_LENGTH = 52
+const CACHED_IDS = 4096
+
+/** Texts that were found to be peer ids, the oldest first: every message names some, and base58 is slow. */
+const valid = new Set<string>()
 
 /** The peer id of an Ed25519 public key. Throws `ERR_INVALID_OPTION` unless it is 32 bytes. */
 export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
@@ -18,7 +22,7 @@ export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
   return base58btc.baseEncode(bytes) as PeerId
 }
 
-/** The 32-byte Ed25519 public key that a peer id is, fresh. Throws `ERR_INVALID_OPTION` for text that is no peer id. */
+/** The 32-byte Ed25519 public key that a peer id is, fresh. Throws `ERR_INVALID_OPTION` for text that is not a peer id. */
 export function publicKeyOf(peerId: PeerId): Uint8Array {
   const key = decode(peerId)
   if (key === undefined) throw new MosaikError('ERR_INVALID_OPTION', `not a peer id of an Ed25519 key: ${JSON.stringify(peerId)}`)
@@ -27,7 +31,12 @@ export function publicKeyOf(peerId: PeerId): Uint8Array {
 
 /** True for the base58 text (`12D3Koo…`, 52 characters) of an Ed25519 public key. */
 export function isPeerId(text: unknown): text is PeerId {
-  return typeof text === 'string' && decode(text) !== undefined
+  if (typeof text !== 'string') return false
+  if (valid.has(text)) return true
+  if (decode(text) === undefined) return false
+  if (valid.size >= CACHED_IDS) valid.delete(valid.values().next().value as string)
+  valid.add(text)
+  return true
 }
 
 function decode(text: string): Uint8Array | undefined {

@@ -104,7 +104,7 @@ function checkNames(options: object): void {
   if (!isObject(options)) throw new MosaikError('ERR_INVALID_OPTION', 'jwtValidator takes an object of options')
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
   if (unknown === undefined) return
-  throw new MosaikError('ERR_INVALID_OPTION', `${quoted(unknown)} is no option of jwtValidator; it takes ${OPTIONS.join(', ')}`)
+  throw new MosaikError('ERR_INVALID_OPTION', `${quoted(unknown)} is not an option of jwtValidator; it takes ${OPTIONS.join(', ')}`)
 }
 
 function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {

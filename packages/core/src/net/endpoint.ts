@@ -101,7 +101,7 @@ export interface Endpoint extends AsyncDisposable {
    * `ERR_TIMEOUT` (10 s by default), `ERR_INVALID_OPTION` (no address) or `ERR_CLOSED`.
    */
   open(to: string, protocol: string, options?: WaitOptions): Promise<ByteStream>
-  /** Makes sure of a verified connection and answers whose it is. Rejects as `open` does. */
+  /** Connects and verifies the peer, unless it is connected. Returns its id. Rejects as `open` does. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /** Hangs up on a peer after a goodbye; its streams end with a reset. */
   disconnect(peer: PeerId): Promise<void>

@@ -7,7 +7,7 @@ import { systemClock } from './clock.ts'
 const MAX_BYTES = 2 ** 20
 const TIMEOUT = '10s'
 
-/** The web as this machine reaches it. Redirects are not followed: who is asked is who answers. */
+/** The web as this machine reaches it. Redirects are not followed. */
 export const systemHttp: Http = {
   get: async (url, options = {}) => {
     const maxBytes = check.integer('maxBytes', options.maxBytes, { min: 0, default: MAX_BYTES })

@@ -46,7 +46,7 @@ export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = 
 
 /**
  * Until when a peer with these tickets satisfies all validators: the earliest of their expirations, `'never'` when there
- * is no validator. One validator accepts the peer when any ticket of its class holds, until the latest of those.
+ * is not a validator. One validator accepts the peer when any ticket of its class holds, until the latest of those.
  *
  * Throws `ERR_INVALID_TICKET` when a validator accepts none, with the reasons; `error.cause` is the first of them.
  */

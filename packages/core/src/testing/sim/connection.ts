@@ -7,6 +7,13 @@ import type { Medium } from './medium.ts'
 import type { Lane, SimStream, StreamCarrier, StreamMessage } from './sim-stream.ts'
 import { digestBytes } from './trace.ts'
 
+/** A gossip message, and what it is told by: made once for all who hear it. */
+export interface Rumour {
+  readonly data: Uint8Array
+  readonly digest: number
+  readonly key: string
+}
+
 /** The part of an endpoint that its connections see. */
 export interface EndOwner {
   readonly id: PeerId
@@ -15,7 +22,9 @@ export interface EndOwner {
   onRequest(end: End, id: number, protocol: string): void
   /** The other side has joined or left a gossip topic. */
   onTopic(end: End, topic: string, joined: boolean): void
-  onGossip(end: End, topic: string, data: Uint8Array): void
+  onGossip(end: End, topic: string, rumour: Rumour): void
+  /** It would drop this message. */
+  hasHeard(topic: string, rumour: Rumour): boolean
   /** The end has died: forget it. */
   onEndDead(end: End): void
 }
@@ -26,6 +35,8 @@ export interface Message {
   /** Keeps its messages in order. */
   readonly lane: Lane
   readonly bytes?: Uint8Array | undefined
+  /** Of `bytes`, where it is known. */
+  readonly digest?: number
   readonly deliver: (far: End) => void
 }
 
@@ -157,14 +168,13 @@ export class End implements StreamCarrier {
     this.#noticing = undefined
   }
 
-  #transmit({ kind, lane, bytes, deliver }: Message): void {
+  #transmit({ kind, lane, bytes, digest = bytes === undefined ? 0 : digestBytes(bytes), deliver }: Message): void {
     const { other, host } = this
     const { network, timeline, trace } = this.#medium
     const size = (bytes?.length ?? 0) + HEADER_BYTES
     const at = Math.max(network.arrival(host, other.host, size, timeline.now), lane.last, this.floor)
     lane.last = at
     this.#lastArrival = Math.max(this.#lastArrival, at)
-    const digest = bytes === undefined ? 0 : digestBytes(bytes)
     timeline.at(at, other.host, kind, () => {
       if (other.state !== 'alive') return
       trace.note({ time: timeline.now, kind, from: host.label, to: other.host.label, size, digest })

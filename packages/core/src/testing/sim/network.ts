@@ -35,7 +35,8 @@ export interface NetworkOptions {
 
 /** The wires: who can reach whom, and how long it takes. Machines are told apart by address. */
 export class Network {
-  readonly #paths = new Map<string, Path>()
+  /** By the address that they leave from, then by that where they lead. */
+  readonly #paths = new Map<string, Map<string, Path>>()
   readonly #blocks = new Set<Block>()
   readonly #options: NetworkOptions
 
@@ -76,12 +77,13 @@ export class Network {
     return this.#path(a, b).shape.latency + this.#path(b, a).shape.latency
   }
 
-  #path(from: Host, to: Host): Path {
-    const key = `${from.address} ${to.address}`
-    let path = this.#paths.get(key)
+  #path({ address: from }: Host, { address: to }: Host): Path {
+    let paths = this.#paths.get(from)
+    if (paths === undefined) this.#paths.set(from, (paths = new Map()))
+    let path = paths.get(to)
     if (path === undefined) {
-      path = { shape: this.#draw(from.address, to.address), prng: seededPrng(`${this.#options.seed} path ${key}`), busyUntil: 0 }
-      this.#paths.set(key, path)
+      path = { shape: this.#draw(from, to), prng: seededPrng(`${this.#options.seed} path ${from} ${to}`), busyUntil: 0 }
+      paths.set(to, path)
     }
     return path
   }

@@ -12,7 +12,7 @@ import type { Metrics } from '../../observe/metrics.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import { AddressBook } from './address-book.ts'
-import type { End } from './connection.ts'
+import type { End, Rumour } from './connection.ts'
 import { Attempt, type Party } from './dial.ts'
 import type { Host } from './host.ts'
 import type { Medium } from './medium.ts'
@@ -130,9 +130,7 @@ export class SimEndpoint implements Endpoint, Party {
   }
 
   learn(peer: PeerId, addresses: readonly string[]): void {
-    const usable = addresses.filter((address) => isAddress(address) && (splitAddress(address).peerId ?? peer) === peer)
-    const plain = usable.map((address) => splitAddress(address).address)
-    if (peer !== this.id && plain.length > 0) this.#book.learn(peer, plain)
+    if (peer !== this.id && addresses.length > 0) this.#book.learn(peer, addresses)
   }
 
   handle(protocol: string, accept: (stream: ByteStream) => void): void {
@@ -212,8 +210,12 @@ export class SimEndpoint implements Endpoint, Party {
     this.gossip.onTopic(end, topic, joined)
   }
 
-  onGossip(end: End, topic: string, data: Uint8Array): void {
-    this.gossip.onGossip(end, topic, data)
+  onGossip(end: End, topic: string, rumour: Rumour): void {
+    this.gossip.onGossip(end, topic, rumour)
+  }
+
+  hasHeard(topic: string, rumour: Rumour): boolean {
+    return this.gossip.hasHeard(topic, rumour)
   }
 
   onEndDead(end: End): void {

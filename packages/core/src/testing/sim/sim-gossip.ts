@@ -5,12 +5,13 @@ import type { PeerId } from '../../id/types.ts'
 import { MAX_GOSSIP_BYTES } from '../../net/gossip.ts'
 import type { Gossip, GossipTopic, GossipVerdict } from '../../net/gossip.ts'
 import type { Logger } from '../../observe/logger.ts'
-import type { Metrics } from '../../observe/metrics.ts'
+import type { Counter, Metrics } from '../../observe/metrics.ts'
 import type { Clock } from '../../time/clock.ts'
-import type { End } from './connection.ts'
+import type { End, Rumour } from './connection.ts'
 import { digestBytes } from './trace.ts'
 
 const SEEN_MS = 120_000
+const TIDY_MS = 1000
 const MAX_SEEN = 10_000
 const SECOND_OFFSET = 0x9747b28c
 /** Topics remembered per connected peer; more are not noticed. */
@@ -23,6 +24,8 @@ interface Membership {
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
   /** Content seen, and when; oldest first. */
   readonly seen: Map<string, number>
+  /** When what had been seen long before was forgotten last. */
+  tidiedAt: number
 }
 
 export interface GossipContext {
@@ -37,14 +40,17 @@ export class SimGossip implements Gossip {
   readonly #joined = new Map<string, Membership>()
   /** Topics of connected peers. */
   readonly #ends = new Map<End, Set<string>>()
+  readonly #received: Readonly<Record<GossipVerdict, Counter>>
 
   constructor(context: GossipContext) {
     this.#context = context
+    const received = (verdict: GossipVerdict): Counter => context.metrics.counter('mosaik.gossip.received', { verdict })
+    this.#received = { accept: received('accept'), ignore: received('ignore'), reject: received('reject') }
   }
 
   join(topic: string, receive: Membership['receive']): GossipTopic {
     if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} is joined already`)
-    const membership: Membership = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map() }
+    const membership: Membership = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), tidiedAt: 0 }
     this.#joined.set(topic, membership)
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, true)
     this.#updateNeighbours(topic)
@@ -74,17 +80,21 @@ export class SimGossip implements Gossip {
     this.#updateNeighbours(topic)
   }
 
-  onGossip(end: End, topic: string, data: Uint8Array): void {
+  hasHeard(topic: string, { key }: Rumour): boolean {
+    return this.#joined.get(topic)?.seen.has(key) === true
+  }
+
+  onGossip(end: End, topic: string, rumour: Rumour): void {
     const membership = this.#joined.get(topic)
-    if (membership === undefined || !this.#isNew(membership, data)) return
+    if (membership === undefined || !this.#isNew(membership, rumour.key)) return
     let verdict: GossipVerdict = 'ignore'
     try {
-      verdict = membership.receive(data, end.remotePeer)
+      verdict = membership.receive(rumour.data.slice(), end.remotePeer)
     } catch (error) {
       this.#context.logger.error('the receiver of the gossip topic %s threw: %o', topic, error)
     }
-    this.#context.metrics.counter('mosaik.gossip.received', { verdict }).add()
-    if (verdict === 'accept') this.#spread(topic, data, end)
+    this.#received[verdict].add()
+    if (verdict === 'accept') this.#spread(topic, rumour, end)
   }
 
   close(): void {
@@ -95,8 +105,8 @@ export class SimGossip implements Gossip {
     if (data.length > MAX_GOSSIP_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `a gossip message has at most ${MAX_GOSSIP_BYTES} bytes, not ${data.length}`)
     }
-    if (this.#joined.get(topic) !== membership || !this.#isNew(membership, data)) return
-    this.#spread(topic, data.slice(), undefined)
+    const rumour = rumourOf(data)
+    if (this.#joined.get(topic) === membership && this.#isNew(membership, rumour.key)) this.#spread(topic, rumour, undefined)
   }
 
   #leave(topic: string, membership: Membership): void {
@@ -106,9 +116,11 @@ export class SimGossip implements Gossip {
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, false)
   }
 
-  #spread(topic: string, data: Uint8Array, origin: End | undefined): void {
+  #spread(topic: string, rumour: Rumour, origin: End | undefined): void {
+    const { data, digest } = rumour
     for (const [end, topics] of this.#ends) {
-      if (end === origin || !topics.has(topic)) continue
+      // A copy that would be dropped on arrival is not sent: in large networks they are most of all events.
+      if (end === origin || !topics.has(topic) || end.other.endpoint.hasHeard(topic, rumour)) continue
       if (end.gossipBytes + data.length > MAX_UNDER_WAY_BYTES) {
         this.#context.metrics.counter('mosaik.gossip.dropped').add()
         continue
@@ -118,9 +130,10 @@ export class SimGossip implements Gossip {
         kind: 'gossip',
         lane: end.gossipLane,
         bytes: data,
+        digest,
         deliver: (far) => {
           end.gossipBytes -= data.length
-          far.endpoint.onGossip(far, topic, data.slice())
+          far.endpoint.onGossip(far, topic, rumour)
         },
       })
     }
@@ -131,15 +144,18 @@ export class SimGossip implements Gossip {
   }
 
   /** Remembers the content for two minutes. */
-  #isNew({ seen }: Membership, data: Uint8Array): boolean {
+  #isNew(membership: Membership, content: string): boolean {
+    const { seen } = membership
     const now = this.#context.clock.monotonic()
-    for (const [key, at] of seen) {
-      if (now - at < SEEN_MS && seen.size < MAX_SEEN) break
-      seen.delete(key)
+    if (seen.size >= MAX_SEEN || now - membership.tidiedAt >= TIDY_MS) {
+      membership.tidiedAt = now
+      for (const [key, at] of seen) {
+        if (now - at < SEEN_MS && seen.size < MAX_SEEN) break
+        seen.delete(key)
+      }
     }
-    const key = contentKey(data)
-    if (seen.has(key)) return false
-    seen.set(key, now)
+    if (seen.has(content)) return false
+    seen.set(content, now)
     return true
   }
 
@@ -153,6 +169,8 @@ export class SimGossip implements Gossip {
   }
 }
 
-function contentKey(data: Uint8Array): string {
-  return `${data.length} ${digestBytes(data)} ${digestBytes(data, SECOND_OFFSET)}`
+function rumourOf(given: Uint8Array): Rumour {
+  const data = given.slice()
+  const digest = digestBytes(data)
+  return { data, digest, key: `${data.length} ${digest} ${digestBytes(data, SECOND_OFFSET)}` }
 }

@@ -81,7 +81,7 @@ export interface SimWorld extends AsyncDisposable {
   /**
    * Runs `work` and lets time pass until it settles. Rejects with `ERR_TIMEOUT` when that takes longer than `within`
    * (default 10 m of virtual time), or at once when nothing is left to happen; and with whatever a timer's task throws.
-   * May be called while another run goes on.
+   * May be called while another run continues.
    */
   run<T>(work: Promise<T> | (() => Promise<T>), options?: { readonly within?: Duration }): Promise<T>
   /** The same as `run` of work. */
@@ -105,7 +105,7 @@ export interface SimWorld extends AsyncDisposable {
   crash(endpoint: Endpoint): void
   /** Crashes it unless that has happened, and starts another with the same key on the same machine. */
   restart(endpoint: Endpoint): Promise<Endpoint>
-  /** Moves a wall clock by so many milliseconds, either way. */
+  /** Moves a wall clock by the given milliseconds, either way. */
   stepClock(endpoint: Endpoint, ms: number): void
   /** Ends everything at once. Waits reject with `ERR_CLOSED`. Idempotent. */
   close(): Promise<void>

@@ -1,0 +1,27 @@
+/** The one end of something, however often and from wherever it is asked for. */
+export interface Closing {
+  /** It has been asked for. */
+  readonly hasBegun: boolean
+  /**
+   * Runs `end` the first time. Every call returns the same promise, which `end` is given too: what it calls may ask for the same end
+   * again.
+   */
+  run(end: (done: Promise<void>) => Promise<void>): Promise<void>
+}
+
+export function createClosing(): Closing {
+  let done: Promise<void> | undefined
+  return {
+    get hasBegun() {
+      return done !== undefined
+    },
+    run(end) {
+      if (done === undefined) {
+        const { promise, resolve } = Promise.withResolvers<void>()
+        done = promise
+        resolve(end(promise))
+      }
+      return done
+    },
+  }
+}
