@@ -140,7 +140,8 @@ export class Dialer {
     try {
       return await abortable(shared.race.result, signal)
     } finally {
-      if (--shared.waiting === 0) shared.controller.abort(new MosaikError('ERR_CLOSED', 'nobody waits for this dial any more'))
+      if (--shared.waiting === 0)
+        shared.controller.abort(new MosaikError('ERR_CLOSED', 'the last caller that waited for this dial has given up'))
     }
   }
 

@@ -1,4 +1,15 @@
-import { check, CloseReasons, componentLogger, deadline, MosaikError, shortId, signWith, splitAddress, uniqueId } from '@mosaik/core'
+import {
+  check,
+  CloseReasons,
+  componentLogger,
+  createClosing,
+  deadline,
+  MosaikError,
+  shortId,
+  signWith,
+  splitAddress,
+  uniqueId,
+} from '@mosaik/core'
 import type {
   ByteStream,
   Clock,
@@ -86,7 +97,7 @@ class Libp2pEndpoint implements Endpoint {
   readonly #closing = new AbortController()
   #addresses: OwnAddresses | undefined
   #extras: Extras | undefined
-  #closed: Promise<void> | undefined
+  readonly #closed = createClosing()
 
   constructor(networkId: NetworkId, options: ResolvedOptions, node: Node) {
     this.id = options.id
@@ -101,7 +112,7 @@ class Libp2pEndpoint implements Endpoint {
     const logger = componentLogger(options.logger, 'mosaik:network')
     const metrics = networkMetrics(options.metrics, this.#labels)
     this.#streams = new Streams({ clock, logger, metrics, onProgress: (session) => this.#connections.onStreamProgress(session) })
-    const ways = new Ways({ clock, logger, node, learn: (peer, address) => this.#book.learn(peer, [address]) })
+    const ways = new Ways({ clock, logger, node, book: this.#book })
     this.#connections = new Connections({
       id,
       networkId,
@@ -233,8 +244,7 @@ class Libp2pEndpoint implements Endpoint {
   }
 
   close(): Promise<void> {
-    this.#closed ??= this.#shutDown()
-    return this.#closed
+    return this.#closed.run(() => this.#shutDown())
   }
 
   [Symbol.asyncDispose](): Promise<void> {

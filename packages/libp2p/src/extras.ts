@@ -1,3 +1,4 @@
+import { createClosing } from '@mosaik/core'
 import { createGossip } from './gossip/gossip.ts'
 import { createPortMapping } from './nat.ts'
 import type { ResolvedOptions } from './options.ts'
@@ -27,7 +28,7 @@ export async function attachExtras(host: Host): Promise<Extras> {
     parts.unshift(part)
     return part
   }
-  let closing: Promise<void> | undefined
+  const closing = createClosing()
   const close = async (): Promise<void> => {
     const late = Promise.withResolvers<void>()
     const cancel = host.clock.after(CLOSE_TIMEOUT, late.resolve)
@@ -44,7 +45,7 @@ export async function attachExtras(host: Host): Promise<Extras> {
     if (typeof relay === 'object' && 'servers' in relay) started(createRelayClient(host, relay.servers))
     if (relay === 'found') started(createRelayFinder(host))
     if (upnp) started(await createPortMapping(host))
-    return { gossip, rendezvous, seek, close: () => (closing ??= close()) }
+    return { gossip, rendezvous, seek, close: () => closing.run(close) }
   } catch (error) {
     await close()
     throw error

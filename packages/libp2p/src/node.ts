@@ -1,7 +1,7 @@
-import { MosaikError, seedOf } from '@mosaik/core'
+import { MosaikError, peerIdOf, publicKeyOf, seedOf } from '@mosaik/core'
 import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
-import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
+import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { FaultTolerance, type Connection, type PrivateKey, type Transport } from '@libp2p/interface'
 import { memory } from '@libp2p/memory'
 import { tcp } from '@libp2p/tcp'
@@ -16,6 +16,7 @@ import { quic } from './quic/transport.ts'
 import { MAX_RELAYED } from './relay/circuit.ts'
 import { isTlsText } from './logic/dial-order.ts'
 import type { NodeParts } from './seam.ts'
+import type { OnStalled } from './tls/connection.ts'
 import { withTls } from './tls/shared-port.ts'
 import { tls, type TlsComponents } from './tls/transport.ts'
 
@@ -61,6 +62,7 @@ export interface Node {
   readonly internals: NodeInternals
   /** Where it listens with TLS once the others are there. */
   readonly tlsListen: readonly string[]
+  readonly onStalled: Set<OnStalled>
   /** Makes these the addresses that libp2p tells others: in tables, by mDNS, in identify and as a relay. */
   tell(addresses: readonly string[]): void
   /** Dials exactly this address, past libp2p's dial queue. */
@@ -71,19 +73,23 @@ export interface Node {
 
 /** A libp2p node that is not started yet. */
 export async function createNode(options: ResolvedOptions, parts: NodeParts): Promise<Node> {
-  const privateKey = await generateKeyPairFromSeed('Ed25519', seedOf(options.secretKey))
+  const { secretKey } = options
+  // libp2p would compute the public half anew, in JavaScript, which takes longer than the rest of a node's start.
+  const privateKey = privateKeyFromRaw(Buffer.concat([seedOf(secretKey), publicKeyOf(peerIdOf(secretKey))]))
   let told: Multiaddr[] = []
   const dialled = new WeakSet<Connection>()
   const [others, tlsListen] = [false, true].map((wanted) => options.listen.filter((address) => isTlsText(address) === wanted)) as [
     string[],
     string[],
   ]
+  const onStalled = new Set<OnStalled>()
+  const secure = tls((connection) => onStalled.forEach((listener) => listener(connection)))
   const settings: Libp2pOptions = {
     privateKey,
     start: false,
     // libp2p itself leaves out public addresses that no outsider has confirmed, and those through relays.
     addresses: { listen: [...others, ...(parts.listen ?? [])], announceFilter: () => told },
-    transports: [options.quic === 'own' ? quic() : await stockQuic(), tls(), cancellableTcp, memory(), ...(parts.transports ?? [])],
+    transports: [options.quic === 'own' ? quic() : await stockQuic(), secure, cancellableTcp, memory(), ...(parts.transports ?? [])],
     connectionEncrypters: [await encrypter(options)],
     streamMuxers: [
       contained(
@@ -108,6 +114,7 @@ export async function createNode(options: ResolvedOptions, parts: NodeParts): Pr
     privateKey,
     internals,
     tlsListen,
+    onStalled,
     tell: (addresses) => {
       told = addresses.map((address) => multiaddr(address))
       internals.addressManager._updatePeerStoreAddresses()

@@ -2,6 +2,7 @@ import type { Clock, PeerId } from '@mosaik/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { ControlChannel } from './control/channel.ts'
 import type { Liveness } from './logic/liveness.ts'
+import { sourceFor } from './route.ts'
 import type { OpenStream } from './stream/byte-stream.ts'
 
 /**
@@ -22,6 +23,8 @@ export class Session {
   readonly key: string
   readonly peer: PeerId
   readonly connection: Connection
+  /** The address of this machine that the connection began with. */
+  readonly source: Promise<string | undefined>
   readonly streams: Set<OpenStream> = new Set()
   readonly outcome: PromiseWithResolvers<void> = Promise.withResolvers<void>()
   state: SessionState = 'new'
@@ -45,6 +48,7 @@ export class Session {
     this.key = connection.id
     this.peer = connection.remotePeer.toString() as PeerId
     this.connection = connection
+    this.source = sourceFor(connection.remoteAddr.toString())
     this.liveness = { heardAt: clock.monotonic(), suspect: false }
     this.outcome.promise.catch(() => undefined) // Whoever asks for it hears of a failure.
   }

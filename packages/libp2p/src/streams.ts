@@ -54,7 +54,7 @@ export class Streams {
   /** A stream that a verified peer has opened: hands it to the protocol's handler, or refuses it. */
   inbound(session: Session, protocol: string, stream: Stream): void {
     const accept = this.#handlers.get(protocol)
-    if (accept === undefined) return this.#refuse(stream, 'unhandled', `nobody serves ${protocol}`)
+    if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve ${protocol}`)
     if (session.inbound >= MAX_INBOUND_PER_PEER)
       return this.#refuse(stream, 'peer-limit', `${session.peer} has ${MAX_INBOUND_PER_PEER} streams open`)
     if (this.#inbound >= MAX_INBOUND) return this.#refuse(stream, 'limit', `${MAX_INBOUND} streams are open`)
@@ -117,8 +117,8 @@ export class Streams {
       else {
         this.#unread.delete(stream)
         this.#init.metrics.streamRefused('unread').add()
-        this.#init.logger.info('nobody read a stream of %s for %s within %d ms', stream.peerId, stream.protocol, UNREAD_MS)
-        stream.abort(new MosaikError('ERR_TIMEOUT', `nobody read the stream within ${UNREAD_MS} ms`))
+        this.#init.logger.info('a stream of %s for %s was not read within %d ms', stream.peerId, stream.protocol, UNREAD_MS)
+        stream.abort(new MosaikError('ERR_TIMEOUT', `the stream was not read within ${UNREAD_MS} ms`))
       }
     }
     if (this.#unread.size > 0) this.#cancelSweep = this.#init.clock.after(SWEEP_MS, () => this.#sweep())

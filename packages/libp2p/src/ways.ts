@@ -1,9 +1,14 @@
-import { joinAddress } from '@mosaik/core'
+import { joinAddress, splitAddress } from '@mosaik/core'
 import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
+import type { AddressBook } from './logic/address-book.ts'
 import { isNear, isTlsText } from './logic/dial-order.ts'
 import { MAX_WAYS } from './control/frames.ts'
 import type { Node } from './node.ts'
+import { quicAnswers, tcpAnswers } from './probes.ts'
+import { placeOf } from './tls/address.ts'
+import type { TlsConnection } from './tls/connection.ts'
+import { NEAR_MS } from './tls/transport.ts'
 
 /** For so long a peer that offers TLS may keep the hello waiting, ms. */
 const TRY_MS = 1000
@@ -15,10 +20,10 @@ export interface WaysInit {
   readonly clock: Clock
   readonly logger: Logger
   readonly node: Node
-  readonly learn: (peer: PeerId, address: string) => void
+  readonly book: AddressBook
 }
 
-/** Moves new connections between machines that are near each other to TLS, before anything has happened on them. */
+/** Moves new connections between machines that are near each other to TLS, before anything has happened on them, and back to QUIC when TCP fails. */
 export class Ways {
   readonly #init: WaysInit
   /** Addresses that were dialled in vain, with the time until which they are left alone; oldest first. */
@@ -26,6 +31,7 @@ export class Ways {
 
   constructor(init: WaysInit) {
     this.#init = init
+    init.node.onStalled.add((connection) => void this.#leaveIfBlocked(connection))
   }
 
   /** True for a direct connection to this machine or a private network that is not over TLS. */
@@ -51,7 +57,7 @@ export class Ways {
 
   /** Dials the peer of a connection at these ports. Answers the connection over TLS, if there is one now. */
   async take(connection: Connection, ports: readonly number[]): Promise<Connection | undefined> {
-    const { clock, logger, node, learn } = this.#init
+    const { logger, node, book } = this.#init
     if (!node.isOwn(connection)) return undefined
     const { remoteAddr, remotePeer } = connection
     const peer = remotePeer.toString() as PeerId
@@ -61,16 +67,34 @@ export class Ways {
       if (this.#isClosed(address)) continue
       try {
         const better = await node.dial(joinAddress(address, peer), signal)
-        learn(peer, address)
+        book.learn(peer, [address])
         return better
       } catch (error) {
         logger.info('%s stays on %s, since %s cannot be dialled: %s', peer, remoteAddr.toString(), address, (error as Error).message)
-        this.#closed.delete(address)
-        this.#closed.set(address, clock.monotonic() + REST_MS)
-        if (this.#closed.size > MAX_CLOSED) this.#closed.delete(this.#closed.keys().next().value as string)
+        this.#close(address)
       }
     }
     return undefined
+  }
+
+  /** Ends a stalled connection only when QUIC gets through and, after that, TCP does not: a short outage of the whole path ends nothing. */
+  async #leaveIfBlocked(connection: TlsConnection): Promise<void> {
+    const peer = connection.remotePeer.toString() as PeerId
+    const { address } = splitAddress(connection.remoteAddr.toString())
+    const { host, port } = placeOf(connection.remoteAddr)
+    const quic = this.#init.book.get(peer).find((known) => /^\/ip[46]\/([^/]+)\/udp\/\d+\/quic-v1$/.exec(known)?.[1] === host)
+    if (quic === undefined || !isNear(address)) return
+    if (!(await quicAnswers(host, Number(quic.split('/')[4]), NEAR_MS)) || !connection.isSilent) return
+    if ((await tcpAnswers(host, port, NEAR_MS)) || !connection.isSilent) return
+    this.#init.logger.info('%s moves to %s, since TCP no longer gets through to %s', peer, quic, address)
+    this.#close(address)
+    connection.abort(new Error('TCP no longer gets through'))
+  }
+
+  #close(address: string): void {
+    this.#closed.delete(address)
+    this.#closed.set(address, this.#init.clock.monotonic() + REST_MS)
+    if (this.#closed.size > MAX_CLOSED) this.#closed.delete(this.#closed.keys().next().value as string)
   }
 
   #isClosed(address: string): boolean {

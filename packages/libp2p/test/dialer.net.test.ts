@@ -149,7 +149,9 @@ describe('an endpoint', () => {
     const hub = all[0]!
     await Promise.all(all.slice(1).map((endpoint) => endpoint.connect(hub.addresses[0]!)))
     await hub.connections.until((peers) => peers.size === 49)
-    await Promise.all(all.flatMap((endpoint, i) => [1, 2, 3].map((step) => endpoint.connect(all[(i + step) % 50]!.addresses[0]!))))
+    // One endpoint after the other: 150 handshakes at once on one busy thread take longer than a handshake may.
+    for (const [i, endpoint] of all.entries())
+      await Promise.all([1, 2, 3].map((step) => endpoint.connect(all[(i + step) % 50]!.addresses[0]!)))
     const began = performance.now()
     await Promise.all(endpoints.splice(0).map((endpoint) => endpoint.close()))
     expect(performance.now() - began).toBeLessThan(5000 * factor)

@@ -18,7 +18,7 @@ const peer = peerIdOf(generateSecretKey())
 function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { readonly dialer: Dialer; readonly connections: Connections } {
   const id = peerIdOf(generateSecretKey())
   const metrics = networkMetrics(metricsOf(undefined), {})
-  const ways = new Ways({ clock, logger: silentLogger, node: {} as Node, learn() {} })
+  const ways = new Ways({ clock, logger: silentLogger, node: { onStalled: new Set() } as Node, book: createAddressBook() })
   const connections = new Connections({ id, networkId: uniqueId('x'), clock, prng, logger: silentLogger, metrics, ways, onStream() {} })
   onTestFinished(() => connections.close(new MosaikError('ERR_CLOSED', 'over')))
   return {

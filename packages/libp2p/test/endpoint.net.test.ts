@@ -15,6 +15,8 @@ interface Transport {
   readonly options: () => EndpointOptions
   /** Cases that are known to fail, at least once in `TRIES`: the test asserts that they do, so that this list stays true. */
   readonly failures?: readonly string[]
+  /** Cases that run with no others beside them. */
+  readonly alone?: readonly string[]
 }
 
 const transports: readonly Transport[] = [
@@ -35,6 +37,8 @@ const transports: readonly Transport[] = [
       'a reset is an error of the web stream',
       'an accept handler that throws harms only its stream',
     ],
+    // It reads 4 KiB in each turn of the event loop, and a goodbye waits 1.5 s for what is under way.
+    alone: ['close delivers what was sent, and tells the others'],
   },
 ]
 
@@ -47,7 +51,7 @@ async function repeat(body: () => Promise<void>): Promise<void> {
   for (let left = TRIES; left > 0; left--) await body()
 }
 
-for (const { name, options, failures = [] } of transports) {
+for (const { name, options, failures = [], alone = [] } of transports) {
   endpointSuite(
     name,
     () => ({
@@ -57,8 +61,10 @@ for (const { name, options, failures = [] } of transports) {
     {
       describe,
       // Each case has endpoints of its own and mostly waits.
-      it: (title, body, timeout = CASE_MS) =>
-        failures.includes(title) ? it.fails(title, () => repeat(body), timeout * TRIES) : it.concurrent(title, body, timeout),
+      it: (title, body, timeout = CASE_MS) => {
+        const run = alone.includes(title) ? it : it.concurrent
+        return failures.includes(title) ? it.fails(title, () => repeat(body), timeout * TRIES) : run(title, body, timeout)
+      },
     },
     { timeFactor },
   )

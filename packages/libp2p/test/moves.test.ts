@@ -48,6 +48,27 @@ it('a machine that has lost an address, or slept, ends the connections that do n
   expect(good.probes).toBe(2)
 })
 
+it.each([
+  { now: ['10.0.0.2', '10.0.0.9'], route: '10.0.0.9', ends: true },
+  { now: ['10.0.0.2'], route: undefined, ends: false },
+  { now: ['10.0.0.1', '10.0.0.9'], route: '10.0.0.9', ends: false },
+])('a connection ends before its probe only when its own address is replaced: %o', async ({ now, route, ends }) => {
+  await using world = simWorld({ seed: 1 })
+  let hosts = new Set(['10.0.0.1', '10.0.0.2'])
+  const one = session(world, 1400)
+  Object.assign(one.it, { source: Promise.resolve('10.0.0.1') })
+  const metrics = networkMetrics(createMetrics(), { network: 'n' })
+  const stop = watchMoves(
+    { clock: world.clock, logger: silentLogger, metrics, sessions: () => [one.it] },
+    () => hosts,
+    async () => (world.clock.monotonic() > 600 ? route : undefined),
+  )
+  hosts = new Set(now)
+  await world.run('1100ms')
+  expect(one.ended).toBe(ends)
+  stop()
+})
+
 function bound(clock: ReturnType<typeof simWorld>['clock']): typeof clock {
   return {
     now: () => clock.now(),

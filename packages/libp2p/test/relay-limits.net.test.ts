@@ -11,6 +11,7 @@ import { createRelayServer } from '../src/relay/server.ts'
 import type { Host } from '../src/seam.ts'
 import { rawHost } from './support/raw-host.ts'
 
+const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
@@ -28,7 +29,7 @@ async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promis
   cleanups.push(relaying.close)
   const relay = server.addresses.value[0] as string
   const holder = await start()
-  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000) })
+  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * factor) })
   return { relay, holder }
 }
 
@@ -43,7 +44,7 @@ test('one node has more than 64 connections through one relay', async () => {
   const node = await createNode(resolveOptions({ listen: [], logger: silentLogger }), { transports: [circuitTransport] })
   await node.libp2p.start()
   cleanups.push(async () => node.libp2p.stop())
-  const signal = AbortSignal.timeout(20_000)
+  const signal = AbortSignal.timeout(20_000 * factor)
   await Promise.all(Array.from({ length: 70 }, () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)))
   expect(node.libp2p.getConnections(holder.libp2p.peerId)).toHaveLength(70)
 }, 30_000)
@@ -63,7 +64,7 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
   await expect(dial()).rejects.toThrow(/PERMISSION_DENIED/)
 
   await holder.libp2p.stop()
-  await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000) })
+  await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * factor) })
 }, 20_000)
 
 test('a slot is held at a relay whose clock is far behind', async () => {
@@ -75,5 +76,5 @@ test('a slot is held at a relay whose clock is far behind', async () => {
     void stream.close()
   })
   const client = takeSlot(await start(), relay.addresses.value[0] as string)
-  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000) })
+  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * factor) })
 })

@@ -34,7 +34,7 @@ test(
     const options: EndpointOptions = { listen: [], secretKey: generateSecretKey(), relay: { servers: [relay.addresses[0] as string] } }
     const start = async (): Promise<Endpoint> => {
       const node = await endpoint(options)
-      await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000) })
+      await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * factor) })
       return node
     }
     const first = await start()

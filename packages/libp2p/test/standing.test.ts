@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createStanding } from '../src/gossip/standing.ts'
+import { createStanding, STANDING } from '../src/gossip/standing.ts'
 
 const limits = { rate: 10, burst: 5, halfLife: 1000, peers: 2 }
 
@@ -26,4 +26,9 @@ test('it remembers as many peers as it may, the latest ones', () => {
   for (const peer of ['a', 'b', 'a', 'c']) standing.fault(peer, 1, 0)
   expect(standing.size).toBe(2)
   expect([standing.faults('a', 0), standing.faults('b', 0), standing.faults('c', 0)]).toEqual([2, 0, 1])
+})
+
+test('a neighbour that passes on what ten thousand nodes say when they start at once has no faults', () => {
+  const standing = createStanding(STANDING)
+  for (let message = 0; message < 4 * 10_000; message++) expect(standing.allow('neighbour', 0)).toBe(true)
 })

@@ -1,6 +1,7 @@
+import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { describeInLab } from './nat/in-lab.ts'
-import { makeLab } from './nat/lab.ts'
+import { makeLab, type Lab } from './nat/lab.ts'
 import { startPeer, type Peer } from './nat/peers.ts'
 
 const factor = Number(process.env['TIME_FACTOR'] ?? 1)
@@ -16,21 +17,29 @@ async function connect(near: Peer, far: Peer, addresses: readonly string[]): Pro
   return { at: line.split(' at ')[1]?.split('/p2p/')[0] ?? '', ms: performance.now() - began }
 }
 
+/** Replaces the firewall of a host by one that drops the incoming packets that match. */
+function drop(lab: Lab, match: string, host = 'far'): void {
+  lab.run(host, `nft 'flush ruleset; table ip firewall { chain hosts { type filter hook input priority filter; ${match} drop; }; }'`)
+}
+
+/** The next so many hundred round trips of a rally, ms. */
+async function roundTrips(peer: Peer, hundreds: number): Promise<number[]> {
+  const before = peer.lines.length
+  const logged = (): string[] => peer.lines.slice(before).filter((line) => line.startsWith('round trips '))
+  await peer.until('round trips', () => logged().length >= hundreds)
+  return logged().flatMap((line) => JSON.parse(line.slice('round trips '.length)) as number[])
+}
+
 describeInLab('two machines of one network', () => {
   test('are connected by what gets through, within a second, and the log says by what', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const near = await startPeer(lab, 'near', { listen })
-    const drop = (protocol: string): void =>
-      lab.run(
-        'far',
-        `nft 'flush ruleset; table ip firewall { chain hosts { type filter hook input priority filter; meta l4proto ${protocol} drop; }; }'`,
-      )
     for (const [dropped, given, expected] of [
       ['udp', [QUIC, TLS], TLS],
       ['icmp', [QUIC], TLS],
       ['tcp', [QUIC], QUIC],
     ] as const) {
-      drop(dropped)
+      drop(lab, `meta l4proto ${dropped}`)
       const far = await startPeer(lab, 'far', { listen })
       const { at, ms } = await connect(near, far, given)
       expect([dropped, at]).toEqual([dropped, expected])
@@ -42,15 +51,55 @@ describeInLab('two machines of one network', () => {
     }
   }, 60_000)
 
-  test('move to what is left when their way dies, within 4 s', async () => {
+  test('move to what is left when their way dies, within seconds', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])
     expect((await connect(near, far, [QUIC])).at).toBe(TLS)
     await near.echo(far.id)
-    lab.run('far', `nft 'table ip firewall { chain hosts { type filter hook input priority filter; meta l4proto tcp drop; }; }'`)
+    drop(lab, 'meta l4proto tcp')
     const began = performance.now()
     await near.echo(far.id)
-    expect(performance.now() - began).toBeLessThan(4500 * factor)
+    expect(performance.now() - began).toBeLessThan(7_000 * factor)
+    expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
+  }, 60_000)
+})
+
+describeInLab('a busy connection over TLS', () => {
+  async function busyPair(lab: Lab): Promise<[Peer, Peer]> {
+    const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])
+    expect((await connect(near, far, [QUIC])).at).toBe(TLS)
+    near.rally(far.id)
+    await roundTrips(near, 10)
+    return [near, far]
+  }
+
+  test('repairs lost packets sooner than TCP does', async () => {
+    await using lab = await makeLab({ near: 'home' }, { far: 'near' })
+    const [near] = await busyPair(lab)
+    drop(lab, 'numgen inc mod 41 == 0')
+    drop(lab, 'numgen inc mod 37 == 0', 'near')
+    const times = await roundTrips(near, 6)
+    // About 30 packets are lost, and TCP alone waits 200 ms for each.
+    expect(times.filter((ms) => ms >= 200).length).toBeLessThan(10)
+  }, 60_000)
+
+  test('outlasts a stopped peer and a short outage, and moves to QUIC within a second when TCP is blocked', async () => {
+    await using lab = await makeLab({ near: 'home' }, { far: 'near' })
+    const [near, far] = await busyPair(lab)
+    far.signal('SIGSTOP')
+    await delay(800)
+    far.signal('SIGCONT')
+    await roundTrips(near, 2)
+    drop(lab, '')
+    await delay(800)
+    lab.run('far', 'nft flush ruleset')
+    await roundTrips(near, 3)
+    expect(near.lines.filter((line) => line.startsWith('broken'))).toEqual([])
+
+    drop(lab, 'meta l4proto tcp')
+    const moved = `${far.id} moves to ${QUIC}, since TCP no longer gets through to ${TLS}`
+    const [times] = await Promise.all([roundTrips(near, 8), near.until('the move', ({ lines }) => lines.includes(moved))])
+    expect(Math.max(...times)).toBeLessThan(1000 * factor)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
   }, 60_000)
 })

@@ -1,11 +1,12 @@
 import { MosaikError } from '@mosaik/core'
 import { networkInterfaces } from 'node:os'
 import { toNextTick } from '../logic/grid.ts'
+import { sourceFor } from '../route.ts'
 import type { Session } from '../session.ts'
 import type { HeartbeatInit } from './heartbeat.ts'
 
 /** How often a node looks whether its machine has moved, ms. */
-const LOOK_MS = 1000
+const LOOK_MS = 500
 /** A connection that works answers within this time, ms. */
 const PROBE_MS = 1500
 /** The machine was asleep when its date has moved on by this much more than its clock, ms. */
@@ -15,12 +16,24 @@ const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
  * Probes every connection when the machine has lost an address or was asleep, and ends those that do not answer: sooner than their silence
- * would show. Returns what stops it.
+ * would show. One whose own address has been replaced ends at once. Returns what stops it.
  */
-export function watchMoves({ clock, logger, metrics, sessions }: HeartbeatInit, hostsAt: typeof outerHosts = outerHosts): () => void {
+export function watchMoves(
+  { clock, logger, metrics, sessions }: HeartbeatInit,
+  hostsAt: typeof outerHosts = outerHosts,
+  routeTo: typeof sourceFor = sourceFor,
+): () => void {
   let hosts = hostsAt(clock.monotonic())
   let offset = clock.now() - clock.monotonic()
   let cancel = (): void => undefined
+  let probingUntil = Number.NEGATIVE_INFINITY
+  const endIfMoved = async (session: Session): Promise<void> => {
+    const [was, is] = await Promise.all([session.source, routeTo(String(session.connection.remoteAddr))])
+    // Without another route the address may return, as after a cable was pulled for a moment.
+    if (was === undefined || is === undefined || is === was || hosts.has(was) || !session.usable) return
+    metrics.lost('silent').add()
+    session.abort(new MosaikError('ERR_CLOSED', `this machine has moved from ${was} to ${is}`))
+  }
   const probe = async (session: Session): Promise<void> => {
     const controller = new AbortController()
     const { signal } = controller
@@ -44,7 +57,10 @@ export function watchMoves({ clock, logger, metrics, sessions }: HeartbeatInit, 
       const usable = [...sessions()].filter((session) => session.usable)
       logger.info('this machine has lost an address or was asleep; probing %d connections', usable.length)
       for (const session of usable) void probe(session)
+      probingUntil = clock.monotonic() + PROBE_MS
     }
+    // The new address and its route may come a moment after the old one went.
+    if (clock.monotonic() < probingUntil) for (const session of sessions()) void endIfMoved(session)
     cancel = clock.after(toNextTick(clock.monotonic(), LOOK_MS), look)
   }
   cancel = clock.after(toNextTick(clock.monotonic(), LOOK_MS), look)

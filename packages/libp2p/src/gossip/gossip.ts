@@ -7,12 +7,10 @@ import { toNextTick } from '../logic/grid.ts'
 import type { Host } from '../seam.ts'
 import { Carrier } from './carrier.ts'
 import { BUSY_MS, Pace, QUIET_MS } from './pace.ts'
-import { createRouter, isWhole, PROTOCOL, runHeartbeat, startRouter, stopRouter } from './router.ts'
-import { createStanding } from './standing.ts'
+import { createRouter, isWhole, PROTOCOL, runHeartbeat, sendTogether, startRouter, stopRouter } from './router.ts'
+import { createStanding, STANDING } from './standing.ts'
 
 const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
-/** Senders are heard up to this; a hub that forwards for 1 000 nodes which announce every 15 s stays below a fifth of it. */
-const STANDING = { rate: 400, burst: 4_000, halfLife: 10_000, peers: 4_096 } as const
 /** What too much talk weighs beside a rejected message. */
 const FLOOD_FAULT = 0.05
 /** Points of the router's score per fault. Below 0 a peer leaves the mesh, below -80 (8 faults) nothing of it is heard. */
@@ -73,6 +71,7 @@ class GossipOverRouter implements Gossip {
       logger: this.#logger,
     })
     this.#router = createRouter(components, this.#carrier, (peer) => POINTS_PER_FAULT * this.#standing.faults(peer, this.#now()))
+    sendTogether(this.#router, (task) => clock.turn(task))
     // One validator for every topic, also for those that were never joined: nothing is cached or forwarded unseen.
     const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
     this.#router.topicValidators = { get: () => validate } as unknown as GossipSub['topicValidators']

@@ -58,6 +58,13 @@ export function createRouter(components: GossipSubComponents, carrier: Carrier, 
   })
 }
 
+/** What the router sends. Besides messages there are subscriptions, and control messages, which are added on the way out. */
+interface Rpc {
+  readonly subscriptions: readonly unknown[]
+  readonly messages: readonly { readonly data?: Uint8Array }[]
+  readonly control?: unknown
+}
+
 interface Internals {
   start(): Promise<void>
   stop(): Promise<void>
@@ -65,6 +72,8 @@ interface Internals {
   readonly status: { readonly heartbeatTimeout?: NodeJS.Timeout }
   /** Who is in the mesh of each topic that was joined. */
   readonly mesh: ReadonlyMap<string, ReadonlySet<string>>
+  readonly streamsOutbound: ReadonlyMap<string, unknown>
+  sendRpc(peer: string, rpc: Rpc): boolean
 }
 const internals = (router: GossipSub): Internals => router as unknown as Internals
 
@@ -72,6 +81,39 @@ const internals = (router: GossipSub): Internals => router as unknown as Interna
 export async function startRouter(router: GossipSub): Promise<void> {
   await internals(router).start()
   clearTimeout(internals(router).status.heartbeatTimeout)
+}
+
+/** A batch is sent when it has this many bytes or messages: far below what peers read at once. */
+const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
+const BATCH_MESSAGES = 256
+
+/**
+ * Has the router send in one piece what it has for a peer in one turn. Renewals of many nodes come together, and each of them would be framed, sent, read and taken
+ * apart by itself.
+ */
+export function sendTogether(router: GossipSub, turn: (task: () => void) => void): void {
+  const inner = internals(router)
+  const send = inner.sendRpc.bind(router)
+  const batches = new Map<string, { readonly messages: Rpc['messages'][number][]; bytes: number }>()
+  const flush = (peer: string): void => {
+    const messages = batches.get(peer)?.messages
+    batches.delete(peer)
+    if (messages !== undefined) send(peer, { subscriptions: [], messages })
+  }
+  inner.sendRpc = (peer, rpc) => {
+    if (rpc.messages.length === 0 || rpc.subscriptions.length > 0 || rpc.control !== undefined) {
+      flush(peer) // in order
+      return send(peer, rpc)
+    }
+    if (!inner.streamsOutbound.has(peer)) return false
+    if (batches.size === 0) turn(() => [...batches.keys()].forEach(flush))
+    const batch = batches.get(peer) ?? { messages: [], bytes: 0 }
+    batches.set(peer, batch)
+    batch.messages.push(...rpc.messages)
+    for (const { data } of rpc.messages) batch.bytes += data?.byteLength ?? 0
+    if (batch.bytes >= BATCH_BYTES || batch.messages.length >= BATCH_MESSAGES) flush(peer)
+    return true
+  }
 }
 
 export const stopRouter = (router: GossipSub): Promise<void> => internals(router).stop()

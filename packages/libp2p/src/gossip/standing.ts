@@ -10,6 +10,12 @@ export interface StandingLimits {
   readonly peers: number
 }
 
+/**
+ * Senders are heard up to this. A node may have one neighbour, which passes on what all others say, four messages each, when a network of 16 384 nodes starts at once. In
+ * the long run a hub for 1 000 nodes that announce every 15 s stays below a fifth of the rate.
+ */
+export const STANDING: StandingLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
+
 /** What is known of each sender: a token bucket and a sum of faults that fades. Pure: the caller says what time it is. */
 export interface Standing {
   /** Takes a token. False: the sender says too much, the message is to be dropped. */

@@ -1,4 +1,4 @@
-/** What may be under way on a connection over TLS before the peer has read it. Small messages wait behind that at most. */
+/** How much bulk may be under way on a connection over TLS before the peer has read it. Small messages wait behind that at most. */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
 /** On a long and fast path. */
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024

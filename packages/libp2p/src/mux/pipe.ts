@@ -171,9 +171,8 @@ export class MuxPipe implements Pipe, Source {
     if (this.#inbound === 'ended' || this.#inbound === 'told') throw new Error(`data on stream ${this.#stream} behind its end`)
     this.#allowed -= piece.length
     if (this.#allowed < 0) throw new Error(`more data on stream ${this.#stream} than it has credit for`)
-    if (this.#closed || piece.length === 0) return
-    if (this.#inbound === 'stopped') this.#grant(piece.length)
-    else if (this.#sink === undefined || this.#paused || this.#held.length > 0) this.#hold(piece)
+    if (this.#closed || this.#inbound === 'stopped' || piece.length === 0) return
+    if (this.#sink === undefined || this.#paused || this.#held.length > 0) this.#hold(piece)
     else this.#deliver(this.#sink, piece)
   }
 

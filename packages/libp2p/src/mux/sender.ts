@@ -16,8 +16,6 @@ export interface Source {
   write(batch: Batch, lap: number): boolean
 }
 
-/** Streams that send little may exceed the limit of what is under way by this much. */
-const SPARE_FLIGHT_BYTES = 256 * 1024
 /** Credits, echoes and resets that wait for a peer that does not read. */
 const MAX_CONTROLS = 16_384
 /** What a stream writes at a time: data, and the end behind it. */
@@ -56,8 +54,8 @@ export class Batch {
 }
 
 /**
- * Decides what a connection sends next. Streams that send little go first, the others take turns; and no more is under way than the peer
- * reads within a millisecond or two, so that nothing waits long behind bulk.
+ * Decides what a connection sends next. Streams that send little go first, the others take turns; and of these no more is under way than the
+ * peer reads within a millisecond or two, so that nothing waits long behind bulk.
  */
 export class Sender {
   readonly #carrier: Carrier
@@ -66,14 +64,16 @@ export class Sender {
   readonly #few: Fifo<Source> = createFifo()
   readonly #bulk: Fifo<Source> = createFifo()
   readonly #controls: [FrameType, number, Uint8Array][] = []
-  readonly #marks: Fifo<{ readonly sent: number; readonly at: number }> = createFifo()
+  /** What of bulk was sent before each mark, and when. */
+  readonly #marks: Fifo<{ readonly bulk: number; readonly at: number }> = createFifo()
   #flight: Flight = NO_FLIGHT
   #isFull = false
   #isAsking = false
-  /** Bytes written, those before the last mark, and those before the last mark that came back. */
-  #sent = 0
-  #marked = 0
-  #read = 0
+  /** Bytes since the last mark. */
+  #unmarked = 0
+  /** Bytes of bulk, and those of them that the peer has read. */
+  #bulkSent = 0
+  #bulkRead = 0
   #lap = 0
   #scheduled = false
   #writing = false
@@ -111,7 +111,7 @@ export class Sender {
   echoed(): void {
     const mark = this.#marks.shift()
     if (mark === undefined) throw new Error('an echo without a mark')
-    this.#read = mark.sent
+    this.#bulkRead = mark.bulk
     this.#flight = afterEcho(this.#flight, this.#now() - mark.at, this.#isFull)
     this.#isFull = false
     this.#schedule()
@@ -135,10 +135,10 @@ export class Sender {
     if (this.#stopped || this.#writing) return
     const batch = new Batch()
     this.#fill(batch)
+    if (batch.length === 0) return batch.free()
     const isSmall = batch.length <= SMALL_BYTES
     const bytes = isSmall ? Buffer.from(batch.bytes) : batch.bytes
     if (isSmall) batch.free()
-    if (bytes.length === 0) return
     this.#writing = true
     this.#carrier.write(bytes, () => {
       this.#writing = false
@@ -152,25 +152,24 @@ export class Sender {
     let count = 0
     while (count < controls.length && batch.hasRoom) batch.frame(...(controls[count++] as [FrameType, number, Uint8Array]))
     controls.splice(0, count)
-    this.#take(this.#few, batch, SPARE_FLIGHT_BYTES)
-    this.#take(this.#bulk, batch, 0)
-    this.#sent += batch.length
-    if (this.#sent - this.#marked < this.#flight.limit / 4 && !this.#isAsking) return
+    while (this.#few.length > 0 && batch.length < BATCH_BYTES / 2) this.#giveTurn(this.#few, batch)
+    while (this.#bulk.length > 0 && batch.hasRoom && !this.#isFull) {
+      const before = batch.length
+      this.#giveTurn(this.#bulk, batch)
+      this.#bulkSent += batch.length - before
+      this.#isFull = this.#bulkSent - this.#bulkRead >= this.#flight.limit
+    }
+    this.#unmarked += batch.length
+    if (this.#unmarked < this.#flight.limit / 4 && !this.#isAsking) return
     this.#isAsking = false
-    batch.frame(FrameType.Mark, 0, new Uint8Array(0))
-    this.#marks.push({ sent: this.#sent, at: this.#now() })
-    this.#marked = this.#sent
+    this.#unmarked = 0
     this.#lap++
+    batch.frame(FrameType.Mark, 0, new Uint8Array(0))
+    this.#marks.push({ bulk: this.#bulkSent, at: this.#now() })
   }
 
-  #take(sources: Fifo<Source>, batch: Batch, beyond: number): void {
-    while (sources.length > 0 && batch.hasRoom) {
-      if (this.#sent + batch.length - this.#read >= this.#flight.limit + beyond) {
-        this.#isFull = true
-        return
-      }
-      const source = sources.shift() as Source
-      if (source.write(batch, this.#lap)) this.#bulk.push(source)
-    }
+  #giveTurn(sources: Fifo<Source>, batch: Batch): void {
+    const source = sources.shift() as Source
+    if (source.write(batch, this.#lap)) this.#bulk.push(source)
   }
 }

@@ -1,4 +1,4 @@
-import { MosaikError, splitAddress } from '@mosaik/core'
+import { createClosing, MosaikError, splitAddress } from '@mosaik/core'
 import type { PeerId, Rendezvous, RendezvousSession, RendezvousTable } from '@mosaik/core'
 import type { Host } from '../seam.ts'
 import { createIdentity } from './identity.ts'
@@ -33,10 +33,10 @@ export async function createRendezvous(host: Host): Promise<RendezvousPart> {
   const identity = createIdentity(host)
   const sources = await openSources(host)
   const sessions = new Map<RendezvousTable['kind'], Promise<RendezvousSession>>()
-  let closing: Promise<void> | undefined
+  const closing = createClosing()
 
   const join = async (table: RendezvousTable): Promise<RendezvousSession> => {
-    if (closing !== undefined) throw new MosaikError('ERR_CLOSED', 'the endpoint is closed, no table can be joined')
+    if (closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the endpoint is closed, no table can be joined')
     if (sessions.has(table.kind))
       throw new MosaikError('ERR_ALREADY_EXISTS', `the ${table.kind} table is joined already; close that session first`)
     if (table.kind === 'public' && !host.options.publicTable) {
@@ -76,6 +76,6 @@ export async function createRendezvous(host: Host): Promise<RendezvousPart> {
   return {
     rendezvous: { join, onLocalPeer },
     seek: async (peer) => void (await Promise.all(sources.map(async (source) => source.seek?.(peer)))),
-    close: () => (closing ??= close()),
+    close: () => closing.run(close),
   }
 }

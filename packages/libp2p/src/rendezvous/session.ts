@@ -1,4 +1,4 @@
-import { abortable, MosaikError, toBytes } from '@mosaik/core'
+import { abortable, createClosing, MosaikError, toBytes } from '@mosaik/core'
 import type { RendezvousSession, UniqueId, WaitOptions } from '@mosaik/core'
 import { start, stop } from '@libp2p/interface'
 import type { PeerId as Libp2pPeerId, PeerInfo } from '@libp2p/interface'
@@ -97,7 +97,7 @@ class TableSession implements RendezvousSession {
   readonly #own: Publication
   /** A table is made up of whoever takes part in it, of whichever network. */
   readonly #intolerant: () => void
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(host: Host, identity: Identity, settings: TableSettings, own: Publication, kad: KadDHT) {
     this.#host = host
@@ -172,8 +172,7 @@ class TableSession implements RendezvousSession {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    return this.#closing.run(() => this.#close())
   }
 
   async #close(): Promise<void> {

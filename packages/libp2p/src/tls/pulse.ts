@@ -1,79 +1,107 @@
-import { connect } from 'node:net'
+import type { Clock } from '@mosaik/core'
 import { toNextTick } from '../logic/grid.ts'
+import { nextInterval, QUIET_MS } from '../logic/pulse.ts'
 
-/** How often a silent peer is looked at, ms. */
-const TICK_MS = 1000
-/** A host that can be reached answers within this time, ms, however busy the peer's process is. */
-const PROBE_MS = 900
+/** Silence after which a busy connection counts as stalled, ms. */
+const STALLED_MS = 250
+/** Silence after which the path may be dead, ms. */
+const SILENT_MS = 2000
 
 export interface PulseInit {
-  readonly host: string
-  readonly port: number
+  readonly clock: Pick<Clock, 'after' | 'monotonic'>
+  /** Only the dialer watches a quiet connection: otherwise each answer would cause the next question. */
+  readonly isDialer: boolean
   /** Asks the peer's process for a sign of life. */
   readonly ask: () => void
-  readonly onDead: (error: Error) => void
+  /** A busy connection has stalled. Called once for each silence. */
+  readonly onStalled: () => void
+  /** Called each second from 2 s of silence on. */
+  readonly onSilent: () => void
 }
 
 /**
- * Notices that a path has died while something is under way on it, which TCP itself would take a quarter of an hour for. A peer that is
- * silent for a second is asked for a sign of life; one that is silent even so is dialled anew, which its kernel answers when its process
- * does not. Costs nothing while nothing is sent.
+ * Notices when a peer falls silent, the sooner the busier the connection is, and asks it for a sign of life. That also repairs a lost packet: TCP
+ * repeats it as soon as a later one arrives, and otherwise only after 200 ms. Costs nothing while nothing is sent.
  */
 export class Pulse {
   readonly #init: PulseInit
+  #interval = QUIET_MS
+  /** Reads and writes in this interval. */
+  #traffic = 0
+  #wasHeard = false
   /** Something was sent since the peer was last heard. */
   #isWaiting = false
-  #silentTicks = 0
-  #timer: NodeJS.Timeout | undefined
+  /** Sum of the waits without a word, ms. Not by the clock: the time for which this process was busy does not count. */
+  #silence = 0
+  #isStalled = false
+  #cancel: (() => void) | undefined
   #stopped = false
 
   constructor(init: PulseInit) {
     this.#init = init
   }
 
+  /** The peer was asked, and has not been heard since. */
+  get isSilent(): boolean {
+    return this.#silence > 0 && !this.#stopped
+  }
+
   sent(): void {
-    if (this.#isWaiting) return
-    this.#isWaiting = true
-    if (this.#timer === undefined) this.#arm()
+    this.#isWaiting = this.#init.isDialer
+    this.#count()
   }
 
   heard(): void {
-    this.#isWaiting = false
-    this.#silentTicks = 0
+    if (this.#silence > 0) {
+      this.#cancel?.()
+      this.#cancel = undefined
+    }
+    this.#wasHeard = true
+    this.#isWaiting = this.#isStalled = false
+    this.#silence = 0
+    this.#count()
   }
 
   stop(): void {
     this.#stopped = true
-    clearTimeout(this.#timer)
+    this.#cancel?.()
+  }
+
+  #count(): void {
+    this.#traffic++
+    if (this.#cancel !== undefined) return
+    this.#wasHeard = true // a part of an interval is not silence
+    this.#arm()
+  }
+
+  /** The interval; in a silence as long again as it has lasted. */
+  get #wait(): number {
+    return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))
   }
 
   #arm(): void {
-    if (!this.#stopped) this.#timer = setTimeout(this.#tick, toNextTick(performance.now(), TICK_MS)).unref()
+    if (this.#stopped) return
+    const { clock } = this.#init
+    this.#cancel = clock.after(this.#silence > 0 ? this.#wait : toNextTick(clock.monotonic(), this.#interval), this.#tick)
   }
 
-  /** What the peer has sent while this process was busy is read before the next tick. */
   readonly #tick = (): void => {
-    this.#timer = undefined
-    if (!this.#isWaiting) return
-    this.#silentTicks++
-    if (this.#silentTicks === 2) this.#init.ask()
-    if (this.#silentTicks > 2) this.#probe()
-    else this.#arm()
+    if (!this.#wasHeard) return this.#onSilence()
+    this.#interval = nextInterval(this.#interval, this.#traffic)
+    this.#traffic = 0
+    this.#wasHeard = false
+    this.#cancel = undefined
+    if (this.#isWaiting || this.#interval < QUIET_MS) this.#arm()
   }
 
-  #probe(): void {
-    const { host, port, onDead } = this.#init
-    const socket = connect({ host, port }).unref()
-    const settle = (error?: NodeJS.ErrnoException): void => {
-      clearTimeout(timer)
-      socket.destroy()
-      if (this.#stopped || !this.#isWaiting || error === undefined || error.code === 'ECONNREFUSED') this.#arm()
-      else onDead(error)
-    }
-    const timer = setTimeout(
-      () => setImmediate(() => socket.connecting && settle(new Error(`${host} does not answer any more`))),
-      PROBE_MS,
-    ).unref()
-    socket.on('connect', () => settle()).on('error', settle)
+  #onSilence(): void {
+    const wasAsked = this.#silence > 0
+    this.#silence += this.#wait
+    this.#arm()
+    if (this.#silence >= SILENT_MS) return this.#init.onSilent()
+    this.#init.ask()
+    if (!wasAsked || this.#silence < STALLED_MS || this.#isStalled) return
+    this.#isStalled = true
+    this.#init.onStalled()
   }
 }

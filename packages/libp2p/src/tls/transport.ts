@@ -16,7 +16,7 @@ import { dnsAnswers } from '../names.ts'
 import { isNear } from '../logic/dial-order.ts'
 import { TlsAcceptor } from './acceptor.ts'
 import { isTlsAddress, placeOf } from './address.ts'
-import { MUX_PROTOCOL, TlsConnection } from './connection.ts'
+import { MUX_PROTOCOL, TlsConnection, type OnStalled } from './connection.ts'
 import { peerOf } from './certificate.ts'
 import { createIdentity, type Identity } from './identity.ts'
 import { TlsListener } from './listener.ts'
@@ -28,11 +28,11 @@ export interface TlsComponents {
 }
 
 /** A machine that is near answers within this time, ms. Otherwise TCP does not get through, or the path is one for QUIC. */
-const NEAR_MS = 250
+export const NEAR_MS = 250
 
 /** TLS over TCP for libp2p, with streams of our own: much quicker than QUIC between machines that are near each other. */
-export function tls(): (components: TlsComponents) => SecureTransport {
-  return (components) => new TlsTransport(components)
+export function tls(onStalled?: OnStalled): (components: TlsComponents) => SecureTransport {
+  return (components) => new TlsTransport(components, onStalled)
 }
 
 export interface SecureTransport extends Transport {
@@ -45,9 +45,11 @@ class TlsTransport implements SecureTransport {
   readonly [transportSymbol] = true as const
   readonly [serviceCapabilities]: string[] = ['@libp2p/transport']
   readonly #components: TlsComponents
+  readonly #onStalled: OnStalled | undefined
   #identity: Promise<Identity> | undefined
 
-  constructor(components: TlsComponents) {
+  constructor(components: TlsComponents, onStalled: OnStalled | undefined) {
+    this.#onStalled = onStalled
     this.#components = components
   }
 
@@ -88,7 +90,7 @@ class TlsTransport implements SecureTransport {
       const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
       if (expected !== undefined && expected !== remotePeer.toString()) throw new Error(`another peer answered there: ${remotePeer}`)
       const log = this.#components.logger.forComponent('libp2p:mosaik:tls')
-      const connection = new TlsConnection({ socket, direction: 'outbound', remotePeer, log })
+      const connection = new TlsConnection({ socket, direction: 'outbound', remotePeer, log, onStalled: this.#onStalled })
       const { muxerFactory } = connection
       return await upgrader.upgradeOutbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
     } catch (error) {

@@ -1,4 +1,5 @@
 // An endpoint on a host of the lab. Started by peers.ts, tells its parent what it logs and where it can be reached, and connects when told to.
+import { setTimeout as delay } from 'node:timers/promises'
 import { format } from 'node:util'
 import { createEndpoint } from '../../src/index.ts'
 
@@ -25,6 +26,29 @@ process.on('message', async ({ connect, echo }: { readonly connect?: string; rea
     line('failed: %s', (error as Error).message)
   }
 })
+/** Round trips on one stream, one after the other, and on another stream when that one breaks. Logs each hundred of them. */
+async function rally(peer: string): Promise<void> {
+  const times: number[] = []
+  let last = performance.now()
+  for (;;) {
+    try {
+      const { readable, writable } = await endpoint.open(peer, '/echo/1.0')
+      const writer = writable.getWriter()
+      await writer.write(Uint8Array.of(1))
+      for await (const chunk of readable) {
+        times.push(Math.round(performance.now() - last))
+        last = performance.now()
+        if (times.length === 100) line('round trips %j', times.splice(0))
+        await delay(1) // leaves the processors to others
+        await writer.write(chunk.slice())
+      }
+    } catch (error) {
+      line('broken: %s', (error as Error).message)
+      await delay(1)
+    }
+  }
+}
+process.on('message', ({ rally: peer }: { readonly rally?: string }) => void (peer !== undefined && rally(peer)))
 process.on('disconnect', () => process.exit())
 process.send?.({ id: endpoint.id, addresses: endpoint.addresses })
 for await (const addresses of endpoint.addressesWatch) process.send?.({ addresses })

@@ -17,6 +17,9 @@ export interface Peer {
   connect(address: string): void
   /** Sends bytes to a peer and waits until they are back. */
   echo(id: string): Promise<void>
+  /** Keeps the connection to a peer busy from now on, and logs `round trips [ms, …]`. */
+  rally(id: string): void
+  signal(name: NodeJS.Signals): void
   /** Waits until `holds` is true of this peer. */
   until(what: string, holds: (peer: Peer) => boolean, ms?: number): Promise<void>
   /** As `kill -9`. */
@@ -50,6 +53,8 @@ export async function startProgram(lab: Lab, host: string, program: URL, argumen
     },
     lines: known.lines,
     connect: (address) => void child.send({ connect: address }),
+    rally: (id) => void child.send({ rally: id }),
+    signal: (name) => void child.kill(name),
     async echo(id) {
       const before = known.lines.length
       child.send({ echo: id })
