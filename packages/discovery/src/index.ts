@@ -16,6 +16,9 @@
  * @module
  */
 export { createDiscovery } from './discovery.ts'
+export { PeerContext } from './peer-context.ts'
+export { createPeerRoster } from './peer-roster.ts'
+export type { PeerFollower, PeerRoster } from './peer-roster.ts'
 export type {
   About,
   AboutOptions,

@@ -28,7 +28,7 @@ export interface DiscoveryOptions {
   /** What `addTags` takes, from the start. */
   tags?: string | readonly string[]
   /**
-   * How often, at most, the own entry is renewed and catalogs are compared. Default 15 s; durations are 10 ms to 24 h. Keep
+   * How often, at most, this node's entry is renewed and catalogs are compared. Default 15 s; durations are 10 ms to 24 h. Keep
    * it well below `purgeAfter`, or others take this node for gone between two announcements.
    */
   announceInterval?: Duration
@@ -46,7 +46,7 @@ export interface DiscoveryOptions {
   rttProbeInterval?: Duration
   /** Hides peers whose smoothed round-trip time is known and above this. Default: nobody is hidden. */
   maxRtt?: Duration
-  /** What stands in the own entry for people to read. `false`: nothing. */
+  /** What stands in this node's entry for people to read. `false`: nothing. */
   about?: false | AboutOptions
   /**
    * Look on: this node sees the whole catalog, and nobody has it in theirs. It cannot produce, consume or join groups; `inspect` works. Default false.
@@ -140,7 +140,7 @@ export interface MeasureOptions extends WaitOptions {
 }
 
 /**
- * A node's part in finding others and being found. What changes the own entry throws `ERR_INVALID_OPTION` for arguments
+ * A node's part in finding others and being found. What changes this node's entry throws `ERR_INVALID_OPTION` for arguments
  * that are none, `ERR_TOO_LARGE` over a limit of an entry (nothing is changed then) and `ERR_CLOSED` after close; what
  * changes nothing sends nothing.
  */
@@ -210,7 +210,7 @@ export interface Discovery extends AsyncDisposable {
    */
   rtt(peer: PeerId): number | undefined
   /**
-   * Puts a stream or group into the own entry; the answer takes it out again. Counted: the last withdrawal removes it. A hint (of
+   * Puts a stream or group into this node's entry; the returned function takes it out again. Counted: the last withdrawal removes it. A hint (of
    * the first) goes with a group.
    */
   advertise(what: Advertisement): () => void

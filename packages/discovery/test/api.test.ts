@@ -7,8 +7,8 @@ import { author } from './builders.ts'
 import { closeAll, converged, simNetwork, simNode } from './helpers.ts'
 import type { Node } from './helpers.ts'
 
-test('the front door exports one function', () => {
-  expect(Object.keys(front)).toEqual(['createDiscovery'])
+test('the front door exports what nodes and the protocols above need', () => {
+  expect(Object.keys(front)).toEqual(['createDiscovery', 'PeerContext', 'createPeerRoster'])
 })
 
 test.each([

@@ -33,6 +33,19 @@ test('a change of the last moment does not outlive the goodbye', async () => {
   }
 })
 
+test('who joins minutes later hears nothing of wrong clocks, though departures are kept for longer than entries', async () => {
+  await using world = simWorld({ seed: 'late' })
+  const nodes = await simNetwork(world, 3)
+  await converged(world, nodes)
+  const [first, leaver, other] = nodes as [Node, Node, Node]
+  await world.run(leaver.discovery.close())
+  await world.run('304s') // purgeAfter and a part of maxTimeDrift
+  const newcomer = await simNode(world, { bootstrap: first.address })
+  await converged(world, [first, other, newcomer])
+  expect(newcomer.log.filter((line) => line.includes(leaver.id))).toEqual([])
+  await closeAll(world, [first, other, newcomer])
+})
+
 test('it is prompt also right after the departing node was pinged', async () => {
   await using world = simWorld({ seed: 'ping' })
   const nodes = await simNetwork(world, 2)

@@ -3,13 +3,14 @@ import type { PeerId } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { AddressBook } from '../src/logic/address-book.ts'
-import { PersistentMap } from '../src/logic/persistent-map.ts'
 import { Pulls } from '../src/logic/pulls.ts'
 import { wantedNeighbours } from '../src/logic/ring.ts'
 import { RttTable } from '../src/logic/rtt.ts'
-import { CalmCounter, jittered, renewAfter, sample } from '../src/logic/schedule.ts'
+import { CalmCounter, jittered, nextTurn, renewAfter, sample } from '../src/logic/schedule.ts'
 import { clockSkew } from '../src/logic/skew.ts'
+import { catalogChanges, Snapshot } from '../src/logic/snapshot.ts'
 import { keyOf } from '../src/logic/statement.ts'
+import type { Catalog, PeerEntry } from '../src/types.ts'
 import { author, statement } from './builders.ts'
 
 const ids = Array.from({ length: 8 }, (_, i) => author(`peer ${i}`).id)
@@ -44,23 +45,49 @@ describe('round-trip times (RFC 6298, section 2)', () => {
   })
 })
 
-test('PersistentMap is a Map whose old versions stay (property)', () => {
+test('a catalog is a Map whose old versions stay (property)', () => {
+  const entryOf = (peerId: PeerId, updatedAt: number): PeerEntry => ({ peerId, updatedAt }) as PeerEntry
+  const me = entryOf('me' as PeerId, 0)
   const change = fc.tuple(fc.constantFrom(...ids), fc.option(fc.nat(), { nil: undefined }))
+  const inOrder = (entries: Iterable<PeerEntry>): PeerEntry[] => [...entries].sort((a, b) => ascending(a.updatedAt, b.updatedAt))
   fc.assert(
     fc.property(fc.array(fc.array(change, { maxLength: 5 })), (batches) => {
-      let map = PersistentMap.empty<PeerId, number>()
-      const twin = new Map<PeerId, number>()
+      let catalog = Snapshot.alone(me)
+      const twin = new Map<PeerId, PeerEntry>()
       for (const batch of batches) {
-        const [before, old] = [map, [...map.values()]]
-        map = map.with(batch)
-        for (const [key, value] of batch) void (value === undefined ? twin.delete(key) : twin.set(key, value))
-        expect([...before.values()]).toEqual(old)
-        expect(map.size).toBe(twin.size)
-        expect([...map.values()].sort(ascending)).toEqual([...twin.values()].sort(ascending))
-        for (const id of ids) expect(map.get(id)).toBe(twin.get(id))
+        const [before, old, former] = [catalog, [...catalog], new Map(twin)]
+        const changes = batch.map(([id, date]) => [id, date === undefined ? undefined : entryOf(id, date)] as const)
+        catalog = catalog.next(me, changes)
+        for (const [id, entry] of changes) void (entry === undefined ? twin.delete(id) : twin.set(id, entry))
+        expect([...before]).toEqual(old)
+        expect(catalog.size).toBe(twin.size)
+        expect(inOrder(catalog)).toEqual(inOrder(twin.values()))
+        for (const id of ids) expect([catalog.get(id), catalog.has(id)]).toEqual([twin.get(id), twin.has(id)])
+        const changed = ids.filter((id) => former.get(id) !== twin.get(id))
+        expect(catalogChanges(before, catalog).map(({ peerId }) => peerId).sort()).toEqual(changed.toSorted()) // prettier-ignore
       }
     }),
   )
+})
+
+test('catalogChanges tells what is new, changed and gone, also of catalogs that are not ours', () => {
+  const entry = (peerId: PeerId): PeerEntry => ({ peerId }) as PeerEntry
+  const [a, b, newer] = [entry(p0), entry(p1), entry(p1)]
+  const ours = Snapshot.alone(entry(p2)).next(entry(p2), [[p0, a], [p1, b]]) // prettier-ignore
+  const next = ours.next(entry(p2), [[p0, undefined], [p1, newer]]) // prettier-ignore
+  const foreign = ({ me, size }: Catalog, entries: readonly PeerEntry[]): Catalog => {
+    const map = new Map(entries.map((each) => [each.peerId, each]))
+    return { me, size, get: (id) => map.get(id), has: (id) => map.has(id), [Symbol.iterator]: () => map.values() }
+  }
+  const expected = [
+    { peerId: p0, entry: undefined, before: a },
+    { peerId: p1, entry: newer, before: b },
+  ]
+  for (const changes of [catalogChanges(ours, next), catalogChanges(foreign(ours, [a, b]), foreign(next, [newer]))]) {
+    expect(changes).toHaveLength(2)
+    expect(changes).toEqual(expect.arrayContaining(expected))
+  }
+  expect(catalogChanges(next, next)).toEqual([])
 })
 
 describe('neighbours on the ring', () => {
@@ -266,6 +293,29 @@ describe('schedules', () => {
     expect(renewAfter(15, 300, 30)).toBe(90)
     expect(renewAfter(15, 300, 1000)).toBe(150)
     expect(renewAfter(500, 300, 1000)).toBe(500)
+  })
+
+  test('large networks renew together: twice in a lifetime, up to 8 nodes at one moment', () => {
+    const [interval, purgeAfter, period] = [15_000, 300_000, 150_000]
+    for (const peers of [50, 64, 640]) {
+      const moments = new Map<number, number>()
+      for (let i = 0; i < peers; i++) {
+        const updatedAt = 1_000_000_000 + i * 137
+        const turn = nextTurn(updatedAt, interval, purgeAfter, peers, i / peers) as number
+        expect(turn - updatedAt).toBeGreaterThanOrEqual(period / 4)
+        expect(turn - updatedAt).toBeLessThanOrEqual(1.25 * period)
+        expect(nextTurn(turn, interval, purgeAfter, peers, i / peers)).toBeCloseTo(turn + period)
+        const moment = Math.round(turn) % period
+        moments.set(moment, (moments.get(moment) ?? 0) + 1)
+      }
+      expect(moments.size).toBe(Math.ceil(peers / 8))
+      expect(Math.max(...moments.values())).toBeLessThanOrEqual(8)
+    }
+  })
+
+  test('small networks and long intervals have no turns', () => {
+    expect(nextTurn(0, 15, 300, 10, 0)).toBeUndefined()
+    expect(nextTurn(0, 60, 300, 1000, 0)).toBeUndefined()
   })
 
   test('catalogs are compared less and less often while there are no news', () => {

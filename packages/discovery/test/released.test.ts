@@ -65,3 +65,18 @@ test.each([1, 2, 3, 4, 5])(
     }
   },
 )
+
+test('in a large network entries are renewed long before they expire, those of current nodes at few moments', async () => {
+  await using world = simWorld({ seed: 'renewals' })
+  const nodes = await mixed(world, 30)
+  for (let minute = 0; minute < 6; minute++) {
+    await world.run('1m')
+    for (const { discovery, endpoint } of nodes) {
+      const { value } = discovery.catalog
+      expect(value.size).toBe(29)
+      for (const { updatedAt } of value) expect(endpoint.clock.now() - updatedAt).toBeLessThan(200_000)
+    }
+  }
+  const moments = new Set(nodes.filter(({ isOld }) => !isOld).map(({ discovery }) => discovery.me.updatedAt))
+  expect(moments.size).toBeLessThanOrEqual(4)
+})

@@ -1,18 +1,19 @@
 import { MosaikError, sleep } from '@mosaik/core'
 import type { Endpoint, GossipTopic, GossipVerdict, PeerId } from '@mosaik/core'
-import { jittered, renewAfter } from '../logic/schedule.ts'
+import { placeOnRing } from '../logic/ring.ts'
+import { jittered, nextTurn, renewAfter } from '../logic/schedule.ts'
+import { keyOf } from '../logic/statement.ts'
 import type { Head, Statement } from '../logic/statement.ts'
-import { detailsId } from '../wire/details.ts'
 import { MAX_ANNOUNCED_BYTES } from '../wire/limits.ts'
 import { announceTopic } from '../wire/protocols.ts'
-import { decodeAnnouncement, encodeAnnouncement } from '../wire/statement.ts'
+import { decodeAnnouncement, encodeAnnouncement, isOf } from '../wire/statement.ts'
 import type { WireStatement } from '../wire/statement.ts'
 import type { NodeContext } from './context.ts'
 import { follow } from './follow.ts'
 
-/** Whatever the jitter, the own entry is not announced more often than this by the clock alone. */
+/** Whatever the jitter, this node's entry is not announced more often than this by the clock alone. */
 const MIN_TICK_MS = 5
-/** Changes of the own entry are announced at once, but not more often than this: who toggles a tag in a loop does not fill all gossip. */
+/** Changes of this node's entry are announced at once, but not more often than this: who toggles a tag in a loop does not fill all gossip. */
 const GAP_MS = 100
 
 /**
@@ -31,16 +32,20 @@ export class Announcer {
   readonly #node: NodeContext
   readonly #topic: GossipTopic
   #known: ReadonlySet<PeerId> = new Set()
-  /** Monotonic time of the latest announcement of the own entry, the one that is due included. */
+  /** Monotonic time of the latest announcement of this node's entry, the one that is due included. */
   #ownAt = Number.NEGATIVE_INFINITY
+  readonly #place: number
+  #cancelTurn = (): void => {}
   /** Details that have gone along: renewals do without. */
   #told: string | undefined
 
   constructor(node: NodeContext) {
     const { endpoint } = node
     this.#node = node
+    this.#place = placeOnRing(keyOf(endpoint.id))
     this.#topic = join(endpoint, (data, from) => this.#receive(data, from))
     node.scope.add(() => this.#topic.leave())
+    node.scope.add(() => this.#cancelTurn())
   }
 
   get neighbours(): ReadonlySet<PeerId> {
@@ -93,7 +98,7 @@ export class Announcer {
         return 'accept'
       case 'taken':
       case 'same': // learned another way already; others may not have it yet
-        return details === null || head?.details === detailsId(details) ? 'accept' : this.#falseDetails()
+        return details === null || isOf(head as Head, details) ? 'accept' : this.#falseDetails()
       case 'invalid':
         return 'reject'
       case 'older':
@@ -124,15 +129,28 @@ export class Announcer {
 
   async #tick(signal: AbortSignal): Promise<void> {
     const { clock, prng } = this.#node.endpoint
-    const { announceInterval, announceJitter, purgeAfter } = this.#node.config
+    const { announceInterval, announceJitter } = this.#node.config
     for (;;) {
       await sleep(clock, Math.max(MIN_TICK_MS, jittered(announceInterval, announceJitter, prng)), { signal })
-      const age = clock.now() - this.#node.keeper.own.version.updatedAt
-      // Due before the next tick would come too late. Negative after the clock was set back: then it is due, too.
-      const due = renewAfter(announceInterval, purgeAfter, this.#node.keeper.store.livePeers) - announceInterval
-      if (age >= due || age < 0) this.#renew()
+      this.#renewInTime()
       this.onTick()
     }
+  }
+
+  /** Renews this node's entry if it is time, or waits for the moment at which everybody does. */
+  #renewInTime(): void {
+    this.#cancelTurn()
+    const { config, endpoint, keeper } = this.#node
+    const { announceInterval: interval, purgeAfter } = config
+    const { livePeers } = keeper.store
+    const { updatedAt } = keeper.own.version
+    const now = endpoint.clock.now()
+    const turn = nextTurn(updatedAt, interval, purgeAfter, livePeers, this.#place)
+    // Without a turn: due before the next tick would come too late.
+    const wait = (turn ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
+    // Negative after the clock was set back: then it is due, too.
+    if (wait <= 0 || now < updatedAt) this.#renew()
+    else if (turn !== undefined && wait <= 2 * interval) this.#cancelTurn = endpoint.clock.after(wait, () => this.#renewInTime())
   }
 
   #renew(): void {

@@ -45,6 +45,8 @@ export class Connector {
   /** Connected peers that nothing here needed when last looked at. */
   #idle: ReadonlySet<PeerId> = new Set()
   #planned = false
+  /** Whom this node wanted as neighbours, and of whom it chose: everybody is looked at for that. */
+  #lastWanted: { readonly census: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] } | undefined
   /** Cancels the timer for the next time at which neighbours are chosen anew. */
   #retry: () => void = () => {}
 
@@ -69,7 +71,6 @@ export class Connector {
 
   start(): void {
     this.#node.scope.add(() => this.#retry())
-    this.#node.scope.spawn((signal) => follow(this.#node.keeper.catalog, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => follow(this.#node.endpoint.connections, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => this.#redial(signal))
     for (const address of this.#lost().bootstrap) this.#dialler.dial(address)
@@ -156,9 +157,15 @@ export class Connector {
     this.#idle = new Set(idle)
   }
 
-  #wanted(now: number): PeerId[] {
+  #wanted(now: number): readonly PeerId[] {
+    const connected = this.#node.endpoint.connections.value
+    const { census } = this.#node.keeper.store
+    const last = this.#lastWanted
+    if (last !== undefined && this.#failed.size === 0 && last.census === census && last.connected === connected) return last.wanted
     const isAvoided = (peer: PeerId): boolean => (this.#failed.get(peer)?.until ?? 0) > now
-    return wantedNeighbours(this.#selfKey, this.#peers(), isAvoided, this.#node.endpoint.connections.value)
+    const wanted = wantedNeighbours(this.#selfKey, this.#peers(), isAvoided, connected)
+    this.#lastWanted = this.#failed.size === 0 ? { census, connected, wanted } : undefined
+    return wanted
   }
 
   #plan(): void {
@@ -187,7 +194,7 @@ export class Connector {
         await sleep(clock, pause, { signal })
         if (!this.#lonely.value) break
         const { bootstrap, known, heardOf } = this.#lost()
-        const others = [...heardOf, ...this.#peers().map(({ peerId }) => peerId)]
+        const others = [...heardOf, ...Array.from(this.#peers(), ({ peerId }) => peerId)]
         for (const to of [...bootstrap, ...sample(known, KNOWN_PER_ROUND, prng), ...sample(others, KNOWN_PER_ROUND, prng)])
           this.#dialler.dial(to)
       }
@@ -195,12 +202,10 @@ export class Connector {
   }
 
   /** Everyone in the catalog. */
-  #peers(): RingPeer[] {
+  *#peers(): Generator<RingPeer> {
     const { endpoint, keeper } = this.#node
-    const peers: RingPeer[] = []
     for (const { key, entry } of keeper.store.held())
-      if (entry !== undefined && entry.peerId !== endpoint.id) peers.push({ key, peerId: entry.peerId })
-    return peers
+      if (entry !== undefined && entry.peerId !== endpoint.id) yield { key, peerId: entry.peerId }
   }
 
   /** Where somebody may be who is missing: from the catalog, and for a lonely node also from its neighbours. */

@@ -5,14 +5,12 @@ import { compareVersions } from '../logic/statement.ts'
 import type { EncodedDetails, Head } from '../logic/statement.ts'
 import { decodeDetailsOf, decodeHead, verifyHead } from '../wire/statement.ts'
 import type { DecodedHead, WireHead } from '../wire/statement.ts'
-import { toHex } from '../wire/hex.ts'
 import type { Keeper } from './keeper.ts'
 import type { Meters, Refusal } from './meters.ts'
 
 /** Two nodes that use one key would otherwise overtake each other without end. */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
-const MAX_GENUINE = 4096
 
 /**
  * What became of a statement: it was taken; it was known; it is overtaken; it is genuine and newer, but its details are
@@ -37,8 +35,6 @@ export class Intake {
   readonly #log: Logger
   /** Peers whose untimely entries have been reported. */
   readonly #warned = new Set<PeerId>()
-  /** Heads whose signature has been checked and whose details are still missing. */
-  readonly #genuine = new Set<string>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
   /** The latest date at which another run of this key was seen, while it is later than the own one. */
   #contested: number | undefined
@@ -93,8 +89,11 @@ export class Intake {
         return this.#own(head)
       case 'full':
         return this.#refuse('full')
-      case 'future':
       case 'stale':
+        // Departures are kept, and passed on, for longer than entries: an old one shows no wrong clock.
+        if (head.details !== undefined) this.#reportUntimely(head)
+        return this.#refuse(verdict)
+      case 'future':
         this.#reportUntimely(head)
         return this.#refuse(verdict)
       case 'new':
@@ -104,9 +103,7 @@ export class Intake {
   }
 
   #admit(head: Head, details: Uint8Array | null): Outcome {
-    const outcome = this.#isGenuine(head) ? this.#take(head, details) : this.#invalid('signature')
-    if (outcome === 'unfetched') this.#remember(head)
-    return outcome
+    return verifyHead(head) ? this.#take(head, details) : this.#invalid('signature')
   }
 
   #take(head: Head, bytes: Uint8Array | null): Outcome {
@@ -125,7 +122,8 @@ export class Intake {
     }
     const change = this.#keeper.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    if (details !== undefined && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
+    // A renewal has the addresses that the endpoint knows already.
+    if (details !== undefined && details !== known && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#keeper.commit(change)
     this.onTaken(head, known?.id !== head.details)
     return 'taken'
@@ -139,7 +137,7 @@ export class Intake {
     if (!verifyHead(head)) return this.#invalid('signature')
     if (this.#contested === undefined) {
       this.#log.warn(
-        'somebody shows an entry of this node that is %d ms newer than its own: the clock was set back, or another node uses the same key',
+        'a peer has an entry of this node that is %d ms newer than its own: the clock was set back, or another node uses the same key',
         head.updatedAt - own.updatedAt,
       )
     }
@@ -168,23 +166,10 @@ export class Intake {
     return true
   }
 
-  /** A head is often seen twice: announced, then fetched. Checking its signature is what costs most here. */
-  #isGenuine(head: Head): boolean {
-    return this.#genuine.delete(fingerprint(head)) || verifyHead(head)
-  }
-
   /** A known head under another signature must not be passed on as if it had been checked. */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#keeper.store.get(peerId)?.statement.head.signature
     return known !== undefined && compareBytes(known, signature) === 0
-  }
-
-  #remember(head: Head): void {
-    this.#genuine.add(fingerprint(head))
-    for (const oldest of this.#genuine) {
-      if (this.#genuine.size <= MAX_GENUINE) break
-      this.#genuine.delete(oldest)
-    }
   }
 
   #refuse(reason: Refusal): Outcome {
@@ -197,9 +182,4 @@ export class Intake {
     this.#log.debug('refused a statement: %s', MosaikError.is(error) ? error.message : reason)
     return 'invalid'
   }
-}
-
-/** Another signature of the same head is another thing: it would be passed on. */
-function fingerprint(head: Head): string {
-  return head.id + toHex(head.signature)
 }

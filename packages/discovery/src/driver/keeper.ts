@@ -18,7 +18,7 @@ import type { Meters } from './meters.ts'
 const RTT_LIFETIMES = 4
 
 /**
- * Owns what is known: the store, the own entry and the round-trip times. Everything that changes them passes here and
+ * Owns what is known: the store, this node's entry and the round-trip times. Everything that changes them passes here and
  * becomes events at once, and one new picture of the catalog per turn.
  */
 export class Keeper {
@@ -27,7 +27,7 @@ export class Keeper {
   readonly rtts: RttTable
   readonly mark: UniqueId
   readonly events: Broadcast<Change>
-  /** Called at the end of a turn in which the own entry changed. */
+  /** Called at the end of a turn in which this node's entry changed. */
   onOwnChange: () => void = () => {}
   /** Called when a peer's entry expired: it may still be out there. */
   onLost: (entry: PeerEntry) => void = () => {}
@@ -97,7 +97,7 @@ export class Keeper {
     return this.#sign(undefined)
   }
 
-  /** Runs a change of the own entry that answers whether anything changed; if so, it is shown and announced. */
+  /** Runs a change of this node's entry that answers whether anything changed; if so, it is shown and announced. */
   changeOwn(change: (own: OwnEntry, now: number) => boolean): void {
     if (this.#hasLeft || !change(this.own, this.#endpoint.clock.now())) return
     this.#ownChanged = true

@@ -95,12 +95,13 @@ export class Lookout {
     this.#cancelAlone = undefined
     if (!this.#isCutOff) return
     this.#isCutOff = false
-    this.#markAll((key) => this.#losses.believed(key)?.since)
+    for (const { key, entry } of [...this.#node.keeper.store.held()])
+      if (entry !== undefined && this.#losses.believed(key) === undefined) this.#node.keeper.markUnreachable(entry.peerId, undefined)
   }
 
   /** A statement was taken. */
   arrived({ peerId }: Head): void {
-    const key = keyOf(peerId)
+    const key = this.#node.keeper.store.get(peerId)?.key ?? keyOf(peerId)
     if (!this.#losses.arrived(key)) return
     this.#messenger.spread([key])
     this.#arm()
@@ -158,9 +159,9 @@ export class Lookout {
     // A node of the first release cannot object: what this one has seen itself is all that counts.
     if (statement === undefined) return void keeper.markUnreachable(peer, since)
     log.debug('the connection to %s is lost, and it cannot be dialled', peer)
-    this.#losses.forget(key)
-    this.#losses.add({ key, statement: abbreviated(statement), since }, this.#now())
-    this.#messenger.spread([key])
+    // Of the many that may have been connected to it the first one tells.
+    if (this.#losses.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#messenger.spread([key])
+    else if (this.#losses.believed(key) !== undefined) this.#mark(key, since)
     this.#arm()
   }
 
@@ -209,33 +210,25 @@ export class Lookout {
 
   #mark(key: string, since: number): void {
     const { endpoint, keeper, log } = this.#node
-    const head = keeper.store.byKey(key)?.statement.head
-    if (head === undefined) return
+    const entry = keeper.store.byKey(key)?.entry
+    if (entry === undefined || entry.unreachableSince !== undefined) return
     // Whatever the reporter's clock says: not before the peer spoke last, and not in the future.
-    const at = Math.floor(Math.min(Math.max(since, head.updatedAt), endpoint.clock.now()))
-    if (!keeper.markUnreachable(head.peerId, at)) return
-    log.info(
-      '%s has been unreachable for %d s, and stays in the catalog meanwhile',
-      head.peerId,
-      Math.round((endpoint.clock.now() - at) / 1000),
-    )
+    const now = endpoint.clock.now()
+    const at = Math.floor(Math.min(Math.max(since, entry.updatedAt), now))
+    keeper.markUnreachable(entry.peerId, at)
+    if (!this.#isCutOff) log.info('%s has been unreachable for %d s', entry.peerId, Math.round((now - at) / 1000))
   }
 
   /** Without any neighbour this node has to say for itself that nobody can be reached, when that lasts. */
   #loseAll(): void {
     if (this.#joinedAt === undefined || this.#cancelAlone !== undefined) return
     const { clock } = this.#node.endpoint
-    const since = Math.floor(clock.now())
+    const since = clock.now()
     this.#cancelAlone = clock.after(RETURN_MS + OBJECTION_MS, () => {
       this.#isCutOff = true
-      this.#markAll((key) => this.#losses.believed(key)?.since ?? since)
+      this.#node.log.info('this node is cut off: it reaches none of the %d others', this.#node.keeper.store.livePeers)
+      for (const { key } of [...this.#node.keeper.store.held()]) if (key !== this.#selfKey) this.#mark(key, since)
     })
-  }
-
-  #markAll(sinceOf: (key: string) => number | undefined): void {
-    const { endpoint, keeper } = this.#node
-    for (const { key, entry } of [...keeper.store.held()])
-      if (entry !== undefined && entry.peerId !== endpoint.id) keeper.markUnreachable(entry.peerId, sinceOf(key))
   }
 
   #isConnected(key: string): boolean {

@@ -1,11 +1,11 @@
-import { createAllowance, CloseReasons, createLink, deadline, MosaikError, sleep } from '@mosaik/core'
+import { CloseReasons, createAllowance, createInboundGate, createLink, deadline, MosaikError, sleep } from '@mosaik/core'
 import type { Allowance, ByteStream, GossipTopic, GossipVerdict, PeerId } from '@mosaik/core'
 import type { ReportedLoss } from '../logic/losses.ts'
 import { MAX_LOSSES_TOLD } from '../wire/limits.ts'
 import { decodeLosses, encodeLosses, MAX_LOSS_MESSAGE_BYTES } from '../wire/losses.ts'
 import { LOSS_PROTOCOL, lossTopic } from '../wire/protocols.ts'
 import type { NodeContext } from './context.ts'
-import { InboundGate, turnAway } from './inbound.ts'
+import { turnAway } from './inbound.ts'
 
 const INBOUND = { total: 128, perPeer: 4 }
 /** What happens at one moment is told in one message. */
@@ -25,7 +25,7 @@ export class LossMessenger {
   /** Neighbours that do not speak the protocol: of the first release. */
   readonly #mute = new Set<PeerId>()
   readonly #taken = new Map<PeerId, Allowance>()
-  readonly #gate = new InboundGate(INBOUND)
+  readonly #gate = createInboundGate(INBOUND)
   readonly #topic: GossipTopic
 
   /** `report` gives those of these losses that still hold. */

@@ -1,4 +1,4 @@
-import { componentLogger, createScope, isPeerId, MosaikError, splitAddress } from '@mosaik/core'
+import { componentLogger, createClosing, createScope, isPeerId, MosaikError, splitAddress } from '@mosaik/core'
 import type { Endpoint, PeerId, Scope } from '@mosaik/core'
 import type { DiscoveryConfig } from '../config.ts'
 import { PING_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
@@ -32,7 +32,7 @@ export class DiscoveryNode {
   readonly #lookout: Lookout
   readonly #meeting: Meeting
   #serving = false
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(endpoint: Endpoint, config: DiscoveryConfig) {
     const log = componentLogger(endpoint.logger, 'mosaik:discovery')
@@ -63,7 +63,7 @@ export class DiscoveryNode {
   async start(): Promise<void> {
     const { endpoint, config, log } = this.#node
     if (config.announceInterval * (1 + config.announceJitter) >= config.purgeAfter)
-      log.warn('announceInterval is so long that peers with a purgeAfter like the one here take this node for gone in between')
+      log.warn('announceInterval is too long for purgeAfter: peers with the same options remove this node between two announcements')
     this.#serve(SYNC_PROTOCOL, (stream) => this.#syncer.accept(stream))
     this.#serve(PING_PROTOCOL, (stream) => this.pinger.accept(stream))
     this.#lookout.start((protocol, accept) => this.#serve(protocol, accept))
@@ -87,8 +87,7 @@ export class DiscoveryNode {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    return this.#closing.run(() => this.#close())
   }
 
   async #close(): Promise<void> {
@@ -104,6 +103,7 @@ export class DiscoveryNode {
     keeper.onOwnChange = () => announcer.announceOwn()
     keeper.onLost = (entry) => connector.lostSight(entry.peerId, entry.addresses)
     keeper.onChange = (change) => {
+      if (change.type !== 'updated') connector.changed() // most changes are renewals, and a plan looks at everyone
       if (change.type === 'discovered') pinger.discovered(change.entry.peerId)
       if (change.type !== 'departed') return
       pinger.departed(change.peerId)
@@ -148,7 +148,7 @@ export class DiscoveryNode {
     try {
       this.keeper.changeOwn((own, now) => own.setAddresses(addresses.slice(0, MAX_ADDRESSES), now))
     } catch (error) {
-      this.#node.log.warn('the own entry keeps its old addresses: %s', error instanceof Error ? error.message : error)
+      this.#node.log.warn("this node's entry keeps its old addresses: %s", error instanceof Error ? error.message : error)
     }
   }
 }

@@ -1,11 +1,11 @@
-import { abortable, CloseReasons, createLink, deadline, MosaikError, sleep } from '@mosaik/core'
+import { abortable, CloseReasons, createInboundGate, createLink, deadline, MosaikError, sleep } from '@mosaik/core'
 import type { ByteStream, PeerId } from '@mosaik/core'
 import { jittered } from '../logic/schedule.ts'
 import { MAX_PING_BYTES, MAX_PINGS } from '../wire/limits.ts'
 import { PING_PROTOCOL } from '../wire/protocols.ts'
 import type { MeasureOptions } from '../types.ts'
 import type { NodeContext } from './context.ts'
-import { InboundGate, turnAway } from './inbound.ts'
+import { turnAway } from './inbound.ts'
 
 const INBOUND = { total: 128, perPeer: 2 }
 /** An inbound ping link may last this long. */
@@ -19,7 +19,7 @@ const NOTHING = new Uint8Array(0)
 /** Answers pings, and measures round-trip times of those peers that somebody wants to know them of. */
 export class Pinger {
   readonly #node: NodeContext
-  readonly #gate = new InboundGate(INBOUND)
+  readonly #gate = createInboundGate(INBOUND)
   /** Peers whose round-trip time was asked for. */
   readonly #interesting = new Set<PeerId>()
   readonly #inFlight = new Map<PeerId, Promise<number | undefined>>()

@@ -1,4 +1,4 @@
-import { abortable, CloseReasons, deadline, MosaikError, sleep } from '@mosaik/core'
+import { abortable, CloseReasons, createInboundGate, deadline, MosaikError, sleep } from '@mosaik/core'
 import type { ByteStream, CloseReason, PeerId } from '@mosaik/core'
 import type { Wanted } from '../logic/delta.ts'
 import type { Statement } from '../logic/statement.ts'
@@ -7,7 +7,7 @@ import type { NodeContext } from './context.ts'
 import { Conversation, explain, reasonFor } from './conversation.ts'
 import { Exchange } from './exchange.ts'
 import type { ExchangeHooks } from './exchange.ts'
-import { InboundGate, turnAway } from './inbound.ts'
+import { turnAway } from './inbound.ts'
 
 /** A whole exchange, however much there is to say. */
 const EXCHANGE_MS = 60_000
@@ -27,7 +27,7 @@ export class Syncer {
   onCompared: (peer: PeerId, news: number) => void = () => {}
   readonly #node: NodeContext
   readonly #exchange: Exchange
-  readonly #gate = new InboundGate(INBOUND)
+  readonly #gate = createInboundGate(INBOUND)
   readonly #running = new Map<PeerId, Run>()
   #asked = 0
 

@@ -1,10 +1,14 @@
-import { deriveId, toBytes } from '@mosaik/core'
+import { deriveId, toBytes, uniqueId } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
+import { Recent } from './recent.ts'
 
 /** Keys are spread over this many buckets by their first byte. */
 export const BUCKETS = 256
 /** Bytes of one bucket's hash. */
 export const BUCKET_HASH_BYTES = 8
+const ROOT_DOMAIN = uniqueId('mosaik/discovery/catalog/1')
+const BUCKET_DOMAIN = uniqueId('mosaik/discovery/bucket/1')
+const hashes = new Recent<Uint8Array>(1024)
 
 /**
  * What a catalog holds, in two sizes: one root hash (equal catalogs need no more), and a hash per bucket that says
@@ -52,7 +56,7 @@ class BucketDigest implements CatalogDigest {
   }
 
   root(): UniqueId {
-    this.#root ??= deriveId('mosaik/discovery/catalog/1', this.hashes())
+    this.#root ??= deriveId(ROOT_DOMAIN, this.hashes())
     return this.#root
   }
 
@@ -92,7 +96,6 @@ export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
 function hashBucket(bucket: ReadonlyMap<string, UniqueId>): Uint8Array {
   if (bucket.size === 0) return new Uint8Array(BUCKET_HASH_BYTES)
   const keys = [...bucket.keys()].sort()
-  const ids = new Uint8Array(keys.length * 32)
-  for (const [i, key] of keys.entries()) ids.set(toBytes(bucket.get(key) as UniqueId), i * 32)
-  return toBytes(deriveId('mosaik/discovery/bucket/1', ids)).subarray(0, BUCKET_HASH_BYTES)
+  const ids = keys.map((key) => bucket.get(key)).join('')
+  return hashes.get(ids) ?? hashes.add(ids, toBytes(deriveId(BUCKET_DOMAIN, Buffer.from(ids, 'hex'))).subarray(0, BUCKET_HASH_BYTES))
 }

@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { NetworkId, PeerId, UniqueId } from '@mosaik/core'
 import type { About, PeerEntry } from '../types.ts'
-import type { Details } from './statement.ts'
+import type { Details, Head } from './statement.ts'
 
 interface EntryParts {
   readonly peerId: PeerId
@@ -29,6 +29,16 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
     signed: parts.signed,
     hasTag: (text: string) => tags.has(uniqueId(text)),
   })
+}
+
+/** By the head that says them: nodes of one process show the same ones. */
+const entries = new WeakMap<Head, PeerEntry>()
+
+/** What a peer has signed, as users see it. */
+export function signedEntry(head: Head, networkId: NetworkId, details: Details): PeerEntry {
+  let entry = entries.get(head)
+  if (entry === undefined) entries.set(head, (entry = createEntry({ ...head, networkId, signed: true }, details)))
+  return entry
 }
 
 /** Details whose parts are frozen and free of duplicates. */

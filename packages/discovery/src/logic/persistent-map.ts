@@ -1,4 +1,10 @@
-const BUCKETS = 256
+/** Buckets, and groups of buckets: a change copies one of each. */
+const WIDTH = 16
+
+type Bucket<K, V> = ReadonlyMap<K, V>
+type Group<K, V> = readonly (Bucket<K, V> | undefined)[]
+
+const NO_GROUP: Group<never, never> = new Array<undefined>(WIDTH).fill(undefined)
 
 /**
  * An immutable map from peer ids: a new version costs what has changed, not what is in it. Iterates in an order of
@@ -6,49 +12,77 @@ const BUCKETS = 256
  */
 export class PersistentMap<K extends string, V> {
   readonly size: number
-  readonly #buckets: readonly (ReadonlyMap<K, V> | undefined)[]
+  readonly #groups: readonly Group<K, V>[]
 
-  private constructor(buckets: readonly (ReadonlyMap<K, V> | undefined)[], size: number) {
-    this.#buckets = buckets
+  private constructor(groups: readonly Group<K, V>[], size: number) {
+    this.#groups = groups
     this.size = size
   }
 
   static empty<K extends string, V>(): PersistentMap<K, V> {
-    return new PersistentMap<K, V>(new Array<undefined>(BUCKETS).fill(undefined), 0)
+    return new PersistentMap<K, V>(new Array<Group<K, V>>(WIDTH).fill(NO_GROUP), 0)
   }
 
   get(key: K): V | undefined {
-    return this.#buckets[bucketOf(key)]?.get(key)
+    const place = placeOf(key)
+    return this.#groups[groupOf(place)]?.[bucketOf(place)]?.get(key)
   }
 
   /** This map with these changes; undefined removes. */
   with(changes: Iterable<readonly [K, V | undefined]>): PersistentMap<K, V> {
-    const buckets = [...this.#buckets]
+    const groups = [...this.#groups]
     const copied = new Map<number, Map<K, V>>()
     let size = this.size
     for (const [key, value] of changes) {
-      const at = bucketOf(key)
-      let bucket = copied.get(at)
+      const place = placeOf(key)
+      let bucket = copied.get(place)
       if (bucket === undefined) {
-        bucket = new Map(buckets[at])
-        copied.set(at, bucket)
-        buckets[at] = bucket
+        const group = [...(groups[groupOf(place)] as Group<K, V>)]
+        bucket = new Map(group[bucketOf(place)])
+        copied.set(place, bucket)
+        group[bucketOf(place)] = bucket
+        groups[groupOf(place)] = group
       }
       size -= bucket.size
       if (value === undefined) bucket.delete(key)
       else bucket.set(key, value)
       size += bucket.size
     }
-    return new PersistentMap(buckets, size)
+    return new PersistentMap(groups, size)
+  }
+
+  /** Tells where this map and an earlier version of it differ: the key, the value here, and the value there. */
+  since(before: PersistentMap<K, V>, tell: (key: K, value: V | undefined, former: V | undefined) => void): void {
+    for (let g = 0; g < WIDTH; g++) {
+      const group = this.#groups[g] as Group<K, V>
+      const former = before.#groups[g] as Group<K, V>
+      if (group === former) continue
+      for (let b = 0; b < WIDTH; b++) if (group[b] !== former[b]) compare(group[b], former[b], tell)
+    }
   }
 
   *values(): Generator<V, void, undefined> {
-    for (const bucket of this.#buckets) if (bucket !== undefined) yield* bucket.values()
+    for (const group of this.#groups) for (const bucket of group) if (bucket !== undefined) yield* bucket.values()
   }
 }
 
-/** Peer ids are hashes of a kind in base58: their last characters spread well enough. */
-function bucketOf(key: string): number {
-  const { length } = key
-  return (key.charCodeAt(length - 1) * 59 + key.charCodeAt(length - 2) * 7 + key.charCodeAt(length - 3)) & (BUCKETS - 1)
+function compare<K, V>(
+  here: Bucket<K, V> | undefined,
+  there: Bucket<K, V> | undefined,
+  tell: (key: K, value: V | undefined, former: V | undefined) => void,
+): void {
+  for (const [key, value] of here ?? []) {
+    const former = there?.get(key)
+    if (former !== value) tell(key, value, former)
+  }
+  for (const [key, former] of there ?? []) if (here?.has(key) !== true) tell(key, undefined, former)
 }
+
+/** Peer ids are hashes of a kind in base58: their last characters spread well enough. */
+function placeOf(key: string): number {
+  const { length } = key
+  return (key.charCodeAt(length - 1) * 59 + key.charCodeAt(length - 2) * 7 + key.charCodeAt(length - 3)) & (WIDTH * WIDTH - 1)
+}
+
+const groupOf = (place: number): number => place >> 4
+const bucketOf = (place: number): number => place & (WIDTH - 1)

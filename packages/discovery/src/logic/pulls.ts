@@ -82,6 +82,7 @@ export class Pulls {
 
   /** A statement has been taken, from wherever it came. */
   arrived(head: Head): void {
+    if (this.#wants.size === 0) return
     const key = keyOf(head.peerId)
     const want = this.#wants.get(key)
     if (want !== undefined && compareVersions(head, want.head) >= 0) this.#wants.delete(key)

@@ -29,19 +29,33 @@ export function wantedNeighbours(
   connected: ReadonlySet<PeerId>,
 ): PeerId[] {
   const self = placeOf(selfKey)
-  const candidates = [...peers]
-    .filter(({ peerId }) => !avoid(peerId))
-    .map(({ peerId, key }) => ({ peerId, distance: distanceFrom(self, key) }))
-    .sort((a, b) => a.distance - b.distance || (a.peerId < b.peerId ? -1 : 1))
-  const far = (digits: number): PeerId | undefined => {
-    const reach = NEAR + (placeOf(selfKey.slice(digits)) / RING) * (RING - 2 * NEAR)
-    return candidates.find(({ distance }) => distance >= reach)?.peerId
+  const candidates: PeerId[] = []
+  const distances: number[] = []
+  for (const { peerId, key } of peers) {
+    if (avoid(peerId)) continue
+    candidates.push(peerId)
+    distances.push((placeOf(key) - self + RING) % RING)
   }
-  const [next, second] = candidates
+  /** The nearest one that is at least so far away. Not sorted: every node looks after each change of the catalog. */
+  const nearest = (least: number, except?: PeerId): PeerId | undefined => {
+    let best = Number.POSITIVE_INFINITY
+    let found: PeerId | undefined
+    for (let i = 0; i < distances.length; i++) {
+      const distance = distances[i] as number
+      const peerId = candidates[i] as PeerId
+      if (distance < least || distance > best || peerId === except) continue
+      if (distance === best && found !== undefined && found < peerId) continue
+      best = distance
+      found = peerId
+    }
+    return found
+  }
+  const far = (digits: number): PeerId | undefined => nearest(NEAR + (placeOf(selfKey.slice(digits)) / RING) * (RING - 2 * NEAR))
+  const next = nearest(0)
   if (next === undefined) return []
-  const wanted = new Set([next.peerId])
-  let count = connected.size + (connected.has(next.peerId) ? 0 : 1)
-  for (const peer of [far(PLACE_DIGITS), second?.peerId, far(2 * PLACE_DIGITS)]) {
+  const wanted = new Set([next])
+  let count = connected.size + (connected.has(next) ? 0 : 1)
+  for (const peer of [far(PLACE_DIGITS), nearest(0, next), far(2 * PLACE_DIGITS)]) {
     if (peer === undefined || wanted.has(peer)) continue
     const isThere = connected.has(peer)
     if (isThere ? count > MANY : count >= ENOUGH) continue
@@ -51,10 +65,11 @@ export function wantedNeighbours(
   return [...wanted]
 }
 
-function placeOf(key: string): number {
-  return Number.parseInt(key.slice(0, PLACE_DIGITS), 16)
+/** Where a key stands on the ring, 0 to 1. */
+export function placeOnRing(key: string): number {
+  return placeOf(key) / RING
 }
 
-function distanceFrom(place: number, key: string): number {
-  return (placeOf(key) - place + RING) % RING
+function placeOf(key: string): number {
+  return Number.parseInt(key.slice(0, PLACE_DIGITS), 16)
 }

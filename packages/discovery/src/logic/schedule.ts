@@ -4,6 +4,8 @@ import type { Prng } from '@mosaik/core'
 const PEERS_AT_FULL_RATE = 5
 /** An entry is renewed at least this many times before it would become stale, whatever the size of the network. */
 const RENEWALS_PER_LIFETIME = 2
+/** So many nodes renew their entries at one moment. Were they more, others would notice how long those take to be checked. */
+const TOGETHER = 8
 
 /** Uniform in `ms` × [1 − jitter, 1 + jitter]. */
 export function jittered(ms: number, jitter: number, prng: Prng): number {
@@ -11,12 +13,26 @@ export function jittered(ms: number, jitter: number, prng: Prng): number {
 }
 
 /**
- * How old the own entry may become before it is announced afresh, ms: one interval in small networks, longer in
+ * How old this node's entry may become before it is announced afresh, ms: one interval in small networks, longer in
  * large ones, so that what everyone hears does not grow with the square of the network.
  */
 export function renewAfter(interval: number, purgeAfter: number, peers: number): number {
   const stretched = interval * Math.max(1, peers / PEERS_AT_FULL_RATE)
   return Math.max(interval, Math.min(stretched, purgeAfter / RENEWALS_PER_LIFETIME))
+}
+
+/**
+ * The moment at which a node of a large network renews its entry after `updatedAt`, by the wall clock, ms. There all entries are renewed twice in their
+ * lifetime, up to 8 at once: what is said at one moment travels together, and wakes an idle process once. Undefined in smaller networks. `place` tells
+ * the nodes apart, 0 to 1.
+ */
+export function nextTurn(updatedAt: number, interval: number, purgeAfter: number, peers: number, place: number): number | undefined {
+  const period = purgeAfter / RENEWALS_PER_LIFETIME
+  if (interval > period / 4 || renewAfter(interval, purgeAfter, peers) < period / 2) return undefined
+  const groups = Math.ceil(peers / TOGETHER)
+  const offset = (Math.floor(place * groups) * period) / groups
+  // An entry that has changed just before its turn may skip it.
+  return Math.ceil((updatedAt + period / 4 - offset) / period) * period + offset
 }
 
 /** In quiet times catalogs are compared at every so many announce intervals. */

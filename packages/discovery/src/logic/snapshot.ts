@@ -3,6 +3,13 @@ import type { PeerId } from '@mosaik/core'
 import type { Catalog, PeerEntry } from '../types.ts'
 import { PersistentMap } from './persistent-map.ts'
 
+/** One peer's entry as it was in one catalog and is in the next; undefined: not in it. */
+export interface CatalogChange {
+  readonly peerId: PeerId
+  readonly entry: PeerEntry | undefined
+  readonly before: PeerEntry | undefined
+}
+
 /** One immutable picture of the catalog; the next one shares what has not changed. */
 export class Snapshot implements Catalog {
   readonly me: PeerEntry
@@ -20,6 +27,13 @@ export class Snapshot implements Catalog {
   /** The next picture; a peer without an entry is not in it. */
   next(me: PeerEntry, changes: Iterable<readonly [PeerId, PeerEntry | undefined]>): Snapshot {
     return new Snapshot(me, this.#entries.with(changes))
+  }
+
+  /** How this picture differs from an earlier one. */
+  since(before: Snapshot): CatalogChange[] {
+    const changes: CatalogChange[] = []
+    this.#entries.since(before.#entries, (peerId, entry, former) => changes.push({ peerId, entry, before: former }))
+    return changes
   }
 
   get size(): number {
@@ -40,3 +54,17 @@ export class Snapshot implements Catalog {
 }
 
 showAs(Snapshot, (catalog) => ({ me: catalog.me, peers: [...catalog] }))
+
+/**
+ * Whose entries differ between two pictures of a catalog. For values of `discovery.catalog` this costs what has changed, not what is in them, so that following a
+ * large network is cheap.
+ */
+export function catalogChanges(before: Catalog, after: Catalog): readonly CatalogChange[] {
+  if (before instanceof Snapshot && after instanceof Snapshot) return after.since(before)
+  const changed = [...after].filter((entry) => before.get(entry.peerId) !== entry)
+  const gone = [...before].filter(({ peerId }) => !after.has(peerId))
+  return [
+    ...changed.map((entry) => ({ peerId: entry.peerId, entry, before: before.get(entry.peerId) })),
+    ...gone.map((entry) => ({ peerId: entry.peerId, entry: undefined, before: entry })),
+  ]
+}

@@ -1,6 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { GroupId, PeerId, StreamId, Tag, Ticket, UniqueId } from '@mosaik/core'
 import type { About } from '../types.ts'
+import { Recent } from './recent.ts'
 
 /** What a peer says of itself besides its version. Immutable; shared by every version that says the same. */
 export interface Details {
@@ -56,8 +57,10 @@ export function compareVersions(a: Version, b: Version): number {
 
 /** Hex digits of a key: 16 bytes. */
 export const KEY_DIGITS = 32
+/** Hashes are slow, and every message asks for one. */
+const keys = new Recent<string>(4096)
 
 /** Where a peer stands in digests and on the ring: the first 16 bytes, in hex, of the hash of its id's text. */
 export function keyOf(peerId: PeerId): string {
-  return uniqueId(peerId).slice(0, KEY_DIGITS)
+  return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS))
 }

@@ -4,7 +4,7 @@ import { admit } from './admission.ts'
 import type { AdmissionRules, Verdict } from './admission.ts'
 import { createDigest } from './digest.ts'
 import type { CatalogDigest } from './digest.ts'
-import { createEntry } from './entry.ts'
+import { signedEntry } from './entry.ts'
 import { keyOf } from './statement.ts'
 import type { Head, Statement } from './statement.ts'
 
@@ -38,6 +38,8 @@ export class Store {
   readonly digest: CatalogDigest = createDigest()
   /** No entry of others becomes stale before this moment. */
   nextExpiry: number = Number.POSITIVE_INFINITY
+  /** Grows whenever a signed entry comes or goes. */
+  census = 0
   readonly #self: PeerId
   readonly #networkId: NetworkId
   readonly #rules: StoreRules
@@ -176,8 +178,9 @@ export class Store {
   #set(statement: Statement, before: Held | undefined): void {
     const { head, details } = statement
     const key = before?.key ?? keyOf(head.peerId)
-    const entry = details && createEntry({ ...head, networkId: this.#networkId, signed: true }, details)
+    const entry = details && signedEntry(head, this.#networkId, details)
     const held: Held = { key, statement, entry }
+    if ((before?.entry === undefined) !== (entry === undefined)) this.census++
     this.#held.set(head.peerId, held)
     this.#byKey.set(key, held)
     this.#unreachable.delete(head.peerId)
@@ -187,6 +190,7 @@ export class Store {
 
   #drop(held: Held): void {
     const { peerId } = held.statement.head
+    if (held.entry !== undefined) this.census++
     this.#held.delete(peerId)
     this.#byKey.delete(held.key)
     this.#unreachable.delete(peerId)

@@ -9,6 +9,7 @@ import {
   MosaikError,
   splitAddress,
   toBytes,
+  uniqueId,
 } from '@mosaik/core'
 import type { PeerId, Ticket, UniqueId } from '@mosaik/core'
 import { freezeDetails } from '../logic/entry.ts'
@@ -17,7 +18,7 @@ import { ABOUT, aboutTicket, readAbout } from './about.ts'
 import { MAX_ADDRESSES, MAX_DETAILS_BYTES, MAX_GROUPS, MAX_STREAMS, MAX_TAGS, MAX_TICKET_BYTES, MAX_TICKETS } from './limits.ts'
 import { asBytes, asFixed, asList, malformed } from './shape.ts'
 
-const DOMAIN = 'mosaik/discovery/details/1'
+const DOMAIN = uniqueId('mosaik/discovery/details/1')
 const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
@@ -88,7 +89,7 @@ function sizeOf(details: Details): number {
 
 function checkCount(what: string, count: number, max: number): void {
   if (count > max)
-    throw new MosaikError('ERR_TOO_LARGE', `the own entry would have ${count} ${what}; at most ${max} are allowed`, { value: count })
+    throw new MosaikError('ERR_TOO_LARGE', `this node's entry would have ${count} ${what}; at most ${max} are allowed`, { value: count })
 }
 
 /** The digest that names details in a head. */

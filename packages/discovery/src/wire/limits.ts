@@ -1,4 +1,4 @@
-/** What one entry may hold. Over a limit the own entry refuses the change (`ERR_TOO_LARGE`); of others it is malformed. */
+/** What one entry may hold. Over a limit this node's entry refuses the change (`ERR_TOO_LARGE`); of others it is malformed. */
 export const MAX_TAGS = 4096
 export const MAX_STREAMS = 4096
 export const MAX_GROUPS = 4096

@@ -1,13 +1,38 @@
-import { canonical, decodeCanonical, deriveId, ID_BYTES, idFromBytes, isPeerId, toBytes, verify } from '@mosaik/core'
+import {
+  canonical,
+  compareBytes,
+  decodeCanonical,
+  deriveId,
+  ID_BYTES,
+  idFromBytes,
+  isPeerId,
+  toBytes,
+  uniqueId,
+  verify,
+} from '@mosaik/core'
 import type { NetworkId, PeerId, UniqueId } from '@mosaik/core'
 import type { EncodedDetails, Head, Statement } from '../logic/statement.ts'
-import { decodeDetails } from './details.ts'
+import { Recent } from '../logic/recent.ts'
+import { decodeDetails, detailsId } from './details.ts'
+import { toLatin1 } from './hex.ts'
 import { MAX_ANNOUNCED_BYTES, MAX_DETAILS_BYTES, MAX_HEAD_BYTES } from './limits.ts'
 import { asBytes, asFixed, asList, asTime, malformed } from './shape.ts'
 
 const FORMAT = 1
-const DOMAIN = 'mosaik/discovery/head/1'
+const DOMAIN = uniqueId('mosaik/discovery/head/1')
 const SIGNATURE_BYTES = 64
+const RECENT = 4096
+
+interface ReadHead {
+  readonly head: Head
+  readonly network: UniqueId
+}
+
+const heads = new Recent<ReadHead>(RECENT)
+/** Those whose signature has been checked: what costs most here. */
+const genuine = new WeakSet<Head>()
+/** Short ones. */
+const allDetails = new Recent<EncodedDetails>(RECENT)
 
 /** Stands for the network in heads, so that they do not reveal its id. */
 export function networkMark(networkId: NetworkId): UniqueId {
@@ -39,9 +64,14 @@ export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 
 /** Reads a head without checking its signature (`verifyHead` does). Throws `ERR_PROTOCOL`. */
 export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): DecodedHead {
+  const text = toLatin1(bytes) + toLatin1(signature)
+  const { head, network } = heads.get(text) ?? heads.add(text, readHead(bytes, signature))
+  return { head, foreign: network !== mark }
+}
+
+function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   const [format, network, peerId, startedAt, updatedAt, details] = asList(decodeCanonical(bytes), 'head', 6)
   if (format !== FORMAT) throw malformed('head: unknown format')
-  const foreign = idFromBytes(asFixed(network, 'network', ID_BYTES)) !== mark
   if (!isPeerId(peerId)) throw malformed('peer id')
   const head = {
     peerId,
@@ -52,19 +82,31 @@ export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): Decode
     bytes,
     signature,
   }
-  return { head, foreign }
+  return { head, network: idFromBytes(asFixed(network, 'network', ID_BYTES)) }
 }
 
 /** True when the peer itself has signed this head. */
 export function verifyHead(head: Head): boolean {
-  return verify(head.peerId, toBytes(head.id), head.signature)
+  if (genuine.has(head)) return true
+  if (!verify(head.peerId, toBytes(head.id), head.signature)) return false
+  genuine.add(head)
+  return true
 }
 
 /** The details that belong to a head. Throws `ERR_PROTOCOL` when these bytes are not the ones it names. */
 export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
+  const name = head.peerId + head.details
+  const known = allDetails.get(name)
+  if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
   const details = decodeDetails(bytes, head.peerId)
   if (details.id !== head.details) throw malformed('details: not the ones that were signed')
-  return details
+  return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details)
+}
+
+/** Whether a head names these bytes. */
+export function isOf(head: Head, details: Uint8Array): boolean {
+  const known = allDetails.get(head.peerId + head.details)
+  return (known !== undefined && compareBytes(known.bytes, details) === 0) || detailsId(details) === head.details
 }
 
 export function toWire(statement: Statement, withDetails: boolean): WireStatement {

@@ -15,7 +15,7 @@ const ABBREVIATED_BYTES = ABBREVIATED_DIGITS / 2
 const TIME_BYTES = 8
 const ITEM_BYTES = KEY_BYTES + 2 * TIME_BYTES + 2 * ABBREVIATED_BYTES
 const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
-/** A catalog at its limits, and the own entry. */
+/** A catalog at its limits, and this node's entry. */
 const MAX_ITEMS = MAX_PEERS + MAX_DEPARTED + 1
 
 export type SyncMessage =
