@@ -138,7 +138,7 @@ function validator(name: string, value: unknown): TicketValidator {
   }
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `${name} is no ticket validator; give jwtValidator(…) or an object with class, signature and validate`,
+    `${name} is not a ticket validator; give jwtValidator(…) or an object with class, signature and validate`,
   )
 }
 

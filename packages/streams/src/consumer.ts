@@ -1,9 +1,9 @@
-import { closedError, CloseReasons, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
+import { closedError, createClosing, CloseReasons, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { CloseReason, Codec, PeerId, WaitOptions, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings, DefinitionParts } from './config.ts'
 import type { NodeContext } from './driver/context.ts'
-import { ItemQueue } from './driver/item-queue.ts'
+import { END, ItemQueue } from './driver/item-queue.ts'
 import { Lane } from './driver/lane.ts'
 import type { LaneHost } from './driver/lane.ts'
 import type { ConsumerMetrics } from './driver/metrics.ts'
@@ -11,7 +11,6 @@ import type { Subscriptions } from './driver/subscriptions.ts'
 import { Tally } from './driver/tally.ts'
 import { receivingStream } from './driver/web.ts'
 import type { ReceivingStream } from './driver/web.ts'
-import type { EntryChange } from './logic/entries.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from './types.ts'
 import { Presence } from './when.ts'
 import { StreamCloseReasons } from './wire/protocol.ts'
@@ -26,7 +25,6 @@ export interface ConsumerParts {
 }
 
 const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
-const END: IteratorResult<unknown, undefined> = Object.freeze({ done: true, value: undefined })
 
 /** The consumer a user holds, and what the node's roster tells it. */
 export class StreamConsumer implements Consumer<unknown>, LaneHost {
@@ -55,7 +53,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   readonly #stopSearch: () => void
   /** Why a producer has refused this consumer, the last time. */
   #refusal = ''
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor({ context, definition, parts, settings, subscriptions, onClose }: ConsumerParts) {
     this.id = definition.id
@@ -90,7 +88,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   }
 
   get isClosed(): boolean {
-    return this.#closing !== undefined
+    return this.#closing.hasBegun
   }
 
   get isOnline(): boolean {
@@ -125,7 +123,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   receive(options?: WaitOptions): Promise<unknown> {
     if (options !== undefined) warnUnknownOptions(this.context.logger, waitNames, options)
     const isThere = this.#queue.isServable
-    const next = this.#queue.next((value) => value, options?.signal)
+    const next = this.#queue.next(options?.signal)
     if (options?.signal === undefined) return isThere ? next : traced(next, this.receive)
     return explained(next, options.signal, () => {
       const connected = this.producers.filter(({ state }) => state === 'connected').length
@@ -140,42 +138,28 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
 
   [Symbol.asyncIterator](): AsyncIterator<unknown, undefined> {
     const queue = this.#queue
-    // What waits when the iteration is broken off must not swallow an item.
-    const left = new AbortController()
     let isOver = false
-    const ended = (error: unknown): IteratorResult<unknown, undefined> => {
-      if (isOver || queue.closed !== undefined) return END
-      throw error
-    }
-    return {
-      next: () => {
-        if (isOver || queue.closed !== undefined) return Promise.resolve(END)
-        if (queue.isServable) return Promise.resolve(toResult(queue.take()))
-        return queue.next(toResult, left.signal).catch(ended)
-      },
+    const iteration: AsyncIterator<unknown, undefined> = {
+      next: () => (isOver ? Promise.resolve(END) : queue.step(iteration)),
       return: () => {
         isOver = true
-        left.abort()
+        queue.leave(iteration)
         return Promise.resolve(END)
       },
     }
+    return iteration
   }
 
   close(reason: CloseReason = CloseReasons.Cancelled): Promise<void> {
-    if (this.#closing === undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#closing = promise // first: what hears of the end may close it too
-      resolve(this.#close(reason))
-    }
-    return this.#closing
+    return this.#closing.run(() => this.#close(reason))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  onEntry({ peerId, entry }: EntryChange): void {
-    if (this.#closing !== undefined || (peerId === this.context.endpoint.id && !this.settings.includeLocal)) return
+  onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
+    if (this.#closing.hasBegun || (peerId === this.context.endpoint.id && !this.settings.includeLocal)) return
     const lane = this.#lanes.get(peerId) ?? this.#newLane(peerId, entry)
     if (lane === undefined) return
     lane.update(entry)
@@ -240,7 +224,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   onChannel(connected: -1 | 0 | 1): void {
     if (connected !== 0) this.#metrics.producers.add(connected)
     if (connected > 0) this.#stopSearch()
-    if (this.#closing === undefined) this.#presence.update()
+    if (!this.#closing.hasBegun) this.#presence.update()
   }
 
   forget(lane: Lane): void {
@@ -275,7 +259,3 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
 }
 
 showAs(StreamConsumer, ({ id, isOnline, stats, producers }) => ({ id, isOnline, stats, producers }))
-
-function toResult(value: unknown): IteratorResult<unknown, undefined> {
-  return { done: false, value }
-}

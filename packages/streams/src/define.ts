@@ -28,6 +28,6 @@ export function defineStream<T>(name: string, type?: Datum<T>, defaults: StreamD
 /** What `defineStream` was given. Throws `ERR_INVALID_OPTION` for anything else. */
 export function partsOf(definition: StreamDef<unknown>): DefinitionParts {
   const parts = (definition as { [PARTS]?: DefinitionParts } | null | undefined)?.[PARTS]
-  if (parts === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'definition is no stream; make it with defineStream(name)')
+  if (parts === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'not a stream definition; create one with defineStream(name)')
   return parts
 }

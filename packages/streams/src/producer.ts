@@ -1,4 +1,4 @@
-import { CloseReasons, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
+import { CloseReasons, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { CloseReason, Link, PeerId, UniqueId, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { DefinitionParts, ProducerSettings } from './config.ts'
@@ -52,7 +52,7 @@ export class StreamProducer implements Producer<unknown> {
   readonly #onClose: (done: Promise<void>) => void
   readonly #withdraw: () => void
   #writable: WritableStream<unknown> | undefined
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
   /** Set while a send has waited for consumers. */
   #stopSearch: (() => void) | undefined
   /** Somebody has been told that a consumer has another definition. */
@@ -115,7 +115,7 @@ export class StreamProducer implements Producer<unknown> {
       })
       this.#writable = stream
       this.#errorWritable = fail
-      if (this.#closing !== undefined) fail()
+      if (this.#closing.hasBegun) fail()
     }
     return this.#writable
   }
@@ -139,13 +139,10 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   close(): Promise<void> {
-    if (this.#closing === undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#closing = promise // first: what hears of the end may close it too
-      this.#onClose(promise)
-      resolve(this.#close())
-    }
-    return this.#closing
+    return this.#closing.run((done) => {
+      this.#onClose(done)
+      return this.#close()
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -280,7 +277,7 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   #changed(): void {
-    if (this.#closing !== undefined) return
+    if (this.#closing.hasBegun) return
     this.#presence.update()
     if (this.isOnline) this.#endSearch()
     this.#fanout.settle()

@@ -1,15 +1,14 @@
-import { check, CloseReasons, MosaikError, warnUnknownOptions } from '@mosaik/core'
+import { check, CloseReasons, createClosing, MosaikError, warnUnknownOptions } from '@mosaik/core'
 import type { ByteStream, OptionNames, PeerId, StreamId } from '@mosaik/core'
-import type { Discovery } from '@mosaik/discovery'
+import { createPeerRoster } from '@mosaik/discovery'
+import type { Discovery, PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
 import { consumerSettings, producerSettings, resolveBackoff } from './config.ts'
 import { StreamConsumer } from './consumer.ts'
 import { partsOf } from './define.ts'
 import { Acceptor } from './driver/acceptor.ts'
 import { NodeContext } from './driver/context.ts'
-import { Roster } from './driver/roster.ts'
-import type { RosterFollower } from './driver/roster.ts'
 import { Subscriptions } from './driver/subscriptions.ts'
-import type { EntryChange } from './logic/entries.ts'
+import { sameContent } from './logic/entries.ts'
 import { CONSUMER, DEFAULTS, PRODUCER, STREAMS } from './option-names.ts'
 import { StreamProducer } from './producer.ts'
 import type {
@@ -26,7 +25,7 @@ export function createStreams(discovery: Discovery, options: StreamsOptions = {}
   return new NodeStreams(discovery, options)
 }
 
-class NodeStreams implements Streams, RosterFollower {
+class NodeStreams implements Streams, PeerFollower {
   readonly #context: NodeContext
   readonly #backoff: BackoffOptions
   readonly #producers = new Map<StreamId, StreamProducer>()
@@ -35,9 +34,9 @@ class NodeStreams implements Streams, RosterFollower {
   readonly #leaving = new Map<StreamProducer, Promise<void>>()
   readonly #acceptor: Acceptor
   readonly #subscriptions: Subscriptions
-  readonly #roster: Roster
+  readonly #roster: PeerRoster
   readonly #following = new AbortController()
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(discovery: Discovery, options: StreamsOptions) {
     this.#backoff = resolveBackoff('backoff', check.options('options', options).backoff)
@@ -45,10 +44,10 @@ class NodeStreams implements Streams, RosterFollower {
     this.#warnUnknown(STREAMS, options)
     this.#acceptor = new Acceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
     this.#subscriptions = new Subscriptions(this.#context, (stream) => this.#acceptor.accept(stream))
-    this.#roster = new Roster(this.#context, this)
+    this.#roster = createPeerRoster(discovery, this)
     discovery.endpoint.handle(PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
     this.#roster.follow(this.#following.signal).catch((error: unknown) => {
-      if (this.#closing === undefined && !MosaikError.is(error, 'ERR_CLOSED'))
+      if (!this.#closing.hasBegun && !MosaikError.is(error, 'ERR_CLOSED'))
         this.#context.logger.error('following the catalog failed: %o', error)
       void this.close() // without discovery there is nobody to stream with
     })
@@ -111,7 +110,7 @@ class NodeStreams implements Streams, RosterFollower {
     })
     this.#roster.refresh()
     this.#consumers.add(consumer)
-    for (const entry of [...this.#roster.entries, this.#context.discovery.me]) consumer.onEntry({ peerId: entry.peerId, entry })
+    for (const entry of [...this.#roster.entries, this.#context.discovery.me]) consumer.onEntry(entry.peerId, entry)
     return consumer as Consumer<T>
   }
 
@@ -120,26 +119,23 @@ class NodeStreams implements Streams, RosterFollower {
   }
 
   close(): Promise<void> {
-    if (this.#closing === undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#closing = promise // first: what hears of the end may close them too
-      resolve(this.#close())
-    }
-    return this.#closing
+    return this.#closing.run(() => this.#close())
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  onEntry(change: EntryChange): void {
-    if (change.entry === undefined) this.#context.ticketRefusals.forget(change.peerId)
-    for (const producer of this.#producers.values()) producer.review(change.peerId, change.entry)
-    for (const consumer of this.#consumers) consumer.onEntry(change)
+  onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
+    if (entry === undefined) this.#context.ticketRefusals.forget(peerId)
+    for (const producer of this.#producers.values()) producer.review(peerId, entry)
+    for (const consumer of this.#consumers) consumer.onEntry(peerId, entry)
   }
 
-  onOwnNews(): void {
-    for (const consumer of this.#consumers) consumer.onOwnNews()
+  /** Whoever has refused this node may decide otherwise now. */
+  onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
+    this.onEntry(entry.peerId, entry)
+    if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.onOwnNews()
   }
 
   onCatalog(): void {
@@ -171,6 +167,6 @@ class NodeStreams implements Streams, RosterFollower {
   }
 
   #assertOpen(what: string): void {
-    if (this.#closing !== undefined) throw new MosaikError('ERR_CLOSED', `${what}: the streams of this node are closed`)
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', `${what}: the streams of this node are closed`)
   }
 }

@@ -3,11 +3,11 @@ import type { PeerEntry } from '@mosaik/discovery'
 
 /** A peer as rules see it: its newest entry and how far away it is. */
 export interface PeerView extends PeerEntry {
-  /** Smoothed round-trip time in ms, undefined while nobody has measured it. 0 for the own node. */
+  /** Smoothed round-trip time in ms, undefined while nobody has measured it. 0 for this node. */
   readonly rtt: number | undefined
 }
 
-/** How many connected peers of a kind. What is no condition is refused with `ERR_INVALID_OPTION`. */
+/** How many connected peers of a kind. What is not a condition is refused with `ERR_INVALID_OPTION`. */
 export interface PeerCondition {
   /** At least this many matching channels are connected. A whole number from 0, which always holds. Default 1. */
   minimumOf?: number
@@ -28,7 +28,7 @@ export interface BackoffOptions {
   /** A delay is uniform in d × [1 − jitter, 1 + jitter], 0 to 1. Default 0.5. */
   jitter?: number
   /**
-   * After this long without a stable connection the consumer waits for a sign of life instead: a change of the own or
+   * After this long without a stable connection the consumer waits for a sign of life instead: a change of this node's or
    * that producer's entry; a new connection to it, if it was lost or out of reach; that everything was read, if the
    * consumer was too slow. A full producer is tried again for ever. Default 300 s; 0: at the first failure.
    */
@@ -97,7 +97,7 @@ export interface ConsumerOptions<T> {
   bufferSize?: number
   /** How it comes back to a producer. Default: that of `createStreams`. */
   backoff?: BackoffOptions
-  /** Consume from a producer on the own node too, in process. Default false. */
+  /** Consume from a producer on this node too, in process. Default false. */
   includeLocal?: boolean
 }
 
@@ -161,7 +161,7 @@ export interface ChannelInfo {
 
 /**
  * Waits for the state of an end. One that already holds resolves at once. Rejects with `ERR_CLOSED` when the end is closed,
- * with `ERR_INVALID_OPTION` for what is no condition, or with the signal's reason.
+ * with `ERR_INVALID_OPTION` for what is not a condition, or with the signal's reason.
  */
 export interface When {
   /** Until `onlineWhen` holds: at once for a consumer without it, which `subscribed` makes wait for a producer. */

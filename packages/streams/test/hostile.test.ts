@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { defineStream } from '../src/index.ts'
 import { encodeCredit, encodeNotice, encodeStart, encodeSubscribe, ESCAPE } from '../src/wire/messages.ts'
 import type { Subscribe } from '../src/wire/messages.ts'
-import { MAX_PENDING_PER_PEER, MAX_REQUEST_BYTES, PROTOCOL } from '../src/wire/protocol.ts'
+import { MAX_REQUEST_BYTES, PENDING, PROTOCOL } from '../src/wire/protocol.ts'
 import { range, scenario, take } from './support/world.ts'
 import type { Node } from './support/world.ts'
 
@@ -87,7 +87,7 @@ describe('a hostile consumer', () => {
       const producer = a.streams.produce(Numbers)
       await world.pass('100ms')
       const links: Link[] = []
-      for (let i = 0; i < MAX_PENDING_PER_PEER + 5; i++) links.push(await dial(c, a))
+      for (let i = 0; i < PENDING.perPeer + 5; i++) links.push(await dial(c, a))
       await world.pass('1s')
       const ended = links.flatMap((link): CloseReason[] => (link.ended === undefined ? [] : [link.ended]))
       expect(ended.length).toBe(5)

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
-import type { Catalog, PeerEntry } from '@mosaik/discovery'
-import { sameContent, updateKnown } from '../src/logic/entries.ts'
+import type { PeerEntry } from '@mosaik/discovery'
+import { sameContent } from '../src/logic/entries.ts'
 import { mayTake } from '../src/logic/fanout.ts'
 import { Retry, STABLE_MS } from '../src/logic/retry.ts'
 import { Ring } from '../src/logic/ring.ts'
@@ -137,10 +137,6 @@ describe('entries', () => {
     hasTag: () => false,
     ...more,
   })
-  const catalog = (...entries: PeerEntry[]): Catalog => {
-    const map = new Map(entries.map((one) => [one.peerId, one]))
-    return { me: entry('me'), size: map.size, get: (id) => map.get(id), has: (id) => map.has(id), [Symbol.iterator]: () => map.values() }
-  }
 
   test('a newer date is no news; content and a new run are', () => {
     const base = entry('a')
@@ -154,21 +150,5 @@ describe('entries', () => {
     ]) {
       expect(sameContent(base, entry('a', more))).toBe(false)
     }
-  })
-
-  test('only what is different is told', () => {
-    const known = new Map<PeerId, PeerEntry>()
-    const [a, b] = [entry('a'), entry('b')]
-    expect(updateKnown(known, catalog(a, b))).toEqual([
-      { peerId: 'a', entry: a },
-      { peerId: 'b', entry: b },
-    ])
-    expect(updateKnown(known, catalog(a, b))).toEqual([])
-    const newer = entry('b', { updatedAt: 2 })
-    expect(updateKnown(known, catalog(newer))).toEqual([
-      { peerId: 'b', entry: newer },
-      { peerId: 'a', entry: undefined },
-    ])
-    expect([...known.keys()]).toEqual(['b'])
   })
 })

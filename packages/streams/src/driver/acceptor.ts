@@ -1,4 +1,4 @@
-import { CloseReasons, createLink, MosaikError, networkProof } from '@mosaik/core'
+import { CloseReasons, createLink, createInboundGate, MosaikError, networkProof } from '@mosaik/core'
 import type { ByteStream, CloseReason, Link, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { Rules } from '../config.ts'
@@ -7,7 +7,7 @@ import type { StreamProducer } from '../producer.ts'
 import { readWhere } from '../where.ts'
 import { decodeSubscribe } from '../wire/messages.ts'
 import type { Subscribe } from '../wire/messages.ts'
-import { MAX_PENDING, MAX_PENDING_PER_PEER, MAX_REQUEST_BYTES, StreamCloseReasons } from '../wire/protocol.ts'
+import { MAX_REQUEST_BYTES, PENDING, StreamCloseReasons } from '../wire/protocol.ts'
 import type { NodeContext } from './context.ts'
 
 /** Thrown inside an admission to end it with a reason. */
@@ -26,8 +26,7 @@ class Refusal extends Error {
 export class Acceptor {
   readonly #context: NodeContext
   readonly #producerOf: (subscribe: Subscribe) => StreamProducer | undefined
-  readonly #pending = new Map<PeerId, number>()
-  #pendingInAll = 0
+  readonly #pending = createInboundGate(PENDING)
 
   constructor(context: NodeContext, producerOf: (subscribe: Subscribe) => StreamProducer | undefined) {
     this.#context = context
@@ -38,23 +37,15 @@ export class Acceptor {
   accept(stream: ByteStream): void {
     const { clock, endpoint } = this.#context
     const link = createLink(stream, { clock, maxMessageBytes: MAX_REQUEST_BYTES, metrics: endpoint.metrics })
-    const peer = link.peerId
-    const ofPeer = this.#pending.get(peer) ?? 0
-    if (ofPeer >= MAX_PENDING_PER_PEER || this.#pendingInAll >= MAX_PENDING) {
+    const leave = this.#pending.enter(link.peerId)
+    if (leave === undefined) {
       this.#context.metrics.rejected.add()
       void link.close({ ...CloseReasons.TooManyRequests, detail: 'too many subscriptions are being judged' })
       return
     }
-    this.#pending.set(peer, ofPeer + 1)
-    this.#pendingInAll += 1
     void this.#admit(link)
       .catch((error: unknown) => this.#refuse(link, error))
-      .finally(() => {
-        const left = (this.#pending.get(peer) ?? 1) - 1
-        if (left === 0) this.#pending.delete(peer)
-        else this.#pending.set(peer, left)
-        this.#pendingInAll -= 1
-      })
+      .finally(leave)
   }
 
   async #admit(link: Link): Promise<void> {

@@ -1,5 +1,6 @@
-import { componentLogger, createTicketCache, shortId, validateTickets, warnWhenLate } from '@mosaik/core'
-import type { Clock, CloseReason, Endpoint, Logger, PeerId, Prng } from '@mosaik/core'
+import { shortId, warnWhenLate } from '@mosaik/core'
+import type { CloseReason, PeerId } from '@mosaik/core'
+import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import type { Rules } from '../config.ts'
 import type { PeerView } from '../types.ts'
@@ -14,37 +15,20 @@ export type Judgement =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
-/** A timer that is longer is set again in between: clocks step, and so do expirations. */
-const LONGEST_TIMER_MS = 60 * 60 * 1000
+/** A consumer node waits for its answer meanwhile. */
+const SYNC_MS = 10_000
 
 /** One node's discovery as streams use it. */
-export class NodeContext implements ChannelContext {
-  readonly discovery: Discovery
-  readonly endpoint: Endpoint
-  readonly clock: Clock
-  readonly prng: Prng
-  readonly logger: Logger
+export class NodeContext extends PeerContext implements ChannelContext {
   readonly metrics: StreamMetrics
   readonly ticketRefusals: TicketRefusals
   readonly search: Search
-  readonly #tickets = createTicketCache()
-  readonly #syncs = new Map<PeerId, Promise<boolean>>()
 
   constructor(discovery: Discovery) {
-    this.discovery = discovery
-    this.endpoint = discovery.endpoint
-    this.clock = this.endpoint.clock
-    this.prng = this.endpoint.prng
-    this.logger = componentLogger(this.endpoint.logger, 'mosaik:streams')
+    super(discovery, 'mosaik:streams', SYNC_MS)
     this.metrics = new StreamMetrics(this.endpoint.metrics, shortId(this.endpoint.networkId))
     this.ticketRefusals = new TicketRefusals(this.logger, this.metrics)
     this.search = new Search(this.endpoint)
-  }
-
-  /** The newest entry of a peer, or of this node. */
-  entryOf(peerId: PeerId): PeerEntry | undefined {
-    const catalog = this.discovery.catalog.value
-    return peerId === this.endpoint.id ? catalog.me : catalog.get(peerId)
   }
 
   rttOf(peerId: PeerId): number | undefined {
@@ -77,20 +61,12 @@ export class NodeContext implements ChannelContext {
         }
       }
     }
-    if (rules.tickets.length === 0) return { allowed: true, until: 'never' }
     try {
-      const holder = { peerId: entry.peerId, networkId: entry.networkId, now: this.clock.now(), logger: this.logger }
-      return { allowed: true, until: validateTickets(rules.tickets, entry.tickets, holder, this.#tickets) }
+      return { allowed: true, until: this.ticketsHold(rules.tickets, entry) }
     } catch (error) {
       onTickets(error)
       return refused(error instanceof Error ? error.message : String(error))
     }
-  }
-
-  /** Runs `task` when a judgement has to be made anew. Returns what cancels it. */
-  atExpiry(until: number | 'never', task: () => void): () => void {
-    if (until === 'never') return () => {}
-    return this.clock.after(Math.min(Math.max(until - this.clock.now(), 1), LONGEST_TIMER_MS), task)
   }
 
   /** Warns when something is waited for in vain; `what` says what, or undefined: nothing any more. Returns what ends that. */
@@ -103,25 +79,6 @@ export class NodeContext implements ChannelContext {
   async measured(rules: Rules, peerId: PeerId): Promise<void> {
     if (rules.require.length === 0 || peerId === this.endpoint.id) return
     await this.discovery.measureRtt(peerId).catch((error: unknown) => this.logger.debug('no round trip to %s: %o', peerId, error))
-  }
-
-  /** One sync with a peer at a time, whoever asks. False when it failed. */
-  sync(peerId: PeerId): Promise<boolean> {
-    const running = this.#syncs.get(peerId)
-    if (running !== undefined) return running
-    const sync = this.#syncOnce(peerId).finally(() => this.#syncs.delete(peerId))
-    this.#syncs.set(peerId, sync)
-    return sync
-  }
-
-  async #syncOnce(peerId: PeerId): Promise<boolean> {
-    try {
-      await this.discovery.syncWith(peerId)
-      return true
-    } catch (error) {
-      this.logger.debug('sync with %s failed: %o', peerId, error)
-      return false
-    }
   }
 }
 

@@ -3,10 +3,15 @@ import type { Lane } from './lane.ts'
 
 /** Someone who waits for an item. */
 interface Taker {
+  /** The iteration that it is a step of. */
+  readonly iteration?: object
   /** There is one: take it, or leave it. */
   onItem(): void
-  onClose(reason: Error): void
+  onClose(reason?: Error): void
 }
+
+/** What an iteration that is over answers. */
+export const END: IteratorResult<unknown, undefined> = Object.freeze({ done: true, value: undefined })
 
 /** What has arrived for a consumer and its application has not taken, of all producers in the order of arrival. Bounded by the lanes. */
 export class ItemQueue {
@@ -51,12 +56,30 @@ export class ItemQueue {
     return value
   }
 
-  /** `use` is called with the next item unless that is cut short; then nothing was taken. */
-  next<R>(use: (value: unknown) => R, signal: AbortSignal | undefined): Promise<R> {
+  /** The next item, unless that is cut short; then nothing was taken. */
+  next(signal: AbortSignal | undefined): Promise<unknown> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
-    if (this.isServable) return Promise.resolve(use(this.take()))
-    return this.#wait(() => use(this.take()), signal)
+    if (this.isServable) return Promise.resolve(this.take())
+    return this.#wait(() => this.take(), signal)
+  }
+
+  /** The next item for an iteration, or the end: of the queue, or of the iteration by `leave`. A signal would cost a listener for each wait. */
+  step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
+    if (this.#closed !== undefined) return Promise.resolve(END)
+    if (this.isServable) return Promise.resolve({ done: false, value: this.take() })
+    return new Promise((resolve) => {
+      this.#takers.add({ iteration, onItem: () => resolve({ done: false, value: this.take() }), onClose: () => resolve(END) })
+    })
+  }
+
+  /** Ends the steps of an iteration that wait, so that they swallow no item. */
+  leave(iteration: object): void {
+    for (const taker of this.#takers) {
+      if (taker.iteration !== iteration) continue
+      this.#takers.delete(taker)
+      taker.onClose()
+    }
   }
 
   /** Resolves when there is an item, which stays where it is. */

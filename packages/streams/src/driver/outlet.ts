@@ -301,4 +301,4 @@ export class Outlet implements Place, Countable {
 }
 
 /** A newer subscription of the same peer for the same items takes the place of this one. */
-export const SUPERSEDED: CloseReason = { ...CloseReasons.Cancelled, detail: 'the peer has subscribed anew' }
+export const SUPERSEDED: CloseReason = { ...CloseReasons.Cancelled, detail: 'the peer has subscribed again' }

@@ -107,7 +107,7 @@ export class Subscription {
     }
     this.#over = true
     this.#wake()
-    this.#opening.abort(new MosaikError('ERR_CLOSED', 'nobody wants this subscription any more'))
+    this.#opening.abort(new MosaikError('ERR_CLOSED', 'the last consumer of this subscription was closed'))
     this.#options.onEnded()
     const link = this.#link
     if (link === undefined) return reason
@@ -153,7 +153,9 @@ export class Subscription {
         stream.abort()
         throw this.#opening.signal.reason
       }
-      const link = createLink(stream, { clock, metrics, maxMessageBytes: MAX_DATUM_BYTES, firstMessageMs: ANSWER_MS })
+      // What is under way is bounded by the credit for items, so the link's own need never hold up the producer.
+      const limits = { maxMessageBytes: MAX_DATUM_BYTES, windowBytes: WINDOW_BYTES, firstMessageMs: ANSWER_MS }
+      const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
       link.send(this.#subscribe(producer))
       link.onMessage((message) => this.#onMessage(message))

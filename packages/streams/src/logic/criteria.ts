@@ -49,14 +49,14 @@ function compileRule(field: string, rule: unknown, budget: { nodes: number }): T
   }
   const tests = Object.entries(rule).map(([operator, bound]): Test => {
     if (operator === 'in') return compileChoices(field, bound, budget)
-    if (!isOrdered(bound)) throw refuse(`${field}.${operator} is no number, bigint or text`)
+    if (!isOrdered(bound)) throw refuse(`${field}.${operator} must be a number, a bigint or text`)
     return compileBound(operator, bound)
   })
   return tests.length === 1 && tests[0] !== undefined ? tests[0] : (value) => tests.every((test) => test(value))
 }
 
 function compileChoices(field: string, choices: unknown, budget: { nodes: number }): Test {
-  if (!Array.isArray(choices)) throw refuse(`${field}.in is no list`)
+  if (!Array.isArray(choices)) throw refuse(`${field}.in must be a list`)
   if (choices.length > MAX_CHOICES) throw refuse(`${field}.in has ${choices.length} choices, at most ${MAX_CHOICES} are allowed`)
   measure(choices, budget, 0)
   const texts = new Set<unknown>(choices.filter((choice) => typeof choice === 'string'))

@@ -34,9 +34,9 @@ export class Window {
     this.#bytes -= size
   }
 
-  /** Nothing to grant while at least half of this is outstanding: the producer is not held up. */
+  /** Nothing to grant while more than three quarters of this are outstanding: the producer is not held up. */
   isAmple(whole: Room): boolean {
-    return this.#items * 2 > whole.items && this.#bytes * 2 > whole.bytes
+    return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
 
   /** What is missing so that `room` is granted in all; undefined for nothing. Credit given is never taken back. */

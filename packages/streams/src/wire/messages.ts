@@ -99,7 +99,7 @@ export function encodeStart(lagging: Lagging): Uint8Array {
 /** Throws `ERR_PROTOCOL`. */
 export function decodeStart(bytes: Uint8Array): Lagging {
   const policy = POLICIES[bytes[1] ?? POLICIES.length]
-  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw violation('the first message is no start')
+  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw violation('the first message is not a start')
   return policy
 }
 

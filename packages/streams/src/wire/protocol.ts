@@ -1,4 +1,4 @@
-import type { CloseReason } from '@mosaik/core'
+import type { CloseReason, InboundLimits } from '@mosaik/core'
 
 export const PROTOCOL = '/mosaik/streams/1.0'
 
@@ -17,8 +17,7 @@ export const ANSWER_MS = 20_000
 /** How long a producer that waits keeps the place of a consumer node whose connection was lost, and how long that node tries to come back. */
 export const KEEP_MS = 30_000
 /** Handshakes being judged at a time, in all and for one peer; more are refused with `TooManyRequests`. */
-export const MAX_PENDING = 1024
-export const MAX_PENDING_PER_PEER = 64
+export const PENDING: InboundLimits = { total: 1024, perPeer: 64 }
 /** Subscriptions of one peer to one stream; they differ in their criteria. */
 export const MAX_SUBSCRIPTIONS_PER_PEER = 64
 
