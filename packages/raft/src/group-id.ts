@@ -4,7 +4,7 @@ import type { CanonicalValue, Duration, GroupId, TicketValidator, UniqueId } fro
 import { secretOf } from './group-key.ts'
 import type { GroupKey } from './group-key.ts'
 
-/** What all members of a group must be configured alike in. What is left out counts as left out: a default is not the same as its value. */
+/** Consensus settings, which all members must write alike: they are part of the group's id. An option that is left out differs from its default. */
 export interface ConsensusOptions {
   /** All timing at once, for tests and local networks. */
   preset?: 'fast'
@@ -31,7 +31,7 @@ export interface ConsensusOptions {
    * the group waits while the disks are away. Default `any`, which is not the same group as `any` written down.
    */
   voters?: 'any' | 'durable'
-  /** Nobody founds the group before so many have come together. Default 1. */
+  /** Number of members that must meet before the group is founded. Default 1. */
   minMembers?: number
   /** How long a silent voter keeps its place. Default 3 × the time in which a bond is dead. */
   memberGrace?: Duration
@@ -39,7 +39,7 @@ export interface ConsensusOptions {
   recoveryTimeout?: Duration | 'never'
 }
 
-/** How those catch up who have missed too much. */
+/** Settings for members that catch up from a snapshot. */
 export interface SyncOptions {
   /** Items asked for at a time. Default 2 000. */
   fetchBatchSize?: number

@@ -1,5 +1,17 @@
-import { callSite, check, closedError, explained, located, MosaikError, showAs, waitNames, warnUnknownOptions } from '@mosaik/core'
+import {
+  callSite,
+  check,
+  closedError,
+  createClosing,
+  explained,
+  located,
+  MosaikError,
+  showAs,
+  waitNames,
+  warnUnknownOptions,
+} from '@mosaik/core'
 import type { GroupId, PeerId, WaitOptions, Watch } from '@mosaik/core'
+import type { Outcome } from './driver/calls.ts'
 import type { GroupMember } from './driver/member.ts'
 import type { MachineHost } from './driver/machine-host.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
@@ -20,7 +32,7 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
   readonly #host: MachineHost
   readonly #release: () => Promise<void>
   readonly #gone = new AbortController()
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   /** `release` lets go of the member; the last one ends it. */
   constructor(member: GroupMember, release: () => Promise<void>) {
@@ -61,22 +73,20 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
     return this.#member.outlook.bonds
   }
 
-  async execute(command: unknown, options?: CallOptions): Promise<{ index: Index; reply: unknown }> {
-    const { index, replies } = await this.#call('execute', [command], options)
-    return { index, reply: this.#host.openReply(replies[0]) }
+  execute(command: unknown, options?: CallOptions): Promise<{ index: Index; reply: unknown }> {
+    return this.#call('execute', [command], options, this.#one)
   }
 
-  async executeMany(commands: readonly unknown[], options?: CallOptions): Promise<{ index: Index; replies: readonly unknown[] }> {
-    const { index, replies } = await this.#call('execute', commands, options)
-    return { index, replies: replies.map((reply) => this.#host.openReply(reply)) }
+  executeMany(commands: readonly unknown[], options?: CallOptions): Promise<{ index: Index; replies: readonly unknown[] }> {
+    return this.#call('execute', commands, options, this.#many)
   }
 
-  async feed(command: unknown, options?: CallOptions): Promise<Index> {
-    return (await this.#call('feed', [command], options)).index
+  feed(command: unknown, options?: CallOptions): Promise<Index> {
+    return this.#call('feed', [command], options, indexOf)
   }
 
-  async feedMany(commands: readonly unknown[], options?: CallOptions): Promise<Index> {
-    return (await this.#call('feed', commands, options)).index
+  feedMany(commands: readonly unknown[], options?: CallOptions): Promise<Index> {
+    return this.#call('feed', commands, options, indexOf)
   }
 
   async query(query: unknown, options: CallOptions & { consistency?: 'strong' | 'weak' } = {}): Promise<{ result: unknown; index: Index }> {
@@ -111,29 +121,39 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
   }
 
   close(): Promise<void> {
-    if (this.#closing === undefined) {
-      this.#closing = this.#release()
+    return this.#closing.run(() => {
+      const released = this.#release()
       this.#gone.abort(closed())
-    }
-    return this.#closing
+      return released
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  async #call(
+  readonly #one = ({ index, replies }: Outcome): { index: Index; reply: unknown } => ({ index, reply: this.#host.openReply(replies[0]) })
+
+  readonly #many = ({ index, replies }: Outcome): { index: Index; replies: readonly unknown[] } => ({
+    index,
+    replies: replies.map((reply) => this.#host.openReply(reply)),
+  })
+
+  /** The one asynchronous function of a call: each more would take as much memory as the command. */
+  async #call<T>(
     kind: 'execute' | 'feed',
     commands: readonly unknown[],
     options: CallOptions | undefined,
-  ): Promise<{ index: Index; replies: readonly unknown[] }> {
+    resultOf: (outcome: Outcome) => T,
+  ): Promise<T> {
     const site = callSite(this.#call)
     try {
       const call = this.#check(options ?? {})
       if (commands.length === 0) throw new MosaikError('ERR_INVALID_OPTION', 'commands is an empty list; give at least one')
       const outcome = this.#member.calls.call(kind, commands, this.#encode(commands), call)
-      if (call.signal === undefined) return await outcome
-      return await explained(outcome, call.signal, () => `waited for ${commands.length} commands to be applied; ${this.#member.missing()}`)
+      if (call.signal === undefined) return resultOf(await outcome)
+      const missing = (): string => `waited for ${commands.length} commands to be applied; ${this.#member.missing()}`
+      return resultOf(await explained(outcome, call.signal, missing))
     } catch (error) {
       throw located(this.#told(error), site)
     }
@@ -164,11 +184,13 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
 
   #assertOpen(): void {
     if (this.#member.ended !== undefined) throw this.#member.ended
-    if (this.#closing !== undefined) throw closed()
+    if (this.#closing.hasBegun) throw closed()
   }
 }
 
 showAs(GroupHandle, (group) => ({ id: group.id, leader: group.leader, lineage: group.lineage, ...group.status() }))
+
+const indexOf = ({ index }: Outcome): Index => index
 
 function closed(): MosaikError {
   return closedError('the group')

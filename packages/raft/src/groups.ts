@@ -1,4 +1,4 @@
-import { check, componentLogger, MosaikError, shortId, warnUnknownOptions } from '@mosaik/core'
+import { check, createClosing, componentLogger, MosaikError, shortId, warnUnknownOptions } from '@mosaik/core'
 import type { Duration, Endpoint, Gauge, GroupId } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { createBonds } from './bond/bonds.ts'
@@ -9,6 +9,8 @@ import { electionMachine, isKeyed, MachineHost } from './driver/machine-host.ts'
 import type { AnyMachine } from './driver/machine-host.ts'
 import { GroupMember } from './driver/member.ts'
 import { GroupMeters } from './driver/meters.ts'
+import { Rounds } from './driver/rounds.ts'
+import { Steering } from './driver/steering.ts'
 import { Ticker } from './driver/ticker.ts'
 import { Turns } from './driver/turns.ts'
 import { groupIdOf } from './group-id.ts'
@@ -39,21 +41,26 @@ interface Joined {
 class NodeGroups implements Groups {
   readonly #discovery: Discovery
   readonly #bonds: Bonds
+  readonly #steering: Steering
+  readonly #rounds: Rounds
   readonly #turns: Turns
   readonly #ticker: Ticker
   readonly #joined = new Map<GroupId, Joined>()
   readonly #active: Gauge
   /** What warnings call the groups. */
   readonly #labels = new Map<GroupId, string>()
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(discovery: Discovery, handshakeTimeout: Duration) {
     this.#discovery = discovery
+    this.#rounds = new Rounds(discovery.endpoint.clock)
     const bonds = createBonds(discovery, {
       handshakeTimeout,
+      linkClock: this.#rounds.links,
       labelOf: (groupId) => this.#labels.get(groupId) ?? `group ${shortId(groupId)}`,
     })
     this.#bonds = bonds
+    this.#steering = new Steering(discovery, (groupId) => this.#joined.get(groupId)?.member)
     const { metrics, networkId } = discovery.endpoint
     this.#active = metrics.gauge('mosaik.groups.active', { network: shortId(networkId) })
     this.#turns = new Turns(discovery.endpoint.clock)
@@ -77,7 +84,7 @@ class NodeGroups implements Groups {
   ): Group<Command, Query, Result, Reply>
   join(options: JoinOptions): Group<never, never, never, never>
   join(options: JoinOptions & { machine?: unknown }): Group<never, never, never, never> {
-    if (this.#closing !== undefined) throw new MosaikError('ERR_CLOSED', 'join: the groups of this node are closed')
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the groups of this node are closed')
     if (this.#discovery.isHidden === true)
       throw new MosaikError('ERR_INVALID_OPTION', 'this node is hidden, so no member would find it; start it without discovery.hidden')
     check.guard(check.options('options', options), 'requireTicket')
@@ -105,8 +112,7 @@ class NodeGroups implements Groups {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    return this.#closing.run(() => this.#close())
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -128,7 +134,7 @@ class NodeGroups implements Groups {
       key: options.key,
       label,
       settings: groupSettings(options, store.durable),
-      clock: endpoint.clock,
+      clock: this.#rounds.groups,
       prng: endpoint.prng,
       logger,
       bonds: this.#bonds,
@@ -160,6 +166,7 @@ class NodeGroups implements Groups {
   }
 
   async #close(): Promise<void> {
+    this.#steering.close()
     await Promise.all([...this.#joined.values()].map(({ member }) => member.close()))
     await this.#bonds.close()
   }

@@ -90,7 +90,7 @@ export interface SnapshotSource {
 export interface SnapshotReceiver {
   /** The bytes are the receiver's to keep; items that come together share memory. */
   add(items: readonly SnapshotItem[]): void
-  /** That was all: from now on it is the state. Who is not told so is forgotten, and nobody has seen anything of it. */
+  /** Makes the added items the state. A receiver that is never committed is discarded, and the current state stays. */
   commit(): void
 }
 
@@ -108,7 +108,7 @@ export interface JoinOptions {
   requireTicket?: TicketValidator | readonly TicketValidator[]
   sync?: SyncOptions
   /**
-   * What the log keeps behind a snapshot, so that a short absence costs a replay: at most so many entries (default 4 096, up to 2²⁴)
+   * What the log keeps behind a snapshot, so that a short absence costs a replay: at most `entries` entries (default 4 096, up to 2²⁴)
    * and bytes (default 8 MiB). A snapshot is taken when there is twice as much, later when the state is large. Not part of the id.
    */
   retention?: { entries?: number; bytes?: number }
@@ -242,7 +242,7 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
   events(options?: WaitOptions): AsyncIterable<GroupEvent>
   /**
    * From any member; to the most advanced voter unless told to whom. Resolves when the new leader is known here; `ERR_TIMEOUT`
-   * after 15 s. Who has no vote yet may get one within that time, but an observer never does: `ERR_INVALID_OPTION` at once.
+   * after 15 s. A member without a vote may get one within that time, but an observer never does: `ERR_INVALID_OPTION` at once.
    */
   transferLeadership(peer?: PeerId): Promise<void>
   /**
@@ -260,7 +260,7 @@ export interface GroupConditions {
   online(options?: WaitOptions): Promise<void>
   offline(options?: WaitOptions): Promise<void>
   leaderElected(options?: WaitOptions): Promise<PeerId>
-  /** Another leader than now. */
+  /** Resolves when a different leader is known. */
   leaderChanged(options?: WaitOptions): Promise<PeerId>
   leaderIs(peer: PeerId, options?: WaitOptions): Promise<void>
   isLeader(options?: WaitOptions): Promise<void>

@@ -1,4 +1,4 @@
-import { check, isUniqueId, MosaikError } from '@mosaik/core'
+import { check, createClosing, isUniqueId, MosaikError } from '@mosaik/core'
 import type { CloseReason, GroupId, PeerId, Watch } from '@mosaik/core'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
@@ -14,19 +14,19 @@ import { GroupCloseReasons, MAX_BULK_BYTES, MAX_CONTROL_BYTES, MAX_STATUS_BYTES 
 export function createBonds(discovery: Discovery, options?: BondsOptions): Bonds {
   const given = check.options('options', options)
   const handshakeMs = check.duration<'5s'>('handshakeTimeout', given.handshakeTimeout, { min: '100ms', max: '60s', default: '5s' })
-  return new NodeBonds(new BondNode(new BondContext(discovery, handshakeMs, given.labelOf ?? ((groupId) => `group ${groupId}`))))
+  return new NodeBonds(new BondNode(new BondContext(discovery, handshakeMs, given)))
 }
 
 class NodeBonds implements Bonds {
   readonly #node: BondNode
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(node: BondNode) {
     this.#node = node
   }
 
   join(options: BondingOptions): Membership {
-    if (this.#closing !== undefined) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
     const party = new Party(options, this.#node.context.logger)
     this.#node.join(party)
@@ -38,8 +38,7 @@ class NodeBonds implements Bonds {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#node.close()
-    return this.#closing
+    return this.#closing.run(() => this.#node.close())
   }
 
   [Symbol.asyncDispose](): Promise<void> {

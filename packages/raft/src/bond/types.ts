@@ -1,4 +1,4 @@
-import type { CloseReason, Duration, GroupId, PeerId, TicketValidator, Watch } from '@mosaik/core'
+import type { Clock, CloseReason, Duration, GroupId, PeerId, TicketValidator, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupKey } from '../group-key.ts'
 
@@ -14,6 +14,8 @@ export interface BondsOptions {
   readonly handshakeTimeout?: Duration
   /** What warnings call a group. Default: its id. */
   readonly labelOf?: (groupId: GroupId) => string
+  /** For links: its turns say when frames leave. Default: the endpoint's. */
+  readonly linkClock?: Clock
 }
 
 /** How often two members assure each other that they are there. All members of a group have the same. */
@@ -94,7 +96,7 @@ export interface Membership {
 export interface Bonds extends AsyncDisposable {
   /**
    * Advertises the group, makes bonds with everyone who does, and keeps them. Throws `ERR_ALREADY_EXISTS` while the group
-   * is joined, `ERR_INVALID_OPTION`, `ERR_TOO_LARGE` when the own entry is full, and `ERR_CLOSED`.
+   * is joined, `ERR_INVALID_OPTION`, `ERR_TOO_LARGE` when this node's entry is full, and `ERR_CLOSED`.
    */
   join(options: BondingOptions): Membership
   /** How many ms ago each bonded peer is known to have been there, by the heartbeats that it has acknowledged: of all groups alike. */

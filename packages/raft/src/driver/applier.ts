@@ -9,6 +9,8 @@ import type { MachineHost } from './machine-host.ts'
 import { SessionReceiver, sessionSource } from './session-items.ts'
 import type { StateReceiver } from './snapshot-intake.ts'
 
+const NOBODY: readonly undefined[] = []
+
 /** Who waits for commands. */
 export interface Fates {
   opened(session: string): void
@@ -113,11 +115,15 @@ export class Applier {
     if (admission === 'unknown') return fates.expired(session)
     if (admission !== 'new') return fates.applied(session, number, admission.outcome)
     const isNew = caller === undefined || !this.#sessions.hasHad(caller)
-    const commands = isNew ? payloads : []
-    const outcome = { index, replies: commands.map((payload, offset) => host.apply(payload, { index, offset, term, groupId, networkId })) }
-    const forgotten = [this.#sessions.settle(session, number, lowWater, outcome)]
-    if (caller !== undefined && isNew) forgotten.push(...this.#sessions.count(caller, index))
+    const replies = new Array<unknown>(isNew ? payloads.length : 0)
+    for (let offset = 0; offset < replies.length; offset++) {
+      replies[offset] = host.apply(payloads[offset] as Uint8Array, { index, offset, term, groupId, networkId })
+    }
+    const outcome = { index, replies }
+    const forgotten = this.#sessions.settle(session, number, lowWater, outcome)
+    const others = caller !== undefined && isNew ? this.#sessions.count(caller, index) : NOBODY
     fates.applied(session, number, outcome)
-    for (const each of forgotten) if (each !== undefined) fates.expired(each)
+    if (forgotten !== undefined) fates.expired(forgotten)
+    for (const each of others) if (each !== undefined) fates.expired(each)
   }
 }

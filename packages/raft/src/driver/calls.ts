@@ -29,6 +29,8 @@ export interface CallsInit {
   /** What stands in the way of a leader, for messages. */
   readonly missing: () => string
   /** A call has come to nothing, or was not taken. */
+  /** Something waits here, and nothing did before. */
+  readonly onBusy?: () => void
   readonly onFailed: (error: unknown) => void
 }
 
@@ -125,6 +127,7 @@ export class Calls {
         resolve: done === undefined ? resolve : (outcome) => (done(), resolve(outcome)),
         reject: (error) => (done?.(), onFailed(error), reject(error)),
       }
+      if (this.#calls.size === 0) this.#init.onBusy?.()
       this.#calls.set(number, call)
       if (!this.#isLed || this.#isHeldUp) return // it goes out with all that waits, when that is over
       this.#waiting.push(call)
@@ -285,16 +288,17 @@ export class Calls {
   /** In order, as much as may be on its way. `again`: a leader that has refused some takes them from here on. */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
-    const calls: Call[] = []
+    let calls: Call[] | undefined // mostly one, whose list then takes no more memory than that
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && this.#calls.get(call.data.number) === call
       if (isDue && this.#underWay > 0 && this.#underWay + call.bytes > WINDOW_BYTES) break
       this.#waiting.shift()
       if (!isDue) continue
       this.#underWay += call.bytes
-      calls.push(call)
+      if (calls === undefined) calls = [call]
+      else calls.push(call)
     }
-    this.#propose(calls, again)
+    if (calls !== undefined) this.#propose(calls, again)
   }
 
   /** Whether the session lets commands out now. One that never will is given up. */

@@ -1,4 +1,4 @@
-import { canonical, decodeCanonical, MosaikError } from '@mosaik/core'
+import { canonical, CloseReasons, decodeCanonical, MosaikError } from '@mosaik/core'
 import type { CloseReason, Clock, GroupId, Logger, PeerId, Prng } from '@mosaik/core'
 import type { Bonds, GroupLabel, Membership } from '../bond/types.ts'
 import type { GroupSettings } from '../config.ts'
@@ -25,10 +25,10 @@ import { decodeStored, unreadable } from './stored.ts'
 const helloShape = record<{ incarnation: string }>({ incarnation: lifeShape })
 const storedSnapshotShape = record<{ incarnation: string; snapshot: SnapshotMeta }>({ incarnation: lifeShape, snapshot: snapshotShape })
 /** Between two ticks of an idle group, in heartbeat intervals, less what timers are early: while bonds are heard on time, and otherwise. */
-const IDLE_PACE = 3.9
+const IDLE_PACE = 15.9
 const WARY_PACE = 0.9
-/** Who has been heard so many heartbeat intervals ago is on time. */
-const ON_TIME = 1.5
+/** Who has been heard so many heartbeat intervals ago is on time: an answer may come with the next but one. */
+const ON_TIME = 2.5
 /** Of the log, for handing it over when the history ends: some 250 000 small commands. */
 const KEPT_BYTES = 64 * 1024 * 1024
 /** How long a node waits for news of others that join a group at the same time, before it founds a history without further delay. */
@@ -37,7 +37,7 @@ const NEWS_MS = 200
 const SMALL_BYTES = 32 * 1024
 
 /** Beside writes and sends, which the life does itself. */
-export type Wanted = Exclude<Effect, SendEffect | { type: 'persist' | 'prune' }>
+export type Wanted = Exclude<Effect, SendEffect | { type: 'persist' | 'prune' | 'tick-in' }>
 
 export interface LifeInit {
   readonly me: PeerId
@@ -55,6 +55,8 @@ export interface LifeInit {
   readonly store: LogStore
   readonly perform: (effect: Wanted) => void
   readonly onBonds: () => void
+  /** Anything but time has passed. */
+  readonly onNews: () => void
   /** What was on its way to the leader may not arrive. */
   readonly onForwardLost: () => void
   /** This member leads, and has appended up to here. */
@@ -108,6 +110,7 @@ export class Life {
       clock,
       send: (effect) => this.#send(effect),
       perform: (effect) => this.#perform(effect),
+      onNews: init.onNews,
       onFault: (error) => init.onFailed(fault(error)),
     })
     this.membership = this.#bond()
@@ -138,12 +141,21 @@ export class Life {
     if (state.isIdle) {
       const { heartbeatInterval } = this.#init.settings.timing
       if (elapsed < WARY_PACE * heartbeatInterval) return
-      if (elapsed < IDLE_PACE * heartbeatInterval && mayRest(state, heard, ON_TIME * heartbeatInterval)) return
+      if (elapsed < IDLE_PACE * heartbeatInterval && this.mayRest(heard)) return
     }
-    this.runner.submit({ type: 'tick', elapsed, heard })
-    this.#tickedAt = now
+    this.#pass(now, heard)
     this.#awaitElection(elapsed)
     this.#foundEarly(now)
+  }
+
+  #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {
+    this.runner.submit({ type: 'tick', elapsed: now - this.#tickedAt, heard })
+    this.#tickedAt = now
+  }
+
+  /** While bonds are heard on time, and nothing happens, time means little to this member. */
+  mayRest(heard: ReadonlyMap<PeerId, number>): boolean {
+    return mayRest(this.core.state, heard, ON_TIME * this.#init.settings.timing.heartbeatInterval)
   }
 
   /** Sends what is no message of the core's. */
@@ -167,13 +179,18 @@ export class Life {
     const due = heardAt + patience - now - elapsed
     this.#cancelElection()
     if (due <= 0 || due >= this.#init.settings.timing.heartbeatInterval / 2) return
+    this.#tickIn(due)
+  }
+
+  #tickIn(ms: number): void {
     const { clock, bonds } = this.#init
+    this.#cancelElection()
     // Whole milliseconds: of less than a clock can count, time never comes to an end.
-    this.#cancelElection = clock.after(Math.ceil(due), () => this.tick(clock.monotonic(), bonds.heard()))
+    this.#cancelElection = clock.after(Math.ceil(ms), () => this.tick(clock.monotonic(), bonds.heard()))
   }
 
   #bond(): Membership {
-    const { groupId, key, label, settings, preference, bonds, logger } = this.#init
+    const { groupId, key, label, settings, preference, clock, bonds, logger } = this.#init
     return bonds.join({
       groupId,
       key,
@@ -189,8 +206,11 @@ export class Life {
       },
       onDown: (peerId, reason) => {
         logger.debug('the bond with %s is gone: %s', peerId, reason.name)
-        if (peerId === this.core.state.leader) this.#init.onForwardLost()
-        this.runner.submit({ type: 'bond-down', peerId })
+        if (peerId === this.core.state.leader) {
+          this.#init.onForwardLost()
+          this.#pass(clock.monotonic(), bonds.heard()) // what it waits for begins now
+        }
+        this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
         this.#init.onBonds()
       },
       onStatus: (peerId, status) => {
@@ -230,6 +250,7 @@ export class Life {
       if (last !== undefined && this.core.state.leading !== undefined) this.#init.onAppended(last.index)
       this.writer.persist(effect)
     } else if (effect.type === 'prune') this.writer.prune(effect.upTo)
+    else if (effect.type === 'tick-in') this.#tickIn(effect.ms)
     else this.#init.perform(effect)
   }
 }

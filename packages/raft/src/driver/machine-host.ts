@@ -60,16 +60,18 @@ export class MachineHost {
     const { length } = commands
     if (length > MAX_COMMANDS) throw tooLarge(`${length} commands in a batch; ${MAX_COMMANDS} are allowed`, commands)
     const header = length === 1 ? 0 : COMMAND_HEADER_BYTES // many small commands are more than their bytes
+    const payloads = new Array<Uint8Array>(length)
     let bytes = 0
-    return commands.map((command) => {
-      const payload = this.#commands.encode(command)
+    for (let i = 0; i < length; i++) {
+      const payload = this.#commands.encode(commands[i])
       bytes += header + payload.byteLength
       if (bytes > MAX_COMMAND_BYTES) {
         const what = length === 1 ? 'the command has' : `the commands, with ${header} bytes for each, together have`
         throw tooLarge(`${what} more than ${MAX_COMMAND_BYTES} encoded bytes`, commands)
       }
-      return payload
-    })
+      payloads[i] = payload
+    }
+    return payloads
   }
 
   decodeCommand(payload: Uint8Array): unknown {

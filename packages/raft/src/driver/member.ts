@@ -28,6 +28,7 @@ import { Reads } from './reads.ts'
 import { Resubmission } from './resubmission.ts'
 import { SnapshotExchange } from './snapshot-exchange.ts'
 import { storeGroup } from './store-group.ts'
+import type { Ticking } from './ticker.ts'
 
 const INCARNATION_BYTES = 8
 /** Within which survivors agree on how to go on: each has its turn. */
@@ -54,8 +55,8 @@ export class GroupMember {
   #ended: Error | undefined
   readonly #departed = Promise.withResolvers<void>()
   readonly #started: Promise<void>
-  readonly #cancelTick: () => void
-  readonly #cancelLook: () => void
+  readonly #ticking: Ticking
+  readonly #looking: Ticking
 
   constructor(init: MemberInit) {
     const { clock, settings, host, meters, groupId, networkId } = init
@@ -63,6 +64,7 @@ export class GroupMember {
     this.#preference = settings.preference
     this.outlook = new Outlook(clock)
     const missing = (): string => this.missing()
+    const onBusy = (): void => this.#ticking.wake()
     this.calls = new Calls({
       clock,
       missing,
@@ -73,6 +75,7 @@ export class GroupMember {
         this.#life?.runner.propose(proposals)
       },
       isHandingOver: () => this.#resubmission.size > 0,
+      onBusy,
       onFailed: (error) => meters.failed('command', error),
       standpoint: () => this.#life && standpointOf(this.#life.core.state),
       newSession: () => `${Buffer.from(init.prng.bytes(INCARNATION_BYTES)).toString('hex')}.${++this.#sessions}`,
@@ -82,6 +85,7 @@ export class GroupMember {
       missing,
       submit: (event) => this.#life?.runner.submit(event),
       probes: meters.reads,
+      onBusy,
       onFailed: (error) => meters.failed('query', error),
     })
     this.#resubmission = new Resubmission({
@@ -121,8 +125,8 @@ export class GroupMember {
       onFailed: (error) => this.fail(error),
     })
     // Also while there is no life, between two of them or before the first: calls end in time.
-    this.#cancelTick = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
-    this.#cancelLook = init.ticker.every(LOOK_MS, () => this.#lookAround())
+    this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
+    this.#looking = init.ticker.every(LOOK_MS, () => this.#lookAround())
     this.#started = this.#start().catch((error: unknown) => this.fail(error as Error))
   }
 
@@ -176,7 +180,7 @@ export class GroupMember {
     const within = RECOVERY_ELECTIONS * settings.timing.electionTimeout
     const done = (signal: AbortSignal): Promise<unknown> => this.outlook.leader.until((leader) => leader !== undefined, { signal })
     const ask = (): void => this.#life?.runner.submit({ type: 'recover' })
-    const cancel = this.init.ticker.every(settings.timing.heartbeatInterval, () => ask())
+    const asking = this.init.ticker.every(settings.timing.heartbeatInterval, () => ask())
     try {
       await deadline(
         clock,
@@ -185,7 +189,7 @@ export class GroupMember {
         () => new MosaikError('ERR_TIMEOUT', `the group has no leader after ${within} ms: ${this.missing()}`),
       )
     } finally {
-      cancel()
+      asking.cancel()
     }
   }
 
@@ -247,8 +251,8 @@ export class GroupMember {
   async #end(error: Error): Promise<void> {
     if (this.#ended !== undefined) return
     this.#ended = error
-    this.#cancelTick()
-    this.#cancelLook()
+    this.#ticking.cancel()
+    this.#looking.cancel()
     this.#departed.resolve()
     this.calls.fail(error)
     this.reads.fail(error)
@@ -287,6 +291,7 @@ export class GroupMember {
         preference: this.#preference,
         perform: (effect) => this.#performer.perform(effect),
         onBonds: () => this.#life !== undefined && this.outlook.look(this.#life),
+        onNews: () => this.#ticking.wake(),
         onForwardLost: () => this.calls.heldUp(),
         onFrame: (peer, bytes) => this.#exchange.receive(peer, bytes),
         onAppended: (index) => this.init.meters.commits.begin(index),
@@ -340,23 +345,26 @@ export class GroupMember {
     this.#begin(incarnation, undefined)
   }
 
-  #onTick(now: number, heard: ReadonlyMap<PeerId, number>): void {
+  /** Answers whether it may rest. */
+  #onTick(now: number, heard: ReadonlyMap<PeerId, number>): boolean {
     const life = this.#life
     life?.tick(now, heard)
     this.calls.tick()
     this.#passage.tick()
     this.#resubmission.tick()
     this.reads.tick()
-    if (life?.runner.takeNews() !== true) return
+    if (life === undefined) return false
+    if (!life.runner.takeNews()) return this.calls.size + this.reads.size + this.#resubmission.size === 0 && life.mayRest(heard)
     this.outlook.look(life)
     this.init.meters.watch(this.#facts)
+    return false
   }
 
   #lookAround(): void {
     const apart = this.#life && this.outlook.lookAround(this.#life)
     if (apart === undefined) return
     const { logger, groupId } = this.init
-    if (apart.length === 0) logger.info('group %s: this leader has a bond again with everyone who is there', groupId)
+    if (apart.length === 0) logger.info('group %s: this leader is connected to all present members again', groupId)
     else logger.warn('group %s: no bond with %s; they may have a history of their own until the ways are open', groupId, apart.join(', '))
   }
 

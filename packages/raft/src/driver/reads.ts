@@ -12,6 +12,8 @@ export interface ReadsInit {
   readonly submit: (event: Event) => void
   readonly missing: () => string
   readonly probes: Probes
+  /** Something waits here, and nothing did before. */
+  readonly onBusy?: () => void
   /** A query has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void
 }
@@ -77,6 +79,7 @@ export class Reads {
         deadline: this.#init.clock.monotonic() + timeout,
         isAsked: false,
       }
+      if (this.#reads.size === 0) this.#init.onBusy?.()
       this.#reads.set(id, read)
       probes.begin(id)
       if (this.#isLed) this.#ask(id, read)

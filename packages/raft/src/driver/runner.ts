@@ -20,6 +20,8 @@ export interface RunnerInit {
   readonly send: (effect: SendEffect) => void
   /** Everything but sends and writes that the core wants done. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
+  /** Anything but time has passed, for the first time since `takeNews`. */
+  readonly onNews?: () => void
   /** A step threw: this is a fault of ours, and the group ends on this node. */
   readonly onFault: (error: unknown) => void
 }
@@ -120,7 +122,10 @@ export class Runner {
           if (this.#withdrawn.has(event)) continue
           if (event.type === 'stored') this.#release()
           const effects = this.#init.core.step(event)
-          if (event.type !== 'tick' || effects.length > 0) this.#hasNews = true
+          if (!this.#hasNews && (event.type !== 'tick' || effects.length > 0)) {
+            this.#hasNews = true
+            this.#init.onNews?.()
+          }
           for (const effect of effects) this.#carryOut(effect)
         }
       }

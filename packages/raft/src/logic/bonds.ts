@@ -8,7 +8,7 @@ import type { Envelope, HelloContent } from './messages.ts'
 import { joinSomebody } from './joining.ts'
 import { Peer } from './peer.ts'
 import { beginFeeding } from './replication.ts'
-import { becomeFollower } from './role.ts'
+import { becomeFollower, loseLeader } from './role.ts'
 import type { State } from './state.ts'
 import type { MemberId } from './types.ts'
 
@@ -20,12 +20,15 @@ export function onBondUp(s: State, member: MemberId): void {
   sendHello(s, member.peerId)
 }
 
-export function onBondDown(s: State, peerId: PeerId): void {
+export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
   s.peers.delete(peerId)
-  // Another process of the leader's node may answer next, which has never agreed to the silence.
-  if (peerId === s.leader) s.isIdle = false
+  if (peerId === s.leader) {
+    // Another process of the leader's node may answer next, which has never agreed to the silence.
+    s.isIdle = false
+    if (isBroken) loseLeader(s)
+  }
   s.leading?.reports.delete(peerId)
   noteAbsences(s)
 }

@@ -77,7 +77,7 @@ function happen(s: State, event: Event): void {
     case 'bond-up':
       return onBondUp(s, event.member)
     case 'bond-down':
-      return onBondDown(s, event.peerId)
+      return onBondDown(s, event.peerId, event.broken === true)
     case 'peer-version':
       onPeerVersion(s, event.peerId, event.version)
       return greet(s, event.peerId)
@@ -165,6 +165,7 @@ function blankState(options: CoreOptions, prng: Prng): State {
     leader: undefined,
     heardAt: 0,
     patience: 0,
+    quickTurns: 0,
     stored: 0,
     writes: [],
     lastWrite: 0,

@@ -57,6 +57,8 @@ export type Effect =
   | { readonly type: 'breach'; readonly reason: string }
   /** The log of this member is not that of the majority. Come back as a new member. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
+  /** The next tick is needed in so many ms, and not with the next beat. */
+  | { readonly type: 'tick-in'; readonly ms: number }
   /** No way out: the group stops on this node. */
   | { readonly type: 'fatal'; readonly reason: string }
   /** Everything that leaving takes has been tried. */

@@ -5,7 +5,7 @@ import type { VoteAnswer, VoteRequest, Verdict } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { poll } from './quorum.ts'
 import { beginFeeding } from './replication.ts'
-import { becomeFollower, hearsLeader, setLeader, setRole, setTerm, waitForLeader } from './role.ts'
+import { becomeFollower, hearsLeader, setLeader, setRole, setTerm, standsBefore, waitForLeader } from './role.ts'
 import { isVoterPeer, standingOf } from './state.ts'
 import type { State } from './state.ts'
 import { isVoter, sameMember } from './configuration.ts'
@@ -94,7 +94,12 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
   if (verdict === 'granted' && !m.pre) {
     if (s.vote === undefined) s.out.hardStateChanged()
     s.vote = peer.id
+    s.quickTurns = 0
     waitForLeader(s)
+  }
+  if (verdict === 'granted' && s.quickTurns > 0) {
+    s.quickTurns = 0 // the other one replaces the leader: this member no longer stands
+    becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
 }
@@ -103,9 +108,14 @@ function judge(s: State, peer: Peer, m: VoteRequest): Verdict {
   if (s.options.preference === 'observer' || s.installing !== undefined) return 'abstained'
   if (!m.transfer && hearsLeader(s)) return 'denied'
   if (!isUpToDate(m.last, s.log.last)) return 'denied'
-  if (m.pre) return m.campaign > s.term ? 'granted' : 'denied'
+  if (m.pre) return m.campaign > s.term && !goesFirst(s, peer, m) ? 'granted' : 'denied'
   if (m.campaign !== s.term) return 'denied'
   return sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined) ? 'granted' : 'denied'
+}
+
+/** Of two that ask at once after losing their leader, one gives way; otherwise both would be told yes, and split the votes. */
+function goesFirst(s: State, peer: Peer, m: VoteRequest): boolean {
+  return s.quickTurns > 0 && s.role === 'pre-candidate' && isUpToDate(s.log.last, m.last) && !standsBefore(s, peer.id.peerId)
 }
 
 export function onVoteAnswer(s: State, peer: Peer, m: VoteAnswer): void {

@@ -23,7 +23,8 @@ export type Event =
   | { readonly type: 'applied'; readonly index: Index }
   /** A mutually proven bond with this very member. A bond of the peer's earlier life counts as gone for good. */
   | { readonly type: 'bond-up'; readonly member: MemberId }
-  | { readonly type: 'bond-down'; readonly peerId: PeerId }
+  /** `broken`: the connection broke without a word, as it does when the process of the peer is gone. */
+  | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** A bonded peer has announced the protocol version that it speaks. */
   | { readonly type: 'peer-version'; readonly peerId: PeerId; readonly version: number }
   /** The snapshot that `take-snapshot` asked for is there. `chunks`: how much work that was; the more, the longer until the next. */

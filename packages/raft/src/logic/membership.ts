@@ -18,8 +18,9 @@ const MAX_NAMED = 255
  * Whether the voters may be changed now: the leader has committed an entry of its own term (the erratum to th. 4.1),
  * and no change is on its way.
  */
-export function mayReconfigure(s: State): boolean {
-  return s.leading !== undefined && s.commit >= s.leading.start && s.log.configurationIndex <= s.commit && s.log.yieldIndex === undefined
+export function mayReconfigure({ leading, commit, log }: State): boolean {
+  if (leading === undefined || leading.transfer !== undefined) return false
+  return commit >= leading.start && log.configurationIndex <= commit && log.yieldIndex === undefined
 }
 
 /** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. */

@@ -130,7 +130,9 @@ export function nativesOf({ line, terms }: Descent): (name: Name) => boolean {
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      natives.set(nameOf(ownerOf(line, term), term), [0, oldest.index - 1])
+      // Where each of these began is not known, but where the history left the one that it continues: that may have written more.
+      const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
+      natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }
   }
   for (const [i, { term, index }] of terms.entries()) {

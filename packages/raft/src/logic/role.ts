@@ -2,8 +2,14 @@ import type { PeerId } from '@mosaik/core'
 import type { Role } from './effects.ts'
 import { patience } from './options.ts'
 import { requeueReads } from './read-index.ts'
+import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 import type { Term } from './types.ts'
+
+/** Between the turns of two voters whose leader is gone, ms; twice as much each time. */
+const TURN_MS = 8
+/** How often a voter may ask so early, for each leader that it loses. */
+const QUICK_TURNS = 6
 
 /** A new term has no vote yet. */
 export function setTerm(s: State, term: Term): void {
@@ -18,6 +24,7 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   // Members of other lineages, and who is about to recover this one, go by whether it is led.
   if ((leader === undefined) !== (s.leader === undefined)) s.hasNews = true
   s.leader = leader
+  if (leader !== undefined) s.quickTurns = 0
   // Quiet is what a leader and its followers agree on. Who waits for an election looks often, or all would stand at once.
   if (leader === undefined) s.isIdle = false
   s.out.emit({ type: 'leader', leader, term: s.term })
@@ -38,6 +45,29 @@ export function waitForLeader(s: State): void {
 export function drawPatience(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.patience = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * patience(s.options.preference)
+  // A candidate waits as long as ever: a vote is written to disk before it is given.
+  if (s.quickTurns === 0 || s.role === 'candidate' || standingOf(s) !== 'voter') return
+  const before = s.log.configuration.voters.filter(({ peerId }) => standsBefore(s, peerId)).length
+  s.patience = TURN_MS * 2 ** (QUICK_TURNS - s.quickTurns--) * (before + s.prng.float() / 2)
+  s.out.emit({ type: 'tick-in', ms: s.patience })
+}
+
+/**
+ * The connection to the leader broke, which its kernel does when the process is gone: nobody has to wait for its silence to last. The voters ask in turn whether they
+ * would be elected. If the leader is alive, those who hear it say no, and nothing has happened. After a few turns everybody waits as usual.
+ */
+export function loseLeader(s: State): void {
+  setLeader(s, undefined)
+  s.quickTurns = QUICK_TURNS
+  waitForLeader(s)
+}
+
+/** Whether a bonded peer has its turn before this member: it leads more gladly, or as gladly with a lower id. */
+export function standsBefore({ peers, options }: State, peerId: PeerId): boolean {
+  const other = peers.get(peerId)?.introduction?.preference
+  if (other === undefined) return false
+  const [theirs, ours] = [patience(other), patience(options.preference)]
+  return theirs < ours || (theirs === ours && peerId < options.me.peerId)
 }
 
 /** Whether a leader has been heard so recently that nobody else may be elected (th. 4.2.3). */

@@ -42,6 +42,7 @@ export function proposeMark(s: State): void {
   const { leading, log, options } = s
   if (
     leading === undefined ||
+    leading.transfer !== undefined ||
     s.commit < leading.start ||
     log.yieldIndex !== undefined ||
     log.lastIndex - s.commit >= options.limits.uncommittedEntries
@@ -83,7 +84,7 @@ export function onSnapshotReport(s: State, peer: Peer, m: SnapshotReport): void 
 /** Commits a root once a majority of the voters has reported the same for a mark. */
 function tally(s: State, mark: Index, root: string): void {
   const { leading } = s
-  if (leading === undefined || mark <= (s.snapshot?.index ?? 0) || mark <= (leading.rooted ?? 0)) return
+  if (leading === undefined || leading.transfer !== undefined || mark <= (s.snapshot?.index ?? 0) || mark <= (leading.rooted ?? 0)) return
   const { configuration } = s.log
   const counts = new Map<string, number>()
   const count = (each: string): void => void counts.set(each, (counts.get(each) ?? 0) + 1)

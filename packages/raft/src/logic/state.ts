@@ -69,6 +69,8 @@ export interface State {
   heardAt: number
   /** How long it waits this time. */
   patience: number
+  /** The connection to the leader broke: so many times this member may still stand without waiting for long. */
+  quickTurns: number
   /** Durable up to here. */
   stored: Index
   readonly writes: PendingWrite[]

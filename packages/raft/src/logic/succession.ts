@@ -94,7 +94,7 @@ export function wantSnapshot(s: State): void {
     meeting.markedAt = s.now
     return s.out.send(s.leader, { type: 'state-request' }, 'nothing')
   }
-  if (s.commit < leading.start) return
+  if (s.commit < leading.start || leading.transfer !== undefined) return
   meeting.markedAt = s.now
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }

@@ -2,6 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { campaign, mayStand } from './election.ts'
 import type { Peer } from './peer.ts'
 import { patience } from './options.ts'
+import { reportSnapshot } from './snapshots.ts'
 import { isVoterPeer } from './state.ts'
 import type { State } from './state.ts'
 
@@ -32,13 +33,16 @@ function compare(a: Peer, b: Peer): number {
   return gladness(a) - gladness(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
 }
 
-/** Meanwhile nothing new is taken, so the target catches up; then it is told to stand. Given up after an election timeout. */
+/**
+ * Meanwhile nothing is appended, neither for others nor of the leader's own: the target catches up and is told to stand, and whoever had
+ * more than the target would not vote for it. Given up after an election timeout.
+ */
 export function driveTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until) {
     s.leading.transfer = undefined
-    return
+    return reportSnapshot(s) // a root that a majority has agreed on meanwhile
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
   transfer.sent = true

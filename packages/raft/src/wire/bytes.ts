@@ -130,6 +130,10 @@ export class FrameReader {
     return this.#bytes.subarray(at, at + length)
   }
 
+  skip(length: number): void {
+    this.#take(length)
+  }
+
   /** What is left, which may be so much. Shares memory with the frame. */
   rest(max: number): Uint8Array {
     if (this.left > max) throw this.#violation(`has ${this.left} bytes at its end; ${max} are allowed`)

@@ -26,7 +26,6 @@ const COMMANDS_HEADER_BYTES = 1 + 1 + 8 + 8 + 4
 /** Length of the session, number, low water. */
 const CALLER_BYTES = 1 + 8 + 8
 const MAX_PROPOSED_BYTES = COMMANDS_HEADER_BYTES + MAX_SESSION_BYTES + COMMAND_HEADER_BYTES + MAX_COMMAND_BYTES
-const utf8 = new TextEncoder()
 
 export const cursorShape: Shape<Cursor> = record<Cursor>({ term: count, index: count })
 export const memberShape: Shape<MemberId> = record<MemberId>({ peerId: peerIdShape, incarnation: life })
@@ -143,10 +142,10 @@ let latest = { bytes: new Uint8Array(0), text: '' }
 function decodeSession(reader: FrameReader): string {
   const length = reader.u8()
   if (reader.follows(latest.bytes, length)) {
-    reader.bytes(length)
+    reader.skip(length)
     return latest.text
   }
   const text = reader.text(length, MAX_SESSION_BYTES)
-  latest = { bytes: utf8.encode(text), text }
+  latest = { bytes: Buffer.from(text), text }
   return text
 }

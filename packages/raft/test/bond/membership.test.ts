@@ -1,7 +1,7 @@
 import { createTicket, MosaikError, uniqueId } from '@mosaik/core'
 import type { TicketValidator } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { BondWorld, metric } from './support/world.ts'
+import { BondWorld, bytesOf, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
 
 /** Content `until <ms>` holds until then, `ok` for ever. */
@@ -92,6 +92,19 @@ test('statuses travel with heartbeats: the last one only, and only when it chang
   expect(statuses(b)).toEqual(['before', 'three'])
   expect(statuses(a)).toEqual(['from b'])
   expect(() => a.membership.setStatus(new Uint8Array(65))).toThrow(/64/)
+})
+
+test.each([true, false])('a group that is added to a bond learns the statuses at once (lower first: %s)', async (lowFirst) => {
+  await using world = new BondWorld(`first status ${lowFirst}`)
+  const nodes = await two(world, lowFirst)
+  await world.meshed(nodes.map((node) => world.join(node, 'first')))
+  await world.sim.run('1s')
+  const groups = nodes.map((node) => world.join(node, 'second'))
+  for (const { membership, node } of groups) membership.setStatus(bytesOf(node.id))
+  await world.meshed(groups)
+  await world.sim.run(15) // a round trip and a half; heartbeats come every 100 ms
+  const statuses = groups.map(({ happened }) => happened.flatMap((one) => (one.type === 'status' ? [one.status] : [])))
+  expect(statuses).toEqual([[nodes[1].id], [nodes[0].id]])
 })
 
 test('a peer that the group names is bonded with though its entry does not list the group yet', async () => {

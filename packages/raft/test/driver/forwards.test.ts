@@ -52,6 +52,7 @@ async function follower() {
       store,
       perform: () => {},
       onBonds: () => {},
+      onNews: () => {},
       onForwardLost: () => void rig.lost++,
       onAppended: () => {},
       onFrame: () => {},

@@ -131,7 +131,7 @@ export class Member {
         break
       case 'down':
         for (let i = this.held.length - 1; i >= 0; i--) if (this.held[i]?.to === input.peer) this.held.splice(i, 1)
-        this.#submit({ type: 'bond-down', peerId: input.peer as PeerId })
+        this.#submit({ type: 'bond-down', peerId: input.peer as PeerId, broken: true })
         break
       case 'propose':
         this.#call(input.text)

@@ -96,6 +96,8 @@ export class Cluster {
   versions = new Map<string, number>()
   /** Bonds tell when their peer was alive, as long as nothing blocks them. */
   tellsHeard = false
+  /** Bonds end because their connection breaks, as that to a process that is gone. */
+  areBroken = false
   watch: (node: Node, effect: Effect) => void = () => undefined
   prngFor: (name: string, incarnation: string) => Prng = (name, incarnation) => seededPrng(`${this.seed}/${name}/${incarnation}`)
 
@@ -152,7 +154,7 @@ export class Cluster {
     ] as const) {
       const node = this.node(one)
       node.held.splice(0, node.held.length, ...node.held.filter((send) => send.to !== other))
-      if (node.isUp) this.step(node, { type: 'bond-down', peerId: other as PeerId })
+      if (node.isUp) this.step(node, { type: 'bond-down', peerId: other as PeerId, broken: this.areBroken })
     }
   }
 

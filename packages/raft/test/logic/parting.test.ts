@@ -30,6 +30,11 @@ test('what the other history has at the same place is not proposed to it; what d
   expect(isComplete).toBe(true)
 })
 
+test('what the parent wrote behind the fork is proposed, also where the other history no longer knows when its terms began', () => {
+  const by: Descent = { line: [childAt(CHILD, 2, 3)], terms: [{ term: 3, index: 8 }] }
+  expect(textsOf(legacyOf([{ id: PARENT }], by, logOf('1:a 2:b 2:c 2:d 2:e')).proposals)).toBe('d e')
+})
+
 test('a command keeps its name through every history that it passes', () => {
   const child = [{ id: PARENT }, childAt(CHILD, 1, 2)]
   const sibling: Descent = { line: [{ id: PARENT }, childAt(OTHER, 1, 1)], terms: [{ term: 1, index: 1 }, { term: 2, index: 2 }] } // prettier-ignore

@@ -38,6 +38,7 @@ export function campaignOf(seed: number, turns: number): { readonly acknowledged
     proposed: 0,
   }
   cluster.tellsHeard = prng.float() < 0.5
+  cluster.areBroken = seed % 2 === 0
   const members = 3 + Math.floor(prng.float() * 3)
   cluster.found(NAMES.slice(0, members), options)
   for (const node of cluster.live) node.isLazy = prng.float() < 0.5

@@ -221,3 +221,24 @@ test('the same seed and events give the same effects', () => {
   }
   expect(play()).toBe(play())
 })
+
+test('a leader that has told its successor to stand writes nothing more, or the successor would lack it', () => {
+  const cluster = new Cluster('handover')
+  cluster.found(NAMES, { limits: { snapshotEntries: 4 } })
+  cluster.tick(4_000)
+  const leader = cluster.leader() as Node
+  const { state } = leader.core
+  // Commands arrive all at once, so the snapshot that they make due is not asked for before time passes.
+  cluster.propose(leader.name, 'a', 'b', 'c', 'd', 'e', 'f')
+  cluster.stabilize()
+  cluster.step(leader, { type: 'transfer', to: undefined })
+  expect(state.leading?.transfer?.sent).toBe(true)
+  expect(cluster.discard(({ message }) => message.type === 'timeout-now')).toHaveLength(1)
+  const { lastIndex } = state.log
+  cluster.tick(100)
+  expect(state.log.lastIndex).toBe(lastIndex)
+  // It came to nothing, and what had to wait is done.
+  cluster.tick(4_000)
+  expect(cluster.leader()).toBe(leader)
+  expect(state.snapshot?.index).toBeGreaterThan(0)
+})

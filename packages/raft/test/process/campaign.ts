@@ -3,9 +3,10 @@
  * many rounds, a server with a disk and a client in memory (`restarts`). Prints a row for a table in README.md for each, with the median and
  * the longest time to go on. Exit code 1: something was lost, applied twice, or did not go on.
  *
- * `node --conditions=@mosaik/source packages/raft/test/process/campaign.ts [--kills 200] [--seed 1] [--victims any|leader|restarts] [--verbose]`
+ * `node --conditions=@mosaik/source packages/raft/test/process/campaign.ts [--kills 200] [--seed 1] [--transport tls|quic] [--victims any|leader|restarts] [--verbose]`
  */
 import { parseArgs } from 'node:util'
+import { loopbackOf } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 import type { KillsOptions, KillsResult } from './kills.ts'
 import { playRestarts } from './restarts.ts'
@@ -15,6 +16,7 @@ const { values } = parseArgs({
     kills: { type: 'string', default: '200' },
     seed: { type: 'string', default: '1' },
     victims: { type: 'string' },
+    transport: { type: 'string', default: 'tls' },
     verbose: { type: 'boolean', default: false },
   },
 })
@@ -34,6 +36,7 @@ function row(victims: string, result: KillsResult): string {
 async function play(victims: KillsOptions['victims']): Promise<boolean> {
   const options = {
     seed: values.seed,
+    listen: loopbackOf(values.transport),
     kills: Number(values.kills),
     victims,
     downtime: 3_000,
@@ -59,7 +62,14 @@ for (const victims of (['any', 'leader'] as const).filter(isWanted)) if (!(await
 async function restart(): Promise<boolean> {
   const onRound = (line: string): void => void (values.verbose && console.log(line))
   try {
-    const options = { seed: values.seed, rounds: Number(values.kills), between: 1_500, patience: 60_000, onRound }
+    const options = {
+      seed: values.seed,
+      listen: loopbackOf(values.transport),
+      rounds: Number(values.kills),
+      between: 1_500,
+      patience: 60_000,
+      onRound,
+    }
     const { rounds, acknowledged, unknown, refused, times, seconds } = await playRestarts(options)
     console.log('\n| seed | rounds | acknowledged | unknown | refused | until both have everything | seconds |')
     console.log(`| ${[values.seed, rounds, acknowledged, unknown, refused, timesOf(times), Math.round(seconds)].join(' | ')} |`)

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
 const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
@@ -6,12 +7,12 @@ const SHORT = { downtime: 300, between: 100, patience: 60_000 * FACTOR, retentio
 
 // The long form is `pnpm campaign`; README.md has its results.
 it.each([
-  ['any', 5],
-  ['leader', 4],
+  ['any', 'quic', 3],
+  ['leader', 'tls', 3],
 ] as const)(
-  'members are killed under load, %s: all that was acknowledged is there, once',
-  async (victims, kills) => {
-    const result = await playKills({ seed: 'gate', victims, kills, ...SHORT })
+  'members are killed under load, %s, over %s: all that was acknowledged is there, once',
+  async (victims, transport, kills) => {
+    const result = await playKills({ seed: 'gate', listen: LOOPBACK[transport], victims, kills, ...SHORT })
     expect(result.acknowledged).toBeGreaterThan(kills * 5)
   },
   90_000 * FACTOR,

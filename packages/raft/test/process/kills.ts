@@ -17,6 +17,8 @@ const SLOW = 5_000
 export interface KillsOptions {
   /** Chooses victims and waits. The processes run as they like. */
   readonly seed: string
+  /** Address that members listen at. */
+  readonly listen: string
   /** Times that one, two or three members are killed at once. */
   readonly kills: number
   /** `any`: one, two or all three, and some are stopped for a while; `leader`: always the leader alone. */
@@ -54,7 +56,7 @@ export async function playKills(options: KillsOptions): Promise<KillsResult> {
   // Nobody founds a history alone, which would then be superseded.
   // All must find each other before two of them found: two histories would be none that a kill has made. On a busy machine 300 ms are few.
   const consensus = { preset: 'fast', minMembers: 2, bootstrapDelay: '3s' } as const
-  await using group = new ProcessGroup({ retention: options.retention, timeout: CALL, consensus })
+  await using group = new ProcessGroup({ listen: options.listen, retention: options.retention, timeout: CALL, consensus })
   return await new Run(group, options).play() // the group is there until then
 }
 

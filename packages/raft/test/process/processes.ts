@@ -189,12 +189,12 @@ interface Home {
 /** Members on loopback, each with a directory; ends what it has started. */
 export class ProcessGroup implements AsyncDisposable {
   readonly members: MemberProcess[] = []
-  readonly #common: Pick<MemberArguments, 'network' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>
+  readonly #common: Pick<MemberArguments, 'network' | 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>
   readonly #homes: Home[] = []
   #root = ''
 
-  constructor(options: Partial<Pick<MemberArguments, 'retention' | 'timeout' | 'consensus' | 'resubmit'>> = {}) {
-    this.#common = { network: randomId(), timeout: '60s', ...options }
+  constructor(options: Partial<Pick<MemberArguments, 'listen' | 'retention' | 'timeout' | 'consensus' | 'resubmit'>> = {}) {
+    this.#common = { network: randomId(), listen: '/ip4/127.0.0.1/udp/0/quic-v1', timeout: '60s', ...options }
   }
 
   /** They have elected a leader, and all have a vote. */
@@ -223,7 +223,7 @@ export class ProcessGroup implements AsyncDisposable {
   spawn(i: number): MemberProcess {
     const home = this.#homes[i] as Home
     const bootstrap = this.#homes.flatMap(({ address }, at) => (at === i || address === undefined ? [] : [address]))
-    const listen = home.address?.replace(/\/p2p\/.*$/, '') ?? '/ip4/127.0.0.1/udp/0/quic-v1'
+    const listen = home.address?.replace(/\/p2p\/.*$/, '') ?? this.#common.listen
     const member = new MemberProcess({ ...this.#common, ...home.character, directory: home.directory, listen, bootstrap })
     this.members[i] = member
     return member

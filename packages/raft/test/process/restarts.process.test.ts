@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playRestarts } from './restarts.ts'
 
 const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
@@ -7,8 +8,8 @@ const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 it(
   'a server with a disk and a client without one are killed and started in every order: both have all that was acknowledged',
   async () => {
-    const result = await playRestarts({ seed: 'gate', rounds: 10, between: 300, patience: 30_000 * FACTOR })
-    expect(result.acknowledged).toBeGreaterThan(60)
+    const result = await playRestarts({ listen: LOOPBACK.quic, seed: 'gate', rounds: 4, between: 300, patience: 30_000 * FACTOR })
+    expect(result.acknowledged).toBeGreaterThan(24)
   },
   120_000 * FACTOR,
 )

@@ -26,6 +26,8 @@ const CALL = '30s'
 export interface RestartsOptions {
   /** Chooses orders and waits. The processes run as they like. */
   readonly seed: string
+  /** Address that members listen at. */
+  readonly listen: string
   readonly rounds: number
   /** Longest wait between two steps, ms. */
   readonly between: number
@@ -47,7 +49,7 @@ export interface RestartsResult {
 
 /** A server with a disk and a client in memory, killed and started again in every order, while both write; throws when anything is lost. */
 export async function playRestarts(options: RestartsOptions): Promise<RestartsResult> {
-  await using group = new ProcessGroup({ timeout: CALL, resubmit: true })
+  await using group = new ProcessGroup({ listen: options.listen, timeout: CALL, resubmit: true })
   await group.add()
   await group.add({ inMemory: true })
   return await new Run(group, options).play()

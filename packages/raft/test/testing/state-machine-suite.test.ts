@@ -139,7 +139,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return this.#asked++
     }
   })()], // prettier-ignore
-  ['gives its own array as a reply', 'do not change when the machine goes on', /what was told at command \d+ has the reply/, () => new (class extends Register {
+  ['gives its own array as a reply', 'do not change when the machine continues', /what was told at command \d+ has the reply/, () => new (class extends Register {
     readonly #all: bigint[] = []
     override apply(command: Command): Reply {
       this.#all.push(1n)
@@ -147,7 +147,7 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { was: this.#all as never }
     }
   })()], // prettier-ignore
-  ['gives its own map as a result', 'do not change when the machine goes on', /has the result/, () => new (class extends Register {
+  ['gives its own map as a result', 'do not change when the machine continues', /has the result/, () => new (class extends Register {
     override query(): bigint | null {
       return this.values as never
     }

@@ -1,5 +1,5 @@
-import { CloseReasons, createLink, networkProof } from '@mosaik/core'
-import type { ByteStream, CloseReason, Link, PeerId } from '@mosaik/core'
+import { CloseReasons, createLink, createInboundGate, networkProof } from '@mosaik/core'
+import type { ByteStream, CloseReason, Link } from '@mosaik/core'
 import { decodeFrame, violation } from '../wire/frames.ts'
 import type { Start } from '../wire/frames.ts'
 import { MAX_FRAME_BYTES } from '../wire/protocol.ts'
@@ -8,15 +8,13 @@ import { failure } from './dial.ts'
 import { LINK_BYTES } from './transmitter.ts'
 
 /** Bonds being accepted at a time, in all and of one peer; more are refused with `TooManyRequests`. */
-const MAX_PENDING = 256
-const MAX_PENDING_PER_PEER = 4
+const PENDING = { total: 256, perPeer: 4 }
 
 /** Hears who dials, each within limits, and hands over whom the catalog knows. */
 export class Acceptor {
   readonly #context: BondContext
   readonly #take: (link: Link, start: Start) => void
-  readonly #pending = new Map<PeerId, number>()
-  #pendingInAll = 0
+  readonly #pending = createInboundGate(PENDING)
 
   constructor(context: BondContext, take: (link: Link, start: Start) => void) {
     this.#context = context
@@ -25,24 +23,14 @@ export class Acceptor {
 
   /** Takes an inbound stream. Never throws; it ends in a bond or a close frame. */
   accept(stream: ByteStream): void {
-    const { clock, endpoint, handshakeMs } = this.#context
+    const { linkClock: clock, endpoint, handshakeMs } = this.#context
     const options = { clock, metrics: endpoint.metrics, maxMessageBytes: MAX_FRAME_BYTES, highWaterBytes: LINK_BYTES }
     const link = createLink(stream, { ...options, firstMessageMs: handshakeMs })
-    const peer = link.peerId
-    const ofPeer = this.#pending.get(peer) ?? 0
-    if (ofPeer >= MAX_PENDING_PER_PEER || this.#pendingInAll >= MAX_PENDING) {
-      return this.#refuse(link, { ...CloseReasons.TooManyRequests, detail: 'too many bonds are being made' })
-    }
-    this.#pending.set(peer, ofPeer + 1)
-    this.#pendingInAll += 1
+    const leave = this.#pending.enter(link.peerId)
+    if (leave === undefined) return this.#refuse(link, { ...CloseReasons.TooManyRequests, detail: 'too many bonds are being made' })
     void this.#admit(link)
       .catch((error: unknown) => this.#refuse(link, failure(error)))
-      .finally(() => {
-        const left = (this.#pending.get(peer) ?? 1) - 1
-        if (left === 0) this.#pending.delete(peer)
-        else this.#pending.set(peer, left)
-        this.#pendingInAll -= 1
-      })
+      .finally(leave)
   }
 
   async #admit(link: Link): Promise<void> {

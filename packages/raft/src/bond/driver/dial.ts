@@ -53,7 +53,7 @@ export class Dial {
   }
 
   #linkOf(stream: ByteStream): Link {
-    const { clock, endpoint, handshakeMs } = this.#context
+    const { linkClock: clock, endpoint, handshakeMs } = this.#context
     // The other side may sync with us before it answers.
     const firstMessageMs = 2 * handshakeMs
     const options = { clock, metrics: endpoint.metrics, maxMessageBytes: MAX_FRAME_BYTES, highWaterBytes: LINK_BYTES }

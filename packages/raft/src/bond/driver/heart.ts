@@ -40,7 +40,8 @@ export class Heart {
     this.#pulse.silence.heard(this.#context.clock.monotonic())
     if (session.party.status !== undefined) this.#news.add(session)
     this.retime()
-    if (this.#host.isPacer && this.#host.up.length === 1) this.#due()
+    // At once, and so is the answer: what each may send the other depends on their statuses.
+    if (this.#host.isPacer) this.#due()
   }
 
   leave(session: Session): void {

@@ -1,6 +1,8 @@
 import { CloseReasons, createScope, MosaikError } from '@mosaik/core'
 import type { CloseReason, GroupId, Link, PeerId, Scope } from '@mosaik/core'
-import type { PeerEntry } from '@mosaik/discovery'
+import { createPeerRoster } from '@mosaik/discovery'
+import type { PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
+import { hasSameTickets, isSameOffer } from '../logic/offer.ts'
 import type { Start } from '../wire/frames.ts'
 import { PROTOCOL } from '../wire/protocol.ts'
 import { Acceptor } from './acceptor.ts'
@@ -10,18 +12,16 @@ import { Misfits } from './misfits.ts'
 import { Pair } from './pair.ts'
 import type { PairHost } from './pair.ts'
 import type { Party } from './party.ts'
-import { Roster } from './roster.ts'
-import type { RosterFollower } from './roster.ts'
 
 /** Bonds with peers that have proved no group yet; more are refused with `TooManyRequests`. */
 const MAX_UNPROVED = 256
 
 /** All groups of a node and all its peers. */
-export class BondNode implements PairHost, RosterFollower {
+export class BondNode implements PairHost, PeerFollower {
   readonly context: BondContext
   readonly company: Company
   readonly #scope: Scope
-  readonly #roster: Roster
+  readonly #roster: PeerRoster
   readonly #parties = new Map<GroupId, { readonly party: Party; readonly withdraw: () => void }>()
   readonly #pairs = new Map<PeerId, Pair>()
   readonly #leaving = new Set<Promise<void>>()
@@ -34,10 +34,10 @@ export class BondNode implements PairHost, RosterFollower {
     const { logger } = context
     this.#scope = createScope({
       onError: (error) => {
-        if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('bonds follow the catalog no more: %o', error)
+        if (!MosaikError.is(error, 'ERR_CLOSED')) logger.error('bonds no longer follow the catalog: %o', error)
       },
     })
-    this.#roster = new Roster(context, this)
+    this.#roster = createPeerRoster(context.discovery, this)
     const acceptor = new Acceptor(context, (link, start) => this.#accept(link, start))
     context.endpoint.handle(PROTOCOL, (stream) => acceptor.accept(stream))
     this.#scope.spawn((signal) => this.#roster.follow(signal))
@@ -114,7 +114,7 @@ export class BondNode implements PairHost, RosterFollower {
   }
 
   onEntry(peerId: PeerId, entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
-    if (peerId === this.context.endpoint.id) return
+    if (entry !== undefined && before !== undefined && isSameOffer(before, entry)) return
     this.company.look()
     for (const { party } of [...this.#parties.values()]) {
       const isNamed = entry?.groups.has(party.groupId) === true || party.configured.has(peerId)
@@ -124,7 +124,9 @@ export class BondNode implements PairHost, RosterFollower {
     }
   }
 
-  onOwnTickets(): void {
+  /** Whoever has refused this node may decide otherwise now. */
+  onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
+    if (hasSameTickets(before, entry)) return
     for (const pair of this.pairs) pair.considerAll(true)
   }
 

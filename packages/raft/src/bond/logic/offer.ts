@@ -17,7 +17,5 @@ export function hasSameTickets(a: Pick<Offer, 'tickets'>, b: Pick<Offer, 'ticket
 }
 
 function isSameSet<T>(a: ReadonlySet<T>, b: ReadonlySet<T>): boolean {
-  if (a.size !== b.size) return false
-  for (const item of a) if (!b.has(item)) return false
-  return true
+  return a.size === b.size && a.isSubsetOf(b)
 }

@@ -101,7 +101,7 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   leader(members?: readonly SimMember<M>[]): Promise<SimMember<M>>
   /**
    * Until all of them (default: all that run) follow one of them in one history, have the standing that they are to have,
-   * and have applied everything that is committed, something of the leader's term included. Answers the leader. Rejects `ERR_TIMEOUT` saying who lacks what, and at once when a group has failed.
+   * and have applied everything that is committed, something of the leader's term included. Returns the leader. Rejects `ERR_TIMEOUT` saying who lacks what, and at once when a group has failed.
    */
   settled(members?: readonly SimMember<M>[], options?: SettledOptions): Promise<SimMember<M>>
   /** Settled, and all states are the same to the byte; rejects saying whose is not. */
@@ -120,7 +120,7 @@ export interface SimGroup<M extends SimMachine> extends AsyncDisposable {
   /** `SIGSTOP`: what it is sent and what it has planned waits. */
   pause(member: SimMember<M>): void
   resume(member: SimMember<M>): void
-  /** Cuts the ways between these and others (default: all others), or only the way from these. Answers what heals this cut. */
+  /** Cuts the ways between these and others (default: all others), or only the way from these. Returns what heals this cut. */
   partition(members: SimMembers<M>, others?: SimMembers<M>, options?: { readonly oneWay?: boolean }): () => void
   /** Heals all cuts. */
   heal(): void

@@ -80,7 +80,7 @@ export const applyCases: readonly StateMachineCase[] = [
     },
   },
   {
-    name: 'replies and results do not change when the machine goes on',
+    name: 'replies and results do not change when the machine continues',
     run: (history) => {
       const replica = history.replica()
       const kept: { readonly kind: 'reply' | 'result'; readonly at: number; readonly answer: unknown; readonly before: unknown }[] = []

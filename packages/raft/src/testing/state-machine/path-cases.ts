@@ -10,7 +10,7 @@ const KEPT = 4
 /** Whatever way a member came to its state, it is the same. */
 export const pathCases: readonly StateMachineCase[] = [
   {
-    name: 'a snapshot does not change when the machine goes on',
+    name: 'a snapshot does not change when the machine continues',
     run: (history) => {
       const replica = history.replica()
       const kept: { readonly at: number; readonly read: () => SnapshotItem[]; readonly before: readonly SnapshotItem[] }[] = []

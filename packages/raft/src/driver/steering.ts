@@ -1,0 +1,83 @@
+import { CloseReasons, createInboundGate, createLink, MosaikError, shortId } from '@mosaik/core'
+import type { ByteStream, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
+import { PeerContext } from '@mosaik/discovery'
+import type { Discovery } from '@mosaik/discovery'
+import { isSameProof } from '../bond/logic/proof.ts'
+import { GroupCloseReasons } from '../bond/wire/protocol.ts'
+import { secretOf } from '../group-key.ts'
+import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerProof } from '../wire/steering.ts'
+import type { SteerRequest } from '../wire/steering.ts'
+import type { GroupMember } from './member.ts'
+
+/** Requests served at a time, in all and of one peer; more are refused with `TooManyRequests`. */
+const OPEN = { total: 16, perPeer: 4 }
+/** Time for fetching the entry of a caller whose tickets are needed, ms. */
+const SYNC_MS = 5_000
+
+/** Transfers leadership and recovers for callers that could be members: they have the group's key and its tickets. */
+export class Steering {
+  readonly #context: PeerContext
+  readonly #memberOf: (group: GroupId) => GroupMember | undefined
+  readonly #gate = createInboundGate(OPEN)
+  readonly #links = new Set<Link>()
+
+  constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
+    this.#context = new PeerContext(discovery, 'mosaik:groups', SYNC_MS)
+    this.#memberOf = memberOf
+    discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream))
+  }
+
+  close(): void {
+    this.#context.endpoint.unhandle(STEER_PROTOCOL)
+    for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
+  }
+
+  async #serve(stream: ByteStream): Promise<void> {
+    const { clock, logger } = this.#context
+    const link = createLink(stream, { clock, maxMessageBytes: MAX_STEER_BYTES })
+    const leave = this.#gate.enter(link.peerId)
+    if (leave === undefined) return link.abort(CloseReasons.TooManyRequests)
+    this.#links.add(link)
+    const answer = await this.#answer(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
+    if (answer !== CloseReasons.Success) logger.info('%s could not steer a group: %s %s', link.peerId, answer.name, answer.detail ?? '')
+    await link.close(answer)
+    this.#links.delete(link)
+    leave()
+  }
+
+  async #answer(link: Link): Promise<CloseReason> {
+    const request = decodeSteerRequest(await link.receive())
+    const member = this.#memberOf(request.group)
+    if (member === undefined) return GroupCloseReasons.GroupNotFound
+    const refusal = await this.#refusal(link.peerId, request, member)
+    if (refusal !== undefined) return refusal
+    this.#context.logger.info('group %s: %s requests %s', shortId(request.group), link.peerId, request.action)
+    try {
+      await (request.action === 'recover' ? member.recover() : member.transfer(request.to))
+      return CloseReasons.Success
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_INVALID_OPTION')) return because(CannotLead, error)
+      return because(MosaikError.is(error, 'ERR_TIMEOUT') ? CloseReasons.Timeout : GroupCloseReasons.Departed, error)
+    }
+  }
+
+  async #refusal(caller: PeerId, request: SteerRequest, { init }: GroupMember): Promise<CloseReason | undefined> {
+    const { key, networkId, me, settings } = init
+    const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
+    if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
+    if (settings.validators.length === 0) return undefined
+    await this.#context.sync(caller) // its tickets may be new
+    const entry = this.#context.entryOf(caller)
+    if (entry === undefined) return { ...GroupCloseReasons.NotAllowed, detail: 'it is not in the catalog, so its tickets are unknown' }
+    try {
+      this.#context.ticketsHold(settings.validators, entry)
+      return undefined
+    } catch (error) {
+      return because(GroupCloseReasons.NotAllowed, error)
+    }
+  }
+}
+
+function because(reason: CloseReason, error: unknown): CloseReason {
+  return { ...reason, detail: error instanceof Error ? error.message : String(error) }
+}

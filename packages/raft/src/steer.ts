@@ -1,0 +1,89 @@
+import {
+  abortable,
+  check,
+  CloseReasons,
+  createLink,
+  deadline,
+  isUniqueId,
+  MosaikError,
+  optionNames,
+  warnUnknownOptions,
+} from '@mosaik/core'
+import type { CloseReason, Endpoint, GroupId, Link, PeerId, WaitOptions } from '@mosaik/core'
+import { GroupCloseReasons } from './bond/wire/protocol.ts'
+import { secretOf } from './group-key.ts'
+import type { GroupKey } from './group-key.ts'
+import { CannotLead, encodeSteerRequest, MAX_STEER_BYTES, STEER_ACTIONS, STEER_PROTOCOL, steerProof } from './wire/steering.ts'
+
+/** Longest wait for the member, ms. With default timing it gives up sooner by itself. */
+const ANSWER_MS = 60_000
+
+export interface SteerOptions extends WaitOptions {
+  /** The member that is asked. */
+  member: PeerId
+  group: GroupId
+  /** The group's key. It is proven, not sent. */
+  key: GroupKey
+  /** What the member calls: `transferLeadership(to)` or `recover()`. */
+  action: 'transfer' | 'recover'
+  /** The next leader, for `transfer`. Default: the most advanced voter. */
+  to?: PeerId | undefined
+}
+
+const STEER = optionNames<SteerOptions>('steerGroup', { member: true, group: true, key: true, action: true, to: true, signal: true })
+
+/**
+ * Has a member transfer leadership or recover, from a node that is not in the group and needs no state machine. Resolves when that is done. The
+ * member continues when the caller stops waiting.
+ *
+ * Rejects with `ERR_NOT_ALLOWED` (another key, or a ticket of the group is missing), `ERR_NOT_FOUND` (the peer is not a member), `ERR_NOT_SERVED` (its
+ * version is older), `ERR_UNREACHABLE`, `ERR_BUSY`, `ERR_TIMEOUT` (60 s at most), `ERR_INVALID_OPTION`, or with the signal's reason.
+ */
+export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Promise<void> {
+  const { signal } = check.options('options', options)
+  warnUnknownOptions(endpoint.logger, STEER, options)
+  const { member, group, key, action, to } = options
+  check.peerId('member', member)
+  check.oneOf('action', action, STEER_ACTIONS)
+  if (to !== undefined) check.peerId('to', to)
+  if (!isUniqueId(group)) throw new MosaikError('ERR_INVALID_OPTION', `group is ${String(group)}; give the group's id, 64 hex digits`)
+  const proof = steerProof(secretOf(key), { group, action, to }, { networkId: endpoint.networkId, caller: endpoint.id, member })
+  const ask = async (within: AbortSignal): Promise<CloseReason> => {
+    const link = await open(endpoint, member, within)
+    link.send(encodeSteerRequest({ group, action, to, proof }))
+    return abortable(link.closed, within).finally(() => link.abort(CloseReasons.Cancelled))
+  }
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `${member} has not answered within ${ANSWER_MS} ms; it may still ${action}`)
+  const answer = await deadline(endpoint.clock, ANSWER_MS, ask, late, signal === undefined ? {} : { signal })
+  if (answer.code !== CloseReasons.Success.code) throw errorOf(member, answer)
+}
+
+async function open(endpoint: Endpoint, member: PeerId, signal: AbortSignal): Promise<Link> {
+  try {
+    const stream = await endpoint.open(member, STEER_PROTOCOL, { signal })
+    return createLink(stream, { clock: endpoint.clock, maxMessageBytes: MAX_STEER_BYTES, firstMessageMs: 0 })
+  } catch (cause) {
+    if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(member)) throw cause
+    const advice = 'upgrade it, or call transferLeadership() or recover() in its program'
+    throw new MosaikError('ERR_NOT_SERVED', `${member} cannot be steered, since its version is older; ${advice}`, { cause })
+  }
+}
+
+function errorOf(member: PeerId, { code, name, detail = name }: CloseReason): MosaikError {
+  switch (code) {
+    case GroupCloseReasons.InvalidProof.code:
+      return new MosaikError('ERR_NOT_ALLOWED', 'the group has another key; give the secret that its members pass to groupKey()')
+    case GroupCloseReasons.NotAllowed.code:
+      return new MosaikError('ERR_NOT_ALLOWED', `the group requires a ticket that this node lacks: ${detail}`)
+    case GroupCloseReasons.GroupNotFound.code:
+      return new MosaikError('ERR_NOT_FOUND', `${member} is not in this group; ask one of its members`)
+    case CannotLead.code:
+      return new MosaikError('ERR_INVALID_OPTION', detail)
+    case CloseReasons.Timeout.code:
+      return new MosaikError('ERR_TIMEOUT', detail)
+    case CloseReasons.TooManyRequests.code:
+      return new MosaikError('ERR_BUSY', `${member} serves too many such requests; try again in a moment`)
+    default:
+      return new MosaikError('ERR_UNREACHABLE', `${member} did not finish the request (${detail}); look at the group before you repeat it`)
+  }
+}

@@ -1,0 +1,46 @@
+import { blake3 } from '@noble/hashes/blake3.js'
+import { canonical, decodeCanonical } from '@mosaik/core'
+import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
+import { malformed, maybe, oneOf, peerIdShape, plain, record, uniqueIdShape } from './shape.ts'
+
+/** One request of a node outside a group to a member. The close frame is the answer. */
+export const STEER_PROTOCOL = '/mosaik/steer/1.0'
+export const MAX_STEER_BYTES = 1024
+export const STEER_ACTIONS = ['transfer', 'recover'] as const
+
+/** The node that is to lead is an observer. */
+export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })
+
+export interface Instruction {
+  readonly group: GroupId
+  readonly action: (typeof STEER_ACTIONS)[number]
+  readonly to: PeerId | undefined
+}
+
+export interface SteerRequest extends Instruction {
+  readonly proof: Uint8Array
+}
+
+const REQUEST = record<SteerRequest>({
+  group: uniqueIdShape,
+  action: oneOf(...STEER_ACTIONS),
+  to: maybe(peerIdShape),
+  proof: (value, what) => {
+    if (!(value instanceof Uint8Array)) throw malformed(what)
+    return value
+  },
+})
+
+export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonical(plain(request))
+
+/** Throws for bytes that are not a request. */
+export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(decodeCanonical(bytes), 'request')
+
+/** Shows that `caller` knows the group's secret. It needs no nonce: the connection proves both peer ids, so only the caller can repeat it. */
+export function steerProof(
+  secret: Uint8Array,
+  { group, action, to }: Instruction,
+  { networkId, caller, member }: { readonly networkId: NetworkId; readonly caller: PeerId; readonly member: PeerId },
+): Uint8Array {
+  return blake3(canonical([STEER_PROTOCOL, networkId, caller, member, group, action, to ?? null]), { key: secret })
+}
