@@ -1,4 +1,4 @@
-import { check, componentLogger, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import { check, createClosing, componentLogger, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import type { GroupId, Logger, StoreId } from '@mosaik/core'
 import type { Group, Groups, LogStore, Preference } from '@mosaik/raft'
 import { partsOf } from './definition.ts'
@@ -7,7 +7,7 @@ import { ReplicaMeters } from './driver/meters.ts'
 import { Replica } from './driver/replica.ts'
 import type { Place } from './handles/collection.ts'
 import type { CollectionKind, CollectionMachine, Command, Reply } from './machines/index.ts'
-import { DEFINITION } from './option-names.ts'
+import { DEFINITION, TYPES } from './option-names.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
 
 /** How this node takes part, where that is not for the definition to say. */
@@ -39,7 +39,7 @@ export interface CollectionDescription {
 /** The collections of a node. */
 export interface Collections extends AsyncDisposable {
   /**
-   * A handle for reading: this node follows the collection, and decides on it only where `preference` says so. Answers at once; `when.online` tells when it is current.
+   * A handle for reading: this node follows the collection, and decides on it only where `preference` says so. Returns at once; `when.online` tells when it is current.
    * Throws `ERR_INVALID_OPTION`, and `ERR_CLOSED`.
    */
   reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R
@@ -86,7 +86,7 @@ class NodeCollections implements Collections {
   readonly #groups: Groups
   readonly #shared = new Map<GroupId, Shared>()
   readonly #handles = new Set<Closable>()
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
 
   constructor(groups: Groups) {
     this.#groups = groups
@@ -116,8 +116,7 @@ class NodeCollections implements Collections {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close()
-    return this.#closing
+    return this.#closing.run(() => this.#close())
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -137,9 +136,10 @@ class NodeCollections implements Collections {
     make: (place: Place<unknown>) => Handle,
   ): Handle {
     const { id, name } = definition
-    if (this.#closing !== undefined) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
+    if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
     const { storage = parts.joining.storage, preference = usual } = check.options('options', options)
     const { logger } = this.#groups.endpoint
+    warnUnknownOptions(logger, TYPES, parts.named)
     warnUnknownOptions(logger, DEFINITION, parts.options)
     warnUnknownOptions(logger, OPEN, options)
     const machine = parts.machine({ id })

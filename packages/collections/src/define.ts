@@ -24,6 +24,7 @@ export function defineMap<K, V>(
 ): Definition<MapReader<K, V>, MapWriter<K, V>> {
   return define(name, options, {
     types: [types?.key, types?.value],
+    named: types,
     machine: (machine) => mapMachine<K, V>(machine, types),
     reader: (place): MapReader<K, V> => new MapReaderHandle(place),
     writer: (place): MapWriter<K, V> => new MapWriterHandle(place),
@@ -81,6 +82,7 @@ export function definePriorityQueue<P extends Priority, K, V>(
 ): Definition<PriorityQueueReader<P, K, V>, PriorityQueueWriter<P, K, V>> {
   return define(name, options, {
     types: [types?.priority, types?.key, types?.value],
+    named: types,
     machine: (machine) => priorityQueueMachine<P, K, V>({ ...machine, capacity: options?.capacity }, types),
     reader: (place): PriorityQueueReader<P, K, V> => new PriorityQueueReaderHandle(place),
     writer: (place): PriorityQueueWriter<P, K, V> => new PriorityQueueWriterHandle(place),

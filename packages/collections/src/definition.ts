@@ -28,6 +28,8 @@ export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 export interface Kind<State, Reader, Writer> {
   /** What values are checked with, part by part. */
   readonly types: readonly unknown[]
+  /** The object that names the types, as given. */
+  readonly named?: object | undefined
   machine(options: MachineOptions): CollectionMachine<State>
   reader(place: Place<State>): Reader
   writer(place: Place<State>): Writer
@@ -53,6 +55,7 @@ export function define<State, Reader, Writer>(
   const checked = check.options('options', options)
   check.guard(checked, 'secret')
   check.guard(checked, 'requireTicket')
+  for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(kind.named ?? {}, guard)) throw misplaced(guard)
   const { version: given, secret, consensus, requireTicket, storage, sync } = checked
   const version = check.integer('version', given, { min: 0, default: undefined })
   const id = version === undefined ? plain : deriveId(plain, `v${version}`)
@@ -77,8 +80,13 @@ export function define<State, Reader, Writer>(
 export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): DefinitionParts<unknown, Reader, Writer> {
   const parts = (definition as { [PARTS]?: DefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
   if (parts === undefined)
-    throw new MosaikError('ERR_INVALID_OPTION', 'definition is no collection; make it with defineMap(name) or a sibling')
+    throw new MosaikError('ERR_INVALID_OPTION', 'not a collection definition; create one with defineMap(name) or another define function')
   return parts
+}
+
+/** Ignored, it would open what should be closed. Other options in this place are warned of. */
+function misplaced(guard: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', `${guard} is not a type; give options as the third argument: (name, {}, { ${guard}: … })`)
 }
 
 /** One for each collection, also of those that share a secret: neighbours compare keys to find who is configured differently. */

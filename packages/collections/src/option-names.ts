@@ -12,3 +12,10 @@ export const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacit
   storage: true,
   capacity: true,
 })
+
+/** The second argument of `defineMap` and `definePriorityQueue`, in which options are easily put by mistake. */
+export const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
+  'an object of types',
+  { priority: true, key: true, value: true },
+  Object.fromEntries(Array.from(DEFINITION.names.keys(), (name) => [name, `it in the third argument: (name, {}, { ${name}: … })`])),
+)

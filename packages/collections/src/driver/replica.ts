@@ -120,7 +120,7 @@ export class Replica<State> {
 
   #onReplaced(dropped: number): void {
     const { logger, name } = this.#init
-    if (dropped > 0) logger.warn('collection %s: %d items that are none of it were left out', name, dropped)
+    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot did not belong to it and were left out', name, dropped)
     this.#isReplaced = true
   }
 
@@ -130,7 +130,7 @@ export class Replica<State> {
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)
     logger.warn(
-      'collection %s: a %s has come that does not fit the types of this node; it is held as it came, as by every member, and more are only counted: %s',
+      'collection %s has a %s that does not fit the types of this node; give all nodes the same definition, and raise its `version` when types change. The value is kept, as on every member, and further ones are only counted: %s',
       name,
       part,
       reason,

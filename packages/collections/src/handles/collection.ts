@@ -2,6 +2,7 @@ import {
   callSite,
   check,
   closedError,
+  createClosing,
   explained,
   located,
   MosaikError,
@@ -40,7 +41,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   readonly #place: Place<State>
   readonly #closed = new AbortController()
   readonly #readers = new Set<ChangeReader>()
-  #closing: Promise<void> | undefined
+  readonly #closing = createClosing()
   #isReadAfterClose = false
 
   constructor(place: Place<State>) {
@@ -54,7 +55,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     return this.#place.replica.version
   }
   get isOnline(): boolean {
-    return this.#closing === undefined && this.#place.replica.isOnline
+    return !this.#closing.hasBegun && this.#place.replica.isOnline
   }
 
   snapshot(): S {
@@ -69,19 +70,16 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   changes(options: WaitOptions = {}): AsyncIterable<C> {
     const reader = new ChangeReader(this.#place.replica.changes(options), () => this.#readers.delete(reader))
     this.#readers.add(reader)
-    if (this.#closing !== undefined) void reader.return()
+    if (this.#closing.hasBegun) void reader.return()
     return reader as AsyncIterable<Change> as AsyncIterable<C>
   }
 
   close(): Promise<void> {
-    if (this.#closing === undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      this.#closing = promise // first: what hears of the end may close it too
+    return this.#closing.run(() => {
       this.#closed.abort(this.#closedError())
       for (const reader of [...this.#readers]) void reader.return()
-      resolve(this.#place.release())
-    }
-    return this.#closing
+      return this.#place.release()
+    })
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -89,7 +87,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   protected get state(): State {
-    if (this.#closing !== undefined && !this.#isReadAfterClose) {
+    if (this.#closing.hasBegun && !this.#isReadAfterClose) {
       this.#isReadAfterClose = true
       this.#place.readAfterClose()
     }
@@ -162,7 +160,7 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   #assertOpen(): void {
     const { ended } = this.#place.replica
     if (ended !== undefined) throw ended
-    if (this.#closing !== undefined) throw this.#closedError()
+    if (this.#closing.hasBegun) throw this.#closedError()
   }
 
   #closedError(): MosaikError {

@@ -8,7 +8,8 @@ type Container = Exclude<CanonicalValue, null | boolean | number | bigint | stri
 
 /**
  * A copy that shares nothing with decoded data: whoever reads a collection may change what it gets. Scalars are returned as they are, so only
- * containers cost anything.
+ * containers cost anything, about 50 ns each. Remembering where a collection's values have containers saves a tenth of that, and copying by generated
+ * code, half of it: neither is worth its code. Frozen values would cost nothing, but programs sort what they have read.
  */
 export function copyOf<T>(data: T): T {
   return isContainer(data) ? (copyOfContainer(data) as T) : data
@@ -25,7 +26,8 @@ function copyOfContainer(data: Container): Container {
     return copy
   }
   if (Object.getPrototypeOf(data) === Object.prototype) {
-    const copy = { ...(data as Record<string, CanonicalValue>) }
+    // Not `{ ...data }`: that is slower by up to half as soon as it has seen objects of several shapes, as here.
+    const copy = Object.assign({}, data as Record<string, CanonicalValue>)
     for (const name in copy) {
       const value = copy[name]
       if (isContainer(value)) copy[name] = copyOfContainer(value)

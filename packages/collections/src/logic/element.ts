@@ -1,4 +1,4 @@
-import { canonical, decodeCanonical, isBytes, MosaikError, validateDatum } from '@mosaik/core'
+import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError, validateDatum } from '@mosaik/core'
 import type { CanonicalValue, Codec, Datum, StandardSchemaV1 } from '@mosaik/core'
 import { copyOf } from './copy.ts'
 import { invalid, reasonOf } from './invalid.ts'
@@ -158,8 +158,9 @@ function sameScalar(a: CanonicalValue, b: CanonicalValue): boolean {
   return a === b || (Number.isNaN(a) && Number.isNaN(b))
 }
 
+/** For items. */
 export function encodeElement<T>(element: Element<T>, value: T): Uint8Array {
-  return canonical(element.dataOf(value))
+  return canonicalPooled(element.dataOf(value))
 }
 
 /** Of an item. Throws `ERR_INVALID_DATUM`. */

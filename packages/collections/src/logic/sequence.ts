@@ -72,6 +72,14 @@ export class Sequence<T> implements Iterable<T> {
     return new Sequence(nodes.length === 1 ? (nodes[0] as Node<T>) : new Branch(nodes))
   }
 
+  /** All of them behind the end: whole nodes at a time. */
+  append(values: readonly T[]): Sequence<T> {
+    if (values.length === 0) return this
+    let nodes = appended(this.#root, values)
+    while (nodes.length > 1) nodes = inGroups(nodes).map((children) => new Branch(children))
+    return new Sequence(nodes[0])
+  }
+
   remove(index: number): Sequence<T> {
     return new Sequence(withoutLevels(removed(this.#root, index)))
   }
@@ -123,6 +131,18 @@ function inserted<T>(node: Node<T>, index: number, value: T): Node<T>[] {
   const nodes = inserted(node.children[child] as Node<T>, index - node.startOf(child), value)
   const children = node.children.toSpliced(child, 1, ...nodes)
   return children.length <= WIDTH ? [new Branch(children)] : split(children, child === 0 ? 0 : child + 1).map((half) => new Branch(half))
+}
+
+/** Nodes of the same level, all but the last of them full behind what was there. */
+function appended<T>(node: Node<T>, values: readonly T[]): Node<T>[] {
+  if (!(node instanceof Branch)) return inGroups(node.concat(values))
+  const last = node.children.length - 1
+  const children = node.children.slice(0, last).concat(appended(node.children[last] as Node<T>, values))
+  return inGroups(children).map((group) => new Branch(group))
+}
+
+function inGroups<U>(slots: readonly U[]): U[][] {
+  return Array.from({ length: Math.ceil(slots.length / WIDTH) }, (_, n) => slots.slice(n * WIDTH, (n + 1) * WIDTH))
 }
 
 /** Where it grows at an end, what was there stays whole: so what is only appended to fills its nodes. */

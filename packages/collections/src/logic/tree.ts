@@ -1,21 +1,12 @@
-import sorted from 'sorted-btree'
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { bytesOfKeyText, keyTextOfBytes } from './key.ts'
+import { SortedTree } from './sorted-tree.ts'
 
-/** Ordered by the texts of keys. A clone costs nothing: what is changed later is copied then. */
-export type Tree<V> = sorted.default<string, V>
-
-/** It is published as CommonJS: Node hands out all exports as the default one, some bundlers and test runners the default of them. */
-const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
-const NODE_SIZE = 64
+/** Ordered by the texts of keys. */
+export type Tree<V> = SortedTree<V>
 
 export function createTree<V>(): Tree<V> {
-  return new BTree<string, V>(undefined, byBytes, NODE_SIZE)
-}
-
-function byBytes(a: string, b: string): number {
-  if (a < b) return -1
-  return a === b ? 0 : 1
+  return new SortedTree<V>()
 }
 
 /** The items of a tree as it is now. */
@@ -30,7 +21,9 @@ function* itemsOf<V>(
   from: Uint8Array | undefined,
 ): Generator<SnapshotItem, void, undefined> {
   const first = from === undefined || from.length === 0 ? undefined : keyTextOfBytes(from)
-  for (const [text, value] of tree.entries(first)) yield [bytesOfKeyText(text), encode(value)]
+  for (const [{ keys, values }, start] of tree.leaves(first)) {
+    for (let i = start; i < keys.length; i++) yield [bytesOfKeyText(keys[i] as string), encode(values[i] as V)]
+  }
 }
 
 /** Builds a tree aside. `put` adds one item to it, and throws for one that is none: it is left out, as such a write is refused. */

@@ -1,4 +1,4 @@
-import { canonical, decodeCanonical } from '@mosaik/core'
+import { canonical, canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
 import type { ApplyContext, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { list } from '../logic/argument.ts'
@@ -122,7 +122,7 @@ function commandCodec(methods: ReadonlyMap<string, Method>): Codec<Command> {
       const command: CanonicalValue[] = [name]
       for (let i = 0; i < found.args.length; i++) command.push(accepted(found.args[i] as Argument<unknown>, args[i]))
       try {
-        return canonical([command]).subarray(1) // one deeper than it is, for the limit; without the head of that
+        return canonicalPooled([command]).subarray(1) // one deeper than it is, for the limit; without the head of that
       } catch (cause) {
         found.args.forEach((argument, i) => canonical(command[i + 1] as CanonicalValue, argument.name)) // throws with the argument's name
         throw cause

@@ -37,27 +37,17 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
 function methodsOf<K, V>(state: TreeMap<K, V>, key: Element<K>, value: Element<V>): Record<string, Method> {
   const text = (k: K): string => keyText(key.dataOf(k))
   return {
-    insert: method([one('key', key), one('value', value)], (k, v) => {
-      const at = text(k)
-      const previous = state.tree.get(at)
-      state.tree.set(at, v)
-      return previous
-    }),
+    insert: method([one('key', key), one('value', value)], (k, v) => state.tree.set(text(k), v)),
     extend: method([tuples<[K, V]>('entries', key, value)], (entries) => {
       const texts = entries.map(([k]) => text(k))
       for (let i = 0; i < texts.length; i++) state.tree.set(texts[i] as string, (entries[i] as readonly [K, V])[1])
       return entries.length
     }),
-    remove: method([one('key', key)], (k) => {
-      const at = text(k)
-      const previous = state.tree.get(at)
-      if (previous !== undefined) state.tree.delete(at)
-      return previous
-    }),
+    remove: method([one('key', key)], (k) => state.tree.delete(text(k))),
     removeMany: method([many('keys', key)], (keys) => {
-      let removed = 0
-      for (const at of keys.map(text)) if (state.tree.delete(at)) removed++
-      return removed
+      const { size } = state.tree
+      for (const at of keys.map(text)) state.tree.delete(at)
+      return size - state.tree.size
     }),
     compareExchange: method([one('key', key), optional('expected', value), optional('next', value)], (k, expected, next) => {
       const at = text(k)

@@ -16,10 +16,6 @@ export interface Slot<P, V> {
   readonly value: V
 }
 
-export function slotOf<P, V>(priority: P, text: string, value: V): Slot<P, V> {
-  return { priority, text, order: priorityText(priority) + text, value }
-}
-
 /** The same slots twice: by their keys, and by their priorities with the keys behind. Of a view nobody changes either. */
 export class TwoTrees<P, V> {
   readonly byKey: Tree<Slot<P, V>>
@@ -34,36 +30,29 @@ export class TwoTrees<P, V> {
     return new TwoTrees(this.byKey.clone(), this.byOrder.clone())
   }
 
-  put(slot: Slot<P, V>): void {
-    const previous = this.byKey.get(slot.text)
-    if (previous !== undefined && previous.order !== slot.order) this.byOrder.delete(previous.order)
-    this.add(slot)
-  }
-
-  /** Of a key that is not there, or has the same priority. */
-  add(slot: Slot<P, V>): void {
-    this.byKey.set(slot.text, slot)
-    this.byOrder.set(slot.order, slot)
+  /** Returns what was there. */
+  put(priority: P, text: string, value: V): Slot<P, V> | undefined {
+    const previous = this.byKey.get(text)
+    const order = previous?.priority === priority ? previous.order : priorityText(priority) + text
+    const slot = { priority, text, order, value }
+    this.byKey.set(text, slot)
+    if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
+    this.byOrder.set(order, slot)
+    return previous
   }
 
   take(text: string): Slot<P, V> | undefined {
-    const slot = this.byKey.get(text)
-    if (slot === undefined) return undefined
-    this.byKey.delete(text)
-    this.byOrder.delete(slot.order)
+    const slot = this.byKey.delete(text)
+    if (slot !== undefined) this.byOrder.delete(slot.order)
     return slot
   }
 
   lowest(): Slot<P, V> | undefined {
-    return this.#at(this.byOrder.minKey())
+    return this.byOrder.first()
   }
 
   highest(): Slot<P, V> | undefined {
-    return this.#at(this.byOrder.maxKey())
-  }
-
-  #at(order: string | undefined): Slot<P, V> | undefined {
-    return order === undefined ? undefined : this.byOrder.get(order)
+    return this.byOrder.last()
   }
 }
 
@@ -111,7 +100,7 @@ export class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   descending(): Generator<Entry<P, K, V>, undefined> {
-    return this.#entries(valuesDown(this.trees.byOrder.clone()))
+    return this.#entries(this.trees.byOrder.clone().valuesDown())
   }
 
   [Symbol.iterator](): Generator<Entry<P, K, V>, undefined> {
@@ -142,8 +131,4 @@ export class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   *#entries(slots: Iterable<Slot<P, V>>): Generator<Entry<P, K, V>, undefined> {
     for (const slot of slots) yield this.#read(slot)
   }
-}
-
-function* valuesDown<V>(tree: Tree<V>): Generator<V, undefined> {
-  for (const [, value] of tree.entriesReversed()) yield value
 }

@@ -1,4 +1,4 @@
-import { canonical, check, decodeCanonical } from '@mosaik/core'
+import { canonicalPooled, check, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import { list, many, one, optional, tuples } from '../logic/argument.ts'
 import type { Argument } from '../logic/argument.ts'
@@ -9,7 +9,7 @@ import { afterPriority, priorityText } from '../logic/order.ts'
 import { treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
-import { slotOf, TreeQueue, TwoTrees } from './queue-state.ts'
+import { TreeQueue, TwoTrees } from './queue-state.ts'
 import type { Slot } from './queue-state.ts'
 import type { CollectionMachine, Entry, MachineOptions, PriorityQueueState, PriorityQueueTypes, PriorityRange } from './types.ts'
 
@@ -38,7 +38,7 @@ export function priorityQueueMachine<P, K, V>(
     receiver: (replaced, misfit) => {
       const aside = new TwoTrees<P, V>()
       return treeReceiver<Slot<P, V>>(
-        (_, text, bytes) => aside.add(decodeSlot(text, bytes, elements, misfit)),
+        (_, text, bytes) => aside.put(...decodeSlot(text, bytes, elements, misfit)),
         (_, dropped) => {
           state.trees = aside
           replaced(dropped)
@@ -50,16 +50,17 @@ export function priorityQueueMachine<P, K, V>(
 
 function addMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
   const { capacity = Number.POSITIVE_INFINITY } = state
-  const add = (added: Slot<P, V>): Slot<P, V> | undefined => {
-    state.trees.put(added)
+  const text = (k: K): string => keyText(key.dataOf(k))
+  const add = (p: P, at: string, v: V): Slot<P, V> | undefined => {
+    state.trees.put(p, at, v)
     const lowest = state.size > capacity ? state.trees.lowest() : undefined
     return lowest && state.trees.take(lowest.text)
   }
-  const slot = ([p, k, v]: Entry<P, K, V>): Slot<P, V> => slotOf(p, keyText(key.dataOf(k)), v)
   return {
-    insert: method([one('priority', priority), one('key', key), one('value', value)], (p, k, v) => state.entry(add(slot([p, k, v])))),
+    insert: method([one('priority', priority), one('key', key), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
     extend: method([tuples<[P, K, V]>('entries', priority, key, value)], (entries) => {
-      for (const each of entries.map(slot)) add(each)
+      const texts = entries.map(([, k]) => text(k))
+      entries.forEach(([p, , v], i) => add(p, texts[i] as string, v))
       return entries.length
     }),
   }
@@ -67,20 +68,22 @@ function addMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }
 
 function updateMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
   const find = (k: K): Slot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
-  /** Answers whether there is one. */
-  const update = (k: K, changed: (slot: Slot<P, V>) => Slot<P, V>): boolean => {
-    const slot = find(k)
-    if (slot !== undefined) state.trees.put(changed(slot))
-    return slot !== undefined
-  }
   return {
-    updatePriority: method([one('key', key), one('priority', priority)], (k, p) => update(k, (slot) => slotOf(p, slot.text, slot.value))),
-    updateValue: method([one('key', key), one('value', value)], (k, v) => update(k, (slot) => slotOf(slot.priority, slot.text, v))),
+    updatePriority: method([one('key', key), one('priority', priority)], (k, p) => {
+      const slot = find(k)
+      if (slot !== undefined) state.trees.put(p, slot.text, slot.value)
+      return slot !== undefined
+    }),
+    updateValue: method([one('key', key), one('value', value)], (k, v) => {
+      const slot = find(k)
+      if (slot !== undefined) state.trees.put(slot.priority, slot.text, v)
+      return slot !== undefined
+    }),
     compareExchangeValue: method([one('key', key), one('expected', value), optional('next', value)], (k, expected, next) => {
       const slot = find(k)
       if (slot === undefined || !sameElement(value, slot.value, expected)) return false
       if (next === undefined) state.trees.take(slot.text)
-      else state.trees.put(slotOf(slot.priority, slot.text, next))
+      else state.trees.put(slot.priority, slot.text, next)
       return true
     }),
   }
@@ -146,14 +149,14 @@ function range<P>(priority: Element<P>): Argument<PriorityRange<P>> {
 }
 
 function encodeSlot<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, K, V>): Uint8Array {
-  return canonical([priority.dataOf(slot.priority), value.dataOf(slot.value)])
+  return canonicalPooled([priority.dataOf(slot.priority), value.dataOf(slot.value)])
 }
 
-function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): Slot<P, V> {
+function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): [P, string, V] {
   const [priority, value] = list(decodeCanonical(bytes), 'entry', 2, 2)
   receiveElement(elements.key, keyOfText(text), misfit)
   const received = receiveElement(elements.priority, priority as CanonicalValue, misfit)
-  return slotOf(received, text, receiveElement(elements.value, value as CanonicalValue, misfit))
+  return [received, text, receiveElement(elements.value, value as CanonicalValue, misfit)]
 }
 
 /** Of entries as results. */

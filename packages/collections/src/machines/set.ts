@@ -38,18 +38,28 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
 
 function methodsOf<T>(state: TreeSet<T>, element: Element<T>): Record<string, Method> {
   const text = (value: T): string => keyText(element.dataOf(value))
+  /** How many elements have come or gone. */
+  const changed = (change: () => void): number => {
+    const { size } = state.tree
+    change()
+    return Math.abs(state.tree.size - size)
+  }
   return {
-    insert: method([one('value', element)], (value) => state.tree.set(text(value), undefined)),
-    extend: method([many('values', element)], (values) => {
-      let added = 0
-      for (const at of values.map(text)) if (state.tree.set(at, undefined)) added++
-      return added
+    insert: method([one('value', element)], (value) => {
+      const at = text(value)
+      return changed(() => state.tree.set(at, undefined)) === 1
     }),
-    remove: method([one('value', element)], (value) => state.tree.delete(text(value))),
+    extend: method([many('values', element)], (values) => {
+      const texts = values.map(text)
+      return changed(() => texts.forEach((at) => state.tree.set(at, undefined)))
+    }),
+    remove: method([one('value', element)], (value) => {
+      const at = text(value)
+      return changed(() => state.tree.delete(at)) === 1
+    }),
     removeMany: method([many('values', element)], (values) => {
-      let removed = 0
-      for (const at of values.map(text)) if (state.tree.delete(at)) removed++
-      return removed
+      const texts = values.map(text)
+      return changed(() => texts.forEach((at) => state.tree.delete(at)))
     }),
     clear: method([], () => {
       const { size } = state.tree

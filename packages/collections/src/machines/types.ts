@@ -91,7 +91,7 @@ export interface SetState<T> extends ReadonlySet<T> {
 export interface VecState<T> extends Iterable<T> {
   readonly length: number
   readonly isEmpty: boolean
-  /** Undefined for what is no index. */
+  /** Undefined for an invalid index. */
   get(index: number): T | undefined
   /** As of arrays: -1 is the last. */
   at(index: number): T | undefined

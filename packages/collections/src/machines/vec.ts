@@ -37,7 +37,7 @@ function endMethods<T>(state: SequenceVec<T>, element: Element<T>): Record<strin
     pushBack: method([one('value', element)], (value) => insert(state.length, value)),
     pushFront: method([one('value', element)], (value) => insert(0, value)),
     extend: method([many('values', element)], (values) => {
-      for (const value of values) insert(state.length, value)
+      state.sequence = state.sequence.append(values)
       return state.length
     }),
     popBack: method([], () => take(state, state.length - 1)),
@@ -117,13 +117,15 @@ function receiverOf<T>(
   let dropped = 0
   return {
     add: (items) => {
+      const values: T[] = []
       for (const [, bytes] of items) {
         try {
-          aside = aside.insert(aside.length, decodeElement(element, bytes, misfit))
+          values.push(decodeElement(element, bytes, misfit))
         } catch {
           dropped++ // as such a write is refused
         }
       }
+      aside = aside.append(values)
     },
     commit: () => {
       state.sequence = aside

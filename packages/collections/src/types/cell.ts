@@ -12,13 +12,13 @@ export interface CellReader<T> extends Collection<T | undefined, CellChange<T>> 
 }
 
 export interface CellWriter<T> extends CellReader<T> {
-  /** Answers the value that it replaces. */
+  /** Returns the value that it replaces. */
   write(value: T, options?: CallOptions): Write<T | undefined>
   /** The same as `write`. */
   set(value: T, options?: CallOptions): Write<T | undefined>
   /** Puts `next`, or clears when it is undefined, if the value is `expected` (undefined: if there is none). Answers whether it was. */
   compareExchange(expected?: T, next?: T, options?: CallOptions): Write<boolean>
-  /** Answers the value that was there. */
+  /** Returns the value that was there. */
   clear(options?: CallOptions): Write<T | undefined>
 }
 
@@ -33,7 +33,7 @@ export interface OnceReader<T> extends Collection<T | undefined, OnceChange<T>> 
 }
 
 export interface OnceWriter<T> extends OnceReader<T> {
-  /** The first one holds, the others change nothing. Answers whether it was this one. */
+  /** The first one holds, the others change nothing. Returns whether it was this one. */
   write(value: T, options?: CallOptions): Write<boolean>
   /** The same as `write`. */
   set(value: T, options?: CallOptions): Write<boolean>

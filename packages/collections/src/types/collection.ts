@@ -8,7 +8,7 @@ export interface CollectionOptions {
   version?: number
   /** How late members catch up. Part of the group's id. */
   sync?: SyncOptions
-  /** Only who has it too finds the collection; every member proves it. Default: whoever knows the name may join. */
+  /** Only nodes with the same secret can find and join the collection; each member proves that it has it. Default: every node that knows the name may join. */
   secret?: string
   /** Members must hold valid tickets for all of these. Part of the group's id. */
   requireTicket?: TicketValidator | readonly TicketValidator[]
@@ -45,10 +45,10 @@ export interface CollectionConditions {
   /** Writes reach a leader, and what was written before is here. */
   online(options?: WaitOptions): Promise<void>
   offline(options?: WaitOptions): Promise<void>
-  /** Another version than at this call is here. */
+  /** Resolves when `version` next changes. */
   updated(options?: WaitOptions): Promise<void>
   /**
-   * This replica has everything up to there. A version of a history that this one goes on from counts as long as it is not behind the
+   * This replica has everything up to there. A version of a history that this one continues from counts as long as it is not behind the
    * fork; behind it, or in a history that has lost, it never comes: `ERR_SUPERSEDED`.
    */
   reaches(version: Version | Committed<unknown> | Write<unknown>, options?: WaitOptions): Promise<void>
@@ -66,7 +66,7 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
   snapshot(): S
   readonly when: CollectionConditions
   /**
-   * What each write has changed, in order, from this call on. Who falls behind by more than 4 096 gets `lagged`, then the newest. Ends with
+   * What each write has changed, in order, from this call on. A reader that falls behind by more than 4 096 gets `lagged`, then the newest. Ends with
    * the collection; an abort rejects with `signal.reason`.
    */
   changes(options?: WaitOptions): AsyncIterable<C>

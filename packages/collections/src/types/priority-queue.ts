@@ -35,22 +35,22 @@ export interface PriorityQueueReader<P, K, V>
 export interface PriorityQueueWriter<P, K, V> extends PriorityQueueReader<P, K, V> {
   /** Puts the key there, wherever it was. Above the capacity the lowest entry goes, which may be this one: answers it. */
   insert(priority: P, key: K, value: V, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
-  /** One after the other, in one write. Answers how many were given. */
+  /** One after the other, in one write. Returns how many were given. */
   extend(entries: Iterable<PriorityEntry<P, K, V>>, options?: CallOptions): Write<number>
-  /** Answers whether the key is there. */
+  /** Returns whether the key is there. */
   updatePriority(key: K, priority: P, options?: CallOptions): Write<boolean>
-  /** Answers whether the key is there. */
+  /** Returns whether the key is there. */
   updateValue(key: K, value: V, options?: CallOptions): Write<boolean>
-  /** Puts `next`, or removes when it is undefined, if the key's value is `expected`. Answers whether it was. */
+  /** Puts `next`, or removes when it is undefined, if the key's value is `expected`. Returns whether it was. */
   compareExchangeValue(key: K, expected: V, next?: V, options?: CallOptions): Write<boolean>
-  /** Answers what was removed. */
+  /** Returns what was removed. */
   remove(key: K, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
-  /** Answers how many were there. */
+  /** Returns how many were there. */
   removeMany(keys: Iterable<K>, options?: CallOptions): Write<number>
-  /** Answers how many it removed. */
+  /** Returns how many it removed. */
   removeRange(range: PriorityRange<P>, options?: CallOptions): Write<number>
   popMin(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
   popMax(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
-  /** Answers how many there were. */
+  /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }

@@ -13,14 +13,14 @@ export interface SetLike<T> {
 export interface SetReader<T> extends Collection<ReadonlySet<T>, SetChange<T>>, ReadonlySet<T> {}
 
 export interface SetWriter<T> extends SetReader<T> {
-  /** Answers whether it is new. */
+  /** Returns whether it is new. */
   insert(value: T, options?: CallOptions): Write<boolean>
-  /** All of them at once. Answers how many are new. */
+  /** All of them at once. Returns how many are new. */
   extend(values: Iterable<T>, options?: CallOptions): Write<number>
-  /** Answers whether it was there. */
+  /** Returns whether it was there. */
   remove(value: T, options?: CallOptions): Write<boolean>
-  /** Answers how many were there. */
+  /** Returns how many were there. */
   removeMany(values: Iterable<T>, options?: CallOptions): Write<number>
-  /** Answers how many there were. */
+  /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }

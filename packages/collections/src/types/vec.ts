@@ -4,7 +4,7 @@ import type { Collection, Write } from './collection.ts'
 
 /** A replicated list. Elements are equal by value. */
 export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, Iterable<T> {
-  /** Undefined for what is no index. */
+  /** Undefined for an invalid index. */
   get(index: number): T | undefined
   /** As of arrays: -1 is the last. */
   at(index: number): T | undefined
@@ -18,25 +18,25 @@ export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, It
   slice(from?: number, to?: number): T[]
 }
 
-/** An index that is none changes nothing, and the result says so. Inserting and removing in the middle moves what is behind: O(n). */
+/** A write with an invalid index has no effect, which its result shows. Inserting and removing in the middle moves what is behind: O(n). */
 export interface VecWriter<T> extends VecReader<T> {
-  /** Answers the new length. */
+  /** Returns the new length. */
   pushBack(value: T, options?: CallOptions): Write<number>
-  /** Answers the new length. */
+  /** Returns the new length. */
   pushFront(value: T, options?: CallOptions): Write<number>
   /** Before what is there; at the length it appends. False past the end. */
   insert(index: number, value: T, options?: CallOptions): Write<boolean>
-  /** Appends all of them at once. Answers the new length. */
+  /** Appends all of them at once. Returns the new length. */
   extend(values: Iterable<T>, options?: CallOptions): Write<number>
   popBack(options?: CallOptions): Write<T | undefined>
   popFront(options?: CallOptions): Write<T | undefined>
-  /** Answers what was there. */
+  /** Returns what was there. */
   remove(index: number, options?: CallOptions): Write<T | undefined>
   /** Replaces, and answers what was there. */
   set(index: number, value: T, options?: CallOptions): Write<T | undefined>
   swap(i: number, j: number, options?: CallOptions): Write<boolean>
-  /** Keeps the first `length`. Answers how many it removed. */
+  /** Keeps the first `length`. Returns how many it removed. */
   truncate(length: number, options?: CallOptions): Write<number>
-  /** Answers how many there were. */
+  /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }

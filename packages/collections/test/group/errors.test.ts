@@ -58,7 +58,7 @@ describe('a write that comes to nothing', () => {
     const [a] = await world.some(1)
     const writer = a!.collections.writer(Lines)
     const other = a!.collections.writer(Lines)
-    await world.run(writer.insert('kept'))
+    await world.run(Promise.all([writer.insert('kept'), writer.when.online()]))
     const waits = [writer.when.offline(), writer.when.updated(), writer.when.reaches({ ...writer.version, index: 1e6 })]
     const ended = (async () => {
       for await (const change of writer.changes()) expect(change).toBeUndefined()
@@ -107,10 +107,11 @@ describe('what cannot be opened', () => {
     const [a] = await world.some(1)
     const { collections, groups } = a!
     expect(() => createCollections(groups)).toThrow(expect.objectContaining({ code: 'ERR_ALREADY_EXISTS' }) as Error)
-    expect(() => collections.reader({ id: Prices.id, name: 'prices' })).toThrow('make it with defineMap')
-    expect(() => defineMap('')).toThrow(/name is ""/)
+    expect(() => collections.reader({ id: Prices.id, name: 'prices' })).toThrow('create one with defineMap')
+    expect(() => defineMap('')).toThrow('name must not be empty')
     expect(() => defineSet('x', { parse: 1 } as never)).toThrow(MosaikError)
     expect(() => defineSet('x', undefined, { secret: '' })).toThrow('secret must be text')
+    expect(() => defineMap('x', { secret: 's' } as never)).toThrow('secret is not a type; give options as the third argument')
     expect(() => defineSet('x', undefined, { version: -1 })).toThrow('version is -1')
     expect(() => collections.writer(defineSet('x', undefined, { sync: { fetchBatchSize: 0 } }))).toThrow('sync.fetchBatchSize')
     await expect(collections.writer(Prices).when.reaches('x' as never)).rejects.toThrow('version is "x"')

@@ -134,6 +134,19 @@ describe('changes', () => {
   })
 })
 
+it('what is closed leaves the metrics, however many come and go', async () => {
+  await using world = new CollectionWorld('rooms')
+  const [a] = await world.some(1)
+  const namesOf = (): string[] => [...a!.endpoint.metrics.text().matchAll(/^mosaik_(?:collections|groups_raft)\w*\{.*\}/gm)].map(String)
+  for (let i = 0; i < 3; i++) {
+    const room = a!.collections.writer(defineMap<string, number>(`room ${i}`, undefined, { consensus }))
+    await world.run(room.insert('guests', i))
+    expect(namesOf()).not.toEqual([])
+    await world.run(room.close())
+    expect(namesOf()).toEqual([])
+  }
+})
+
 describe('a Cell and a Once', () => {
   it('hold one value', async () => {
     await using world = new CollectionWorld(9)

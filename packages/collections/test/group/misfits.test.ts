@@ -83,7 +83,7 @@ describe.each([2, 3])('%i members of which one has other types', (count) => {
     await agree(world, nodes)
     expect([strict.group.lineage, strict.isOnline]).toEqual([lineage, true])
     expect(nodes.map((node) => told(node).length)).toEqual([...loose.map(() => 0), 2])
-    for (const part of ['key', 'value']) expect(told(nodes.at(-1)!).join('\n')).toContain(`a ${part} has come`)
+    for (const part of ['key', 'value']) expect(told(nodes.at(-1)!).join('\n')).toContain(`has a ${part} that does not fit`)
     expect(nodes.map((node) => metric(node, 'collections_misfits'))).toEqual([...loose.map(() => 0), WRITES / 10 + WRITES / 3 + 1])
   })
 

@@ -20,6 +20,25 @@ test.each([0, 1, 31, 32, 33, 1024, 1025, 40_000])('%i appended elements are wher
   for (const i of [0, 31, 32, 33, 1024, length - 1]) expect(sequence.get(i)).toBe(i >= 0 && i < length ? i : undefined)
 })
 
+test('appended together, elements are where they would be one by one', () => {
+  for (const [first, ...more] of [
+    [0, 0],
+    [0, 1],
+    [0, 32, 33],
+    [7, 40_000],
+    [1024, 1, 31, 1000, 1],
+  ] as [number, ...number[]][]) {
+    let length = first
+    let sequence = sequenceOf(upTo(first))
+    for (const count of more) {
+      sequence = sequence.append(upTo(length + count).slice(length))
+      length += count
+      expect([...sequence.leaves()]).toEqual([...sequenceOf(upTo(length)).leaves()])
+      expect(sequence.get(length - 1)).toBe(length === 0 ? undefined : length - 1)
+    }
+  }
+})
+
 test('put in at the front, it is as good as at the back', () => {
   let sequence = new Sequence<number>()
   for (let i = 3000; i-- > 0;) sequence = sequence.insert(0, i)
@@ -27,7 +46,7 @@ test('put in at the front, it is as good as at the back', () => {
 })
 
 test('any change, anywhere, is what an array makes of it, and nothing older changes', () => {
-  const change = fc.tuple(fc.constantFrom('insert', 'insert', 'remove', 'with', 'take', 'drain'), fc.nat(), fc.integer())
+  const change = fc.tuple(fc.constantFrom('insert', 'insert', 'remove', 'with', 'take', 'drain', 'append'), fc.nat(), fc.integer())
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 3000 }), fc.array(change, { maxLength: 200, size: 'max' }), (length, changes) => {
       const array = upTo(length)
@@ -38,6 +57,10 @@ test('any change, anywhere, is what an array makes of it, and nothing older chan
         if (kind === 'insert') {
           sequence = sequence.insert(at, value)
           array.splice(at, 0, value)
+        } else if (kind === 'append') {
+          const more = upTo(place % 300)
+          sequence = sequence.append(more)
+          array.push(...more)
         } else if (kind === 'take') {
           const count = Math.max(at, array.length - 100)
           sequence = sequence.take(count)

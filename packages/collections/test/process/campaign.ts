@@ -2,9 +2,10 @@
  * The long run: kills members of durable collections every five seconds while all write. Prints the tables of README.md. Exit code 1:
  * something was lost, applied twice, or did not go on.
  *
- * `node --conditions=@mosaik/source packages/collections/test/process/campaign.ts [--seconds 600] [--seed 1] [--in-memory 0] [--lanes 4] [--verbose]`
+ * `node --conditions=@mosaik/source packages/collections/test/process/campaign.ts [--seconds 600] [--seed 1] [--transport tls|quic] [--in-memory 0] [--lanes 4] [--verbose]`
  */
 import { parseArgs } from 'node:util'
+import { loopbackOf } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 import type { KillsResult } from './kills.ts'
 
@@ -14,6 +15,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     'in-memory': { type: 'string', default: '0' },
     lanes: { type: 'string', default: '4' },
+    transport: { type: 'string', default: 'tls' },
     verbose: { type: 'boolean', default: false },
   },
 })
@@ -50,6 +52,7 @@ const onHarm = (line: string): void => console.log(`${((performance.now() - sinc
 try {
   const result = await playKills({
     seed: values.seed,
+    listen: loopbackOf(values.transport),
     seconds: Number(values.seconds),
     inMemory: Number(values['in-memory']),
     lanes: Number(values.lanes),

@@ -32,6 +32,8 @@ export interface CrewOptions {
   /** By member: what it only reads. */
   readonly reads: readonly (readonly Kind[])[]
   readonly lanes: number
+  /** Address that members listen at. */
+  readonly listen: string
   readonly timeout: string
   readonly hear: (home: Home, process: MemberProcess, told: Told) => void
   /** `how` is undefined when it was killed from here. */
@@ -72,7 +74,7 @@ export class Crew implements AsyncDisposable {
 
   launch(home: Home): MemberProcess | undefined {
     if (this.#isOver) return undefined
-    const { hear, ended, lanes, timeout } = this.#options
+    const { hear, ended, lanes, listen, timeout } = this.#options
     const identity = `${home.label}-${home.identity}`
     const process = new MemberProcess(
       {
@@ -83,6 +85,7 @@ export class Crew implements AsyncDisposable {
         ...(!home.isInMemory && { directory: join(this.#root, identity) }),
         reads: home.reads,
         lanes,
+        listen,
         timeout,
         isWitness: home.isWitness,
       },

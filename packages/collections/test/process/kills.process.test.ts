@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
 const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
@@ -6,8 +7,8 @@ const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, patience: 30_000 *
 
 // The long form is `pnpm campaign`; README.md has its results.
 it.each([
-  ['on disk', { inMemory: 0, seconds: 6 }],
-  ['in memory', { inMemory: 5, seconds: 4 }],
+  ['on disk, over TLS,', { listen: LOOPBACK.tls, inMemory: 0, seconds: 6 }],
+  ['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }],
 ] as const)(
   'members with logs %s are killed under load: each write to each collection is accounted for',
   async (_, options) => {

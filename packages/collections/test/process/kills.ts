@@ -31,6 +31,8 @@ export interface KillsOptions {
   readonly inMemory: number
   /** Writes that each member has under way, for each collection. */
   readonly lanes: number
+  /** Address that members listen at. */
+  readonly listen: string
   readonly onHarm?: (line: string) => void
 }
 
@@ -65,6 +67,7 @@ export async function playKills(options: KillsOptions): Promise<KillsResult> {
     members: MEMBERS,
     inMemory: options.inMemory,
     lanes: options.lanes,
+    listen: options.listen,
     timeout: CALL,
     // One in ten is a reader.
     reads: Array.from({ length: MEMBERS }, () => KINDS.filter(() => below(2 * MEMBERS) === 0)),

@@ -21,13 +21,13 @@ import { drawWrite } from './writes.ts'
 const FULL_MS = 1
 const nobody = new Int32Array(new SharedArrayBuffer(4))
 
-const { network, name, identity, bootstrap, directory, reads, lanes, timeout, isWitness } = JSON.parse(
+const { network, name, identity, bootstrap, directory, reads, lanes, listen, timeout, isWitness } = JSON.parse(
   process.argv[2] as string,
 ) as MemberArguments
 
 const metrics = createMetrics()
 const endpoint = await createEndpoint(network, {
-  listen: ['/ip4/127.0.0.1/udp/0/quic-v1'],
+  listen: [listen],
   secretKey: secretKey(identity),
   metrics,
 })

@@ -25,6 +25,8 @@ export interface MemberArguments {
   readonly reads: readonly Kind[]
   /** Writes under way, for each collection. */
   readonly lanes: number
+  /** Address that members listen at. */
+  readonly listen: string
   /** Of every write. */
   readonly timeout: string
   /** Tells of every write that it sees, of leaders and of members. */
