@@ -1,19 +1,36 @@
-import { Argument, list, Option } from '@mosaik/cli'
+import { Argument, InvalidArgumentError, list, Option } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
+import { MosaikError } from '@mosaik/node'
+import type { Logger } from '@mosaik/node'
 import { buildImage, measureBoot, measureFirmware } from '@mosaik/tee-image'
-import type { ImageOptions } from '@mosaik/tee-image'
+import type { ImageOptions, MachineProfile } from '@mosaik/tee-image'
 import { readBytes } from './input.ts'
 import { tell } from './table.ts'
 
+/** An initrd holds a whole system. */
+const MAX_BYTES = 2 ** 31
+
+type Pairs = Readonly<Record<string, string>>
+
 interface Options {
   readonly what: 'build' | 'measure'
-  readonly firmware: string
-  readonly kernel: string
+  readonly firmware?: string
+  readonly kernel?: string
   readonly append: string
+  readonly profile: Pairs
   readonly initrd?: string
+  readonly base?: 'debian' | 'ubuntu' | 'alpine'
   readonly rootfs?: string
   readonly entry?: string
   readonly args: readonly string[]
+  readonly env: Pairs
+  readonly file: Pairs
+  readonly module: readonly string[]
+  readonly sshKeys?: string
+  readonly packages?: string
+  readonly repository: readonly string[]
+  readonly repositoryKey: readonly string[]
+  readonly lock?: string
   readonly out?: string
 }
 
@@ -23,30 +40,90 @@ export const image: ProgramCommand<Options> = {
   isLocal: true,
   operands: [new Argument('<what>', 'what to do').choices(['build', 'measure'])],
   flags: [
-    new Option('--firmware <file>', 'OVMF with TDX support').makeOptionMandatory(),
-    new Option('--kernel <file>', 'Linux with the EFI stub').makeOptionMandatory(),
+    new Option('--firmware <file>', 'OVMF with TDX support. Build: default of the distribution'),
+    new Option('--kernel <file>', 'Linux with the EFI stub. Build: default of the distribution'),
     new Option('--append <text>', "the kernel's command line").default('console=ttyS0'),
+    new Option('--profile <name=value>', 'how the machine measures, like kernel=patched, repeatable')
+      .argParser(pair)
+      .default({}, 'QEMU 10'),
     new Option('--initrd <file>', 'measure: the initrd'),
-    new Option('--rootfs <file>', 'build: tar archive of the files in the image'),
+    new Option('--base <distribution>', 'build: what the program runs on').choices(['debian', 'ubuntu', 'alpine']),
+    new Option('--rootfs <file>', 'build: tar archive of the files in the image, in place of a distribution').conflicts('base'),
     new Option('--entry <file>', 'build: the program, a JavaScript file or an executable'),
     new Option('--args <text>', 'build: argument of the program, repeatable').argParser(list).default([], 'none'),
+    new Option('--env <name=value>', 'build: environment variable of the program, repeatable').argParser(pair).default({}, 'none'),
+    new Option('--file <path=file>', 'build: further file by its path in the guest, repeatable').argParser(pair).default({}, 'none'),
+    new Option('--module <name>', 'build: kernel module to load, repeatable').argParser(list).default([], 'network and evidence'),
+    new Option('--ssh-keys <file>', 'build: public keys whose owners may log in as root'),
+    new Option('--packages <directory>', 'build: packages of the distribution, in place of downloads'),
+    new Option('--repository <line>', 'build: where packages are downloaded, like "http://deb.debian.org/debian trixie main", repeatable')
+      .argParser(list)
+      .default([], "the distribution's"),
+    new Option('--repository-key <file>', 'build: public key (PEM) that signs repositories, repeatable')
+      .argParser(list)
+      .default([], "the distribution's"),
+    new Option('--lock <file>', 'build: pins the packages').default(undefined, 'image.lock.json in the directory'),
     new Option('--out <directory>', 'build: directory to write to'),
   ],
-  async main({ options, signal, output }) {
-    const measurements = options.what === 'build' ? await build(options, signal) : await measure(options)
+  async main({ options, signal, output, logger }) {
+    const measurements = options.what === 'build' ? await build(options, signal, logger) : await measure(options)
     tell(output, options.what === 'build' ? 'built' : 'measured', { measurements })
   },
 }
 
 /** Missing options are reported by `buildImage`. */
-async function build({ firmware, kernel, append, rootfs, entry, args, out }: Options, signal: AbortSignal): Promise<object> {
-  const options = { base: { rootfs }, entry, args, output: out, firmware, kernel, commandLine: append, signal } as ImageOptions
-  return (await buildImage(options)).measurements
+async function build(options: Options, signal: AbortSignal, logger: Logger): Promise<object> {
+  const { rootfs, base = rootfs === undefined ? 'debian' : { rootfs }, repository, repositoryKey, sshKeys } = options
+  const textOf = async (file: string): Promise<string> =>
+    Buffer.from(await readBytes(file))
+      .toString()
+      .trim()
+  const image = await buildImage({
+    base,
+    entry: options.entry,
+    args: options.args,
+    env: options.env,
+    files: options.file,
+    modules: options.module,
+    sshKeys: sshKeys === undefined ? [] : [await textOf(sshKeys)],
+    kernel: options.kernel,
+    firmware: options.firmware,
+    packages: options.packages,
+    repositories: repository.length === 0 ? undefined : repository,
+    repositoryKeys: repositoryKey.length === 0 ? undefined : await Promise.all(repositoryKey.map(textOf)),
+    lock: options.lock,
+    output: options.out,
+    commandLine: options.append,
+    profile: profileOf(options.profile),
+    signal,
+    logger,
+  } as ImageOptions)
+  return image.measurements
 }
 
-async function measure({ firmware, kernel, initrd = '', append }: Options): Promise<object> {
-  const files = await Promise.all([firmware, kernel, initrd].map(readBytes))
-  const [firmwareBytes, kernelBytes, initrdBytes] = files as [Uint8Array, Uint8Array, Uint8Array]
-  const { rtmr1, rtmr2 } = measureBoot({ kernel: kernelBytes, initrd: initrdBytes, commandLine: append })
-  return { mrtd: measureFirmware(firmwareBytes), rtmr1, rtmr2 }
+async function measure({ firmware, kernel, initrd, append, profile }: Options): Promise<object> {
+  const read = async (name: string, file: string | undefined): Promise<Uint8Array> => {
+    if (file === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; set --${name}`)
+    return readBytes(file, MAX_BYTES)
+  }
+  const machine = profileOf(profile)
+  const mrtd = measureFirmware(await read('firmware', firmware), machine)
+  const boot = { kernel: await read('kernel', kernel), initrd: await read('initrd', initrd), commandLine: append }
+  const { rtmr1, rtmr2 } = measureBoot(boot, machine)
+  return { mrtd, rtmr1, rtmr2 }
+}
+
+/** Names and values are checked where they are used. */
+function profileOf({ separator, memory, ...others }: Pairs): MachineProfile {
+  return {
+    ...others,
+    ...(separator !== undefined && { separator: { true: true, false: false }[separator] ?? separator }),
+    ...(memory !== undefined && { memory: Number(memory) }),
+  } as MachineProfile
+}
+
+function pair(text: string, others: Pairs): Pairs {
+  const [, name, value] = /^([^=]+)=([^]*)$/.exec(text) ?? []
+  if (name === undefined || value === undefined) throw new InvalidArgumentError('Give a name and a value, like NAME=value.')
+  return { ...others, [name]: value }
 }

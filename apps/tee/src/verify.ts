@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises'
 import { InvalidArgumentError, list, Option } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
+import { MosaikError } from '@mosaik/node'
 import { createCollateralStore, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
 import type { Collateral, Evidence, SnpCollateral, TdxCollateral } from '@mosaik/tee'
 import { fileOperand, readBytes, readEvidence } from './input.ts'
@@ -61,7 +61,9 @@ async function judge({ platform, report }: Evidence, collateral: Collateral | un
   }
   if (platform === 'tdx') return verifyTdxQuote(report, { collateral: collateral as TdxCollateral | undefined, now, policy })
   if (platform === 'snp') return verifySnpReport(report, { collateral: collateral as SnpCollateral | undefined, now, policy })
-  const keys = options.key === undefined ? [] : [{ key: await readFile(options.key, 'utf8') }]
+  if (options.key === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', "a CCA token is verified with the platform's public key; set --key")
+  const keys = [{ key: Buffer.from(await readBytes(options.key)).toString() }]
   return verifyCcaToken(report, { policy: { ...policy, keys } })
 }
 

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +8,8 @@ import { createTeeTicket } from '@mosaik/tee'
 import type { TdxCollateral } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
 import { generateSecretKey, peerIdOf, uniqueId } from '@mosaik/node'
-import { firmwareOf, kernelOf } from '../../../packages/tee-image/test/files.ts'
+import { firmwareOf, kernelOf } from '../../../packages/tee-image/test/support/files.ts'
+import { debOf } from '../../../packages/tee-image/test/support/packages.ts'
 import { pcsOf } from '../../../packages/tee/test/support/services.ts'
 import { tdxCollateral, vector } from '../../../packages/tee/test/vectors.ts'
 import { writeBundle } from '../../../packages/tee/src/wire/bundle.ts'
@@ -50,6 +51,19 @@ it('inspects a quote from the standard input', async () => {
   expect(stdout).toMatch(/^platform +tdx\nversion +4\nreportData +[0-9a-f]{128}\ndebug +true\nmrtd +[0-9a-f]{96}\n/)
 })
 
+it('reads evidence as hex and base64, and says what is none', async () => {
+  const quote = Buffer.from(vector('tdx/coco-v4-debug.quote'))
+  const lines = (quote.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n')
+  for (const text of [`${quote.toString('hex')}\n`, lines]) {
+    expect(await tee(['inspect', '-'], Buffer.from(text))).toMatchObject({ code: 0, stdout: expect.stringMatching(/^debug +true$/m) })
+  }
+  const none = { code: 1, stderr: expect.stringContaining('is neither a TDX quote, an SNP report (1184 bytes), a CCA token nor a ticket') }
+  const wrong = ['', '{}', Buffer.from(vector('snp/coco-milan.report')).subarray(0, 1000)]
+  for (const bytes of wrong) expect(await tee(['inspect', '-'], Buffer.from(bytes as string))).toMatchObject(none)
+  const endless = await tee(['inspect', '/dev/zero'])
+  expect(endless).toMatchObject({ code: 2, stderr: expect.stringContaining('it has more than 1048576 bytes') })
+})
+
 it('verifies a quote, with an event for programs', async () => {
   const { code, stdout, stderr } = await tee(['verify', QUOTE, '--bundle', bundle, ...AT, '--json'])
   expect([code, stderr]).toEqual([0, ''])
@@ -89,6 +103,7 @@ it('verifies reports of SNP, tokens of CCA, and tickets', async () => {
   const path = (name: string): string => fileURLToPath(new URL(`../../../packages/tee/test/vectors/${name}`, import.meta.url))
   const token = await tee(['verify', path('cca/veraison-tf-rmm.cbor'), '--key', path('cca/veraison-tf-rmm.platform-pub.pem')])
   expect(token).toMatchObject({ code: 0, stdout: expect.stringMatching(/^platform +cca$/m), stderr: '' })
+  expect(await tee(['verify', path('cca/veraison-tf-rmm.cbor')])).toMatchObject({ code: 2, stderr: expect.stringContaining('set --key') })
   const report = await tee(['verify', path('snp/coco-milan.report')])
   expect(report).toMatchObject({ code: 1, stderr: expect.stringContaining('SNP report refused (no-collateral)') })
   const claims = { peerId: peerIdOf(generateSecretKey()), networkId: uniqueId('tee'), quotedAt: 0, expiresAt: 1 }
@@ -123,7 +138,29 @@ it('measures the files that a guest boots', async () => {
   const words = ['--firmware', firmware, '--kernel', kernel, '--initrd', initrd]
   const { code, stdout } = await tee(['image', 'measure', ...words, '--append', 'console=ttyS0'])
   expect([code, stdout]).toEqual([0, expect.stringMatching(/^mrtd +[0-9a-f]{96}\nrtmr1 +[0-9a-f]{96}\nrtmr2 +[0-9a-f]{96}\n$/)])
-  expect(await tee(['image', 'build', ...words])).toMatchObject({ code: 2, stderr: expect.stringContaining('base.rootfs is missing') })
+  expect(await tee(['image', 'measure', ...words, '--profile', 'kernal=patched'])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('profile has no option "kernal"'),
+  })
+  expect(await tee(['image', 'measure'])).toMatchObject({ code: 2, stderr: expect.stringContaining('firmware is missing; set --firmware') })
+})
+
+it('builds an image from packages', async () => {
+  const [packages, entry, out] = ['packages', 'program', 'image'].map((name) => join(room, name)) as [string, string, string]
+  await mkdir(packages)
+  await Promise.all([
+    writeFile(join(packages, 'busybox.deb'), await debOf('busybox-static', '1', { './usr/bin/busybox': 'busybox' })),
+    writeFile(join(packages, 'kernel.deb'), await debOf('linux-image', '1', { './boot/vmlinuz-1': kernelOf().kernel })),
+    writeFile(join(packages, 'ovmf.deb'), await debOf('ovmf', '1', { './usr/share/ovmf/OVMF.fd': firmwareOf([]) })),
+    writeFile(entry, 'a static program'),
+  ])
+  const words = ['image', 'build', '--packages', packages, '--entry', entry, '--env', 'NAME=a=b', '--out', out, '--json']
+  const { code, stdout, stderr } = await tee(words)
+  expect([code, stderr]).toEqual([0, ''])
+  const { measurements } = JSON.parse(stdout) as { readonly measurements: object }
+  expect(JSON.parse(await readFile(join(out, 'measurements.json'), 'utf8'))).toEqual(measurements)
+  expect(await readFile(join(out, 'initrd'), 'latin1')).toContain("export NAME='a=b'\n")
+  expect(await tee(['image', 'build', '--rootfs', entry])).toMatchObject({ code: 2, stderr: expect.stringContaining('output is missing') })
 })
 
 it('says why this machine makes no quote', async () => {

@@ -1,11 +1,19 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { check, MosaikError } from '@mosaik/core'
-import type { WaitOptions } from '@mosaik/core'
+import { check, componentLogger, MosaikError, silentLogger } from '@mosaik/core'
+import type { Logger, WaitOptions } from '@mosaik/core'
+import { systemHttp } from '@mosaik/core/system'
+import { readDistribution } from './driver/distribution.ts'
+import type { Base } from './driver/distribution.ts'
 import { readProgram } from './driver/program.ts'
+import { readKeys } from './driver/repository.ts'
 import { readRootfs } from './driver/rootfs.ts'
-import { initScript } from './logic/init.ts'
+import { distributions } from './logic/distributions.ts'
+import type { Distribution } from './logic/distributions.ts'
+import { DHCP_SCRIPT, dhcpScript, initScript } from './logic/init.ts'
 import { launcherScript } from './logic/launcher.ts'
+import { addDirectories, put, putUnlessThere } from './logic/tree.ts'
+import type { Tree } from './logic/tree.ts'
 import { measureBoot, measureFirmware } from './measure.ts'
 import { checkProfile } from './profile.ts'
 import type { MachineProfile } from './profile.ts'
@@ -13,29 +21,44 @@ import { writeCpio } from './wire/cpio.ts'
 import type { FileEntry } from './wire/cpio.ts'
 
 export interface ImageOptions extends WaitOptions {
-  /** Tar archive of the guest's files, with a shell and `mount`: any distribution's minimal root file system. */
-  base: { readonly rootfs: string }
+  /**
+   * What the program runs on: the smallest system of a distribution (shell, kernel, firmware), or a tar archive of the guest's files, with a shell and `mount`.
+   */
+  base: 'debian' | 'ubuntu' | 'alpine' | { readonly rootfs: string }
   /** The program: a JavaScript file, or an executable for x86-64. */
   entry: string
   /** Directory to write to; created if needed. */
   output: string
-  /** Linux with the EFI stub. */
-  kernel: string
-  /** OVMF with TDX support. */
-  firmware: string
+  /** Linux with the EFI stub. Default: the distribution's; required with `rootfs`. */
+  kernel?: string
+  /** OVMF with TDX support. Default: the distribution's; required with `rootfs`. */
+  firmware?: string
   args?: readonly string[]
   env?: Readonly<Record<string, string>>
   /** Further files: path in the guest → path on this machine. */
   files?: Readonly<Record<string, string>>
-  /** Kernel modules to load before the program starts; they must be part of `rootfs`. */
+  /** Kernel modules to load before the program starts. With `rootfs` they must be part of it. */
   modules?: readonly string[]
+  /** Public keys, as in `authorized_keys`, whose owners may log in as root. Whoever may log in can change what runs. Default: nobody. */
+  sshKeys?: readonly string[]
+  /** Directory with all packages (`.deb`, `.apk`) of the image. Nothing is downloaded then. */
+  packages?: string
+  /** Where packages are downloaded: lines like `http://deb.debian.org/debian trixie main`, of Alpine the address alone. Default: the distribution's own. */
+  repositories?: readonly string[]
+  /** Public keys (RSA, PEM) that sign the repositories' lists. Default: the distribution's. */
+  repositoryKeys?: readonly string[]
+  /** File that pins the packages; written when it is not there. Default `image.lock.json` in `output`. */
+  lock?: string
   /** Default `console=ttyS0`. */
   commandLine?: string
   /** Default 2. */
   cpus?: number
   /** Bytes. Default 2 GiB. */
   memory?: number
+  /** Default: that of QEMU 10 with the distribution's firmware. */
   profile?: MachineProfile
+  /** Says what is downloaded. Default: nothing is logged. */
+  logger?: Logger
 }
 
 /** Paths of the files written, and the guest's registers for a policy: `tdx: { measurements: image.measurements }`. */
@@ -58,18 +81,26 @@ const OPTIONS: readonly string[] = [
   'env',
   'files',
   'modules',
+  'sshKeys',
+  'packages',
+  'repositories',
+  'repositoryKeys',
+  'lock',
   'commandLine',
   'cpus',
   'memory',
   'profile',
+  'logger',
   'signal',
 ] satisfies (keyof ImageOptions)[]
 const VARIABLE = /^[A-Za-z_]\w*$/
-const DIRECTORY: FileEntry = { kind: 'directory', mode: 0o755, data: new Uint8Array() }
 
 /**
  * Writes an image that boots a program as a TDX guest: kernel, initrd, firmware, a launcher for QEMU, and `measurements.json`. The same input results in the same
- * bytes. Throws `ERR_INVALID_OPTION` for invalid options and files.
+ * bytes; `image.lock.json` pins the packages of a distribution.
+ *
+ * Throws `ERR_INVALID_OPTION` for invalid options and files, `ERR_UNREACHABLE` when a package cannot be downloaded, and `ERR_PACKAGE` for packages that are
+ * not signed as expected or are not the locked ones.
  */
 export async function buildImage(options: ImageOptions): Promise<Image> {
   const unknown = Object.keys(check.options('options', options)).find((name) => !OPTIONS.includes(name))
@@ -78,13 +109,19 @@ export async function buildImage(options: ImageOptions): Promise<Image> {
   }
   const commandLine = check.text('commandLine', options.commandLine, { min: 0, default: 'console=ttyS0' })
   const cpus = check.integer('cpus', options.cpus, { min: 1, max: 4096, default: 2 })
-  const profile = checkProfile({ ...options.profile, ...(options.memory !== undefined && { memory: options.memory }) })
-  const [kernel, firmware] = await Promise.all([readInput('kernel', options.kernel), readInput('firmware', options.firmware)])
-  const initrd = writeCpio(await filesOf(options))
+  const profile = profileOf(options)
+  const output = check.text('output', options.output)
+  const base = await readBase(options, output)
+  const [kernel, firmware] = await Promise.all([
+    base.kernel ?? readInput('kernel', options.kernel),
+    base.firmware ?? readInput('firmware', options.firmware),
+  ])
+  const initrd = writeCpio(await filesOf(base, options))
   options.signal?.throwIfAborted()
-  const measurements = { mrtd: measureFirmware(firmware, profile), ...registersOf({ kernel, initrd, commandLine }, profile) }
-  const at = (name: string): string => join(options.output, name)
-  await mkdir(options.output, { recursive: true })
+  const { rtmr1, rtmr2 } = measureBoot({ kernel, initrd, commandLine }, profile)
+  const measurements = { mrtd: measureFirmware(firmware, profile), rtmr1, rtmr2 }
+  const at = (name: string): string => join(output, name)
+  await mkdir(output, { recursive: true })
   await Promise.all([
     writeFile(at('kernel'), kernel),
     writeFile(at('initrd'), initrd),
@@ -96,56 +133,61 @@ export async function buildImage(options: ImageOptions): Promise<Image> {
   return { kernel: at('kernel'), initrd: at('initrd'), firmware: at('firmware.fd'), launcher: at('launch.sh'), commandLine, measurements }
 }
 
-function registersOf(boot: Parameters<typeof measureBoot>[0], profile: MachineProfile): Pick<Image['measurements'], 'rtmr1' | 'rtmr2'> {
-  const { rtmr1, rtmr2 } = measureBoot(boot, profile)
-  return { rtmr1, rtmr2 }
+function profileOf({ base, profile, memory }: ImageOptions): Required<MachineProfile> {
+  const usual = typeof base === 'string' ? distributionOf(base).profile : {}
+  return checkProfile({ ...usual, ...profile, ...(memory !== undefined && { memory }) })
+}
+
+async function readBase(options: ImageOptions, output: string): Promise<Base> {
+  const { base, modules = [], sshKeys = [], signal } = options
+  if (typeof base !== 'string')
+    return { files: await readRootfs(check.text('base.rootfs', base?.rootfs)), kernel: undefined, firmware: undefined, modules }
+  const { repositories, keys } = distributionOf(base)
+  const found = await readDistribution({
+    base,
+    modules,
+    hasSsh: sshKeys.length > 0,
+    lock: check.text('lock', options.lock, { default: join(output, 'image.lock.json') }),
+    given: check.text('packages', options.packages, { default: undefined }),
+    kept: join(output, 'packages'),
+    repositories: options.repositories ?? repositories,
+    archive: { http: systemHttp, keys: readKeys(options.repositoryKeys, keys), ...(signal !== undefined && { signal }) },
+    logger: componentLogger(options.logger ?? silentLogger, 'mosaik:tee-image'),
+  })
+  return {
+    ...found,
+    kernel: options.kernel === undefined ? found.kernel : undefined,
+    firmware: options.firmware === undefined ? found.firmware : undefined,
+  }
 }
 
 /** All files of the initrd. */
-async function filesOf({
-  base,
-  entry,
-  args = [],
-  env = {},
-  files = {},
-  modules = [],
-}: ImageOptions): Promise<ReadonlyMap<string, FileEntry>> {
+async function filesOf(
+  { files: tree, modules }: Base,
+  { entry, args = [], env = {}, files = {}, sshKeys = [] }: ImageOptions,
+): Promise<Tree> {
   const wrong = Object.keys(env).find((name) => !VARIABLE.test(name))
   if (wrong !== undefined)
     throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a variable name`)
-  const all = await readRootfs(check.text('base.rootfs', base?.rootfs))
   const program = await readProgram(check.text('entry', entry))
-  for (const [path, file] of program.files) put(all, path, file)
-  for (const [path, source] of Object.entries(files))
-    put(all, path, { kind: 'file', mode: 0o644, data: await readInput(`files[${path}]`, source) })
-  const script = initScript({ command: [...program.command, ...args], env, modules })
-  put(all, 'init', { kind: 'file', mode: 0o755, data: Buffer.from(script) })
-  addDirectories(all)
-  return all
+  for (const [path, file] of program.files) put(tree, path, file)
+  // The image's own programs need the libraries that they were built with, which newer ones can replace and older ones cannot.
+  for (const [path, file] of program.libraries) putUnlessThere(tree, path, file)
+  for (const [path, source] of Object.entries(files)) put(tree, path, fileOf(await readInput(`files[${path}]`, source)))
+  put(tree, DHCP_SCRIPT, fileOf(Buffer.from(dhcpScript), 0o755))
+  if (sshKeys.length > 0) put(tree, 'root/.ssh/authorized_keys', fileOf(Buffer.from(`${sshKeys.join('\n')}\n`), 0o600))
+  const script = initScript({ command: [...program.command, ...args], env, modules, hasSsh: sshKeys.length > 0 })
+  put(tree, 'init', fileOf(Buffer.from(script), 0o755))
+  addDirectories(tree)
+  return tree
 }
 
-/** Linux creates no missing directories when it unpacks an initrd. */
-function addDirectories(files: Map<string, FileEntry>): void {
-  for (const path of files.keys()) {
-    const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // comes up again in this loop, for its own directory
-  }
+function distributionOf(base: string): Distribution {
+  return distributions[check.oneOf('base', base, Object.keys(distributions) as (keyof typeof distributions)[])]
 }
 
-/** Follows links of directories, like `/lib` → `usr/lib`, so that the file ends up where programs look for it. */
-function put(files: Map<string, FileEntry>, path: string, file: FileEntry): void {
-  const parts = path.split('/').filter((part) => part !== '')
-  let directory = ''
-  for (const part of parts.slice(0, -1)) {
-    const next = directory === '' ? part : `${directory}/${part}`
-    const known = files.get(next)
-    directory = known?.kind === 'link' ? targetOf(directory, Buffer.from(known.data).toString()) : next
-  }
-  files.set(`${directory === '' ? '' : `${directory}/`}${parts.at(-1)}`, file)
-}
-
-function targetOf(directory: string, target: string): string {
-  return (target.startsWith('/') ? target : join(directory, target)).replace(/^\/+/, '')
+function fileOf(data: Uint8Array, mode = 0o644): FileEntry {
+  return { kind: 'file', mode, data }
 }
 
 async function readInput(name: string, path: string | undefined): Promise<Uint8Array> {

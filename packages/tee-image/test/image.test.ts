@@ -5,8 +5,8 @@ import { buildImage, measureBoot, measureFirmware } from '@mosaik/tee-image'
 import type { ImageOptions } from '@mosaik/tee-image'
 import { packTar } from 'modern-tar'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { firmwareOf, kernelOf } from './files.ts'
-import { readCpio } from './support.ts'
+import { firmwareOf, kernelOf } from './support/files.ts'
+import { readCpio } from './support/cpio.ts'
 
 let room: string
 let options: ImageOptions
@@ -50,12 +50,13 @@ it('writes the same bytes each time, and the registers that they make', async ()
     'usr/lib',
     'usr/lib/extra',
     'usr/lib/mosaik',
+    'usr/lib/mosaik/dhcp',
     'usr/lib/mosaik/program',
   ])
   expect(files.get('usr/lib/extra')?.data.toString()).toBe('a static program')
   const script = files.get('init')?.data.toString() ?? ''
   expect(script).toContain("modprobe 'tdx_guest'")
-  expect(script).toContain("export NAME='a $value'\nexec '/usr/lib/mosaik/program' 'it'\\''s'\n")
+  expect(script).toContain("export NAME='a $value'\n'/usr/lib/mosaik/program' 'it'\\''s'\n")
 })
 
 it('puts a script beside the Node.js that runs this', async () => {
@@ -77,5 +78,14 @@ it.each<[string, object]>([
   await expect(buildImage({ ...options, ...changed })).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
     message: expect.stringContaining(message) as string,
+  })
+})
+
+it('refuses a program for another processor', async () => {
+  const arm = join(room, 'arm')
+  await writeFile(arm, Buffer.from('\u007fELF\u0002\u0001\u0001'.padEnd(16, '\0') + '\u0002\0\u00b7\0', 'latin1'))
+  await expect(buildImage({ ...options, entry: arm })).rejects.toMatchObject({
+    code: 'ERR_INVALID_OPTION',
+    message: 'entry is not a program for x86-64, which TDX guests are',
   })
 })

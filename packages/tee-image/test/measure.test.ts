@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { measureBoot, measureFirmware } from '@mosaik/tee-image'
 import { describe, expect, it } from 'vitest'
-import { firmwareOf, kernelOf } from './files.ts'
+import { firmwareOf, kernelOf } from './support/files.ts'
 
 const sha384 = (...parts: readonly Uint8Array[]): Buffer => {
   const hash = createHash('sha384')

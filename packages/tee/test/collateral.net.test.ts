@@ -42,6 +42,22 @@ describe('the service', () => {
     expect(verifySnpReport(evidence.report, { collateral: fetched, now: Date.now(), policy }).product).toBe('Milan')
   })
 
+  it('is not asked for evidence that does not say what it is from', async () => {
+    const [quote, report] = await Promise.all([
+      createMockTee().provider.quote(REPORT_DATA),
+      createMockTee({ platform: 'snp' }).provider.quote(REPORT_DATA),
+    ])
+    const damaged = Buffer.from(quote.report)
+    damaged.write('-----BEGUN', damaged.indexOf('-----BEGIN'))
+    const ofVlek = { platform: 'snp', report: report.report.with(0x48, 1 << 2) } as const
+    await using service = await pcsOf(() => undefined)
+    const { url } = service
+    await expect(intelPcs({ url }).fetch({ platform: 'tdx', report: damaged })).rejects.toMatchObject({
+      value: { reason: 'bad-certificate' },
+    })
+    await expect(amdKds({ url }).fetch(ofVlek)).rejects.toMatchObject({ value: { reason: 'no-collateral' } })
+  })
+
   it('that knows nothing is ERR_UNREACHABLE, which says who was asked', async () => {
     const evidence = await createMockTee().provider.quote(REPORT_DATA)
     await using service = await pcsOf(() => undefined)
@@ -140,6 +156,10 @@ describe('a store', () => {
       code: 'ERR_UNREACHABLE',
       message: expect.stringContaining('tcbInfo cannot be read') as string,
     })
+    const report = await createMockTee({ platform: 'snp' }).provider.quote(REPORT_DATA)
+    const other: CollateralSource = { platform: 'snp', fetch: async () => ({ key: new Uint8Array(3), chain: '' }) }
+    await using keyless = await createCollateralStore({ sources: [other] })
+    await expect(keyless.fetch(report)).rejects.toMatchObject({ message: expect.stringContaining('key is not a certificate') as string })
   })
 
   it('ends what it fetches when it is closed', async () => {

@@ -23,3 +23,15 @@ it('is malformed when it is something else', () => {
     }),
   )
 })
+
+it('is malformed when it is too long, or its events have no SHA-384 digest', () => {
+  // Ends behind the first event, which names the algorithms.
+  const header = Buffer.from(log.subarray(0, 32 + Buffer.from(log).readUInt32LE(28)))
+  expect(replayEventLog(header).events).toEqual([])
+  const other = Buffer.from(header)
+  other.writeUInt16LE(0x0b, header.indexOf(Buffer.from([0x0c, 0, 48, 0])))
+  const event = Buffer.from([2, 0, 0, 0, 5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])
+  for (const wrong of [Buffer.concat([header, Buffer.alloc(2 ** 20)]), other, Buffer.concat([header, event])]) {
+    expect(refusalOf(() => replayEventLog(wrong))).toMatchObject({ reason: 'malformed' })
+  }
+})

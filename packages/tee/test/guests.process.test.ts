@@ -39,12 +39,18 @@ it('guests in other processes take part if they run the expected program, until 
   await Promise.all([guest.first(/^in the group$/m), guest.first(/^map 3200$/m), producer.when.subscribed()])
   await producer.send(1)
   await guest.next(/^item 1$/m)
+  const [channel] = producer.consumers
 
   for (const { reason, terminal } of strangers) {
     const peer = await terminal.first(/^peer (\S+)$/m)
-    const isTold = (component: string): boolean =>
-      lines.some((line) => line.startsWith(component) && line.includes(peer) && line.includes(reason))
-    await expect.poll(() => [isTold('mosaik:streams'), isTold('mosaik:groups')], { timeout: 30_000 * FACTOR }).toEqual([true, true])
+    const told = (): readonly string[] => lines.filter((line) => line.includes(peer) && line.includes(reason))
+    // The map is a group, too.
+    const whereRefused = (): object => ({
+      stream: told().some((line) => line.startsWith('mosaik:streams')),
+      group: told().some((line) => line.startsWith('mosaik:groups') && line.includes(group.id)),
+      map: told().some((line) => line.startsWith('mosaik:groups') && !line.includes(group.id)),
+    })
+    await expect.poll(whereRefused, { timeout: 30_000 * FACTOR }).toEqual({ stream: true, group: true, map: true })
     terminal.kill()
   }
 
@@ -53,8 +59,7 @@ it('guests in other processes take part if they run the expected program, until 
   await guest.next(/^ticket /m)
   await producer.send(2)
   await guest.next(/^item 2$/m)
-  expect([producer.consumers.length, group.members.value.length]).toEqual([1, 2])
-  const [channel] = producer.consumers
+  expect([producer.consumers, group.members.value.length]).toEqual([[channel], 2])
   tee.revoke()
   expect(await channel?.closed).toMatchObject({ name: 'NotAllowed' })
 })

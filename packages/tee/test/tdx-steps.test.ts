@@ -151,6 +151,9 @@ const table: readonly Row[] = [
     'identity of version 1': { qeIdentity: (identity) => (identity.version = 1) },
     'without a field': { tcbInfo: (info) => Reflect.deleteProperty(info, 'fmspc') },
     'with too few components': { tcbInfo: (info) => void first(info.tcbLevels).tcb.sgxtcbcomponents?.pop() },
+    'with a machine type that is too short': { tcbInfo: (info) => (info.fmspc = '00A0') },
+    'with an end that is no time': { tcbInfo: (info) => (info.nextUpdate = 'later') },
+    'with advisories that are no list': { tcbInfo: (info) => Object.assign(first(info.tcbLevels), { advisoryIDs: 'INTEL-SA-1' }) },
     'with an unknown status': { tcbInfo: (info) => (first(info.tcbLevels).tcbStatus = 'Fine') },
   }),
   ...rows('6 times', 'stale-collateral', {

@@ -1,11 +1,13 @@
 import { access, readFile, readlink, realpath } from 'node:fs/promises'
 import { MosaikError } from '@mosaik/core'
 import type { FileEntry } from '../wire/cpio.ts'
-import { readLinkage } from '../wire/elf.ts'
+import { isForeign, readLinkage } from '../wire/elf.ts'
 
 /** Files that a program needs, and the words that start it in the guest. */
 export interface Program {
   readonly files: ReadonlyMap<string, FileEntry>
+  /** What it is linked with, as this machine has it. */
+  readonly libraries: ReadonlyMap<string, FileEntry>
   readonly command: readonly string[]
 }
 
@@ -15,19 +17,38 @@ const SCRIPT = /\.(?:[cm]?[jt]s)$/
 /** Where Linux distributions keep libraries for x86-64. */
 const LIBRARIES = ['/lib/x86_64-linux-gnu', '/usr/lib/x86_64-linux-gnu', '/lib64', '/usr/lib64', '/lib', '/usr/lib']
 
-/** An executable, or a JavaScript file together with the Node.js that runs this code. Includes the libraries that they are linked with. */
+/** An executable, or a JavaScript file together with the Node.js that runs this code. */
 export async function readProgram(entry: string): Promise<Program> {
-  const isScript = SCRIPT.test(entry)
-  const path = isScript ? `${ENTRY}${SCRIPT.exec(entry)?.[0]}` : ENTRY
-  const files = new Map<string, FileEntry>([[path, { kind: 'file', mode: 0o755, data: await readFile(entry) }]])
-  if (!isScript) {
-    await addLibraries(files, files.get(path)?.data ?? new Uint8Array())
-    return { files, command: [`/${path}`] }
+  const script = SCRIPT.exec(entry)?.[0]
+  const path = `${ENTRY}${script ?? ''}`
+  const data = await readEntry(entry)
+  const files = new Map<string, FileEntry>([[path, { kind: 'file', mode: 0o755, data }]])
+  const program = script === undefined ? data : await readNode()
+  if (script !== undefined) files.set(NODE, { kind: 'file', mode: 0o755, data: program })
+  if (isForeign(program)) {
+    const what = script === undefined ? 'entry' : 'the Node.js that runs this'
+    throw new MosaikError('ERR_INVALID_OPTION', `${what} is not a program for x86-64, which TDX guests are`)
   }
-  const node = await readFile(await readlink('/proc/self/exe'))
-  files.set(NODE, { kind: 'file', mode: 0o755, data: node })
-  await addLibraries(files, node)
-  return { files, command: [`/${NODE}`, `/${path}`] }
+  const libraries = new Map<string, FileEntry>()
+  await addLibraries(libraries, program)
+  return { files, libraries, command: script === undefined ? [`/${path}`] : [`/${NODE}`, `/${path}`] }
+}
+
+async function readEntry(entry: string): Promise<Uint8Array> {
+  try {
+    return await readFile(entry)
+  } catch (cause) {
+    throw new MosaikError('ERR_INVALID_OPTION', `entry cannot be read: ${(cause as Error).message}`, { cause })
+  }
+}
+
+async function readNode(): Promise<Uint8Array> {
+  try {
+    return await readFile(await readlink('/proc/self/exe'))
+  } catch (cause) {
+    const message = 'entry is JavaScript, for which the image needs the Node.js of this machine; build it on Linux'
+    throw new MosaikError('ERR_INVALID_OPTION', message, { cause })
+  }
 }
 
 async function addLibraries(files: Map<string, FileEntry>, program: Uint8Array): Promise<void> {

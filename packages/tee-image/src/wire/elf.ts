@@ -1,5 +1,6 @@
 const MAGIC = 0x464c457f
 const CLASS_64 = 2
+const X86_64 = 62
 const [LOAD, DYNAMIC, INTERPRETER] = [1, 2, 3]
 const [NEEDED, STRING_TABLE] = [1, 5]
 const PROGRAM_HEADER_BYTES = 56
@@ -11,6 +12,12 @@ export interface Linkage {
   readonly interpreter: string | undefined
   /** File names without a directory. */
   readonly needed: readonly string[]
+}
+
+/** Whether it is a program for another processor. Scripts run on any. */
+export function isForeign(file: Uint8Array): boolean {
+  const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
+  return bytes.length >= 20 && bytes.readUInt32LE(0) === MAGIC && bytes.readUInt16LE(18) !== X86_64
 }
 
 /** Reads a 64-bit little-endian ELF file. Returns undefined for any other file. */

@@ -27,6 +27,7 @@ const MAX_REMEMBERED = 256
 const EXTENSIONS = 0xa3
 const PEM = /\s*-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----[\s\0]*/y
 const certificates = new Map<string, Certificate>()
+const issuers = new WeakMap<Certificate, WeakMap<Certificate, boolean>>()
 const chains = new Map<string, readonly Certificate[]>()
 
 /** Returns undefined unless the bytes are exactly one certificate. */
@@ -57,7 +58,9 @@ function remembered<T>(known: Map<string, T>, text: string, read: () => T | unde
 
 /** Compares names and key identifiers, not the signature. */
 export function isNamedIssuer(issuer: Certificate, certificate: Certificate): boolean {
-  return certificate.x509.checkIssued(issuer.x509)
+  const known = issuers.get(certificate) ?? new WeakMap<Certificate, boolean>()
+  if (!known.has(issuer)) issuers.set(certificate, known.set(issuer, certificate.x509.checkIssued(issuer.x509)))
+  return known.get(issuer) === true
 }
 
 export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {

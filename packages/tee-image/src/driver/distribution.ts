@@ -1,0 +1,66 @@
+import { distributions } from '../logic/distributions.ts'
+import { put } from '../logic/tree.ts'
+import type { Tree } from '../logic/tree.ts'
+import type { FileEntry } from '../wire/cpio.ts'
+import { selectModules } from './modules.ts'
+import { collectPackages } from './packages.ts'
+import type { PackageOptions } from './packages.ts'
+
+/** What an image is built on. */
+export interface Base {
+  readonly files: Tree
+  /** Undefined unless packages have them. */
+  readonly kernel: Uint8Array | undefined
+  readonly firmware: Uint8Array | undefined
+  /** Kernel modules to load. */
+  readonly modules: readonly string[]
+}
+
+export interface DistributionOptions extends Omit<PackageOptions, 'names'> {
+  readonly base: keyof typeof distributions
+  readonly modules: readonly string[]
+  readonly hasSsh: boolean
+}
+
+const KERNEL = /^boot\/vmlinuz/
+const MODULES = /^(?:usr\/)?lib\/modules\//
+const FIRMWARE = 'usr/share/ovmf/OVMF.fd'
+const NOT_NEEDED = /^usr\/share\/(?:bug|doc|info|lintian|locale|man)\//
+
+const link = (target: string): FileEntry => ({ kind: 'link', mode: 0o777, data: Buffer.from(target) })
+const text = (content: string): FileEntry => ({ kind: 'file', mode: 0o644, data: Buffer.from(content) })
+
+/** Where every image has its programs, whatever its distribution does. The shell's other tools are linked when the guest starts. */
+const SKELETON: readonly (readonly [string, FileEntry])[] = [
+  ['bin', link('usr/bin')],
+  ['sbin', link('usr/bin')],
+  ['lib', link('usr/lib')],
+  ['lib64', link('usr/lib64')],
+  ['usr/sbin', link('bin')],
+  ['usr/bin/sh', link('busybox')],
+  ['tmp', { kind: 'directory', mode: 0o1777, data: new Uint8Array() }],
+  ['root', { kind: 'directory', mode: 0o700, data: new Uint8Array() }],
+  ['etc/passwd', text('root:x:0:0:root:/root:/bin/sh\n')],
+  ['etc/group', text('root:x:0:\n')],
+]
+
+/** The smallest system of a distribution that starts a program: shell, kernel with the modules it needs, and firmware. */
+export async function readDistribution(options: DistributionOptions): Promise<Base> {
+  const { packages, ssh } = distributions[options.base]
+  const files: Tree = new Map(SKELETON)
+  const kernelFiles = new Map<string, FileEntry>()
+  let firmware: Uint8Array | undefined
+  for (const unpacked of await collectPackages({ ...options, names: options.hasSsh ? [...packages, ssh] : packages })) {
+    const image = unpacked.files.get(FIRMWARE)
+    firmware ??= image?.data
+    if (image !== undefined) continue // the rest are firmware for other machines
+    for (const [path, file] of unpacked.files) {
+      if (KERNEL.test(path) || MODULES.test(path)) kernelFiles.set(path, file)
+      else if (file.kind !== 'directory' && !path.startsWith('boot/') && !NOT_NEEDED.test(path)) put(files, path, file)
+    }
+  }
+  const modules = await selectModules(kernelFiles, options.modules)
+  for (const [path, file] of modules.files) put(files, path, file)
+  const kernel = [...kernelFiles.keys()].find((path) => KERNEL.test(path))
+  return { files, firmware, modules: modules.names, kernel: kernel === undefined ? undefined : kernelFiles.get(kernel)?.data }
+}

@@ -1,0 +1,92 @@
+import { MosaikError } from '@mosaik/core'
+import type { FileEntry } from '../wire/cpio.ts'
+import { decompressed } from './unpack.ts'
+
+interface Module {
+  /** Below the directory of the kernel's version, not compressed. */
+  readonly file: string
+  readonly data: Uint8Array
+  readonly needs: readonly string[]
+}
+
+const MODULE = /^((?:usr\/)?lib\/modules\/[^/]+)\/(.*?([^/]+)\.ko)(?:\.\w+)?$/
+const NEEDS = /\0depends=([^\0]*)\0/
+
+/** Modules that a guest needs for its network and for evidence. Kernels have some of them built in. */
+const USUAL = ['virtio_pci', 'virtio_net', 'af_packet', 'tdx_guest']
+
+export interface SelectedModules {
+  readonly files: ReadonlyMap<string, FileEntry>
+  /** Those that the guest has to load; the kernel has others built in. */
+  readonly names: readonly string[]
+}
+
+/**
+ * The usual modules and the named ones, with all that they need, and the list by which `modprobe` finds them. They are not compressed, since not every
+ * `modprobe` can read what a distribution compresses. Throws `ERR_INVALID_OPTION` for a name that the kernel does not know.
+ */
+export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, names: readonly string[]): Promise<SelectedModules> {
+  const found = new Map<string, readonly [path: string, directory: string, file: string]>()
+  for (const path of kernel.keys()) {
+    const [, directory = '', file = '', name] = MODULE.exec(path) ?? []
+    if (name !== undefined) found.set(keyOf(name), [path, directory, file])
+  }
+  const [first] = found.values()
+  if (first === undefined) return { files: new Map(), names }
+  const [, directory] = first
+  const builtIn = kernel.get(`${directory}/modules.builtin`) ?? { kind: 'file', mode: 0o644, data: new Uint8Array() }
+  const isBuiltIn = new Set(
+    Buffer.from(builtIn.data)
+      .toString()
+      .split('\n')
+      .map((line) => keyOf(line.replace(/^.*\/|\.ko$/g, ''))),
+  )
+  const unknown = names.find((name) => !found.has(keyOf(name)) && !isBuiltIn.has(keyOf(name)))
+  if (unknown !== undefined) throw new MosaikError('ERR_INVALID_OPTION', `modules names ${unknown}, which the kernel does not have`)
+
+  const modules = new Map<string, Module>()
+  const loaded = [...new Set([...USUAL, ...names].map(keyOf))].filter((name) => found.has(name))
+  const wanted = new Set(loaded)
+  // Grows while it is gone through.
+  for (const name of wanted) {
+    const [path, , file] = found.get(name) ?? []
+    if (path === undefined || file === undefined) continue // built in
+    const data = await decompressed(kernel.get(path)?.data ?? new Uint8Array())
+    const needs = (NEEDS.exec(Buffer.from(data).toString('latin1'))?.[1] ?? '')
+      .split(',')
+      .filter((one) => one !== '')
+      .map(keyOf)
+    modules.set(name, { file, data, needs })
+    for (const one of needs) wanted.add(one)
+  }
+  const fileOf = (data: Uint8Array): FileEntry => ({ kind: 'file', mode: 0o644, data })
+  const files = Array.from(modules.values(), ({ file, data }) => [`${directory}/${file}`, fileOf(data)] as const)
+  const lists = [
+    [`${directory}/modules.dep`, fileOf(Buffer.from(dependencyList(modules)))],
+    [`${directory}/modules.builtin`, builtIn],
+  ] as const
+  return { files: new Map([...files, ...lists]), names: loaded }
+}
+
+/** `modules.dep`: each module with all that it needs, what is loaded last first. */
+function dependencyList(modules: ReadonlyMap<string, Module>): string {
+  const lines = Array.from(modules.values(), (module) => {
+    const order = new Set<Module>()
+    const visit = (one: Module): void => {
+      for (const name of one.needs) {
+        const needed = modules.get(name)
+        if (needed !== undefined && !order.has(needed)) visit(needed)
+      }
+      order.add(one)
+    }
+    visit(module)
+    const needed = [...order].slice(0, -1).toReversed()
+    return `${module.file}:${needed.map(({ file }) => ` ${file}`).join('')}\n`
+  })
+  return lines.toSorted().join('')
+}
+
+/** Modules are named with dashes or underscores, which mean the same. */
+function keyOf(name: string): string {
+  return name.replaceAll('-', '_')
+}

@@ -1,0 +1,129 @@
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { MosaikError } from '@mosaik/core'
+import type { Logger } from '@mosaik/core'
+import { checkLock, readLock, writeLock } from '../logic/lock.ts'
+import type { Lock, Locked } from '../logic/lock.ts'
+import { choosePackages } from '../logic/packages.ts'
+import type { Listed } from '../logic/packages.ts'
+import { download, isListed, readRepository, refusePackage, sha256 } from './repository.ts'
+import type { Archive } from './repository.ts'
+import { unpackPackage } from './unpack.ts'
+import type { Unpacked } from './unpack.ts'
+
+export interface PackageOptions {
+  /** The distribution, by which a lock of another one is noticed. */
+  readonly base: string
+  /** File that says which packages the image is made of. Written when it is not there. */
+  readonly lock: string
+  /** Directory with package files. Undefined: they are downloaded. */
+  readonly given: string | undefined
+  /** Directory that keeps downloads for the next time. */
+  readonly kept: string
+  readonly names: readonly string[]
+  readonly repositories: readonly string[]
+  readonly archive: Archive
+  readonly logger: Logger
+}
+
+/** A file that is downloaded unless it is kept. */
+interface Wanted {
+  readonly url: string
+  isIn(bytes: Uint8Array): boolean
+}
+
+interface PackageFile {
+  readonly bytes: Uint8Array
+  readonly url?: string
+}
+
+const PACKAGE = /\.(?:deb|apk)$/
+
+/** The packages of an image: those of the lock, or else what the directory or the repositories have now. */
+export async function collectPackages(options: PackageOptions): Promise<readonly Unpacked[]> {
+  const lock = await readLockFile(options)
+  const files = options.given === undefined ? await downloadAll(lock, options) : await readDirectory(options.given)
+  const packages: Unpacked[] = []
+  for (const { bytes, url = 'a given package' } of files) {
+    packages.push(await unpackPackage(bytes).catch((cause: Error) => refusePackage(url, cause.message, cause)))
+  }
+  const found = packages.map(({ name, version }, i): Locked => {
+    const { bytes, url } = files[i] as PackageFile
+    return { name, version, sha256: sha256(bytes), ...(url !== undefined && { url }) }
+  })
+  if (lock === undefined) await writeWhole(options.lock, writeLock({ base: options.base, packages: found }))
+  else checkLock(lock.packages, found, options.lock)
+  return packages
+}
+
+async function readLockFile({ lock: path, base }: PackageOptions): Promise<Lock | undefined> {
+  const text = await readIfThere(path)
+  if (text === undefined) return undefined
+  const lock = readLock(Buffer.from(text).toString(), path)
+  if (lock.base === base) return lock
+  throw new MosaikError('ERR_INVALID_OPTION', `${path} is for base ${lock.base}, not ${base}; delete it to choose packages anew`)
+}
+
+async function readDirectory(directory: string): Promise<readonly PackageFile[]> {
+  try {
+    const names = (await readdir(directory)).filter((name) => PACKAGE.test(name))
+    return await Promise.all(names.toSorted().map(async (name) => ({ bytes: await readFile(join(directory, name)) })))
+  } catch (cause) {
+    throw new MosaikError('ERR_INVALID_OPTION', `packages cannot be read: ${(cause as Error).message}`, { cause })
+  }
+}
+
+async function downloadAll(lock: Lock | undefined, options: PackageOptions): Promise<readonly PackageFile[]> {
+  const files: PackageFile[] = []
+  for (const wanted of lock === undefined ? await chooseAnew(options) : lockedFiles(lock, options)) {
+    files.push({ url: wanted.url, bytes: await fetchFile(wanted, options) })
+  }
+  return files
+}
+
+async function chooseAnew({ names, repositories, archive, logger }: PackageOptions): Promise<readonly Wanted[]> {
+  const listed: Listed[] = []
+  for (const line of repositories) {
+    logger.info('reading the packages of %s', line)
+    listed.push(...(await readRepository(line, archive)))
+  }
+  return choosePackages(names, listed).map((one) => ({ url: one.url, isIn: (bytes) => isListed(one, bytes) }))
+}
+
+function lockedFiles({ packages }: Lock, { names, lock: path }: PackageOptions): readonly Wanted[] {
+  const missing = names.find((name) => !packages.some((one) => one.name === name))
+  if (missing !== undefined)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${path} has no package ${missing}, which the image needs; delete it to choose packages anew`,
+    )
+  return packages.map(({ name, url, sha256: checksum }) => {
+    if (url !== undefined) return { url, isIn: (bytes) => sha256(bytes) === checksum }
+    throw new MosaikError('ERR_INVALID_OPTION', `${path} does not say where ${name} comes from; set packages to the directory that has it`)
+  })
+}
+
+async function fetchFile({ url, isIn }: Wanted, { kept, archive, logger }: PackageOptions): Promise<Uint8Array> {
+  const path = join(kept, basename(url))
+  const known = await readIfThere(path)
+  if (known !== undefined && isIn(known)) return known
+  logger.info('downloading %s', url)
+  const bytes = await download(url, archive)
+  if (!isIn(bytes)) refusePackage(url, 'it has another checksum than expected')
+  await writeWhole(path, bytes)
+  return bytes
+}
+
+async function readIfThere(path: string): Promise<Uint8Array | undefined> {
+  try {
+    return await readFile(path)
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw new MosaikError('ERR_INVALID_OPTION', `${path} cannot be read: ${(cause as Error).message}`, { cause })
+  }
+}
+
+async function writeWhole(path: string, content: string | Uint8Array): Promise<void> {
+  await mkdir(dirname(path), { recursive: true })
+  await writeFile(path, content)
+}

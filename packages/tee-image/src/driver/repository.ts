@@ -1,0 +1,104 @@
+import { createHash, createPublicKey, verify } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
+import { check, MosaikError } from '@mosaik/core'
+import type { Http, HttpOptions, WaitOptions } from '@mosaik/core'
+import { systemClock } from '@mosaik/core/system'
+import type { Listed } from '../logic/packages.ts'
+import { readApkIndex } from '../wire/apk-index.ts'
+import { findPackagesFile, flawOf, readPackagesFile } from '../wire/apt-index.ts'
+import { verifiedText } from '../wire/clearsigned.ts'
+import { readGzipMembers } from '../wire/gzip.ts'
+import { decompressed, readTar } from './unpack.ts'
+
+/** Where packages come from, and who is trusted to list them. */
+export interface Archive extends WaitOptions {
+  readonly http: Http
+  readonly keys: readonly KeyObject[]
+}
+
+const MAX_BYTES = 2 ** 28
+const TIMEOUT = '10m'
+const SIGNATURE = /^\.SIGN\.(RSA|RSA256)\./
+
+/** The keys that somebody trusts (PEM), or else those of a distribution (base64 of DER). Throws `ERR_INVALID_OPTION`. */
+export function readKeys(given: readonly string[] | undefined, usual: readonly string[]): readonly KeyObject[] {
+  if (given === undefined) return usual.map((key) => createPublicKey({ key: Buffer.from(key, 'base64'), type: 'spki', format: 'der' }))
+  return check.list('repositoryKeys', given, (name, key) => {
+    try {
+      return createPublicKey(key)
+    } catch (cause) {
+      throw new MosaikError('ERR_INVALID_OPTION', `${name} is not a public key in PEM`, { cause })
+    }
+  })
+}
+
+/** What a repository has, by an index that one of the keys has signed. */
+export async function readRepository(line: string, archive: Archive): Promise<readonly Listed[]> {
+  const [url = '', suite, ...components] = line.trim().split(/\s+/)
+  const address = url.replace(/\/+$/, '')
+  return suite === undefined ? readApkRepository(address, archive) : readAptRepository(address, suite, components, archive)
+}
+
+/** Throws `ERR_UNREACHABLE` unless the file is there. */
+export async function download(url: string, { http, signal }: Archive): Promise<Uint8Array> {
+  const options: HttpOptions = { maxBytes: MAX_BYTES, timeout: TIMEOUT, ...(signal !== undefined && { signal }) }
+  const { status, body } = await http.get(url, options)
+  if (status === 200) return body
+  throw new MosaikError('ERR_UNREACHABLE', `${url} answers with status ${status}`)
+}
+
+/** Whether a file is the one that the index means. */
+export function isListed({ format, checksum }: Listed, file: Uint8Array): boolean {
+  if (format === 'deb') return sha256(file) === checksum
+  try {
+    // The part before the files, which has the checksum of the files.
+    const control = readGzipMembers(file).at(-2)
+    return control !== undefined && createHash('sha1').update(control.bytes).digest('hex') === checksum
+  } catch {
+    return false
+  }
+}
+
+/** Throws `ERR_PACKAGE`. */
+export function refusePackage(what: string, why: string, cause?: unknown): never {
+  throw new MosaikError('ERR_PACKAGE', `${what} is not used: ${why}`, { cause })
+}
+
+async function readAptRepository(url: string, suite: string, components: readonly string[], archive: Archive): Promise<readonly Listed[]> {
+  const address = `${url}/dists/${suite}/InRelease`
+  const message = Buffer.from(await download(address, archive)).toString()
+  const release = verifiedText(message, archive.keys) ?? refusePackage(address, 'none of the known keys has signed it')
+  const flaw = flawOf(release, suite, systemClock.now())
+  if (flaw !== undefined) refusePackage(address, flaw)
+  const lists = components.map(async (component) => {
+    const file = findPackagesFile(release, component) ?? refusePackage(address, `it has no component ${component} for x86-64`)
+    const at = `${url}/dists/${suite}/${file.path}`
+    const bytes = await download(at, archive)
+    if (sha256(bytes) !== file.checksum)
+      refusePackage(at, 'it has another checksum than its release says; the mirror may be changing, so try again')
+    return readPackagesFile(Buffer.from(await decompressed(bytes)).toString(), url)
+  })
+  return (await Promise.all(lists)).flat()
+}
+
+async function readApkRepository(url: string, archive: Archive): Promise<readonly Listed[]> {
+  const address = `${url}/x86_64/APKINDEX.tar.gz`
+  const bytes = await download(address, archive)
+  try {
+    const [signatures, index] = readGzipMembers(bytes)
+    if (signatures === undefined || index === undefined) throw new Error('it is not an index')
+    const isSigned = Array.from(await readTar(signatures.content)).some(([name, { data }]) => {
+      const hash = { RSA: 'sha1', RSA256: 'sha256' }[SIGNATURE.exec(name)?.[1] ?? '']
+      return hash !== undefined && archive.keys.some((key) => verify(hash, index.bytes, key, data))
+    })
+    if (!isSigned) throw new Error('none of the known keys has signed it')
+    const text = (await readTar(index.content)).get('APKINDEX')?.data ?? new Uint8Array()
+    return readApkIndex(Buffer.from(text).toString(), `${url}/x86_64`)
+  } catch (cause) {
+    return refusePackage(address, (cause as Error).message, cause)
+  }
+}
+
+export function sha256(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex')
+}

@@ -1,0 +1,63 @@
+import { MosaikError } from '@mosaik/core'
+
+/** A package that an image is made of. */
+export interface Locked {
+  readonly name: string
+  readonly version: string
+  /** Of the file, hex. */
+  readonly sha256: string
+  /** Where it was downloaded; undefined for what somebody has given. */
+  readonly url?: string
+}
+
+export interface Lock {
+  readonly base: string
+  readonly packages: readonly Locked[]
+}
+
+const FORMAT = 'mosaik.image.lock.v1'
+
+/** The same packages in any order are the same text. */
+export function writeLock({ base, packages }: Lock): string {
+  const sorted = packages
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, version, sha256, url }) => ({ name, version, sha256, url }))
+  return `${JSON.stringify({ format: FORMAT, base, packages: sorted }, undefined, 2)}\n`
+}
+
+/** Throws `ERR_INVALID_OPTION` for another text. */
+export function readLock(text: string, path: string): Lock {
+  const refuse = (why: string, cause?: unknown): never => {
+    throw new MosaikError('ERR_INVALID_OPTION', `${path} cannot be used: ${why}; delete it to choose packages anew`, { cause })
+  }
+  let lock: Partial<Lock & { readonly format: string }> | null
+  try {
+    lock = JSON.parse(text) as typeof lock
+  } catch (cause) {
+    return refuse((cause as Error).message, cause)
+  }
+  const { format, base, packages } = lock ?? {}
+  if (format !== FORMAT) refuse(`its format is ${JSON.stringify(format)}, not ${FORMAT}`)
+  if (typeof base !== 'string' || !Array.isArray(packages) || !packages.every(isLocked)) return refuse('it does not list packages')
+  return { base, packages }
+}
+
+/** Throws `ERR_PACKAGE` unless exactly the locked packages are there. */
+export function checkLock(locked: readonly Locked[], found: readonly Locked[], path: string): void {
+  const refuse = (what: string): never => {
+    throw new MosaikError('ERR_PACKAGE', `${what}; if that is meant, delete ${path}`)
+  }
+  for (const { name, version, sha256 } of found) {
+    const known = locked.find((one) => one.name === name)
+    if (known === undefined) refuse(`the package ${name} ${version} is not in ${path}`)
+    else if (known.sha256 !== sha256) refuse(`the package ${name} ${version} is not the file of version ${known.version} in ${path}`)
+  }
+  const missing = locked.find(({ name }) => !found.some((one) => one.name === name))
+  if (missing !== undefined) refuse(`the package ${missing.name} ${missing.version} in ${path} is missing`)
+}
+
+function isLocked(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  const { name, version, sha256, url } = value as Record<string, unknown>
+  return [name, version, sha256].every((field) => typeof field === 'string') && (url === undefined || typeof url === 'string')
+}

@@ -1,0 +1,46 @@
+import type { FileEntry } from '../wire/cpio.ts'
+
+/** Files of an image by their paths, without a leading slash. */
+export type Tree = Map<string, FileEntry>
+
+const DIRECTORY: FileEntry = { kind: 'directory', mode: 0o755, data: new Uint8Array() }
+
+/** Adds a file where programs look for it: links of directories, like `/lib` → `usr/lib`, are followed. */
+export function put(files: Tree, path: string, file: FileEntry): void {
+  files.set(placeOf(files, path), file)
+}
+
+/** The same for a file that the image may have already. */
+export function putUnlessThere(files: Tree, path: string, file: FileEntry): void {
+  const place = placeOf(files, path)
+  if (!files.has(place)) files.set(place, file)
+}
+
+/** Linux creates no missing directories when it unpacks an initrd. */
+export function addDirectories(files: Tree): void {
+  for (const path of files.keys()) {
+    const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
+    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // comes up again in this loop, for its own directory
+  }
+}
+
+function placeOf(files: Tree, path: string): string {
+  const parts = path.split('/').filter((part) => part !== '')
+  let directory = ''
+  for (const part of parts.slice(0, -1)) {
+    const next = directory === '' ? part : `${directory}/${part}`
+    const known = files.get(next)
+    directory = known?.kind === 'link' ? targetOf(directory, Buffer.from(known.data).toString()) : next
+  }
+  return `${directory === '' ? '' : `${directory}/`}${parts.at(-1)}`
+}
+
+/** Where a link leads that is in this directory. */
+function targetOf(directory: string, target: string): string {
+  const parts = target.startsWith('/') ? [] : directory.split('/')
+  for (const part of target.split('/')) {
+    if (part === '..') parts.pop()
+    else if (part !== '.') parts.push(part)
+  }
+  return parts.filter((part) => part !== '').join('/')
+}

@@ -1,0 +1,114 @@
+import { createHash, generateKeyPairSync, sign } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
+import { gzipSync, zstdCompressSync } from 'node:zlib'
+import { packTar } from 'modern-tar'
+
+/** Contents by their paths. A link is written `→ target`. */
+export type Contents = Readonly<Record<string, string | Uint8Array>>
+
+const tarOf = async (files: Contents): Promise<Buffer> =>
+  Buffer.from(
+    await packTar(
+      Object.entries(files).map(([name, content]) => {
+        const target = typeof content === 'string' && content.startsWith('→ ') ? content.slice(2) : undefined
+        if (target !== undefined) return { header: { name, type: 'symlink', linkname: target, size: 0 } }
+        const body = Buffer.from(content as string)
+        return { header: { name, size: body.length, mode: 0o755 }, body }
+      }),
+    ),
+  )
+
+/** A package as Debian and Ubuntu have them. */
+export async function debOf(name: string, version: string, files: Contents): Promise<Buffer> {
+  const control = await tarOf({ './control': `Package: ${name}\nVersion: ${version}\n` })
+  return arOf({ 'debian-binary': '2.0\n', 'control.tar.gz': gzipSync(control), 'data.tar.zst': zstdCompressSync(await tarOf(files)) })
+}
+
+/** A package as Alpine has them. */
+export async function apkOf(name: string, version: string, files: Contents): Promise<Buffer> {
+  const data = gzipSync(await tarOf(files))
+  const control = await tarOf({ '.PKGINFO': `pkgname = ${name}\npkgver = ${version}\ndatahash = ${hashOf('sha256', data)}\n` })
+  return Buffer.concat([gzipSync(await tarOf({ '.SIGN.RSA.key': 'not looked at' })), gzipSync(control), data])
+}
+
+/** A key pair that signs repositories: PEM of the public one. */
+export function newSigner(): { readonly privateKey: KeyObject; readonly pem: string } {
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
+  return { privateKey, pem: publicKey.export({ type: 'spki', format: 'pem' }) as string }
+}
+
+/** What a repository serves, by path: `InRelease`, lists, and packages below `pool`. */
+export function aptRepository(
+  packages: Readonly<Record<string, Buffer>>,
+  fields: Readonly<Record<string, string>>,
+  key: KeyObject,
+  validUntil = 'Fri, 31 Dec 9999 00:00:00 UTC',
+): Map<string, Buffer> {
+  const entries = Object.entries(packages).map(([name, bytes]) => {
+    const [, version = ''] = /_(.*)_/.exec(name) ?? []
+    const lines = [
+      `Package: ${name.replace(/_.*/, '')}`,
+      `Version: ${version}`,
+      `Filename: pool/${name}`,
+      `SHA256: ${hashOf('sha256', bytes)}`,
+    ]
+    return [...lines, fields[name] ?? ''].filter((line) => line !== '').join('\n')
+  })
+  const list = gzipSync(entries.join('\n\n'))
+  const release = `Suite: stable\nValid-Until: ${validUntil}\nSHA256:\n ${hashOf('sha256', list)} ${list.length} main/binary-amd64/Packages.gz\n`
+  return new Map([
+    ['/apt/dists/stable/InRelease', Buffer.from(clearsigned(release, key))],
+    ['/apt/dists/stable/main/binary-amd64/Packages.gz', list],
+    ...Object.entries(packages).map(([name, bytes]) => [`/apt/pool/${name}`, bytes] as const),
+  ])
+}
+
+/** The same of Alpine. */
+export async function apkRepository(
+  packages: Readonly<Record<string, Buffer>>,
+  fields: Readonly<Record<string, string>>,
+  key: KeyObject,
+): Promise<Map<string, Buffer>> {
+  const entries = Object.entries(packages).map(([name, bytes]) => {
+    const [, plain = '', version = ''] = /^(.*?)-(\d.*)\.apk$/.exec(name) ?? []
+    return [`C:Q1${hashOf('sha1', controlOf(bytes), 'base64')}`, `P:${plain}`, `V:${version}`, fields[name] ?? '']
+      .filter((line) => line !== '')
+      .join('\n')
+  })
+  const index = gzipSync(await tarOf({ APKINDEX: entries.join('\n\n') }))
+  const signature = gzipSync(await tarOf({ '.SIGN.RSA.key.rsa.pub': sign('sha1', index, key) }))
+  return new Map([
+    ['/apk/x86_64/APKINDEX.tar.gz', Buffer.concat([signature, index])],
+    ...Object.entries(packages).map(([name, bytes]) => [`/apk/x86_64/${name}`, bytes] as const),
+  ])
+}
+
+/** The second of the three compressed parts: each begins with gzip's header of ten bytes, as Node.js writes it. */
+function controlOf(apk: Buffer): Buffer {
+  const header = apk.subarray(0, 10)
+  const second = apk.indexOf(header, 1)
+  return apk.subarray(second, apk.indexOf(header, second + 1))
+}
+
+function arOf(members: Readonly<Record<string, string | Uint8Array>>): Buffer {
+  const parts = Object.entries(members).flatMap(([name, content]) => {
+    const bytes = Buffer.from(content as string)
+    const header = `${name.padEnd(16)}${'0'.padEnd(12)}${'0'.padEnd(6)}${'0'.padEnd(6)}${'100644'.padEnd(8)}${String(bytes.length).padEnd(10)}\`\n`
+    return [Buffer.from(header), bytes, Buffer.alloc(bytes.length % 2, '\n')]
+  })
+  return Buffer.concat([Buffer.from('!<arch>\n'), ...parts])
+}
+
+/** A message with a signature of OpenPGP, version 4, RSA with SHA-512. */
+function clearsigned(text: string, key: KeyObject): string {
+  const hashed = Buffer.from([4, 1, 1, 10, 0, 0])
+  const trailer = Buffer.from([4, 0xff, 0, 0, 0, hashed.length])
+  const value = sign('sha512', Buffer.concat([Buffer.from(text.trimEnd().replaceAll('\n', '\r\n')), hashed, trailer]), key)
+  const packet = Buffer.concat([hashed, Buffer.from([0, 0, 0, 0, (value.length * 8) >> 8, (value.length * 8) & 0xff]), value])
+  const armor = Buffer.concat([Buffer.from([0x89, packet.length >> 8, packet.length & 0xff]), packet]).toString('base64')
+  return `-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\n${text}-----BEGIN PGP SIGNATURE-----\n\n${armor}\n-----END PGP SIGNATURE-----\n`
+}
+
+function hashOf(algorithm: string, bytes: Uint8Array, encoding: 'hex' | 'base64' = 'hex'): string {
+  return createHash(algorithm).update(bytes).digest(encoding)
+}
