@@ -16,7 +16,7 @@ describe('an instruction', () => {
   it.each([
     [null, 'an instruction is null; it must be an object'],
     ['buy', 'an instruction is "buy"'],
-    [{ ...ORDER, trader: undefined }, 'trader is missing; it must be 1 to 64 letters, digits and . _ : @ / -'],
+    [{ ...ORDER, trader: undefined }, 'trader is missing; it must be 1 to 64 ASCII letters, digits and . _ : @ / -'],
     [{ ...ORDER, trader: 'a b' }, 'trader is "a b"'],
     [{ ...ORDER, trader: 'x'.repeat(65) }, 'trader is "xxx'],
     [{ ...ORDER, sequence: 0 }, 'sequence is 0; it must be a whole number from 1 to 9007199254740991'],

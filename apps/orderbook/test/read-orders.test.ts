@@ -98,7 +98,7 @@ describe('CSV', () => {
       code: 'ERR_BAD_LINE',
       file: path,
       line: 3,
-      message: `${path}:3: pair is missing; it must be 1 to 64 letters, digits and . _ : @ / -; in ann,2,order`,
+      message: `${path}:3: pair is missing; it must be 1 to 64 ASCII letters, digits and . _ : @ / -; in ann,2,order`,
     })
     expect(await orders.next()).toEqual({ done: true, value: undefined })
   })

@@ -196,7 +196,10 @@ it('a trader gives up when nobody takes its orders, before the first and in betw
   await world.run(async () => {
     const alone = await market.trader('ann', 10)
     await alone.ended
-    expect(alone.said.get('failed')?.['error']).toMatchObject({ code: 'ERR_TIMEOUT', message: expect.stringContaining('nobody takes') })
+    expect(alone.said.get('failed')?.['error']).toMatchObject({
+      code: 'ERR_TIMEOUT',
+      message: expect.stringContaining('nothing was acknowledged'),
+    })
     for (let i = 0; i < 3; i++) await market.matcher()
     const left = await market.trader('ann', 100_000, 100)
     await market.until(() => ((left.said.get('status')?.['acknowledged'] as number) ?? 0) > 100)

@@ -73,6 +73,7 @@ describe('a table is read as it was meant', () => {
     ['cells left out at the end of a row', CSV.replaceAll(',\n', '\n')],
     ['whole numbers with a fraction', CSV.replace('731', '731.00').replace('1250', '"1250,0"')],
     ['thousands', CSV.replace('1250', '"1,250.00"').replace('731', "0'000'731")],
+    ['full-width letters and digits', CSV.replace('731', '７３１').replace('buy', 'ＢＵＹ').replace('APPLE', 'ＡＰＰＬＥ')],
     ['scientific numbers', CSV.replace('731', '7.31E+02').replace('1250', '1.250e3')],
   ])('%s', async (_how, content) => {
     expect(await read('orders.csv', content)).toEqual(ORDERS)
@@ -158,6 +159,8 @@ describe('JSON', () => {
   it.each([
     ['an array that is cut off', array.slice(0, -1), /^:1: a bracket is not closed; the file may have been cut off/],
     ['an item that is cut off', array.slice(0, -5), /^:1: a bracket is not closed; the file may have been cut off; in \{/],
+    ['a comma too many', JSON_LINES.replace('12}', '12,}'), /^:1: not valid JSON: Expected .* after .*"quantity":12,; in \{/],
+    ['a value that JSON lacks', JSON_LINES.replace('731', 'NaN'), /^:1: not valid JSON: Unexpected token 'N', .*; in \{/],
     ['values without names', '[["ann",1,"cancel",1]]', /^:1: .*; in "ann",1,"cancel",1\]\]/],
   ])('is refused with the cause: %s', async (_how, content, cause) => {
     expect(await refusal(content, 'orders.json')).toMatch(cause)

@@ -2,7 +2,7 @@ import { Jobs, join } from './jobs.ts'
 
 await using network = await join()
 
-// An observer writes without having a vote. So nobody waits for this program when it has ended.
+// An observer writes without a vote, so the others do not wait for this program after it has ended.
 const jobs = network.collections.writer(Jobs, { preference: 'observer' })
 
 for (const name of process.argv.slice(2)) {

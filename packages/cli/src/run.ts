@@ -27,7 +27,7 @@ export interface ProgramCommand<Own extends object = object> extends CommandLine
   /**
    * Runs until it has done its work or is asked to end; what it throws is printed, and the exit code is 1, or 2 for
    * `ERR_INVALID_OPTION`. Once asked it has a second, then the network is closed, so that what still waits for it rejects with `ERR_CLOSED`;
-   * that, or an `AbortError`, is no failure then.
+   * that, or an `AbortError`, is not a failure then.
    */
   main(run: Run<Own>): Promise<void>
 }
@@ -83,7 +83,7 @@ async function play(name: string, { line, options }: Parsed<ProgramCommand<never
   signal.addEventListener('abort', () => {
     leaveBy = performance.now() + LEAVES_WITHIN
     tell('leaving', { reason: ending.reason })
-    if (ending.reason === 'output-stalled') logger.warn('it ends: too much of its output waits to be read')
+    if (ending.reason === 'output-stalled') logger.warn('stopping: too much unread output')
   })
 
   const connect: Run['connect'] = async (overrides) => {

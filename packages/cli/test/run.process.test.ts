@@ -77,7 +77,7 @@ it('goes on, and ends well, when nobody takes its log any more', async () => {
 it('ends well when nobody reads its output, before that takes all memory', async () => {
   const child = start(['--way', 'floods', '--json'])
   const exit = once(child, 'exit')
-  expect(await text(child.stderr)).toMatch(/^.* it ends: too much of its output waits to be read\n$/)
+  expect(await text(child.stderr)).toMatch(/^.* stopping: too much unread output\n$/)
   expect(await exit).toEqual([0, null])
 })
 

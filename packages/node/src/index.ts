@@ -10,7 +10,7 @@
  * await producer.send({ celsius: 21 }) // waits until somebody consumes them
  * ```
  *
- * This package wires the floors below and re-exports the names that most programs need. Who needs less installs less:
+ * This package wires the layers below and re-exports the names that most programs need. Programs that need less can install less:
  * `@mosaik/libp2p`, `@mosaik/discovery` and `@mosaik/streams` are three calls that compose the same thing.
  *
  * @module

@@ -1,6 +1,6 @@
 import { createCollections } from '@mosaik/collections'
 import type { Collections } from '@mosaik/collections'
-import { check, createMetrics, explained, MosaikError, mustAwait, waitNames, warnUnknownOptions } from '@mosaik/core'
+import { check, createClosing, createMetrics, explained, MosaikError, mustAwait, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { Duration, Endpoint, Logger, Metrics, NetworkId, PeerId, SecretKey, TicketValidator, WaitOptions } from '@mosaik/core'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
@@ -71,7 +71,7 @@ export interface Network extends AsyncDisposable {
 }
 
 /**
- * Starts a node. Resolves as soon as it listens; finding others goes on by itself.
+ * Starts a node. Resolves as soon as it listens; finding others continues by itself.
  *
  * Rejects with `ERR_INVALID_OPTION` for a bad option, with `ERR_LISTEN` when an address of `listen` cannot be bound, with `ERR_STORAGE`
  * when others may write to the directory that `zeroConfig` uses, and with `signal.reason` on abort.
@@ -149,7 +149,7 @@ export async function networkOn(
   const discovery = await createDiscovery(endpoint, options.discovery)
   const { streams, groups, collections, inspector } = await upperFloors(discovery, options)
   const ended = new AbortController()
-  let closing: Promise<void> | undefined
+  const closing = createClosing()
   let isReadAfterClose = false
 
   const shutDown = async (timeoutMs: number): Promise<void> => {
@@ -164,12 +164,7 @@ export async function networkOn(
   }
   const close: Network['close'] = async (closeOptions) => {
     const timeoutMs = closeTimeout(closeOptions?.timeout)
-    if (closing === undefined) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      closing = promise // first: what hears of the end may close it too
-      resolve(shutDown(timeoutMs))
-    }
-    await closing
+    await closing.run(() => shutDown(timeoutMs))
   }
 
   return {

@@ -54,7 +54,7 @@ describeInLab('a node whose machine gets another address', () => {
     ['that it has opened', 'still', 'mover'],
     ['that was opened to it', 'mover', 'still'],
   ])(
-    'is connected again within 3 s, and neither side misses anything, over a connection %s',
+    'is connected again within a second, and neither side misses anything, over a connection %s',
     async (_, first, second) => {
       await using lab = await makeLab({ still: 'public', mover: 'public' })
       const listening = await startTalker(lab, first, {})
@@ -62,10 +62,10 @@ describeInLab('a node whose machine gets another address', () => {
       await heard(dialling, listening, 10_000)
       const [mover, still] = first === 'mover' ? [listening, dialling] : [dialling, listening]
       lab.renumber('mover')
-      const again = new RegExp(`^heard ${still.id} again after (\\d+) ms$`)
-      await mover.until('a word after the move', ({ lines }) => lines.some((line) => again.test(line)))
-      const [, ms] = mover.lines.map((line) => again.exec(line)).find((match) => match !== null)!
-      expect(Number(ms)).toBeLessThan(3_000 * FACTOR)
+      const began = performance.now()
+      const lost = (lines: readonly string[]): number => lines.findIndex((line) => line.startsWith(`lost ${still.id}`))
+      await mover.until('a word after the move', ({ lines }) => lost(lines) !== -1 && lines.includes(`hears ${still.id}`, lost(lines)))
+      expect(performance.now() - began).toBeLessThan(1_000 * FACTOR)
       for (const { lines } of [still, mover]) expect(lines.filter((line) => line.startsWith('missed'))).toEqual([])
     },
     60_000,

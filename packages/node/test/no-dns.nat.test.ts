@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { describeInLab } from '../../libp2p/test/nat/in-lab.ts'
 import { makeLab } from '../../libp2p/test/nat/lab.ts'
 
+const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const PROGRAM = fileURLToPath(new URL('nat/leaver.ts', import.meta.url))
 const peer = peerIdOf(generateSecretKey())
 
@@ -15,7 +16,7 @@ describeInLab('where no DNS server answers', () => {
     for (const address of ['/dns/node.test/udp/1/quic-v1', '/dns4/node.test/tcp/1', '/dnsaddr/node.test']) {
       const [command, ...args] = [...lab.on('cut'), process.execPath, '--conditions=@mosaik/source', PROGRAM, `${address}/p2p/${peer}`]
       const ms = Number(execFileSync(command!, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }))
-      expect(ms, address).toBeLessThan(500)
+      expect(ms, address).toBeLessThan(500 * factor)
     }
   }, 60_000)
 })

@@ -30,7 +30,7 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     new Option('--count <number>', 'how many instructions are generated').argParser(wholeNumber(0)).default(1_000),
     new Option('--rate <number>', 'instructions per second; as fast as they are taken when absent').argParser(wholeNumber(1)),
     new Option('--orders <file>', 'send what this file has, CSV or JSON lines, in place of generated orders'),
-    new Option('--bad <what>', 'with a line that is no order: end, or skip it').choices(['skip', 'fail']).default('fail'),
+    new Option('--bad <what>', 'on a line that is not an order: stop, or skip it').choices(['skip', 'fail']).default('fail'),
   ],
   defaults: { tags: ['trader'] },
   main: async ({ connect, signal, output, logger, options }) => {

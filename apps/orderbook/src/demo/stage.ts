@@ -24,7 +24,7 @@ const [BOOTSTRAP, ORDERBOOK, MOSAIK] = (
       ? ['../../../bootstrap/src/main.ts', '../main.ts', '../../../mosaik/src/main.ts']
       : ['../../../bootstrap/dist/main.js', '../main.js', '../../../mosaik/dist/main.js']
 ).map((path) => fileURLToPath(new URL(path, import.meta.url))) as [string, string, string]
-const LOOPBACK = ['--listen', '/ip4/127.0.0.1/udp/0/quic-v1']
+const LOOPBACK = ['--listen', '/ip4/127.0.0.1/udp/0/quic-v1', '--listen', '/ip4/127.0.0.1/tcp/0/tls']
 
 /** The processes of the demo, and what is waited for. */
 export class Stage {

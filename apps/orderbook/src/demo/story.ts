@@ -89,7 +89,7 @@ async function standStill(stage: Stage): Promise<void> {
   const until = performance.now() + STANDSTILL_MS
   await stage.until('a moment to pass', () => performance.now() >= until)
   follower.resume()
-  stage.say(`${follower.name} goes on`)
+  stage.say(`${follower.name} continues`)
 }
 
 async function join(stage: Stage, taken: () => number): Promise<void> {

@@ -29,7 +29,7 @@ export function checkInstruction(value: unknown): Instruction {
 
 /** Throws `ERR_INVALID_ORDER` for what cannot name a trader or a pair. */
 export function checkName(field: string, value: unknown): asserts value is string {
-  if (typeof value !== 'string' || !NAME.test(value)) throw mistake(field, value, '1 to 64 letters, digits and . _ : @ / -')
+  if (typeof value !== 'string' || !NAME.test(value)) throw mistake(field, value, '1 to 64 ASCII letters, digits and . _ : @ / -')
 }
 
 function count(field: string, value: unknown): void {

@@ -3,7 +3,7 @@ export type Side = 'buy' | 'sell'
 
 /** Names an instruction for ever: a trader counts its instructions, orders and cancels alike, from 1. */
 export interface OrderId {
-  /** 1 to 64 letters, digits and `. _ : @ / -`. */
+  /** 1 to 64 ASCII letters, digits and `. _ : @ / -`. */
   readonly trader: string
   /** From 1 to 2⁵³ − 1, without gaps. */
   readonly sequence: number

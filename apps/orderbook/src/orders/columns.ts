@@ -55,19 +55,25 @@ export function instructionOf(values: Values): Instruction {
 
 function wordOf(value: unknown): unknown {
   if (typeof value !== 'string' || WORDS.has(value)) return value || undefined
-  const word = value.trim().toLowerCase()
-  return WORDS.has(word) ? word : value.trim() || undefined
+  const text = plainText(value)
+  const word = text.toLowerCase()
+  return WORDS.has(word) ? word : text || undefined
 }
 
 /** A trader may be called 1001, which JSON has as a number. */
 function nameOf(value: unknown): unknown {
   if (Number.isSafeInteger(value)) return String(value)
-  return typeof value === 'string' ? value.trim() || undefined : value
+  return typeof value === 'string' ? plainText(value) || undefined : value
+}
+
+/** East Asian keyboards type letters and digits in full width. */
+function plainText(value: string): string {
+  return value.normalize('NFKC').trim()
 }
 
 function numberOf(column: Column, value: unknown): unknown {
   if (typeof value !== 'string') return value
-  const text = value.trim()
+  const text = plainText(value)
   if (DIGITS.test(text)) return Number(text)
   const [, whole = '', separator, mark] = WRITTEN.exec(text) ?? []
   if (whole === '') return scientific(column, text)

@@ -109,7 +109,7 @@ export class Sender {
       await sleep(this.#options.clock, SILENCE_MS, { signal })
       const waits = this.#window.waiting > 0 || (this.#hasWork && this.#startedAt === undefined)
       if (!waits || this.#now - this.#progressAt <= PATIENCE_MS) continue
-      const why = orders.consumers.length === 0 ? 'nobody takes orders' : `${this.#window.waiting} instructions wait`
+      const why = orders.consumers.length === 0 ? 'no matcher takes orders' : `${this.#window.waiting} instructions wait`
       throw new MosaikError('ERR_TIMEOUT', `nothing was acknowledged for ${PATIENCE_MS / 1000} s: ${why}`)
     }
   }

@@ -2,6 +2,8 @@ import { linesOf } from './lines.ts'
 import { invalid } from './record.ts'
 import type { FileRecord } from './record.ts'
 
+/** Characters before a mistake that a message quotes. */
+const SHOWN = 30
 /** What may stand between the items of an array. */
 const BETWEEN = /^[\s,[\]]*/
 
@@ -86,6 +88,13 @@ function valueOf(text: string, max: number): unknown {
   try {
     return JSON.parse(text) as unknown
   } catch (error) {
-    return error
+    return invalid(`not valid JSON: ${reasonOf(error as Error, text)}`)
   }
+}
+
+/** Shows the place. A position would count from the beginning of the value, not of the file. */
+function reasonOf({ message }: Error, text: string): string {
+  return message
+    .replace(/ is not valid JSON$/, '')
+    .replace(/ in JSON at position (\d+).*$/, (_, at) => ` after ${text.slice(Math.max(0, Number(at) - SHOWN), Number(at))}`)
 }

@@ -30,7 +30,7 @@ export interface SimWorld extends Omit<
   crash(node: Network | Endpoint): void
   /** Crashes a node unless that has happened, and starts it again: same key, same machine, same options, fresh memory. */
   restart(node: Network): Promise<Network>
-  /** Moves a wall clock by so many milliseconds, either way. */
+  /** Moves a wall clock by the given milliseconds, either way. */
   stepClock(node: Network | Endpoint, ms: number): void
 }
 

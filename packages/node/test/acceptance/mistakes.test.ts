@@ -27,7 +27,11 @@ it('names unknown options wherever options are taken, once', async () => {
     const Ticks = defineStream('ticks', undefined, { lagging: 'wait', consumer: { onlineWhen: { minimum: 2 } } } as object)
     for (let time = 0; time < 2; time++) await streams.produce(Ticks, { onLagging: 'wait' } as object).close()
     await streams.consume(Ticks, { maxConsumers: 1 } as object).close()
-    const Prices = definePriorityQueue('prices', undefined, { capacity: 3, secrets: 'x', consensus: { electionTimeOut: 100 } } as object)
+    const Prices = definePriorityQueue(
+      'prices',
+      { version: 2 } as object,
+      { capacity: 3, secrets: 'x', consensus: { electionTimeOut: 100 } } as object,
+    )
     await collections.writer(Prices, { store: 1 } as object).close()
     const group = groups.join({ key: groupKey('x'), consensus: 'fast', retention: { entry: 1 } } as never)
     await group.when.online({ timeout: 1_000 } as object)
@@ -42,6 +46,7 @@ it('names unknown options wherever options are taken, once', async () => {
       'onlineWhen has no option "minimum"; did you mean minimumOf?',
       'streams.produce has no option "onLagging"; did you mean lagging?',
       'streams.consume has no option "maxConsumers"; maxConsumers is an option of streams.produce',
+      'an object of types has no option "version"; write it in the third argument: (name, {}, { version: … })',
       'the definition of a collection has no option "secrets"; did you mean secret?',
       'collections.writer and collections.reader has no option "store"; it has storage, preference',
       'consensus has no option "electionTimeOut"; did you mean electionTimeout?',

@@ -12,23 +12,36 @@ const network = await createNetwork('talkers', {
 process.on('disconnect', () => process.exit())
 process.send?.({ id: network.local.id, addresses: network.local.addresses })
 
-const Counts = defineStream<{ readonly from: string; readonly n: number }>('counts', undefined, { producer: { lagging: 'wait' } })
+/** `heard`: the latest count of each other node. */
+interface Count {
+  readonly from: string
+  readonly n: number
+  readonly heard: Readonly<Record<string, number>>
+}
+const Counts = defineStream<Count>('counts', undefined, { producer: { lagging: 'wait' } })
 const producer = network.streams.produce(Counts)
 const consumer = network.streams.consume(Counts)
+const own = network.local.id
+const heard: Record<string, number> = {}
+let next = 0
 async function count(): Promise<void> {
-  for (let n = 0; ; n++) {
-    await producer.send({ from: network.local.id, n })
+  for (;;) {
+    await producer.send({ from: own, n: next++, heard })
     await new Promise((resolve) => setTimeout(resolve, 10))
   }
 }
 void count()
 
-const last = new Map<string, { readonly n: number; readonly at: number }>()
-for await (const { from, n } of consumer) {
-  const before = last.get(from)
-  const at = performance.now()
-  if (before === undefined) line('heard %s', from)
-  else if (n !== before.n + 1) line('missed %d of %s', n - before.n - 1, from)
-  else if (at - before.at > 500) line('heard %s again after %d ms', from, Math.round(at - before.at))
-  last.set(from, { n, at })
+/** By node, the first count that it has to hear: then the subscription, which is a round trip older, outlives its connection. */
+const awaited = new Map<string, number>()
+for await (const { from, n, heard: theirs } of consumer) {
+  const before = heard[from]
+  if (before === undefined) awaited.set(from, next)
+  if ((theirs[own] ?? -1) >= (awaited.get(from) ?? Infinity)) {
+    awaited.delete(from)
+    line('heard %s', from)
+  }
+  if (before !== undefined && n !== before + 1) line('missed %d of %s', n - before - 1, from)
+  if (n % 10 === 0) line('hears %s', from)
+  heard[from] = n
 }
