@@ -33,7 +33,7 @@ export function Lists({ picture, selection, search }: ListsProps): VNode {
         title="Streams"
         kind="stream"
         rows={streams.filter(({ name }) => fits(name))}
-        columns={STREAM_COLUMNS}
+        columns={streamColumns(new Set(nodes.filter(({ status }) => status === 'unreachable').map(({ peerId }) => peerId)))}
         idOf={({ id }) => id}
         selection={selection}
         empty="No node offers a stream."
@@ -75,22 +75,26 @@ function groupColumns(names: ReadonlyMap<string, string>): readonly Column<Group
   ]
 }
 
-const STREAM_COLUMNS: readonly Column<PageStream>[] = [
-  { title: 'Name', cell: titleOf },
-  { title: 'From', isExtra: true, cell: ({ producers }) => endsOf(producers) },
-  { title: 'To', isExtra: true, cell: ({ consumers }) => endsOf(consumers) },
-  { title: 'Lately', cell: ({ trend }) => <Spark values={trend} /> },
-  { title: 'Items/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : count(rate.items)) },
-  { title: 'Queued', isNumber: true, isExtra: true, cell: queuedIn },
-  {
-    title: 'Lost/s',
-    isNumber: true,
-    cell: ({ rate }) => {
-      const dropped = rate?.dropped ?? 0
-      return dropped > 0 ? <b class="bad">{count(dropped)}</b> : 0
+/** Without those ends that are gone. */
+function streamColumns(gone: ReadonlySet<string>): readonly Column<PageStream>[] {
+  const there = (ends: PageStream['producers']): PageStream['producers'] => ends.filter(({ peerId }) => !gone.has(peerId))
+  return [
+    { title: 'Name', cell: titleOf },
+    { title: 'From', isExtra: true, cell: ({ producers }) => endsOf(there(producers)) },
+    { title: 'To', isExtra: true, cell: ({ consumers }) => endsOf(there(consumers)) },
+    { title: 'Lately', cell: ({ trend }) => <Spark values={trend} /> },
+    { title: 'Items/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : count(rate.items)) },
+    { title: 'Queued', isNumber: true, isExtra: true, cell: queuedIn },
+    {
+      title: 'Lost/s',
+      isNumber: true,
+      cell: ({ rate }) => {
+        const dropped = rate?.dropped ?? 0
+        return dropped > 0 ? <b class="bad">{count(dropped)}</b> : 0
+      },
     },
-  },
-]
+  ]
+}
 
 export function queuedIn({ producers, consumers }: PageStream): string {
   return count(Math.max(0, ...producers.map(({ queued }) => queued), ...consumers.map(({ queued }) => queued)))
@@ -108,9 +112,9 @@ function nodeColumns(now: number): readonly Column<PageNode>[] {
   return [
     { title: 'Name', cell: ({ name }) => name },
     { title: 'State', cell: (node) => <NodeStatus node={node} now={now} /> },
-    { title: 'Running for', isNumber: true, cell: ({ status, startedAt }) => (status === 'unreachable' ? '–' : duration(now - startedAt)) },
-    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => latency(rtt) },
     { title: 'Version', isExtra: true, cell: ({ version }) => version ?? '–' },
+    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => latency(rtt) },
+    { title: 'Running for', isNumber: true, cell: ({ status, startedAt }) => (status === 'unreachable' ? '–' : duration(now - startedAt)) },
   ]
 }
 

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 export type Contact = 'waiting' | 'live' | 'lost' | 'locked' | 'refused'
 
 export interface Live<T> {
-  /** The latest, also while the contact is lost. */
+  /** The latest, also while the contact is lost, and of the path before this one until there is another. */
   readonly value: T | undefined
   readonly contact: Contact
   readonly message: string | undefined
@@ -22,7 +22,8 @@ const AGAIN_MS = 2_000
 export function useLive<T, Event = T>(path: string | undefined, name: string, merge?: (before: T | undefined, event: Event) => T): Live<T> {
   const [live, setLive] = useState<Live<T>>(NOTHING)
   useEffect(() => {
-    setLive(NOTHING)
+    // What was shown stays until there is something new, so that nothing jumps while somebody types.
+    setLive(({ value }) => ({ ...NOTHING, value }))
     if (path === undefined) return undefined
     let source: EventSource | undefined
     let timer: ReturnType<typeof setTimeout> | undefined
@@ -33,15 +34,13 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       setLive((before) => ({ ...before, ...change, isOver }))
     }
     const begin = (): void => {
+      let latest: T | undefined
       const own = new EventSource(path)
       source = own
       own.addEventListener(name, ({ data }: MessageEvent<string>) => {
         const event = JSON.parse(data) as Event
-        setLive((before) => ({
-          ...NOTHING,
-          value: merge === undefined ? (event as unknown as T) : merge(before.value, event),
-          contact: 'live',
-        }))
+        latest = merge === undefined ? (event as unknown as T) : merge(latest, event)
+        setLive({ ...NOTHING, value: latest, contact: 'live' })
       })
       own.addEventListener('end', () => end({}))
       own.addEventListener('problem', ({ data }: MessageEvent<string>) =>
@@ -54,8 +53,9 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       const isRefused = own.readyState === EventSource.CLOSED
       const status = isRefused ? await statusOf() : 0
       if (isOver || own !== source) return
-      setLive((before) => ({ ...before, contact: status === 401 ? 'locked' : 'lost' }))
-      if (isRefused) timer = setTimeout(begin, AGAIN_MS)
+      const isLocked = status === 401 // until the page is loaded again with a token
+      setLive((before) => ({ ...before, contact: isLocked ? 'locked' : 'lost' }))
+      if (isRefused && !isLocked) timer = setTimeout(begin, AGAIN_MS)
     }
     const stop = (): void => {
       source?.close()

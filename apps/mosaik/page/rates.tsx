@@ -6,8 +6,9 @@ import { count } from '../src/terminal/units.ts'
 import { useAnswer } from './live.ts'
 
 const HEIGHT = 150
-const SPAN_S = 600
-const TIME = new Intl.DateTimeFormat([], { hour: 'numeric', minute: '2-digit' })
+/** Shorter while little is known. */
+const SPAN_S = { least: 120, most: 600 }
+const TIME = new Intl.DateTimeFormat([], { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
 /** The picture is older than its latest sample by at most this, and the chart need not move more often, ms. */
 const EVERY_MS = 2_000
 
@@ -39,6 +40,10 @@ export function Rates({ path, now }: { readonly path: string; readonly now: numb
   return <div class="rates" ref={place} />
 }
 
+function spanOf(min: number, max: number): [number, number] {
+  return [max - Math.min(SPAN_S.most, Math.max(SPAN_S.least, max - min)), max]
+}
+
 function optionsFor(at: HTMLElement): uPlot.Options {
   // A canvas knows no variables, and the colours change with the time of day.
   const colour = (name: string) => () => {
@@ -49,15 +54,22 @@ function optionsFor(at: HTMLElement): uPlot.Options {
   return {
     width: at.clientWidth,
     height: HEIGHT,
-    padding: [8, 4, 0, 0],
+    padding: [8, 12, 0, 0],
     legend: { show: false },
     cursor: { y: false, points: { size: 6 } },
     scales: {
-      x: { range: (_, _min, max) => [(max ?? Date.now() / 1_000) - SPAN_S, max ?? Date.now() / 1_000] },
+      x: { range: (_, min, max) => spanOf(min ?? Date.now() / 1_000, max ?? Date.now() / 1_000) },
       y: { range: (_, _min, max) => [0, Math.max(1, (max ?? 0) * 1.1)] },
     },
     axes: [
-      { ...axis, grid: { show: false }, size: 24, space: 90, values: (_, ticks) => ticks.map((tick) => TIME.format(tick * 1_000)) },
+      {
+        ...axis,
+        grid: { show: false },
+        size: 24,
+        space: 90,
+        incrs: [60, 120, 300, 600],
+        values: (_, ticks) => ticks.map((tick) => TIME.format(tick * 1_000)),
+      },
       { ...axis, grid: { stroke: colour('line'), width: 1 }, size: 48, space: 36, values: (_, ticks) => ticks.map((tick) => count(tick)) },
     ],
     series: [

@@ -4,15 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { createOutput, parseProgram } from '@mosaik/cli'
-import type { ProgramCommand } from '@mosaik/cli'
-import { silentLogger } from '@mosaik/core'
+import { createOutput } from '@mosaik/cli'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { VISITOR } from '../src/overview/index.ts'
-import { program } from '../src/verbs/index.ts'
 import { Prices } from './definitions.ts'
+import { run } from './typed.ts'
 
 const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const page = readFileSync(fileURLToPath(new URL('../../../docs/operating.md', import.meta.url)), 'utf8')
@@ -39,13 +37,10 @@ const startEve = (): ChildProcess => {
 /** What a person sees. */
 async function typed(command: string): Promise<string> {
   const argv = command.replace('prices.jsonl', join(directory, 'prices.jsonl')).split(' ').slice(1)
-  const { line, options } = parseProgram(program, [...argv, '--network-id', name], {}, (each) => each.exitOverride())
   let text = ''
   const spies = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, 'write').mockImplementation((data) => ((text += String(data)), true))) // prettier-ignore
   try {
-    const output = createOutput({ quiet: false, json: false })
-    const connect = async (): Promise<{ network: Network; metricsUrl: undefined }> => ({ network: me, metricsUrl: undefined })
-    await (line as ProgramCommand).main({ options, signal: new AbortController().signal, output, logger: silentLogger, connect })
+    await run(argv, createOutput({ quiet: false, json: false }), { me, network: name })
   } catch (error) {
     text += `mosaik: ${String(error)}\n`
   } finally {

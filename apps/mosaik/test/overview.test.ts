@@ -1,5 +1,6 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { diagnose } from '../src/doctor/diagnose.ts'
 import { merged } from '../src/overview/merge.ts'
 import type { Sighting } from '../src/overview/sighting.ts'
 import type { Overview } from '../src/overview/types.ts'
@@ -209,4 +210,13 @@ describe('collections', () => {
     )
     expect(collections.map(({ strangers }) => strangers)).toEqual([[other], [uniqueId('group of prices')]])
   })
+})
+
+it.each([
+  ['/ip4/10.0.0.2/tcp/4001/tls', 'tcp', 'ok'],
+  ['/ip4/10.0.0.2/udp/4001/quic-v1', 'quic', 'ok'],
+  ['/ip4/10.0.0.2/tcp/4001', 'tcp', 'warning'],
+] as const)('doctor judges a link to %s', (address, transport, verdict) => {
+  const links = [{ peerId: peer('b'), address, transport, relay: undefined, direction: undefined, rtt: 1 }]
+  expect(diagnose(look(sighting('a', { links })), NOW).find(({ check }) => check === 'links')).toMatchObject({ verdict })
 })

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { createNetwork, randomId } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
+import type { MapWriter, Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { GroupState, Overview } from '../src/overview/index.ts'
 import { Prices, Ticks } from './definitions.ts'
@@ -14,6 +14,7 @@ const name = randomId()
 const listen = '/ip4/127.0.0.1/udp/0/quic-v1'
 const nodes: Network[] = []
 let eve: ChildProcess
+let prices: MapWriter<string, number>
 
 /** They find the network by its name alone, as in a terminal. */
 function start(file: string, ...argv: readonly string[]): ChildProcess {
@@ -28,8 +29,8 @@ beforeAll(async () => {
     const discovery = { about: { label }, bootstrap: nodes.flatMap(({ local }) => local.addresses) }
     nodes.push(await createNetwork(name, { listen: [listen], zeroConfig: 'machine', logger: false, discovery }))
   }
-  const prices = nodes.map(({ collections }) => collections.writer(Prices))
-  await prices[0]!.when.online() // which takes three
+  prices = nodes.map(({ collections }) => collections.writer(Prices))[0] as typeof prices
+  await prices.when.online() // which takes three
 }, 60_000 * factor)
 
 afterAll(async () => {
@@ -69,15 +70,21 @@ it(
   'ends quietly when its reader does',
   async () => {
     await using ticks = nodes[0]!.streams.produce(Ticks, { lagging: 'drop' })
-    const sub = start('../src/main.ts', 'sub', 'ticks', '--json')
-    let errors = ''
-    sub.stderr!.on('data', (data) => (errors += String(data)))
     const sending = setInterval(() => ticks.trySend({ symbol: 'ETH', n: 1 }), 20)
-    await once(sub.stdout!, 'data')
-    sub.stdout!.destroy()
-    const [code] = (await once(sub, 'close')) as [number]
+    const untilRead = async (...argv: readonly string[]): Promise<readonly [code: number, errors: string]> => {
+      const verb = start('../src/main.ts', ...argv)
+      let errors = ''
+      verb.stderr!.on('data', (data) => (errors += String(data)))
+      await once(verb.stdout!, 'data')
+      verb.stdout!.destroy()
+      const [code] = (await once(verb, 'close')) as [number]
+      return [code, errors]
+    }
+    expect(await untilRead('sub', 'ticks', '--json')).toEqual([0, ''])
     clearInterval(sending)
-    expect([code, errors]).toEqual([0, ''])
+    // More than a pipe holds.
+    await prices.extend(Array.from({ length: 20_000 }, (_, n) => [`item ${n}`, n] as const))
+    expect(await untilRead('map', 'prices', 'export')).toEqual([0, ''])
   },
   60_000 * factor,
 )

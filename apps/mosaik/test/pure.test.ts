@@ -141,6 +141,7 @@ describe('contexts', () => {
     expect(networkOf(['ls'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('mine')
     expect(networkOf(['ls', '--context', 'test'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('test')
     expect(networkOf(['ls'], { MOSAIK_CONTEXT: 'test' })).toBe('test')
+    expect(networkOf(['ls', '-n', 'other'])).toBeUndefined()
     expect(() => networkOf(['ls', '--context=tset'])).toThrow('did you mean "test"?')
   })
 })

@@ -1,17 +1,13 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createOutput, parseProgram } from '@mosaik/cli'
-import type { ProgramCommand } from '@mosaik/cli'
-import { silentLogger } from '@mosaik/core'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { VISITOR } from '../src/overview/index.ts'
-import { program } from '../src/verbs/index.ts'
 import { fill, openShop, Ticks } from './definitions.ts'
-
-type Value = Readonly<Record<string, unknown>>
+import { typed } from './typed.ts'
+import type { Value } from './typed.ts'
 
 const name = randomId()
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-verbs-'))
@@ -30,15 +26,7 @@ const start = async (label: string, tags: readonly string[] = []): Promise<Netwo
   return network
 }
 
-/** What a verb prints with `--json`. All of them share a node: that it starts and ends is for the test of the program. */
-async function run(...argv: readonly string[]): Promise<readonly Value[]> {
-  const { line, options } = parseProgram(program, [...argv, '--json', '--network-id', name], {}, (command) => command.exitOverride())
-  const lines: string[] = []
-  const output = createOutput({ quiet: false, json: true }, (text) => lines.push(text))
-  const connect = async (): Promise<{ network: Network; metricsUrl: undefined }> => ({ network: me, metricsUrl: undefined })
-  await (line as ProgramCommand).main({ options, signal: new AbortController().signal, output, logger: silentLogger, connect })
-  return lines.map((text) => JSON.parse(text) as Value)
-}
+const run = (...argv: readonly string[]): Promise<readonly Value[]> => typed(argv, { me, network: name })
 
 beforeAll(async () => {
   for (const label of ['ann', 'bob', 'eve']) shops.push(openShop(await start(label)))
@@ -169,6 +157,17 @@ describe('the rest', () => {
     const findings = await run('doctor', nodes[0]!.local.addresses[0] as string)
     expect(findings.filter(({ verdict }) => verdict === 'problem')).toEqual([])
     expect(findings).toContainEqual(expect.objectContaining({ check: 'address', verdict: 'ok' }))
+  })
+
+  it('bench stream measures the way to each beacon', async () => {
+    const over = new AbortController()
+    const sink = await start('beacon', ['beacon'])
+    const beacon = typed(['beacon'], { me: sink, network: name, signal: over.signal }).catch(() => {})
+    await me.discovery.catalog.until((catalog) => catalog.has(sink.local.id))
+    expect(await run('bench', 'stream', '--seconds', '1')).toMatchObject([{ consumers: 1, itemsPerSecond: expect.any(Number), rtts: [expect.any(Number)] }]) // prettier-ignore
+    over.abort()
+    await beacon
+    await sink.close()
   })
 
   it('top and bench show what is measured', async () => {

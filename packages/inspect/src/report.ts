@@ -117,7 +117,7 @@ export interface GroupReport {
     /** How many must be up for the group to accept writes. */
     readonly needed: number
   }
-  /** How many more voters may fail before writes stop: `up - needed`. Below zero, so many must come back. */
+  /** How many more voters may fail before writes stop: `up - needed`. A negative number is how many must come back. */
   readonly mayLose: number
   /** While no leader is known: who is missing, and what happens next. */
   readonly missing: string | undefined

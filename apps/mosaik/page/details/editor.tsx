@@ -29,6 +29,11 @@ const TYPED: Readonly<Record<string, readonly [added: readonly string[], changed
   ],
 }
 
+/** `autofocus` counts only while nothing else has the focus. Given as a `ref`. */
+function focus(field: HTMLElement | null): void {
+  field?.focus()
+}
+
 export async function remove(group: string, old: readonly Shown[]): Promise<void> {
   await post('api/edit', { group, old })
 }
@@ -66,11 +71,11 @@ export function Editor({ group, kind, entry, isFixed = false, onDone }: EditorPr
                 name={field}
                 rows={Math.min(14, text.split('\n').length + 1)}
                 spellcheck={false}
-                autofocus={i === 0}
+                ref={i === 0 ? focus : null}
                 defaultValue={text}
               />
             ) : (
-              <input name={field} spellcheck={false} autocomplete="off" autofocus={i === 0} defaultValue={text} />
+              <input name={field} spellcheck={false} autocomplete="off" ref={i === 0 ? focus : null} defaultValue={text} />
             )}
           </label>
         )

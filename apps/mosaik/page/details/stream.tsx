@@ -65,7 +65,7 @@ export function StreamDetails({ stream, picture }: { readonly stream: PageStream
         </tbody>
       </table>
       {edges.length === 0 && <p class="empty">{producers.length === 0 ? 'Nobody sends.' : 'Nobody listens.'}</p>}
-      {name !== undefined && edges.length > 0 && <Peek id={id} />}
+      {name !== undefined && producers.length > 0 && <Peek id={id} />}
       {edges.length > MOST && <p class="empty">{edges.length - MOST} more, with less traffic.</p>}
     </Sheet>
   )

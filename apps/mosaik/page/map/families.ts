@@ -16,16 +16,21 @@ export interface Member {
   readonly short: string
 }
 
-/** So many single nodes that do the same are a family as well. */
+/** So many families, or single nodes, that do the same are one. */
 const CROWD = 6
 
-/** Nodes whose labels begin alike, as `sensor-1` and `sensor-2` or `web@ann` and `web@bob`; of the others those that take part in the same streams. */
+/** Nodes whose labels begin alike, as `sensor-1` and `sensor-2` or `web@ann` and `web@bob`; and of many such families those that take part in the same streams. */
 export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStream[]): readonly Family[] {
   const host = commonHost(nodes)
   const byStem = Map.groupBy(nodes, (node) => stemOf(node))
   const roles = rolesOf(streams)
-  const single = [...byStem].filter(([, members]) => members.length === 1).flatMap(([, members]) => members)
-  const crowds = [...Map.groupBy(single, ({ peerId }) => roles.get(peerId) ?? '')].filter(([, members]) => members.length >= CROWD)
+  const roleOf = (members: readonly PageNode[]): string | undefined => {
+    const [role, ...others] = new Set(members.map(({ peerId }) => roles.get(peerId) ?? ''))
+    return others.length === 0 ? role : undefined
+  }
+  const crowds = [...Map.groupBy(byStem.values(), roleOf)]
+    .filter(([role, alike]) => role !== undefined && alike.length >= CROWD)
+    .map(([role, alike]) => [role, alike.flat()] as const)
   const crowded = new Set(crowds.flatMap(([, members]) => members))
   const memberOf = (node: PageNode, stem = ''): Member => {
     const name = host === undefined ? node.name : node.name.replace(host, '')

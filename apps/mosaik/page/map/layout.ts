@@ -38,6 +38,8 @@ const NAME = { height: 30, gap: 8, min: 92, max: 190, around: 38 }
 const TILE = { height: 20, gap: 4, min: 26, max: 120, around: 12 }
 const DOT = { height: 9, gap: 3, min: 9, max: 9, around: 9 }
 const COLUMN_GAP = 120
+const NARROW = 600
+const NARROW_GAP = 48
 const ROW_GAP = 24
 const MAX_STRETCH = 2
 /** Of nodes that take part in no stream. */
@@ -49,7 +51,9 @@ export function layoutOf(families: readonly Family[], flows: readonly Flow[], me
   const named = families.filter(({ members }) => members.length <= MAX_NAMES).flatMap(({ members }) => members.map(({ name }) => name))
   const sized = families.map((family) => sizedFamily(family, measure, widthFor(named, NAME, measure)))
   const linked = new Set(flows.flatMap(({ from, to }) => [from, to]))
-  const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: ROW_GAP, ranksep: COLUMN_GAP }).setDefaultEdgeLabel(() => ({}))
+  const graph = new Graph()
+    .setGraph({ rankdir: 'LR', nodesep: ROW_GAP, ranksep: room < NARROW ? NARROW_GAP : COLUMN_GAP })
+    .setDefaultEdgeLabel(() => ({}))
   for (const { family, width, height } of sized) if (linked.has(family.id)) graph.setNode(family.id, { width, height })
   for (const { from, to } of flows) graph.setEdge(from, to)
   if (linked.size > 0) layout(graph)
@@ -63,7 +67,7 @@ export function layoutOf(families: readonly Family[], flows: readonly Flow[], me
     room,
   )
   const rest = sized.filter(({ family }) => !linked.has(family.id))
-  return withRest(placed, rest)
+  return withRest(placed, rest, Math.min(room, LEAST_ROOM))
 }
 
 /** Columns further apart, where there is room. */
@@ -75,13 +79,13 @@ function spread(families: readonly PlacedFamily[], room: number): readonly Place
 }
 
 /** Rows below the others, at most as wide. */
-function withRest(placed: readonly PlacedFamily[], rest: readonly PlacedFamily[]): Layout {
+function withRest(placed: readonly PlacedFamily[], rest: readonly PlacedFamily[], least: number): Layout {
   const sizeOf = (families: readonly PlacedFamily[]): { readonly width: number; readonly height: number } => ({
     width: Math.max(0, ...families.map((family) => family.x + family.width)),
     height: Math.max(0, ...families.map((family) => family.y + family.height)),
   })
   const above = sizeOf(placed)
-  const room = Math.max(above.width, LEAST_ROOM)
+  const room = Math.max(above.width, least)
   const all = [...placed]
   let [x, y, row] = [0, placed.length === 0 ? 0 : above.height + 2 * ROW_GAP, 0]
   for (const family of rest) {
@@ -139,18 +143,18 @@ export interface Flow {
 }
 
 /**
- * One for each two families between which something flows, the way that most does. What was known `before` stays: nobody moves because a
- * stream pauses or turns.
+ * One for each two families between which something flows, the way of the streams that have most items in all: so those who do the same stand side by
+ * side. What was known `before` stays: nobody moves because a stream pauses or turns.
  */
 export function flowsOf(families: readonly Family[], streams: readonly PageStream[], before: readonly Flow[]): readonly Flow[] {
   const homes = new Map(families.flatMap(({ id, members }) => members.map(({ node }) => [node.peerId, id] as const)))
   const sums = new Map<string, Flow & { items: number }>()
-  for (const { from, to, total } of streams.flatMap(({ edges }) => edges)) {
+  for (const { from, to, items } of streams.flatMap(({ edges, total }) => edges.map((edge) => ({ ...edge, items: total?.items ?? 0 })))) {
     const [a, b] = [homes.get(from), homes.get(to)]
     if (a === undefined || b === undefined || a === b) continue
     const [first, second] = a < b ? [a, b] : [b, a]
     const sum = sums.get(`${first}\n${second}`) ?? { from: first, to: second, items: 0 }
-    sum.items += (a < b ? 1 : -1) * (total.items + 1)
+    sum.items += (a < b ? 1 : -1) * (items + 1)
     sums.set(`${first}\n${second}`, sum)
   }
   const there = new Set(families.map(({ id }) => id))

@@ -132,7 +132,7 @@ function MapLine({
   const [first] = line.streams
   const state = line.dropped > 0 ? 'drops' : line.items > 0 ? 'flows' : 'idle'
   return (
-    <a href={linkTo('stream', first?.id ?? '')} tabIndex={-1} class={`line ${state} ${isFaint ? 'faint' : ''}`}>
+    <a href={linkTo('stream', first?.id ?? '')} tabindex={-1} class={`line ${state} ${isFaint ? 'faint' : ''}`}>
       <title>
         {line.streams
           .map(({ id, items, dropped }) => `${names.get(id)}: ${count(items)} items/s${dropped > 0 ? `, ${count(dropped)} lost/s` : ''}`)
@@ -158,7 +158,7 @@ function MapNode({ x, y, width, height, text, node, style, isFaint, isEntry }: M
     <a
       id={node.peerId}
       href={linkTo('node', node.peerId)}
-      tabIndex={isEntry ? 0 : -1}
+      tabindex={isEntry ? 0 : -1}
       class={`node ${style} ${node.status} ${isFaint ? 'faint' : ''}`}
     >
       <title>{node.name}</title>

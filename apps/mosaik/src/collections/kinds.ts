@@ -21,7 +21,7 @@ export interface Handling<Handle> {
   /** Undefined when it is not there. */
   get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
   set(handle: Handle, words: readonly string[]): Written
-  /** Answers how many there were. */
+  /** Returns how many there were. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /** All of them in one write. */
   add(handle: Handle, entries: readonly Entry[]): Written

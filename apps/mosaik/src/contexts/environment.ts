@@ -15,12 +15,12 @@ const KEPT = {
 } as const
 
 /**
- * The environment with what a saved context says: one that is named with `--context` or `MOSAIK_CONTEXT` wins over variables, the current one does
- * not. Throws `ERR_INVALID_OPTION` for one that does not exist.
+ * The environment with what a saved context says. One that is named with `--context` or `MOSAIK_CONTEXT` wins over variables. The current one counts
+ * only where nothing else names a network: its addresses are of no use in another one. Throws `ERR_INVALID_OPTION` for one that does not exist.
  */
 export function withContext({ current, contexts }: Contexts, argv: readonly string[], env: Environment): Environment {
   const named = contextIn(argv) ?? (env['MOSAIK_MOSAIK_CONTEXT'] || env['MOSAIK_CONTEXT'] || undefined)
-  const name = named ?? current
+  const name = named ?? (namesNetwork(argv, env) ? undefined : current)
   const context = name === undefined ? undefined : contexts[name]
   if (context !== undefined) return named === undefined ? { ...context, ...env } : { ...env, ...context }
   if (named === undefined) return env
@@ -35,6 +35,11 @@ export function contextOf(options: Readonly<Record<string, unknown>>): Context {
     return typeof text === 'string' && text !== '' ? [[variable, text]] : []
   })
   return Object.fromEntries(given) as Context
+}
+
+function namesNetwork(argv: readonly string[], env: Environment): boolean {
+  const isGiven = argv.some((word) => word.startsWith('--network-id') || /^-n(?!-)/.test(word))
+  return isGiven || ['MOSAIK_NETWORK_ID', 'MOSAIK_MOSAIK_NETWORK_ID'].some((variable) => (env[variable] ?? '') !== '')
 }
 
 function contextIn(argv: readonly string[]): string | undefined {

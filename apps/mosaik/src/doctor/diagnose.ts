@@ -113,7 +113,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
   return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: 'every collection is defined in one way' }]
 }
 
-/** How nodes are connected: relays cost time, TCP is slower under load. */
+/** How nodes are connected: relays cost time, and libp2p's own TCP is slower under load than TLS and QUIC. */
 function ways(nodes: readonly NodeState[]): Finding {
   const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
   const links = nodes.flatMap(({ name, report }) => (report?.links ?? []).map((link) => ({ ...link, name })))
@@ -123,13 +123,13 @@ function ways(nodes: readonly NodeState[]): Finding {
     const help = 'a direct way needs outbound UDP at both ends, or one of them with an open port'
     return { check: 'links', verdict: 'warning', text: `through a relay: ${some(pairs)}`, help }
   }
-  const tcp = links.filter(({ transport }) => transport === 'tcp').length
+  const tcp = links.filter(({ transport, address }) => transport === 'tcp' && address?.includes('/tls') !== true).length
   if (tcp > 0)
     return {
       check: 'links',
       verdict: 'warning',
-      text: `${plural(tcp, 'link')} over TCP`,
-      help: 'let UDP through: QUIC is faster under load',
+      text: `${plural(tcp, 'link')} over libp2p's own TCP`,
+      help: 'upgrade the older node, or let UDP through: TLS and QUIC are faster under load',
     }
   return { check: 'links', verdict: 'ok', text: `${plural(links.length, 'link')}, all direct` }
 }

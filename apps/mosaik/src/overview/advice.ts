@@ -3,6 +3,8 @@ import type { GroupState, MemberState } from './types.ts'
 
 /** A voter that lacks so many entries is slow, and not just a moment behind. */
 const FAR_BEHIND = 10_000
+/** Voters, of which one may fail. */
+const ENOUGH = 3
 
 /**
  * What is wrong with a group and what helps, most urgent first; nothing for one that is well. Names in it are those of users.
@@ -11,10 +13,7 @@ const FAR_BEHIND = 10_000
  */
 export function adviceFor(group: GroupState, now: number): readonly string[] {
   const { health, members, missing, rivals, voters } = group
-  // Who has been given up is missed only where there are too few.
-  const gone = members.filter(
-    ({ standing, isReachable }) => !isReachable && (standing === 'voter' || (standing === 'gone' && health !== 'ok')),
-  )
+  const gone = missedIn(group)
   const apart = members.filter(({ standing }) => standing === 'apart')
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
   const advice: string[] = []
@@ -38,6 +37,14 @@ export function adviceFor(group: GroupState, now: number): readonly string[] {
     advice.push(`${namesOf(apart)} is in the group and has no connection to the leader: look for a firewall, or a ticket that has expired.`)
   if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: look at its disk, its CPU and its link.`)
   return advice
+}
+
+/** Voters that cannot be reached. Who has been given up is missed where there are too few: the latest, as others have taken the place of those before. */
+function missedIn({ health, members, voters }: GroupState): readonly MemberState[] {
+  const away = members.filter(({ isReachable }) => !isReachable)
+  const givenUp = away.filter(({ standing }) => standing === 'gone').toSorted((a, b) => (b.missingSince ?? 0) - (a.missingSince ?? 0))
+  const lacking = health === 'stopped' ? givenUp.length : health === 'at-risk' ? Math.max(0, ENOUGH - voters.total) : 0
+  return [...away.filter(({ standing }) => standing === 'voter'), ...givenUp.slice(0, lacking)]
 }
 
 function namesOf(members: readonly MemberState[]): string {

@@ -86,6 +86,8 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
   }
 
   const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<Finding> => {
+    // Whoever asks a second time goes on looking: then round trips are measured again and again.
+    const once = at === 0
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${ANSWER_MS} ms`)
     const options = measure === undefined ? {} : { measure }
     try {
@@ -95,7 +97,7 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
       }
       const [{ report, drift }, rtt] = await Promise.all([
         deadline(clock, ANSWER_MS + (measure ?? 0), answer, late, { signal }),
-        discovery.measureRtt(peer, { once: true, signal }).catch(() => undefined),
+        discovery.measureRtt(peer, { once, signal }).catch(() => undefined),
       ])
       const before = findings.get(peer)?.report
       return { rtt, drift, report: measure === undefined && before !== undefined ? compare(before, report) : report }

@@ -75,7 +75,7 @@ export interface GroupState {
   /** Log index up to which entries are committed, as the most advanced member knows. */
   readonly committed: number
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
-  /** How many more voters may fail before writes stop. Below zero, so many must come back. */
+  /** How many more voters may fail before writes stop. A negative number is how many must come back. */
   readonly mayLose: number
   /** Voters first. */
   readonly members: readonly MemberState[]

@@ -1,12 +1,13 @@
-const ENTER = '\u001B[?1049h\u001B[?25l'
-const LEAVE = '\u001B[?25h\u001B[?1049l'
+/** Another screen, no cursor, and no second row for what is wider than the first. */
+const ENTER = '\u001B[?1049h\u001B[?25l\u001B[?7l'
+const LEAVE = '\u001B[?7h\u001B[?25h\u001B[?1049l'
 const HOME = '\u001B[H'
 const REST_OF_LINE = '\u001B[K'
 const REST_OF_SCREEN = '\u001B[J'
 
 /** A picture that fills the terminal, drawn anew in place; what was there before is back when it closes. */
 export interface LivePicture extends Disposable {
-  /** Lines may have colours, and fit the width. Those below the last row are left out. */
+  /** Lines may have colours. What is beyond the last column or row is left out. */
   draw(lines: readonly string[]): void
 }
 

@@ -22,7 +22,11 @@ export function* linesOf(entries: Iterable<Entry>, fields: readonly string[], fo
 /** To a file, which appears as a whole or not at all, or to the standard output, as fast as that is read. */
 export async function writeLines(lines: Iterable<string>, file: string | undefined, signal: AbortSignal): Promise<void> {
   const chunks = inChunks(lines)
-  if (file === undefined) return pipeline(chunks, process.stdout, { signal, end: false })
+  if (file === undefined) {
+    return pipeline(chunks, process.stdout, { signal, end: false }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'EPIPE') throw error // whoever reads it has enough, as `head` does
+    })
+  }
   const part = `${file}.part`
   try {
     await pipeline(chunks, createWriteStream(part), { signal })

@@ -43,3 +43,13 @@ export async function* valuesOf<T>(watch: Watch<T>, { signal }: WaitOptions): As
     yield seen
   }
 }
+
+/** Resolves with the first of these waits; the others are told to end. */
+export async function firstOf(signal: AbortSignal | undefined, waits: (within: AbortSignal) => readonly Promise<unknown>[]): Promise<void> {
+  const over = new AbortController()
+  try {
+    await Promise.race(waits(signal === undefined ? over.signal : AbortSignal.any([signal, over.signal])))
+  } finally {
+    over.abort()
+  }
+}

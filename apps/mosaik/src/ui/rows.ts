@@ -1,6 +1,7 @@
 import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
 import { toJson } from '../values/json.ts'
+import { firstOf } from './events.ts'
 import type { OpenCollection } from './shelf.ts'
 import type { Rows } from './types.ts'
 
@@ -44,8 +45,8 @@ export async function* follow(
   }
 }
 
-function nextChange({ when, isOnline }: OpenCollection['handle'], waiting: WaitOptions): Promise<void> {
-  return Promise.race([when.updated(waiting), isOnline ? when.offline(waiting) : when.online(waiting)])
+function nextChange({ when, isOnline }: OpenCollection['handle'], { signal }: WaitOptions): Promise<void> {
+  return firstOf(signal, (within) => [when.updated({ signal: within }), (isOnline ? when.offline : when.online)({ signal: within })])
 }
 
 async function find({ handle, handling }: OpenCollection, { words, limit }: Query, clock: Clock, waiting: WaitOptions) {

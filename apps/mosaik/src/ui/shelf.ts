@@ -33,30 +33,28 @@ const LINGER_MS = 20_000
 interface Lent {
   readonly opening: Promise<OpenCollection>
   users: number
-  /** Undefined while it is used. */
-  keep: (() => void) | undefined
+  /** Stops the time until it is closed. */
+  keep: () => void
 }
 
 export function createShelf({ clock, open }: ShelfOptions): Shelf {
   const lent = new Map<string, Lent>()
-  const close = async (group: string): Promise<void> => {
-    const found = lent.get(group)
+  const close = async (group: string, { opening, keep }: Lent): Promise<void> => {
+    keep()
     lent.delete(group)
-    await found?.opening.then(({ handle }) => handle.close()).catch(() => {})
+    await opening.then(({ handle }) => handle.close()).catch(() => {})
   }
   const take = (group: string): Lent => {
     const known = lent.get(group)
     if (known !== undefined) return known
-    const unused = [...lent].find(([, { users }]) => users === 0)
-    if (lent.size >= MAX_OPEN && unused === undefined)
-      throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open; close one first`)
-    if (lent.size >= MAX_OPEN && unused !== undefined) void close(unused[0])
-    const opening = open(group).then(({ kind, handle }) => ({
-      kind,
-      handle,
-      handling: HANDLING[kind] as Handling<never> as Handling<Handle>,
-    }))
-    const taken = { opening, users: 0, keep: undefined }
+    if (lent.size >= MAX_OPEN) {
+      const unused = [...lent].find(([, { users }]) => users === 0)
+      if (unused === undefined) throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open; close one first`)
+      void close(...unused)
+    }
+    const handling = (kind: Kind): Handling<Handle> => HANDLING[kind] as Handling<never> as Handling<Handle>
+    const opening = open(group).then(({ kind, handle }) => ({ kind, handle, handling: handling(kind) }))
+    const taken = { opening, users: 0, keep: () => {} }
     lent.set(group, taken)
     return taken
   }
@@ -64,10 +62,9 @@ export function createShelf({ clock, open }: ShelfOptions): Shelf {
     async lend(group) {
       const taken = take(group)
       taken.users++
-      taken.keep?.()
-      taken.keep = undefined
+      taken.keep()
       const giveBack = (): void => {
-        if (--taken.users === 0) taken.keep = clock.after(LINGER_MS, () => void close(group))
+        if (--taken.users === 0 && lent.get(group) === taken) taken.keep = clock.after(LINGER_MS, () => void close(group, taken))
       }
       try {
         return { collection: await taken.opening, [Symbol.dispose]: giveBack }
@@ -76,9 +73,6 @@ export function createShelf({ clock, open }: ShelfOptions): Shelf {
         throw error
       }
     },
-    [Symbol.asyncDispose]: async () => {
-      for (const { keep } of lent.values()) keep?.()
-      await Promise.all([...lent.keys()].map(close))
-    },
+    [Symbol.asyncDispose]: async () => void (await Promise.all([...lent].map((each) => close(...each)))),
   }
 }

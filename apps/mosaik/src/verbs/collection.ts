@@ -72,7 +72,7 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
       checkWords(kind, action, words)
       const read = action === 'import' ? await readFor(run, HANDLING[kind].fields) : undefined
       using seen = await visit(run, 'acting')
-      const overview = await seen.lookout.refresh({ signal: run.signal })
+      const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
       const handle = await openCollection(seen, definition, run)
       const open: Open = { run, handle, handling: HANDLING[kind] as Handling<never> as Handling<Collection<unknown>> }

@@ -1,7 +1,9 @@
 import { Argument, Option } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
-import { MosaikError } from '@mosaik/node'
+import { sleep } from '@mosaik/core'
+import { groupKey, MosaikError } from '@mosaik/node'
 import type { Collection, Definition, PeerId } from '@mosaik/node'
+import { steerGroup } from '@mosaik/raft'
 import { definitionOf, isCalled } from '../collections/find.ts'
 import type { Kind } from '../collections/kinds.ts'
 import { adviceFor } from '../overview/index.ts'
@@ -16,12 +18,15 @@ import type { Visit } from '../visit.ts'
 import { HEALTH_COLOURS, nameIn, titleOf } from './lists.ts'
 
 const ACTIONS = ['show', 'transfer', 'recover'] as const
+/** Nodes repeat their last report for a little more than 100 ms: a second look waits this long, or it would show the old leader. */
+const SAME_REPORT_MS = 400
 
 interface GroupFlags {
   readonly name: string
   readonly action: (typeof ACTIONS)[number]
   readonly node?: string
   readonly collectionSecret?: string
+  readonly groupSecret?: string
 }
 
 const MEMBERS: readonly Column[] = [
@@ -35,21 +40,28 @@ const MEMBERS: readonly Column[] = [
 export const group: ProgramCommand<GroupFlags> = {
   name: 'group',
   description:
-    'Shows who leads a group, who is missing and how many more may fail. transfer hands leadership over, recover goes on without lost disks.',
+    'Shows who leads a group, who is missing and how many more may fail. transfer hands leadership over, recover continues without lost disks.',
   json: 'values',
   operands: [
     new Argument('<name>', 'of the group or its collection, or the beginning of its id'),
     new Argument('[action]', 'what to do').choices(ACTIONS).default('show'),
     new Argument('[node]', 'who is to lead after a transfer; default: the most advanced voter'),
   ],
-  flags: [new Option('--collection-secret <text>', 'the secret that its collection is defined with')],
+  flags: [
+    new Option('--collection-secret <text>', 'the secret that its collection is defined with'),
+    new Option('--group-secret <text>', 'what its members pass to groupKey(); needed to steer a group that is not a collection'),
+  ],
   async main(run) {
     const { options, output, signal } = run
     using seen = await visit(run, options.action === 'show' ? 'looking' : 'acting')
-    const overview = await seen.lookout.refresh({ signal })
+    const asked = { signal, only: ({ groups }: { readonly groups: ReadonlySet<unknown> }) => groups.size > 0 }
+    const overview = await seen.lookout.refresh(asked)
     const found = groupCalled(options.name, overview)
-    if (options.action !== 'show') await steer(run, seen, found, overview)
-    const now = options.action === 'show' ? found : groupCalled(found.id, await seen.lookout.refresh({ signal }))
+    if (options.action !== 'show') {
+      await steer(run, seen, found, overview)
+      await sleep(seen.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })
+    }
+    const now = options.action === 'show' ? found : groupCalled(found.id, await seen.lookout.refresh(asked))
     output.value({ ...now, advice: adviceFor(now, Date.now()) })
     show(now, overview, run)
   },
@@ -64,7 +76,7 @@ export function groupCalled(name: string, { groups, collections }: Overview): Gr
   const [first, ...others] = found
   if (first === undefined) {
     const known = groups.map((each) => each.name ?? each.id.slice(0, 10))
-    throw new MosaikError('ERR_NOT_FOUND', `nobody is in a group ${JSON.stringify(shown(name))}${similar(name, known)}`)
+    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(shown(name))}${similar(name, known)}`)
   }
   if (others.length === 0) return first
   const ids = found.map(({ id, kind }) => `${id.slice(0, 10)} (${kind})`).join(', ')
@@ -109,29 +121,46 @@ function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, i
   ]
 }
 
-/** As a member that never votes. The group of a collection can be joined by its definition; of others only their programs know the machine. */
-async function steer(
-  { options, signal }: Run<GroupFlags>,
-  { network }: Visit,
-  { id, name }: GroupState,
-  overview: Overview,
-): Promise<void> {
-  const collection = overview.collections.find((each) => each.group === id)
-  if (collection === undefined) {
-    const call = options.action === 'transfer' ? 'transferLeadership()' : 'recover()'
-    throw new MosaikError(
-      'ERR_INVALID_OPTION',
-      `only groups of collections can be steered from here; in a program that is a member call group.${call}`,
-    )
-  }
-  const wanted = { name: name ?? options.name, kind: collection.kind as Kind, secret: options.collectionSecret, group: id }
+async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overview: Overview): Promise<void> {
+  const { options, signal } = run
+  const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
+  const collection = overview.collections.find((each) => each.group === state.id)
+  if (collection === undefined) return askMember(run, seen, state, to)
+  // A collection is joined by its definition, as an observer: that works with members of every version.
+  const wanted = { name: state.name ?? options.name, kind: collection.kind as Kind, secret: options.collectionSecret, group: state.id }
   const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
-  await using handle = network.collections.writer(definition, { preference: 'observer' })
+  await using handle = seen.network.collections.writer(definition, { preference: 'observer' })
   signal.throwIfAborted()
   if (options.action === 'recover') return handle.group.recover()
-  const to = options.node === undefined ? undefined : nodeCalled(options.node, overview)
   await handle.group.when.online({ signal })
   await handle.group.transferLeadership(to)
+}
+
+/** Only its programs have the state machine of such a group, so one of them has to act. */
+async function askMember(
+  { options, signal }: Run<GroupFlags>,
+  { network }: Visit,
+  state: GroupState,
+  to: PeerId | undefined,
+): Promise<void> {
+  if (options.groupSecret === undefined) {
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `steering ${titleOf(state)} needs its key; give what its members pass to groupKey() with --group-secret`,
+    )
+  }
+  const present = state.members.filter(({ isReachable }) => isReachable)
+  const member = present.find(({ isLeader }) => isLeader) ?? present.find(({ standing }) => standing === 'voter') ?? present[0]
+  if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${titleOf(state)} can be reached; start one of them`)
+  const action = options.action === 'recover' ? 'recover' : 'transfer'
+  await steerGroup(network.discovery.endpoint, {
+    member: member.peerId,
+    group: state.id,
+    key: groupKey(options.groupSecret),
+    action,
+    to,
+    signal,
+  })
 }
 
 function nodeCalled(name: string, { nodes }: Overview): PeerId {

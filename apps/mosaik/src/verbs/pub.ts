@@ -24,8 +24,8 @@ export const pub: ProgramCommand<PubFlags> = {
   json: 'values',
   operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it'), new Argument('[items...]', 'JSON, or text')],
   flags: [
-    new Option('--count <number>', 'send the items so many times').argParser(wholeNumber(1)).default(1),
-    new Option('--rate <number>', 'at most so many per second').argParser(wholeNumber(1)),
+    new Option('--count <number>', 'how often the items are sent').argParser(wholeNumber(1)).default(1),
+    new Option('--rate <number>', 'most items per second').argParser(wholeNumber(1)),
     new Option('--wait', 'also where nobody has such a stream yet'),
     new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
   ],

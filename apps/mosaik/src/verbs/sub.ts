@@ -31,7 +31,7 @@ export const sub: ProgramCommand<SubFlags> = {
   operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it')],
   flags: [
     new Option('--where <rule>', 'only items like symbol=ETH, symbol=ETH,BTC or price>=100, repeatable').argParser(whereFlag),
-    new Option('--count <number>', 'end after so many items').argParser(wholeNumber(1)),
+    new Option('--count <number>', 'number of items after which it ends').argParser(wholeNumber(1)),
     new Option('--rate', 'print how many there are each second, not the items'),
     new Option('--wait', 'also where nobody has such a stream yet'),
     new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
@@ -40,14 +40,14 @@ export const sub: ProgramCommand<SubFlags> = {
     const { options, signal, logger } = run
     using seen = await visit(run, 'acting')
     const { network } = seen
-    const overview = await seen.lookout.refresh({ signal, only: ({ streams }) => streams.size >= 0 })
+    const overview = await seen.lookout.refresh({ signal })
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     const where = options.where === undefined ? {} : { where: options.where as Criteria<unknown> }
     await using consumer = network.streams.consume(stream, where)
     const { clock } = network.discovery.endpoint
     const cancel = clock.after(PATIENCE_MS, () => {
       if (consumer.producers.every(({ state }) => state !== 'connected'))
-        logger.warn('nobody sends %s to this node yet', shown(options.name))
+        logger.warn('no node sends %s to this node yet', shown(options.name))
     })
     try {
       await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))

@@ -26,7 +26,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
   json: 'values',
   flags: [
     new Option('--interval <seconds>', 'between two pictures').argParser(wholeNumber(1)).default(1),
-    new Option('--count <number>', 'end after so many').argParser(wholeNumber(1)),
+    new Option('--count <number>', 'number of updates after which it ends').argParser(wholeNumber(1)),
   ],
   async main(run) {
     const { options, output, signal } = run

@@ -9,6 +9,7 @@ import type { Kind } from '../collections/kinds.ts'
 import { openCollection } from '../collections/open.ts'
 import type { Lookout } from '../overview/index.ts'
 import { networkAnswers, overviewAnswers } from '../ui/answers.ts'
+import { firstOf } from '../ui/events.ts'
 import { pageScript } from '../ui/script.ts'
 import { serveUi } from '../ui/server.ts'
 import { createShelf } from '../ui/shelf.ts'
@@ -70,10 +71,9 @@ async function look(lookout: Lookout, trends: Trends, viewers: Watch<number>, si
     trends.add(await lookout.refresh({ signal }))
     await sleep(clock, WATCHED_MS, { signal })
     if (viewers.value > 0) continue
-    const over = new AbortController()
-    const within = AbortSignal.any([signal, over.signal])
-    await Promise.race([sleep(clock, UNWATCHED_MS, { signal: within }), viewers.until((count) => count > 0, { signal: within })]).finally(
-      () => over.abort(),
-    )
+    await firstOf(signal, (within) => [
+      sleep(clock, UNWATCHED_MS, { signal: within }),
+      viewers.until((count) => count > 0, { signal: within }),
+    ])
   }
 }

@@ -1,0 +1,144 @@
+/** What is seen and said of a market, beside what its processes say of themselves. */
+import { createNetwork, randomId } from '@mosaik/node'
+import type { Network } from '@mosaik/node'
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { Child, Fields } from '../../orderbook/src/demo/child.ts'
+import type { Stage } from '../../orderbook/src/demo/stage.ts'
+import { createStage } from '../../orderbook/test/stages.ts'
+import { VISITOR } from '../src/overview/index.ts'
+import { typed } from './typed.ts'
+import type { Value } from './typed.ts'
+import { browserPath, launch, openPage } from './ui/browser.ts'
+
+const factor = Number(process.env['TIME_FACTOR'] ?? 1)
+const name = randomId()
+const over = new AbortController()
+const INSTRUCTIONS = 400
+
+let stage: Stage
+let observer: Child
+let me: Network
+let browser: Browser | undefined
+let served: Promise<unknown> | undefined
+
+const run = (...argv: readonly string[]): Promise<readonly Value[]> => typed(argv, { me, network: name })
+const peerOf = ({ said }: Child): unknown => said('started')['peer']
+const named = (child: Child): string => child.name.replaceAll(' ', '-')
+const leader = (): Child => stage.leader as Child
+const status = (): Fields => leader().said('status')
+
+beforeAll(async () => {
+  const starting = browserPath === undefined ? undefined : launch()
+  stage = createStage(name)
+  const address = await stage.bootstrap()
+  for (const each of ['matcher-1', 'matcher-2', 'matcher-3']) stage.start(each, 'matcher')
+  observer = stage.start('observer', 'observer')
+  const trader = stage.start('trader ann', 'trader', '--name', 'ann', '--count', String(INSTRUCTIONS))
+  me = await createNetwork(name, {
+    listen: ['/ip4/127.0.0.1/udp/0/quic-v1'],
+    discovery: { bootstrap: [address], tags: [VISITOR] },
+    logger: false,
+  })
+  const isCalm = (): boolean =>
+    trader.state === 'done' && stage.matchers.every(({ said }) => said('status')['voters'] === 3 && said('status')['members'] === 4)
+  await stage.until('a whole market that has taken all instructions', isCalm)
+  browser = await starting
+}, 120_000 * factor)
+
+afterAll(async () => {
+  over.abort()
+  await browser?.close()
+  await served
+  await me.close({ timeout: 500 })
+  await stage.kill()
+})
+
+describe('beside a market, the command shows what its processes say of themselves:', () => {
+  it('who is there', async () => {
+    const running = stage.children.filter(({ state }) => state === 'running')
+    const nodes = await run('ls')
+    const shown = Object.fromEntries(nodes.map(({ name: label, peerId, status: state }) => [label, [peerId, state]]))
+    expect(shown).toEqual(Object.fromEntries(running.map((child) => [named(child), [peerOf(child), 'up']])))
+    expect(await run('dht', '--seconds', '0')).toContainEqual({ place: 'network', key: me.id })
+  })
+
+  it('who leads, and how many may fail', async () => {
+    const { term, voters } = status()
+    const known = { name: 'orderbook', leader: peerOf(leader()), term, mayLose: 1, voters: { total: voters, up: voters, needed: 2 } }
+    expect(await run('group', 'orderbook')).toMatchObject([known])
+    expect(await run('ls', 'groups')).toContainEqual(expect.objectContaining(known))
+    const [{ groups } = {}] = await run('top', '--count', '1')
+    expect(groups).toContainEqual(expect.objectContaining(known))
+  })
+
+  it('what flows, and from whom to whom', async () => {
+    const streams = await run('ls', 'streams')
+    const ends = { producers: [{ name: named(leader()) }], consumers: [{ name: 'observer' }] }
+    expect(streams.find((stream) => stream['name'] === 'orderbook.fills')).toMatchObject(ends)
+    // The leader repeats how many fills there are, and sends those again that somebody asks for.
+    const seen = run('sub', 'orderbook.fills', '--count', '20')
+    const { fills } = observer.said('status')
+    await run('pub', 'orderbook.fills.again', '{"from":1}')
+    const items = (await seen) as unknown as readonly { readonly next: number; readonly fills: readonly { readonly number: number }[] }[]
+    expect(items.at(-1)?.next).toBe(Number(fills) + 1)
+    expect(items.flatMap((item) => item.fills).map((fill) => fill.number)).toEqual(Array.from({ length: Number(fills) }, (_, i) => i + 1))
+  })
+
+  it('what collections hold', async () => {
+    const { prices, positions } = observer.said('status')
+    const [shown = {}] = await run('cell', 'orderbook.prices', 'get')
+    expect(Object.fromEntries(Object.entries(shown).map(([pair, last]) => [pair, (last as Fields)['price']]))).toEqual(prices)
+    expect(await run('map', 'orderbook.positions', 'ls')).toHaveLength(Number(positions))
+    expect(await run('map', 'orderbook.open', 'get', 'ann')).toMatchObject([{ count: status()['open'] }])
+    const sizes = await run('ls', 'collections')
+    expect(sizes.find((each) => each['name'] === 'orderbook.positions')).toMatchObject({ kind: 'map', size: positions })
+  })
+
+  it('that nothing is wrong', async () => {
+    const findings = await run('doctor')
+    expect(findings.filter(({ verdict }) => verdict === 'problem')).toEqual([])
+  })
+})
+
+it('leadership of the market goes to the matcher that is named, and only with its key', async () => {
+  const next = stage.matchers.find((matcher) => matcher !== leader()) as Child
+  const transfer = ['group', 'orderbook', 'transfer', named(next)]
+  await expect(run(...transfer)).rejects.toThrow('with --group-secret')
+  await expect(run(...transfer, '--group-secret', 'guessed')).rejects.toThrow('the group has another key')
+  expect(await run(...transfer, '--group-secret', 'mosaik.orderbook')).toMatchObject([{ leader: peerOf(next) }])
+  await stage.until('the named matcher to lead', () => stage.leader === next)
+})
+
+/** The live page as it is in a browser. Undefined: there is none, which the test of the page says. */
+async function pageOf(): Promise<Page | undefined> {
+  if (browser === undefined) return undefined
+  const url = await new Promise<string>((resolve, reject) => {
+    const onValue = ({ url: address }: Value): void => resolve(String(address))
+    served = typed(['ui', '--port', '0'], { me, network: name, signal: over.signal, onValue }).catch(reject)
+  })
+  return openPage(browser, url)
+}
+
+it(
+  'a matcher is killed: the command and the page say within 10 s who is missing, and that no other may fail',
+  async () => {
+    const page = await pageOf()
+    const running = stage.children.filter(({ state }) => state === 'running').length
+    await page?.getByText(`${running} nodes up`).waitFor()
+    const lost = leader()
+    const help = `Start ${named(lost)} again (missing for `
+    const soon = { timeout: 10_000 * factor, interval: 200 }
+    const commandSays = async (): Promise<void> => {
+      const advice = [expect.stringContaining(help), expect.any(String)]
+      await expect.poll(() => run('group', 'orderbook'), soon).toMatchObject([{ mayLose: 0, advice }])
+    }
+    const pageSays = async (): Promise<void> => {
+      const wanted = `${running - 1} of ${running} nodes up[^]*may not lose another member${RegExp.escape(help)}`
+      if (page !== undefined) await expect.poll(() => page.locator('.page').textContent(), soon).toMatch(new RegExp(wanted))
+    }
+    await lost.kill()
+    await Promise.all([commandSays(), pageSays()])
+  },
+  90_000 * factor,
+)

@@ -1,0 +1,40 @@
+import { createOutput, parseProgram } from '@mosaik/cli'
+import type { ProgramCommand } from '@mosaik/cli'
+import { silentLogger } from '@mosaik/core'
+import type { Network } from '@mosaik/node'
+import { program } from '../src/verbs/index.ts'
+
+export type Value = Readonly<Record<string, unknown>>
+
+export interface TypedOptions {
+  /** The node that all verbs of a test share: that one starts and ends is for the test of the program. */
+  readonly me: Network
+  readonly network: string
+  readonly signal?: AbortSignal
+  /** Gets each value as it is printed. */
+  readonly onValue?: (value: Value) => void
+}
+
+/** What a verb prints with `--json`. */
+export async function typed(argv: readonly string[], { me, network, signal, onValue }: TypedOptions): Promise<readonly Value[]> {
+  const values: Value[] = []
+  const output = createOutput({ quiet: false, json: true }, (text) => {
+    const value = JSON.parse(text) as Value
+    values.push(value)
+    onValue?.(value)
+  })
+  await run([...argv, '--json'], output, { me, network, ...(signal !== undefined && { signal }) })
+  return values
+}
+
+/** Rejects as the verb does. */
+export async function run(
+  argv: readonly string[],
+  output: ReturnType<typeof createOutput>,
+  { me, network, signal }: TypedOptions,
+): Promise<void> {
+  const { line, options } = parseProgram(program, [...argv, '--network-id', network], {}, (command) => command.exitOverride())
+  const connect = async (): Promise<{ network: Network; metricsUrl: undefined }> => ({ network: me, metricsUrl: undefined })
+  const run = { options, signal: signal ?? new AbortController().signal, output, logger: silentLogger, connect }
+  await (line as ProgramCommand).main(run)
+}

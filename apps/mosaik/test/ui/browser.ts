@@ -1,0 +1,41 @@
+import { accessSync, constants } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { chromium } from 'playwright-core'
+import type { Browser, Page } from 'playwright-core'
+
+const NAMES = ['chromium', 'chromium-browser', 'google-chrome-stable', 'google-chrome', 'chrome']
+
+export const NO_BROWSER = `none of ${NAMES.join(', ')} is on PATH`
+
+/** Of a browser that playwright can drive. Undefined: there is none on PATH. */
+export const browserPath: string | undefined = (process.env['PATH'] ?? '')
+  .split(delimiter)
+  .flatMap((folder) => NAMES.map((name) => join(folder, name)))
+  .find(isProgram)
+
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** It asks nobody but the page: without these flags it looks for updates and for its makers' hosts. */
+export function launch(): Promise<Browser> {
+  const args = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'] // prettier-ignore
+  return chromium.launch({ executablePath: browserPath ?? '', args })
+}
+
+/** What a test waits for, ms; and the first page, for which the server bundles the script. */
+const [WITHIN_MS, FIRST_MS] = [10_000, 40_000].map((ms) => ms * Number(process.env['TIME_FACTOR'] ?? 1)) as [number, number]
+
+export async function openPage(browser: Browser, url: string, prepare?: (page: Page) => void): Promise<Page> {
+  const page = await browser.newPage()
+  page.setDefaultTimeout(WITHIN_MS)
+  prepare?.(page)
+  await page.goto(url, { timeout: FIRST_MS })
+  await page.locator('.top').waitFor({ timeout: FIRST_MS })
+  return page
+}

@@ -1,0 +1,121 @@
+import { createNetwork, randomId } from '@mosaik/node'
+import type { MapWriter, Network } from '@mosaik/node'
+import type { Browser, Locator, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { VISITOR } from '../../src/overview/index.ts'
+import { Prices, Ticks } from '../definitions.ts'
+import { typed } from '../typed.ts'
+import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
+
+const factor = Number(process.env['TIME_FACTOR'] ?? 1)
+const name = randomId()
+/** What markup would do, if it were any. */
+const MARKUP = '<img src=x onerror="document.title=1">'
+
+if (browserPath === undefined) process.stderr.write(`skipped "the page in a browser": ${NO_BROWSER}\n`)
+
+describe.skipIf(browserPath === undefined)('the page in a browser', () => {
+  const over = new AbortController()
+  const nodes: Network[] = []
+  const complaints: string[] = []
+  let prices: MapWriter<string, number>
+  let served: Promise<unknown>
+  let browser: Browser
+  let page: Page
+
+  const start = async (label: string, tags: readonly string[] = []): Promise<Network> => {
+    const discovery = { about: { label }, tags, bootstrap: nodes.flatMap(({ local }) => local.addresses) }
+    nodes.push(await createNetwork(name, { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], discovery, logger: false }))
+    return nodes.at(-1) as Network
+  }
+
+  /** Resolves with the address of the page. */
+  const serve = (me: Network): Promise<string> =>
+    new Promise((resolve, reject) => {
+      const onValue = ({ url }: { readonly url?: unknown }): void => resolve(String(url))
+      served = typed(['ui', '--port', '0', '--write'], { me, network: name, signal: over.signal, onValue }).catch(reject)
+    })
+
+  beforeAll(async () => {
+    const starting = launch()
+    const shops = [await start('ann'), await start('bob'), await start(MARKUP)].map(({ collections }) => collections.writer(Prices))
+    prices = shops[0] as typeof prices
+    await prices.extend([['ETH', 3_200], [MARKUP, 1]]) // prettier-ignore
+    const url = await serve(await start('me', [VISITOR]))
+    browser = await starting
+    page = await openPage(browser, url, (opened) => {
+      opened.on('console', (message) => complaints.push(message.text()))
+      opened.on('pageerror', (error) => complaints.push(error.message))
+    })
+  }, 90_000 * factor)
+
+  afterAll(async () => {
+    over.abort()
+    await browser?.close()
+    await served
+    await Promise.all(nodes.map((node) => node.close({ timeout: 500 })))
+  })
+
+  const open = (kind: string, title: string): Promise<void> => page.locator(`#${kind}s a.row`, { hasText: title }).click()
+  const row = (text: string): Locator => page.locator('.entries tr', { hasText: text })
+
+  it('tells in one line who is there, and has names of users as text', async () => {
+    await page.getByText('3 nodes up').waitFor()
+    await page.getByText('0 groups at risk').waitFor()
+    await page.locator('#nodes', { hasText: MARKUP }).waitFor()
+    expect(await page.locator('img').count()).toBe(0)
+    expect(await page.title()).toContain('mosaik')
+  })
+
+  it('is used by keyboard', async () => {
+    await page.keyboard.press('/')
+    await page.keyboard.type('pric')
+    await expect.poll(() => page.locator('#groups a.row').allTextContents()).toEqual(['prices'])
+    await page.locator('#groups a.row').focus()
+    await page.keyboard.press('Enter')
+    await page.locator('.sheet', { hasText: '1 more' }).waitFor()
+    await page.keyboard.press('Escape')
+    await page.getByText('Needs attention').waitFor()
+    await page.getByRole('searchbox').first().fill('')
+    await page.locator('.node[tabindex="0"]').focus()
+    await page.keyboard.press('ArrowDown')
+    await page.keyboard.press('Enter')
+    await page.locator('.sheet', { hasText: 'Peer id' }).waitFor()
+  })
+
+  it('shows a collection as it changes, and changes it', async () => {
+    await open('collection', 'prices')
+    await row(MARKUP).waitFor()
+    await prices.insert('BTC', 61_000)
+    await row('BTC').waitFor()
+    await page.getByPlaceholder('Find, several at once').fill('eth btc')
+    await expect.poll(() => page.locator('.entries tbody tr').count()).toBe(2)
+    await page.getByRole('button', { name: 'ETH' }).click()
+    await page.locator('textarea').fill('3300')
+    await page.getByRole('button', { name: 'Save' }).click()
+    await expect.poll(() => prices.get('ETH')).toBe(3_300)
+  })
+
+  it('does not overwrite what somebody else has changed meanwhile', async () => {
+    await page.getByRole('button', { name: 'BTC' }).click()
+    await page.locator('textarea').fill('1')
+    await prices.insert('BTC', 62_000)
+    await page.getByRole('button', { name: 'Save' }).click()
+    await page.getByText('somebody has changed it meanwhile').waitFor()
+    expect(prices.get('BTC')).toBe(62_000)
+  })
+
+  it('looks at ten items of a stream', async () => {
+    await using ticks = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
+    await open('stream', 'ticks')
+    await page.getByRole('button', { name: 'Look at ten items' }).click()
+    await ticks.when.online()
+    for (let n = 0; n < 11; n++) await ticks.send({ symbol: MARKUP, n })
+    await expect.poll(() => page.locator('.peek li').count()).toBe(10)
+  })
+
+  it('has broken none of its own rules', () => {
+    // The browser itself logs each refusal: here that of the edit that came too late.
+    expect(complaints).toEqual([expect.stringContaining('400 (Bad Request)')])
+  })
+})
