@@ -1,4 +1,6 @@
-import { fork } from 'node:child_process'
+import { fork, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 
 /** A role in a process of its own. Roles and the one who started them exchange plain objects over IPC. */
@@ -26,18 +28,43 @@ export function startChild(row: string, role: string, options: Readonly<Record<s
     execArgv: process.execArgv, // from source or as built, profiled or not
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
+  return childOf(row, role, child, {
+    listen: (heard) => void child.on('message', heard),
+    tell: (message) => void (child.connected && child.send(message)),
+    hangUp: () => void (child.connected && child.disconnect()),
+  })
+}
+
+/** As `startChild`, for a program that is not ours: it exchanges lines of JSON over its standard streams, and ends with its input. */
+export function startProgram(row: string, role: string, command: string, args: readonly string[]): Child {
+  const child = spawn(command, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+  child.stdin.on('error', () => {}) // it has ended, which its exit tells
+  return childOf(row, role, child, {
+    listen: (heard) => void createInterface({ input: child.stdout }).on('line', (line) => heard(JSON.parse(line) as Message)),
+    tell: (message) => void child.stdin.write(`${JSON.stringify(message)}\n`),
+    hangUp: () => void child.stdin.end(),
+  })
+}
+
+interface Talk {
+  listen(heard: (message: Message) => void): void
+  tell(message: Message): void
+  hangUp(): void
+}
+
+function childOf(row: string, role: string, child: ChildProcess, { listen, tell, hangUp }: Talk): Child {
   const arrived: Message[] = []
   const waiting = new Set<() => void>()
   const wake = (): void => {
     for (const each of waiting) each()
     waiting.clear()
   }
-  child.on('message', (message: Message) => {
+  listen((message) => {
     arrived.push(message)
     wake()
   })
   child.on('error', () => wake()) // it could not be told something: that it has ended says enough
-  const isOver = (): boolean => child.exitCode !== null || child.signalCode !== null
+  const isOver = (): boolean => child.pid === undefined || child.exitCode !== null || child.signalCode !== null
   const exited = new Promise<void>((resolve) => child.once('exit', () => (resolve(), wake())))
   return {
     async next<T>(type: string, timeoutMs: number = WAIT_MS): Promise<T> {
@@ -57,9 +84,9 @@ export function startChild(row: string, role: string, options: Readonly<Record<s
     },
     pid: child.pid ?? 0,
     kill: () => void child.kill('SIGKILL'),
-    tell: (message) => void (child.connected && child.send(message)),
+    tell,
     async stop() {
-      if (child.connected) child.disconnect()
+      hangUp()
       const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS)
       if (!isOver()) await exited
       clearTimeout(timer)

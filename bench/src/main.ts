@@ -14,12 +14,14 @@ import { lateReader } from './rows/collections/late.ts'
 import { localCalls } from './rows/collections/local.ts'
 import { replicatedWrites } from './rows/collections/writes.ts'
 import { fanOut, latency, oneToOne } from './rows/flow-tables.ts'
+import { growth } from './rows/growth.ts'
 import { inMemory, onDisk } from './rows/groups/calls.ts'
 import { coreAlone } from './rows/groups/core.ts'
 import { coldStart, failOver } from './rows/groups/lives.ts'
 import { footprint } from './rows/groups/footprint.ts'
 import { lateJoiner } from './rows/groups/late.ts'
 import { manyGroups, thousandGroups } from './rows/groups/many.ts'
+import { original } from './rows/original.ts'
 import { orderBook } from './rows/orderbook.ts'
 import { syncing } from './rows/sync.ts'
 import { withTables } from './readme.ts'
@@ -43,12 +45,14 @@ const settings: Settings = {
   only: values.only.toLowerCase(),
 }
 const allBenches = [
+  original,
   oneToOne,
   latency,
   fanOut,
   starting,
   idling,
   syncing,
+  growth,
   inMemory,
   onDisk,
   coldStart,

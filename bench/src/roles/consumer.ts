@@ -7,7 +7,7 @@ export async function run({
   items,
   timed,
 }: {
-  listen: string
+  listen: string | string[]
   bootstrap: string[]
   items: string
   timed: boolean
@@ -19,6 +19,7 @@ export async function run({
   tell({ type: 'ready', address: network.local.addresses[0] })
   void (async () => {
     for await (const item of consumer) {
+      if (meter.items === 0) tell({ type: 'first', at: now() })
       meter.items += 1
       if (timed) meter.latencies.push(now() - timeOf(item as Uint8Array))
     }

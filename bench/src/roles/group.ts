@@ -29,7 +29,8 @@ type Order =
   | { readonly type: 'where' }
   | { readonly type: 'reach'; readonly index: number }
   | { readonly type: 'grow'; readonly bytes: number }
-  | { readonly type: 'usage' }
+  /** `collects` garbage first: not before something is measured, since V8 goes on with that for a while. */
+  | { readonly type: 'usage'; readonly collects: boolean }
   | { readonly type: 'leave' }
 
 const MEMBERS = 3
@@ -102,8 +103,10 @@ async function obey(order: Order, network: Network, group: Bytes, metrics: Metri
   } else if (order.type === 'grow') {
     for (let bytes = 0; bytes < order.bytes; bytes += 1_048_576) await group.execute(Uint8Array.of(1))
     tell({ type: 'grown' })
-  } else if (order.type === 'usage') tell({ type: 'used', ...usage(metrics) })
-  else if (order.type === 'leave') {
+  } else if (order.type === 'usage') {
+    if (order.collects) collectGarbage()
+    tell({ type: 'used', ...usage(metrics) })
+  } else if (order.type === 'leave') {
     await network.close()
     tell({ type: 'left', at: now() })
   }
@@ -112,7 +115,7 @@ async function obey(order: Order, network: Network, group: Bytes, metrics: Metri
 export interface Usage {
   readonly cpu: number
   readonly at: number
-  /** Of the JavaScript heap, after a collection, bytes. */
+  /** Of the JavaScript heap, bytes. */
   readonly heap: number
   readonly rss: number
   readonly sentBytes: number
@@ -120,7 +123,6 @@ export interface Usage {
 }
 
 function usage(metrics: Metrics): Usage {
-  collectGarbage()
   const text = metrics.text()
   const { heapUsed, rss } = process.memoryUsage()
   return { cpu: cpuSeconds(), at: now(), heap: heapUsed, rss, sentBytes: sum(text, 'bytes_sent'), heartbeats: sum(text, 'heartbeats_sent') }

@@ -4,7 +4,7 @@ import type { Order } from './streams.ts'
 import { Meter, now, pace, readyMade, tell } from './role.ts'
 
 interface Options {
-  readonly listen: string
+  readonly listen: string | readonly string[]
   readonly bootstrap: readonly string[]
   readonly items: 'bytes' | 'objects'
   readonly consumers: number

@@ -19,8 +19,8 @@ export const Bytes: StreamDef<Uint8Array> = defineStream('bench.bytes', bytes)
 /** An object whose CBOR is 256 bytes long. */
 export const Orders: StreamDef<Order> = defineStream('bench.orders')
 
-export const start = (listen: string, bootstrap: readonly string[]): Promise<Network> =>
-  createNetwork('bench', { listen: [listen], discovery: { bootstrap } })
+export const start = (listen: string | readonly string[], bootstrap: readonly string[]): Promise<Network> =>
+  createNetwork('bench', { listen: [listen].flat(), discovery: { bootstrap } })
 
 /** As much as a bare stream may have under way: 2 MiB. */
 export const BUFFER_SIZE = 8192

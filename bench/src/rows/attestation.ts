@@ -12,6 +12,11 @@ const OF_QUOTE = [384, 632]
 /** The same for new collateral: TCB info, QE identity, and two revocation lists. */
 const OF_COLLATERAL = [3_000, 600, 2_600, 200]
 
+/** V8 optimizes a function after some thousand calls, ms. */
+const WARM_MS = 10_000
+/** Calls of one contender in a row. */
+const TURN = 20
+
 const VECTORS = new URL('../../../packages/tee/test/vectors/tdx/', import.meta.url)
 /** A moment at which the collateral was valid. */
 const NOW = Date.parse('2025-07-18T00:00:00Z')
@@ -28,9 +33,10 @@ export const attestation: Bench = {
       bareChecks([...OF_QUOTE, ...OF_COLLATERAL]),
       () => judge({ ...collateral }),
     ]
+    ratesOf(contenders, WARM_MS)
     const all: number[][] = []
     for (let run = 1; run <= runs; run += 1) {
-      all.push(contenders.map((work) => rateOf(work, ms / contenders.length)))
+      all.push(ratesOf(contenders, ms))
       progress(`  ${run}/${runs}: ${all.at(-1)?.map(short).join('/s  ')}/s`)
     }
     const rates = contenders.map((_, at) => median(all.map((one) => one[at] ?? NaN)))
@@ -49,7 +55,7 @@ export const attestation: Bench = {
         goal('less', 'time ÷ bare checks, collateral that has been read', ratio(0), [1.5]),
         goal('less', 'time ÷ bare checks, fresh collateral', ratio(2), [1.5]),
       ],
-      note: "A real machine's quote with Intel's collateral, whose revocation list names 44 certificates. Certificates are the same each time, and checked once.",
+      note: "A real machine's quote with Intel's collateral, whose revocation list names 44 certificates. Certificates are the same each time, and checked once. Warm, in turns of 20 calls.",
     }
   },
 }
@@ -73,11 +79,17 @@ function bareChecks(sizes: readonly number[]): () => void {
   }
 }
 
-/** How often in a second of CPU time. */
-function rateOf(work: () => void, ms: number): number {
-  let count = 0
-  const before = process.cpuUsage()
-  for (const end = performance.now() + ms; performance.now() < end; count++) work()
-  const { user, system } = process.cpuUsage(before)
-  return (count * 1e6) / (user + system)
+/** Calls in a second of CPU time. The turns are short, since a shared machine changes its speed within a second. */
+function ratesOf(contenders: readonly (() => void)[], ms: number): number[] {
+  const tallies = contenders.map((work) => ({ work, micros: 0 }))
+  let calls = 0
+  for (const end = performance.now() + ms; performance.now() < end; calls += TURN) {
+    for (const tally of tallies) {
+      const before = process.cpuUsage()
+      for (let i = 0; i < TURN; i++) tally.work()
+      const { user, system } = process.cpuUsage(before)
+      tally.micros += user + system
+    }
+  }
+  return tallies.map(({ micros }) => (calls * 1e6) / micros)
 }

@@ -66,18 +66,13 @@ async function simulatedStart(nodes: number, seed: number): Promise<number> {
 
 export const idling: typeof starting = {
   title: 'Idle cost',
-  async run({ runs }) {
-    const idled: Idled[] = []
-    for (let run = 0; run < runs; run += 1) {
-      idled.push(await idle(this.title))
-      progress(`  cpu ${fixed((idled.at(-1)?.cpu ?? NaN) * 100, 2)} %`)
-    }
-    const cpu = median(idled.map((one) => one.cpu)) * 100
+  async run() {
+    const { cpu, grown } = await idle(this.title) // once: it takes minutes, and hardly varies
     return {
       title: this.title,
       head: [`${IDLE_NODES} nodes, ${IDLE_NODES} streams, one process`, 'CPU, % of a core, all', 'memory per node, MiB'],
-      rows: [['idle', fixed(cpu, 2), fixed(median(idled.map(({ grown }) => grown)) / IDLE_NODES / 2 ** 20, 1)]],
-      note: `Over ${IDLE_MS / 1000} s with default settings: every node renews its entry once in it, which everyone hears. Must: below 1 % of a core for all${cpu < 1 ? '' : ': **below the floor**'}.`,
+      rows: [['idle', fixed(cpu * 100, 2), fixed(grown / IDLE_NODES / 2 ** 20, 1)]],
+      note: `Over ${IDLE_MS / 1000} s with default settings: every node renews its entry once in it, which everyone hears. Must: below 1 % of a core for all${cpu < 0.01 ? '' : ': **below the floor**'}.`,
     }
   },
 }

@@ -22,11 +22,13 @@ interface Ready {
   readonly address: string
 }
 
-type Start = (role: string, options: Readonly<Record<string, unknown>>) => Child
+export type Start = (role: string, options: Readonly<Record<string, unknown>>) => Child
 
 /** Before anything is measured this time has passed, and every receiver has had so many items: its code is compiled then. */
-const WARM_MS = 1_500
+const WARM_MS = 3_000
 const WARM_ITEMS = 200_000
+/** By then all consumers are subscribed. */
+const SUBSCRIBED_MS = 30_000
 
 /** Lets the flow run warm, then measures everyone over the same `ms`. */
 async function measure(sender: Child, receivers: readonly Child[], ms: number, isPaced: boolean): Promise<Flow> {
@@ -55,11 +57,16 @@ async function warm(receiver?: Child): Promise<void> {
   await receiver.next('warmed')
 }
 
-async function withChildren<T>(row: string, work: (start: Start) => Promise<T>): Promise<T> {
+/** `work` with processes that end with it; `begin` starts each of them. */
+export async function withChildren<T>(
+  row: string,
+  work: (start: Start) => Promise<T>,
+  begin: (row: string, ...of: Parameters<Start>) => Child = startChild,
+): Promise<T> {
   const children: Child[] = []
   try {
     return await work((role, options) => {
-      const child = startChild(row, role, options)
+      const child = begin(row, role, options)
       children.push(child)
       return child
     })
@@ -80,22 +87,26 @@ export function rawFlow(row: string, listen: string, ms: number, perSecond?: num
 }
 
 export interface StreamFlow {
-  readonly listen: string
+  readonly listen: string | readonly string[]
   readonly items: 'bytes' | 'objects'
   readonly consumers: number
   readonly perSecond?: number
 }
 
-export function streamFlow(row: string, { listen, items, consumers, perSecond }: StreamFlow, ms: number): Promise<Flow> {
-  return withChildren(row, async (start) => {
+/** `begin`: another runtime's nodes in place of ours. */
+export function streamFlow(row: string, flow: StreamFlow, ms: number, begin?: Parameters<typeof withChildren>[2]): Promise<Flow> {
+  const { listen, items, consumers, perSecond } = flow
+  const work = async (start: Start): Promise<Flow> => {
     const first = start('consumer', { listen, bootstrap: [], items, timed: perSecond !== undefined })
     const { address } = await first.next<Ready>('ready')
     const rest = Array.from({ length: consumers - 1 }, () => start('consumer', { listen, bootstrap: [address], items, timed: false }))
-    await Promise.all(rest.map((child) => child.next('ready')))
-    const producer = start('producer', { listen, bootstrap: [address], items, consumers, perSecond })
-    await producer.next('ready')
+    const others = await Promise.all(rest.map((child) => child.next<Ready>('ready')))
+    const bootstrap = [address, ...others.map((other) => other.address)]
+    const producer = start('producer', { listen, bootstrap, items, consumers, perSecond })
+    await producer.next('ready', SUBSCRIBED_MS)
     return measure(producer, [first, ...rest], ms, perSecond !== undefined)
-  })
+  }
+  return withChildren(row, work, begin)
 }
 
 export function natsFlow(row: string, port: number, subscribers: number, ms: number, perSecond?: number): Promise<Flow> {

@@ -53,15 +53,16 @@ async function together(title: string, { runs, ms }: Settings): Promise<Results>
     try {
       await using keepers = await Keepers.start(title, STORES)
       const samples: [store: StoreName, name: string, sample: Sample][] = []
-      for (const store of run % 2 === 1 ? STORES : STORES.toReversed()) {
-        const cases: readonly Case[] = WITH_BATCHES.some((name) => name === store) ? [SINGLE, BATCHES] : [SINGLE]
-        await closed(keepers.drive(store), SINGLE, WARM_MS)
-        for (const each of cases) {
-          const sample = await closed(keepers.drive(store), each, ms / 4)
-          samples.push([store, each.name, sample])
-          progress(`  ${run}/${runs} ${store}, ${each.name}: ${line(sample)}`)
-        }
+      const measure = async (store: StoreName, each: Case): Promise<void> => {
+        const sample = await closed(keepers.drive(store), each, ms / 2)
+        samples.push([store, each.name, sample])
+        progress(`  ${run}/${runs} ${store}, ${each.name}: ${line(sample)}`)
       }
+      const inOrder = <T>(stores: readonly T[]): readonly T[] => (run % 2 === 1 ? stores : stores.toReversed())
+      for (const store of inOrder(STORES)) await closed(keepers.drive(store), SINGLE, WARM_MS)
+      for (const store of inOrder(STORES)) await measure(store, SINGLE)
+      // Last, since what they leave behind is large: its snapshots take time that would be counted for whoever comes next.
+      for (const store of inOrder(WITH_BATCHES)) await measure(store, BATCHES)
       for (const sample of samples) results.add(...sample) // of a run all or none: figures of one run are compared
     } catch (error) {
       failed(error)

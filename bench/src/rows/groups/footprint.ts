@@ -15,7 +15,7 @@ import { startMembers } from './members.ts'
 const SETTLE_MS = 5_000
 const IDLE_MS = 10_000
 
-interface Idle {
+export interface Idle {
   /** % of a core, of one process: the mean of three. */
   readonly cpu: number
   /** MiB, of one process. */
@@ -91,7 +91,8 @@ async function natsIdle(): Promise<Idle> {
   return await idleOf(cluster.pids)
 }
 
-async function idleOf(pids: readonly number[]): Promise<Idle> {
+/** What processes take when nobody asks anything of them. */
+export async function idleOf(pids: readonly number[]): Promise<Idle> {
   await pause(SETTLE_MS)
   const used = watchCpu(pids)
   await pause(IDLE_MS)

@@ -24,8 +24,6 @@ const SETTLE_MS = 500
 const BACK_MS = 60_000
 /** After a polite leave: whatever it costs has shown by then. */
 const LEAVE_MS = 3_000
-/** So many clusters at once: they wait most of the time. */
-const SIDE_BY_SIDE = 4
 const TUNED: EtcdTiming = { heartbeatMs: 10, electionMs: 100 }
 /** Default timing; who founds waits for three, as etcd does. */
 const DEFAULT: JoinOptions['consensus'] = { minMembers: MEMBERS }
@@ -41,7 +39,7 @@ export const coldStart: Bench = {
   title: 'Groups: from nothing to the first write',
   async run({ runs }) {
     const load = loadavg()[0] ?? NaN
-    const { all, rows } = await measured(this.title, runs, 1, {
+    const { all, rows } = await measured(this.title, runs, {
       [`${GROUPS}, default timing`]: (row) => beginning(row, DEFAULT),
       [`${GROUPS}, fast`]: (row) => beginning(row, { preset: 'fast', minMembers: MEMBERS }),
       ...(hasEtcd && { [`${ETCD}, default timing`]: () => etcdBeginning(), [`${ETCD}, tuned`]: () => etcdBeginning(TUNED) }),
@@ -62,52 +60,50 @@ export const failOver: Bench = {
   title: 'Groups: the leader dies, or leaves',
   async run({ runs, trials }) {
     const load = loadavg()[0] ?? NaN
-    const died = await measured(this.title, trials, SIDE_BY_SIDE, {
-      [`${GROUPS}, default timing`]: (row) => death(row, DEFAULT),
+    const died = await measured(this.title, trials, { [`${GROUPS}, default timing`]: (row) => death(row, DEFAULT) })
+    const others = await measured(this.title, Math.min(runs, trials), {
       [`${GROUPS}, 10 / 100 ms`]: (row) => death(row, QUICK),
       ...(hasEtcd && {
         [`${ETCD}, 100 / 1000 ms`]: (row: string) => etcdDeath(row),
         [`${ETCD}, 10 / 100 ms`]: (row: string) => etcdDeath(row, TUNED),
       }),
-    })
-    const others = await measured(this.title, Math.min(runs, trials), SIDE_BY_SIDE, {
       ...(hasNats && { [`${NATS}, memory`]: natsDeath }),
       [`${GROUPS}, default timing, polite leave`]: leave,
       ...(hasEtcd && { [`${ETCD}, 100 / 1000 ms, SIGTERM`]: etcdLeave }),
     })
-    const [ours, oursQuick] = [medianOf(died.all, `${GROUPS}, default timing`), medianOf(died.all, `${GROUPS}, 10 / 100 ms`)]
+    const [ours, oursQuick] = [medianOf(died.all, `${GROUPS}, default timing`), medianOf(others.all, `${GROUPS}, 10 / 100 ms`)]
     return {
       title: this.title,
       head: ['three members', 'ms, median', 'least', 'most'],
       rows: [...died.rows, ...others.rows],
       goals: [
-        goal('less', 'B7 default ÷ etcd, default', ours / medianOf(died.all, `${ETCD}, 100 / 1000 ms`), [1, 0.4]),
-        goal('less', 'B7 10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(died.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
+        goal('less', 'the slowest trial, default timing', Math.max(...(died.all.get(`${GROUPS}, default timing`) ?? [NaN])), [100], ' ms'),
+        goal('less', 'B7 default ÷ etcd, default', ours / medianOf(others.all, `${ETCD}, 100 / 1000 ms`), [1, 0.4]),
+        goal('less', 'B7 10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(others.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
         goal('less', 'B7 polite leave', medianOf(others.all, `${GROUPS}, default timing, polite leave`), [undefined, 50], ' ms'),
       ],
-      note: `${trials} trials, ${SIDE_BY_SIDE} clusters at a time (polite leaves and NATS: ${Math.min(runs, trials)}). A survivor issues a write every ${PROBE_MS} ms: from SIGKILL to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
+      note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms: from SIGKILL to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
     }
   },
 }
 
 const medianOf = (all: ReadonlyMap<string, readonly number[]>, name: string): number => median(all.get(name) ?? [])
 
-/** Each trial in turn with the others, some at once; who fails once has no figure. */
+/** Each trial in turn with the others; a contender that fails once has no figure. */
 async function measured(
   title: string,
   trials: number,
-  atOnce: number,
   contenders: Readonly<Record<string, Trial>>,
 ): Promise<{ readonly all: ReadonlyMap<string, readonly number[]>; readonly rows: string[][] }> {
   const all = new Map<string, number[]>()
   const out = new Set<string>()
-  for (let done = 0; done < trials; done += atOnce) {
+  for (let done = 0; done < trials; done++) {
     for (const [name, trial] of Object.entries(contenders)) {
       if (out.has(name)) continue
       try {
-        const results = await Promise.all(Array.from({ length: Math.min(atOnce, trials - done) }, () => trial(`${title}, ${name}`)))
-        all.set(name, [...(all.get(name) ?? []), ...results])
-        progress(`  ${name}: ${results.map((ms) => ms.toFixed(0)).join('  ')} ms`)
+        const ms = await trial(`${title}, ${name}`)
+        all.set(name, [...(all.get(name) ?? []), ms])
+        progress(`  ${name}: ${ms.toFixed(0)} ms`)
       } catch (error) {
         failed(error)
         out.add(name)

@@ -7,11 +7,11 @@ import { fixed, median, short } from '../../stats.ts'
 import { failed, progress } from '../../table.ts'
 import type { Bench, Table } from '../../table.ts'
 import { goal } from './goals.ts'
+import { WARM_MS } from './measure.ts'
 import { startMembers } from './members.ts'
 
 const COUNTS = [1, 10, 100]
 const UNDER_WAY = 1_000
-const WARM_MS = 1_000
 const MOST_RUNS = 3
 const THOUSAND = 1_000
 /** After all have formed: elections, promotions and first snapshots are no idling. */
@@ -148,20 +148,20 @@ async function idling(row: string, groups: number): Promise<Idle> {
   const formed = (performance.now() - begun) / 1_000
   await pause(SETTLE_MS)
   const rss = mean(members.pids.map(memoryOf))
-  const usage = (): Promise<Usage[]> =>
-    Promise.all(members.children.map((child) => (child.tell({ type: 'usage' }), child.next<Usage>('used'))))
-  const before = await usage()
+  const usage = (collects: boolean): Promise<Usage[]> =>
+    Promise.all(members.children.map((child) => (child.tell({ type: 'usage', collects }), child.next<Usage>('used'))))
+  const before = await usage(false)
   const watches = members.pids.map((pid) => watchCpu([pid]))
   await pause(IDLE_MS)
   const used = watches.map((end) => end())
-  const after = await usage()
+  const after = await usage(true)
   const perSecond = (of: (one: Usage) => number): number =>
     mean(after.map((one, n) => ((of(one) - of(before[n] as Usage)) / (one.at - (before[n] as Usage).at)) * 1_000))
   return {
     formed,
     cpu: used.map(({ cpu, seconds }) => cpu / seconds),
     rss,
-    heap: mean(before.map(({ heap }) => heap)),
+    heap: mean(after.map(({ heap }) => heap)),
     bytes: perSecond(({ sentBytes }) => sentBytes),
     heartbeats: perSecond(({ heartbeats }) => heartbeats),
   }

@@ -17,7 +17,10 @@ export interface Sample extends Closed {
   readonly foreign: number
 }
 
-export const WARM_MS = 800
+/** After this long V8 has compiled what a load runs through. Peers get as much. */
+export const WARM_MS = 3_000
+/** How long each case runs before it is measured. */
+const LEAD_IN_MS = 700
 const WARM_CONCURRENCY = 64
 
 /** By contender and case, what each run gave; a run's figures of all contenders stand at the same place. */
@@ -96,9 +99,13 @@ export async function inTurn(
 export async function closed(running: Running, { what, at, concurrency }: Case, ms: number): Promise<Sample> {
   const caller = at === 'leader' ? running.leader : running.follower
   if (caller === undefined) throw new Error('there is nobody to call at a follower')
+  const load = (length: number): Promise<Closed> => {
+    caller.tell({ type: 'load', what, concurrency, ms: length })
+    return caller.next<Closed>('loaded', length + 30_000)
+  }
+  await load(LEAD_IN_MS)
   const used = watchCpu(running.pids)
-  caller.tell({ type: 'load', what, concurrency, ms })
-  const result = await caller.next<Closed>('loaded', ms + 30_000)
+  const result = await load(ms)
   const { seconds, cpu, foreign } = used()
   return { ...result, cpu: (cpu / (result.rate * seconds)) * 1e6, foreign }
 }

@@ -1,0 +1,50 @@
+import { simWorld } from '@mosaik/node/testing'
+import type { Network } from '@mosaik/node'
+import { collectGarbage } from './garbage.ts'
+import { cpuSeconds, tell } from './role.ts'
+
+/** All nodes together: what is measured of them is their mean. */
+const IDLE_NODE_MS = 30_000_000
+
+export interface Grown {
+  /** From the start of all nodes at once until each knows all others, virtual ms. */
+  readonly fullMs: number
+  /** Until then, for each node: what catalog syncs have sent, and CPU time. */
+  readonly bytes: number
+  readonly cpuMs: number
+  /** Heap for each node. */
+  readonly heap: number
+  /** Share of a core for each node when nothing happens. */
+  readonly idle: number
+}
+
+/** A simulated network of so many nodes that start at once, each with the first one's address. All of them in this process. */
+export async function run({ nodes }: { nodes: number }): Promise<void> {
+  const empty = heapNow()
+  await using world = simWorld({ seed: 1 })
+  const begun = cpuSeconds()
+  const first = await world.node('bench')
+  const all = [first]
+  while (all.length < nodes) all.push(await world.node('bench', { discovery: { bootstrap: first.local.addresses } }))
+  await world.run(Promise.all(all.map(({ discovery }) => discovery.catalog.until((catalog) => catalog.size === nodes - 1))))
+  const fullMs = world.now
+  const cpuMs = ((cpuSeconds() - begun) * 1_000) / nodes
+  const bytes = all.reduce((sum, node) => sum + syncBytes(node), 0) / nodes
+  await world.run('60s') // what a start leaves to do
+  const heap = (heapNow() - empty) / nodes
+  const rested = cpuSeconds()
+  await world.run(IDLE_NODE_MS / nodes)
+  const idle = (cpuSeconds() - rested) / (IDLE_NODE_MS / 1_000)
+  tell({ type: 'grown', fullMs, bytes, cpuMs, heap, idle } satisfies Grown & { type: string })
+}
+
+function heapNow(): number {
+  collectGarbage()
+  return process.memoryUsage().heapUsed
+}
+
+/** What its catalog syncs have sent. */
+export function syncBytes({ discovery }: Network): number {
+  const found = /^mosaik_discovery_sync_bytes_sent(?:\{.*\})? (\S+)$/m.exec(discovery.endpoint.metrics.text())
+  return Number(found?.[1] ?? 0)
+}

@@ -1,0 +1,43 @@
+import { createNetwork } from '@mosaik/node'
+import type { Network } from '@mosaik/node'
+import { syncBytes } from './growth.ts'
+import { cpuSeconds, tell, told } from './role.ts'
+
+export interface Machine {
+  readonly nodes: number
+  /** Of the whole network. */
+  readonly total: number
+  readonly ip: string
+  readonly bootstrap: readonly string[]
+}
+
+/** By all nodes of the process. `cpu`: seconds so far, or the share of a core. */
+export interface Used {
+  readonly cpu: number
+  readonly rss: number
+  /** Sent by catalog syncs. */
+  readonly bytes: number
+}
+
+/** Some nodes of a network that spans several machines. They start at once. */
+export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<void> {
+  const listen = [`/ip4/${ip}/tcp/0/tls`, `/ip4/${ip}/udp/0/quic-v1`]
+  const start = (known: readonly string[]): Promise<Network> => createNetwork('bench', { listen, discovery: { bootstrap: known } })
+  const first = await start(bootstrap)
+  const known = bootstrap.length > 0 ? bootstrap : first.local.addresses
+  const networks = [first, ...(await Promise.all(Array.from({ length: nodes - 1 }, () => start(known))))]
+  tell({ type: 'listening', addresses: first.local.addresses })
+  await Promise.all(networks.map(({ discovery }) => discovery.catalog.until((catalog) => catalog.size === total - 1)))
+  const used = (cpu: number): Used => ({
+    cpu,
+    rss: process.memoryUsage.rss(),
+    bytes: networks.reduce((sum, node) => sum + syncBytes(node), 0),
+  })
+  tell({ type: 'full', ...used(cpuSeconds()) })
+  for (;;) {
+    const { ms } = await told<{ ms: number }>('idle')
+    const before = cpuSeconds()
+    await new Promise((resolve) => setTimeout(resolve, ms))
+    tell({ type: 'idled', ...used((cpuSeconds() - before) / (ms / 1_000)) })
+  }
+}

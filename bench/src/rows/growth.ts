@@ -1,0 +1,86 @@
+import { once } from 'node:events'
+import type { ChildProcess } from 'node:child_process'
+import { startChild } from '../child.ts'
+import { Machines } from '../machines.ts'
+import type { Machine, Used } from '../roles/machine.ts'
+import type { Grown } from '../roles/growth.ts'
+import { fixed } from '../stats.ts'
+import { failed, progress } from '../table.ts'
+import type { Bench } from '../table.ts'
+
+/** Simulated, each size in a process of its own. */
+const SIZES = [100, 200, 400, 1000]
+const SIMULATED_MS = 1_200_000
+/** Real ones: so many machines, each with so many nodes in one process. */
+const MACHINES = 20
+const NODES_EACH = 10
+const REAL_MS = 600_000
+/** After a start connections are made and given up for a while. */
+const SETTLE_MS = 60_000
+const IDLE_MS = 150_000
+
+export const growth: Bench = {
+  title: 'Growth',
+  async run() {
+    const rows: string[][] = []
+    const add = async (name: string, measure: () => Promise<Grown>): Promise<void> => {
+      try {
+        const { fullMs, bytes, cpuMs, heap, idle } = await measure()
+        rows.push([name, fixed(fullMs, 0), fixed(bytes / 1024, 1), fixed(cpuMs, 0), fixed(heap / 2 ** 20, 2), fixed(idle * 100, 3)])
+        progress(`  ${rows.at(-1)?.join('  ')}`)
+      } catch (error) {
+        failed(error)
+      }
+    }
+    for (const nodes of SIZES) await add(`${nodes}, simulated`, () => simulated(nodes))
+    if (process.platform === 'linux' && process.getuid?.() === 0)
+      await add(`${MACHINES * NODES_EACH}, in ${MACHINES} network namespaces`, real)
+    else progress('  network namespaces need root on Linux: that row is left out')
+    return {
+      title: this.title,
+      head: ['nodes, started at once', 'full catalogs, ms', 'KiB of syncs', 'CPU until then, ms', 'memory, MiB', 'idle, % of a core'],
+      rows,
+      note: 'Each column but the first two is for one node. Simulated rows count virtual time, the JavaScript heap, and no transport; nodes of one process check a signature once for all.',
+    }
+  },
+}
+
+async function simulated(nodes: number): Promise<Grown> {
+  const child = startChild(`Growth, ${nodes}`, 'growth', { nodes })
+  try {
+    return await child.next<Grown>('grown', SIMULATED_MS)
+  } finally {
+    await child.stop()
+  }
+}
+
+async function real(): Promise<Grown> {
+  using machines = new Machines(MACHINES)
+  const total = MACHINES * NODES_EACH
+  const signal = AbortSignal.timeout(REAL_MS + SETTLE_MS + IDLE_MS)
+  const start = (n: number, bootstrap: readonly string[]): ChildProcess =>
+    machines.start(n, 'machine', { nodes: NODES_EACH, total, ip: machines.address(n), bootstrap } satisfies Machine)
+  const first = start(1, [])
+  const firstFull = next<Used>(first, 'full', signal)
+  const { addresses } = await next<{ addresses: readonly string[] }>(first, 'listening', signal)
+  const begun = performance.now()
+  const children = [first, ...Array.from({ length: MACHINES - 1 }, (_, n) => start(n + 2, addresses))]
+  const full = await Promise.all(children.map((child) => (child === first ? firstFull : next<Used>(child, 'full', signal))))
+  const fullMs = performance.now() - begun
+  await new Promise((resolve) => setTimeout(resolve, SETTLE_MS))
+  const idled = await Promise.all(
+    children.map((child) => {
+      child.send({ type: 'idle', ms: IDLE_MS })
+      return next<Used>(child, 'idled', signal)
+    }),
+  )
+  const each = (all: readonly Used[], what: keyof Used): number => all.reduce((sum, used) => sum + used[what], 0) / total
+  return { fullMs, bytes: each(full, 'bytes'), cpuMs: each(full, 'cpu') * 1_000, heap: each(idled, 'rss'), idle: each(idled, 'cpu') }
+}
+
+async function next<T>(child: ChildProcess, type: string, signal: AbortSignal): Promise<T> {
+  for (;;) {
+    const [message] = (await once(child, 'message', { signal })) as [{ readonly type: string }]
+    if (message.type === type) return message as T
+  }
+}
