@@ -48,6 +48,7 @@ const npx = (...args: readonly string[]) =>
   projects.create('npx').run('npx', '--yes', '--allow-git=root', `--package=${repository}`, ...args)
 expect(await npx('mosaik-bootstrap', '--help'), /^Usage: mosaik-bootstrap/m)
 expect(await npx('mosaik-orderbook', 'demo', '--json'), /"event":"summary"/)
+expect(await npx('mosaik-tee', 'image', '--help'), /^Usage: mosaik-tee image/m)
 
 /** The archive that a release would publish. */
 async function pack(name: string): Promise<string> {

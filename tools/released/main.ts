@@ -1,19 +1,19 @@
 /**
  * Writes down what a release has promised, which `tools/test/released.test.ts` and the type check hold later versions to:
  *
- *     node tools/released/main.ts c52e8b1
+ *     node tools/released/main.ts c528bdd
  *
  * `COMMIT.ts` has all that can be imported, `COMMIT.json` flags, variables, metrics and so on, and `COMMIT/` programs of its pages, as they were.
  */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { typesOf } from './types.ts'
 
 /** Programs that end by themselves and use much of the product. */
 const PROGRAMS = [
-  'examples/composing/floors.ts',
+  'examples/composing/layers.ts',
   'examples/composing/protocol.ts',
   'examples/tutorials/collections/changes.ts',
   'examples/tutorials/collections/exchange.ts',
@@ -45,7 +45,9 @@ try {
   mkdirSync(join(released, commit), { recursive: true })
   for (const path of PROGRAMS) {
     const copy = join(released, commit, basename(path))
-    cpSync(join(tree, path), copy)
+    // The package `mosaik` cannot be imported from `tools`; its entries are the scoped packages.
+    const program = readFileSync(join(tree, path), 'utf8')
+    writeFileSync(copy, program.replaceAll("from 'mosaik'", "from '@mosaik/node'").replaceAll("from 'mosaik/", "from '@mosaik/"))
     const prints = run(process.execPath, '--conditions=@mosaik/source', path)
     if (prints !== '') writeFileSync(copy.replace(/ts$/, 'txt'), prints)
   }

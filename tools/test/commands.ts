@@ -80,6 +80,12 @@ export const COMMANDS: readonly Command[] = [
     prints: /^bootstrap@\S+ +up /m,
     ends: true,
   },
+  {
+    command: 'npx -y pnpm@12 mosaik ui --network-id my-app',
+    before: 'npx -y pnpm@12 bootstrap --network-id my-app',
+    smaller: [['ui', 'ui --port 0']],
+    prints: /^open http:\/\/127\.0\.0\.1:\d+\/$/m,
+  },
   { command: 'npx -y pnpm@12 mosaik context save my-app --network-id my-app', elsewhere: 'apps/mosaik/test/pure.test.ts' },
   ...[
     'context save shop --network-id shop',
@@ -91,6 +97,7 @@ export const COMMANDS: readonly Command[] = [
     'group prices transfer ann',
   ].map((verb) => ({ command: `mosaik ${verb}`, elsewhere: 'apps/mosaik/test/operating.process.test.ts' })),
   { command: 'npx -y pnpm@12 tee inspect quote.bin', elsewhere: 'apps/tee/test/tee.process.test.ts' },
+  { command: 'npx -y pnpm@12 tee image build --entry server.mjs --out image', elsewhere: 'apps/tee/test/tee.process.test.ts' },
   {
     command: 'npx -y pnpm@12 tee verify quote.bin --online --expect mrtd=91eb…',
     elsewhere: 'apps/tee/test/tee.process.test.ts',

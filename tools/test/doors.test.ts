@@ -21,6 +21,7 @@ it('@mosaik/core', async () => {
     backoff
     callSite
     canonical
+    canonicalPooled
     cbor
     check
     closedError
@@ -28,7 +29,9 @@ it('@mosaik/core', async () => {
     componentLogger
     createAllowance
     createBroadcast
+    createClosing
     createFifo
+    createInboundGate
     createLink
     createMailbox
     createMetrics
@@ -40,6 +43,7 @@ it('@mosaik/core', async () => {
     deadline
     decodeCanonical
     deriveId
+    editDistance
     explained
     generateSecretKey
     idFromBytes
@@ -125,7 +129,11 @@ it('@mosaik/libp2p', async () => {
 })
 
 it('@mosaik/discovery', async () => {
-  expect(await names(import('@mosaik/discovery'))).toMatchInlineSnapshot(`"createDiscovery"`)
+  expect(await names(import('@mosaik/discovery'))).toMatchInlineSnapshot(`
+    "PeerContext
+    createDiscovery
+    createPeerRoster"
+  `)
 })
 
 it('@mosaik/streams', async () => {

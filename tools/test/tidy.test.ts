@@ -18,7 +18,8 @@ describe('sizes', () => {
       'examples/**/*.ts',
       'tools/**/*.ts',
     )
-    expect(sources.filter((path) => lines(path) > MAX_LINES)).toEqual([])
+    const written = sources.filter((path) => !path.startsWith('tools/test/released/'))
+    expect(written.filter((path) => lines(path) > MAX_LINES)).toEqual([])
   })
 
   it.each(packages)(`%s: the median source has at most ${MAX_MEDIAN} lines`, (folder) => {
