@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('collections', 151, 300)
+campaign('collections', 76, 150)

@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('groups', 1, 150)
+campaign('groups', 1, 75)

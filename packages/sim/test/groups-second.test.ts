@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('groups', 151, 300)
+campaign('groups', 76, 150)

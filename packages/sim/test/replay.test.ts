@@ -40,3 +40,7 @@ it('says what broke, what was promised, and how to see it again', async () => {
   expect(report).toMatch(/start n0 of network main/)
   expect(outcome.wire.length).toBeGreaterThan(0)
 })
+
+it('waits for a queue of 1 024 items that a consumer takes two at a time', async () => {
+  expect((await runSeed('9046')).violation).toBeUndefined()
+})

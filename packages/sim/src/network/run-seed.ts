@@ -1,9 +1,10 @@
 import { INVARIANTS } from './invariants/index.ts'
-import { catalogsConverge, isOnlineAsItShould, itemsFlow, pairsConnect, partingsEnd } from './invariants/liveness.ts'
+import { catalogsConverge, entriesRenewed, isOnlineAsItShould, itemsFlow, pairsConnect, partingsEnd } from './invariants/liveness.ts'
 import type { Goal } from './invariants/liveness.ts'
 import { undoMischief } from './actors/mischief.ts'
 import { closeProducer } from './actors/producer.ts'
 import { drawPlan } from './plan/plan.ts'
+import type { Plan } from './plan/types.ts'
 import type { Outcome, RunOptions } from '../outcome.ts'
 import { seeAll } from './world/channels.ts'
 import { describe, leave, start } from './world/lives.ts'
@@ -75,8 +76,10 @@ async function play(sim: Sim): Promise<number> {
   for (const life of sim.open) undoMischief(life)
   const { purgeAfter, maxTimeDrift } = sim.plan.discovery
   const within = purgeAfter + 2 * maxTimeDrift + nemesis.leapMs + SETTLE_MS
+  const renewed = entriesRenewed(sim)
   await reach(sim, [catalogsConverge, pairsConnect], within)
   const took = sim.now - healedAt
+  await reach(sim, [renewed, catalogsConverge, pairsConnect], within)
   await flow(sim)
   await stay(sim)
   await farewell(sim)
@@ -113,7 +116,15 @@ async function reach(sim: Sim, goals: readonly Goal[], within: number): Promise<
 
 async function flow(sim: Sim): Promise<void> {
   const since = new Map(sim.producerRuns.map((run) => [run, run.sendings.length]))
-  await reach(sim, [itemsFlow(since), pairsConnect, partingsEnd], FLOW_MS)
+  await reach(sim, [itemsFlow(since), pairsConnect, partingsEnd], FLOW_MS + drainMs(sim.plan))
+}
+
+/** How long the fullest queue takes to reach its slowest reader, which asks for as many items in a round trip as it has room for. */
+function drainMs({ nodes, world }: Plan): number {
+  const queue = Math.max(0, ...nodes.flatMap(({ producers }) => producers.map(({ bufferSize }) => bufferSize)))
+  const room = Math.min(queue, ...nodes.flatMap(({ consumers }) => consumers.map(({ bufferSize }) => bufferSize)))
+  const { latency, jitter, loss } = world
+  return room === 0 ? 0 : (queue / room) * 2 * latency.max * (1 + jitter + 2 * loss)
 }
 
 /** Everything is well: then it stays so. */

@@ -81,6 +81,8 @@ export function diskLog(sim: MembersSim, { machine, endpoint }: Life, group: num
 export function crash(sim: MembersSim, life: Life, power: boolean): void {
   sim.log(`${power ? 'power cut at' : 'crash of'} ${life.name}`)
   life.end('crashed', sim.now)
+  // The kernel closes what a process had open; without power nobody does.
+  if (!power) for (const other of sim.open) sim.world.breakConnection(life.endpoint, other.endpoint)
   sim.world.crash(life.endpoint)
   if (life.machine.plan.durable) {
     for (const { index } of sim.plan.groups) {

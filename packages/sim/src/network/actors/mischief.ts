@@ -8,7 +8,9 @@ import type { Sim } from '../world/sim.ts'
 const RENEWED_FOR_MS = 12_000
 /** Dialling, and every wait of the exchange at its longest. */
 const SYNC_MS = 90_000
-const RENEW_EVERY_MS = 4_000
+/** A clock that has moved by more during a call was set. */
+const LEAP_MS = 500
+export const RENEW_EVERY_MS = 4_000
 /** Before the first phase is over, even where clocks are slow. */
 const LAPSES_AFTER_MS = 3_000
 
@@ -79,11 +81,22 @@ function feed(sim: Sim, life: Life, { from, bytes }: { readonly from: Life; read
 /** A comparison by hand may fail for many reasons; when it succeeds, it was of use. */
 async function sync(sim: Sim, life: Life, other: Life): Promise<void> {
   const known = [...other.network.discovery.catalog.value, other.network.discovery.me]
+  const began = life.clock.now()
+  const offsets = (): number[] => [life, other].map(({ clock }) => clock.now() - sim.now)
+  const before = offsets()
   try {
     await life.expect(life.network.discovery.syncWith(other.peerId), `syncWith(${other.name})`, sim.now, SYNC_MS)
   } catch (error) {
     if (MosaikError.is(error)) return
     throw error
   }
-  sim.tell((probe) => probe.onSynced?.(life, other, known))
+  // The call may take seconds. A peer forgets entries when it restarts or a clock leaps, and may replace one by a version that is dated too late.
+  if (!other.isOpen || offsets().some((offset, i) => Math.abs(offset - (before[i] ?? 0)) > LEAP_MS)) return
+  const { catalog, me } = other.network.discovery
+  const latest = began + sim.plan.discovery.maxTimeDrift
+  const kept = known.filter(({ peerId, updatedAt }) => {
+    const present = peerId === me.peerId ? me : catalog.value.get(peerId)
+    return present !== undefined && present.updatedAt >= updatedAt && present.updatedAt <= latest
+  })
+  sim.tell((probe) => probe.onSynced?.(life, other, kept))
 }

@@ -9,10 +9,10 @@ export const bounds: Invariant = {
   name: 'queues-are-bounded',
   rule: 'at most `bufferSize` items of a producer wait at a consumer, `maxConsumers` are served, and nobody twice (ConsumerOptions.bufferSize, ProducerOptions.maxConsumers)',
   watch: (sim, fail) => ({
-    onArrival: ({ run }, { item }, { plan }) => {
+    onArrival: ({ run, arrived }, { item }, { plan }) => {
       const waiting = run.waiting.reduce((sum, one) => sum + (one.run === item.run ? 1 : 0), 1)
       // one more may be in the hands of a `receive` whose caller comes next
-      const allowed = 1 + (plan.lagging === 'wait' ? largestOf(run) : run.plan.bufferSize)
+      const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
           `${waiting} items of producer ${item.run} wait at consumer ${run.id} on ${run.life.name}, whose bufferSize is ${run.plan.bufferSize}`,
@@ -41,8 +41,8 @@ function criteriaOf(sim: Sim, peer: PeerId, stream: number): number {
   return new Set(consumers?.map(({ where }) => where)).size
 }
 
-/** Credit that others of a shared subscription had given before this one joined is not taken back. */
-function largestOf(run: ConsumerRun): number {
+/** Credit that others of a shared subscription had given before this one joined is not taken back. `left`: items of its earlier channels. */
+function sharedLimit(run: ConsumerRun, left: number): number {
   const sharing = run.life.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)
-  return Math.max(...sharing.map(({ bufferSize }) => bufferSize))
+  return Math.max(...sharing.map(({ bufferSize }) => bufferSize)) + (sharing.length > 1 ? left : 0)
 }

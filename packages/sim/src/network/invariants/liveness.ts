@@ -1,4 +1,5 @@
 import type { PeerEntry } from '@mosaik/discovery'
+import { RENEW_EVERY_MS } from '../actors/mischief.ts'
 import { belong } from '../actors/rules.ts'
 import { connectedConsumers, connectedProducers } from '../world/channels.ts'
 import type { Life } from '../world/machine.ts'
@@ -44,8 +45,23 @@ function differs(shown: PeerEntry | undefined, { network, clock }: Life): string
   const sets = [shown.tags, shown.streams, new Set(shown.tickets.map(({ id }) => id)), new Set(shown.addresses)] as readonly Set<string>[]
   const own = [me.tags, me.streams, new Set(me.tickets.map(({ id }) => id)), new Set(me.addresses)] as readonly Set<string>[]
   const isOld = sets.some((set, i) => set.symmetricDifference(own[i] as Set<string>).size > 0)
-  // changes within the last moments are under way
-  return isOld && me.updatedAt < clock.now() - 3_000 ? `as of ${shown.updatedAt}, which differs from its ${me.updatedAt}` : undefined
+  // A change of the last moments is under way; the renewal of a pass before it is not.
+  const lately = clock.now() - 3_000
+  const isUnderWay = me.updatedAt >= lately && shown.updatedAt >= lately - RENEW_EVERY_MS
+  return isOld && !isUnderWay ? `as of ${shown.updatedAt}, which differs from its ${me.updatedAt}` : undefined
+}
+
+/** A clock that was set forward leaves an entry behind that may become stale before its next renewal. */
+export function entriesRenewed(sim: Sim): Goal {
+  const since = sim.open.map((life) => ({ life, at: life.clock.now() }))
+  return {
+    name: catalogsConverge.name,
+    rule: catalogsConverge.rule,
+    missing: () => {
+      const late = since.find(({ life, at }) => life.isOpen && life.network.discovery.me.updatedAt < at)
+      return late && `${late.life.name} has not renewed its entry`
+    },
+  }
 }
 
 export const pairsConnect: Goal = {

@@ -47,6 +47,9 @@ function everythingWasRead(sim: Sim, run: ProducerRun): boolean {
   })
 }
 
+/** A reader's room is for a peer: items of an earlier producer of that peer take it, too. */
 function hasRead(sim: Sim, run: ProducerRun, reader: ConsumerRun): boolean {
-  return channelTo(sim, reader, run.life.peerId) !== undefined && !reader.waiting.some((item) => item.run === run.id)
+  const { peerId } = run.life
+  const ofPeer = new Set(sim.producerRuns.filter(({ life }) => life.peerId === peerId).map(({ id }) => id))
+  return channelTo(sim, reader, peerId) !== undefined && !reader.waiting.some((item) => ofPeer.has(item.run))
 }
