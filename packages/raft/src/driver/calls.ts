@@ -28,9 +28,9 @@ export interface CallsInit {
   readonly isHandingOver: () => boolean
   /** What stands in the way of a leader, for messages. */
   readonly missing: () => string
-  /** A call has come to nothing, or was not taken. */
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
+  /** A call has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void
 }
 
