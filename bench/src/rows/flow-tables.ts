@@ -4,6 +4,7 @@ import { fixed, short } from '../stats.ts'
 import type { Settings, Table } from '../table.ts'
 import { echoFlow, natsFlow, rawFlow, streamFlow } from './flows.ts'
 import type { Flow } from './flows.ts'
+import { goal } from './groups/goals.ts'
 import { interleaved, mid, ratio } from './interleave.ts'
 
 const NATS = 'NATS core'
@@ -11,6 +12,7 @@ const PACED = 1_000
 
 const rateOf = (flow: Flow): number => flow.rate
 const cpuOf = (flow: Flow): number => flow.senderCpu + flow.receiverCpu
+const byNats = (flows: ReadonlyMap<string, readonly Flow[]>, row: string): number => ratio(flows.get(row) ?? [], flows.get(NATS), rateOf)
 
 export const oneToOne: { readonly title: string; run(settings: Settings, nats: NatsServer | undefined): Promise<Table> } = {
   title: 'Throughput, one producer to one consumer',
@@ -45,7 +47,11 @@ export const oneToOne: { readonly title: string; run(settings: Settings, nats: N
       title: this.title,
       head: ['1 → 1, 256 B', 'items/s', '× bare stream', '× NATS', 'CPU µs/item, both ends', 'bare ÷ this, CPU'],
       rows,
-      note: 'Must: bytes ≥ 0.80 × bare and ≥ 0.7 × NATS (aim 1.2 ×); objects ≥ 0.50 × bare.',
+      goals: [
+        goal('more', 'bytes ÷ NATS', byNats(flows, 'streams, bytes, TLS'), [0.7, 4]),
+        goal('more', 'objects ÷ NATS', byNats(flows, 'streams, objects, TLS'), [undefined, 1.5]),
+      ],
+      note: 'Floors beside the bare stream: 0.8 for bytes, 0.5 for objects.',
     }
   },
 }
@@ -75,7 +81,9 @@ export const latency: typeof oneToOne = {
         3,
       ),
     ])
-    return { title: this.title, head: ['1 000 items/s, 256 B', 'p50 ms', 'p99 ms'], rows }
+    const p50 = ratio(flows.get('streams, one way, TLS') ?? [], flows.get(`${NATS}, one way`), (flow) => flow.p50)
+    const goals = [goal('less', 'p50 ÷ NATS', p50, [undefined, 0.9])]
+    return { title: this.title, head: ['1 000 items/s, 256 B', 'p50 ms', 'p99 ms'], rows, goals }
   },
 }
 
@@ -113,7 +121,8 @@ export const fanOut: typeof oneToOne = {
       title: this.title,
       head: ['1 → 8, 256 B', 'deliveries/s', '× NATS', 'producer CPU µs/delivery', 'consumer CPU µs/delivery', 'ratio', 'producer MiB'],
       rows,
-      note: 'Must: ≥ 0.5 × NATS (aim 1 ×); producer CPU per delivery ≤ 1.3 × that of one consumer. For NATS the sender is the publisher alone, without its server.',
+      goals: [goal('more', 'deliveries ÷ NATS', byNats(flows, 'streams, bytes, TLS'), [0.5, 2])],
+      note: 'The producer may take 1.3 times the CPU time of one consumer per delivery. For NATS the sender is the publisher alone, without its server.',
     }
   },
 }

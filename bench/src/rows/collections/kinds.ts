@@ -39,8 +39,8 @@ export const allKinds: Bench = {
         fixed(results.mid(store, BATCHES.name, cpuOf) / BATCH, 2),
       ]),
       goals: [
-        goal('more', 'B8 slowest kind ÷ raw command', Math.min(...collections.map(share)), [0.7, 0.9]),
-        goal('more', 'B8 batches, slowest kind', Math.min(...WITH_BATCHES.map(many)), [undefined, 3e5, 1e6], ' items/s'),
+        goal('more', 'slowest kind ÷ raw command', Math.min(...collections.map(share)), [0.7, 0.8, 0.9]),
+        goal('more', 'batches, slowest kind', Math.min(...WITH_BATCHES.map(many)), [undefined, 5e5, 1e6], ' items/s'),
       ],
       note: `${conditions(settings, load, results)} Items of 100 B. All kinds and the raw command, which is counted, are kept by the same three processes, and take turns.`,
     }

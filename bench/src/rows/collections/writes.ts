@@ -88,6 +88,6 @@ function goals(results: Results): Goal[] {
   const share = ({ name }: Case): number => results.ratio([MAP, name], [BY_HAND, name], rateOf)
   return [
     ...CASES.map((each) => goal('more', `${each.name} ÷ ${BY_HAND}`, share(each), [0.8, 0.9])),
-    goal('more', `B8 ${BATCHES.name}`, results.mid(MAP, BATCHES.name, rateOf) * BATCH, [undefined, 3e5, 1e6], ' entries/s'),
+    goal('more', `${BATCHES.name}`, results.mid(MAP, BATCHES.name, rateOf) * BATCH, [undefined, 5e5, 1e6], ' entries/s'),
   ]
 }

@@ -93,26 +93,26 @@ function memoryGoals(results: Results): Goal[] {
   const trips = (name: string): number => results.ratio([GROUPS, name], [ECHO, ONE], p50Of)
   const best = (name: string): number => Math.min(...[ETCD, NATS].map((peer) => ratio(name, peer)).filter((value) => !Number.isNaN(value)))
   return [
-    goal('less', 'B1a write, 1 at once: p50 ÷ round trip', trips(ONE), [2.5, 1.6, 1.25]),
-    goal('more', 'B1a ÷ etcd', ratio(ONE, ETCD), [1.5, 3]),
-    goal('more', 'B1b write, 64 at once ÷ etcd', ratio(MANY, ETCD), [3, 8, 15]),
-    goal('more', 'B1b ÷ best peer', best(MANY), [1.2, 3]),
-    goal('more', 'B1b ÷ bare replication over TLS', ratio(MANY, TLS_CEILING), [undefined, undefined, 0.6]),
-    goal('more', 'B1c write, 1024 at once ÷ etcd', ratio(FLOOD, ETCD), [4, 12, 25]),
-    goal('less', "B1c p99 ÷ etcd's", ratio(FLOOD, ETCD, p99Of), [0.5, 0.25, 0.1]),
-    goal('less', 'B1d write at a follower: p50 ÷ round trip', trips(AT_FOLLOWER), [3.5, 2.6, 2.2]),
-    goal('less', 'B3 strong read, 1 at once: p50 ÷ round trip', trips(READ), [undefined, 1.3]),
-    goal('more', 'B3 strong read, 64 at once ÷ etcd', ratio(READS, ETCD), [3, 10, 20]),
-    goal('more', 'B3 at a follower ÷ etcd', ratio(FOLLOWER_READS, ETCD), [3, 10, 20]),
-    goal('more', 'B3 weak reads/s', results.mid(GROUPS, STALE, rateOf), [undefined, undefined, 3e6]),
+    goal('less', 'write, 1 at once: p50 ÷ round trip', trips(ONE), [2.5, 1.6, 1.25]),
+    goal('more', 'write, 1 at once ÷ etcd', ratio(ONE, ETCD), [1.5, 3]),
+    goal('more', 'write, 64 at once ÷ etcd', ratio(MANY, ETCD), [3, 12, 15]),
+    goal('more', 'write, 64 at once ÷ best peer', best(MANY), [1.2, 3]),
+    goal('more', 'write, 64 at once ÷ bare replication over TLS', ratio(MANY, TLS_CEILING), [undefined, undefined, 0.6]),
+    goal('more', 'write, 1024 at once ÷ etcd', ratio(FLOOD, ETCD), [4, 18, 25]),
+    goal('less', "write, 1024 at once: p99 ÷ etcd's", ratio(FLOOD, ETCD, p99Of), [0.5, 0.25, 0.1]),
+    goal('less', 'write at a follower: p50 ÷ round trip', trips(AT_FOLLOWER), [3.5, 2.6, 2.2]),
+    goal('less', 'strong read, 1 at once: p50 ÷ round trip', trips(READ), [undefined, 1.3]),
+    goal('more', 'strong read, 64 at once ÷ etcd', ratio(READS, ETCD), [3, 15, 20]),
+    goal('more', 'strong read at a follower ÷ etcd', ratio(FOLLOWER_READS, ETCD), [3, 10, 20]),
+    goal('more', 'weak reads/s', results.mid(GROUPS, STALE, rateOf), [undefined, undefined, 3e6]),
   ]
 }
 
 function diskGoals(results: Results): Goal[] {
   const ratio = (name: string): number => results.ratio([GROUPS, name], [ETCD, name], rateOf)
   return [
-    goal('more', 'B2 write, 1 at once ÷ etcd', ratio(ONE), [1.1, 1.4, 1.8]),
-    goal('more', 'B2 write, 64 at once ÷ etcd', ratio(MANY), [2, 5, 9]),
-    goal('more', 'B2 write, 1024 at once ÷ etcd', ratio(FLOOD), [undefined, 12, 25]),
+    goal('more', 'write, 1 at once ÷ etcd', ratio(ONE), [1.1, 1.5, 1.8]),
+    goal('more', 'write, 64 at once ÷ etcd', ratio(MANY), [2, 5, 9]),
+    goal('more', 'write, 1024 at once ÷ etcd', ratio(FLOOD), [undefined, 12, 25]),
   ]
 }

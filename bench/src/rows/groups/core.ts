@@ -31,9 +31,9 @@ export const coreAlone: Bench = {
       head: ['three cores in one process, 256 B', 'entries/s', '@coaty/consensus.raft', 'openraft, published'],
       rows: BATCHES.map((batch, at) => [`batches of ${batch}`, ...[rates, COATY, OPENRAFT].map((each) => short(each[at] ?? NaN))]),
       goals: [
-        goal('more', 'B12 ÷ coaty, the least of the three', slowest, [2, undefined, undefined]),
-        goal('more', 'B12 batches of 64 ÷ coaty', many / (COATY[1] ?? NaN), [2, 5]),
-        goal('more', 'B12 batches of 1024 ÷ openraft', flood / (OPENRAFT[2] ?? NaN), [undefined, undefined, 0.8]),
+        goal('more', '÷ coaty, the least of the three', slowest, [2, undefined, undefined]),
+        goal('more', 'batches of 64 ÷ coaty', many / (COATY[1] ?? NaN), [2, 5]),
+        goal('more', 'batches of 1024 ÷ openraft', flood / (OPENRAFT[2] ?? NaN), [undefined, undefined, 0.8]),
       ],
       note: 'Function calls for a network, a disk that is done at once. The two on the right were not run here: coaty on two such cores with sqlite3 left out, openraft as published (M1 Max, 16 workers).',
     }

@@ -49,11 +49,11 @@ export const footprint: Bench = {
       head: ['one of three members, idle', 'CPU, % of a core', 'RSS, MiB'],
       rows: [...all].map(([name, { cpu, rss }]) => [name, fixed(cpu, 2), fixed(rss, 0)]),
       goals: [
-        goal('less', 'B11 idle', own?.cpu ?? NaN, [2, 0.5], ' %'),
-        goal('less', 'B11 RSS', own?.rss ?? NaN, [120, 80], ' MiB'),
-        goal('less', 'B11 start of a process until it listens', median(starts), [undefined, 150], ' ms'),
-        goal('less', 'B11 dependencies of our packages', direct, [undefined, 10]),
-        goal('less', 'B11 native packages', native, [undefined, undefined, 0]),
+        goal('less', 'idle', own?.cpu ?? NaN, [2, 0.5], ' %'),
+        goal('less', 'RSS', own?.rss ?? NaN, [120, 80], ' MiB'),
+        goal('less', 'start of a process until it listens', median(starts), [undefined, 150], ' ms'),
+        goal('less', 'dependencies of our packages', direct, [undefined, 10]),
+        goal('less', 'native packages', native, [undefined, undefined, 0]),
       ],
       note: `@mosaik/node brings ${ours} packages of ours (${fixed(packed / 1024, 0)} KiB packed) and ${packages} of others, ${native} of them for this platform alone; ours name ${direct} of them. Idle for ${IDLE_MS / 1_000} s with default timing; the start is the median of ${runs}. Load before the start ${fixed(load, 2)}.`,
     }

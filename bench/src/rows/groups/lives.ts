@@ -50,7 +50,7 @@ export const coldStart: Bench = {
       title: this.title,
       head: ['three processes started at once', 'ms, median', 'least', 'most'],
       rows,
-      goals: [goal('less', 'B6 ÷ etcd, default timing', ratio, [1.2, 0.5, 0.3])],
+      goals: [goal('less', '÷ etcd, default timing', ratio, [1.2, 0.5, 0.3])],
       note: `${runs} runs; from the start of the first process to the acknowledgement of a write. Load before the start ${fixed(load, 2)}.`,
     }
   },
@@ -78,9 +78,9 @@ export const failOver: Bench = {
       rows: [...died.rows, ...others.rows],
       goals: [
         goal('less', 'the slowest trial, default timing', Math.max(...(died.all.get(`${GROUPS}, default timing`) ?? [NaN])), [100], ' ms'),
-        goal('less', 'B7 default ÷ etcd, default', ours / medianOf(others.all, `${ETCD}, 100 / 1000 ms`), [1, 0.4]),
-        goal('less', 'B7 10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(others.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
-        goal('less', 'B7 polite leave', medianOf(others.all, `${GROUPS}, default timing, polite leave`), [undefined, 50], ' ms'),
+        goal('less', 'default ÷ etcd, default', ours / medianOf(others.all, `${ETCD}, 100 / 1000 ms`), [1, 0.4]),
+        goal('less', '10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(others.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
+        goal('less', 'polite leave', medianOf(others.all, `${GROUPS}, default timing, polite leave`), [undefined, 50], ' ms'),
       ],
       note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms: from SIGKILL to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
     }

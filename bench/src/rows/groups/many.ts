@@ -37,10 +37,7 @@ export const manyGroups: Bench = {
       title: this.title,
       head: ['groups', 'writes/s, all together', '÷ one group'],
       rows: COUNTS.map((count, at) => [String(count), short(rates[at] ?? NaN), fixed((rates[at] ?? NaN) / one, 2)]),
-      goals: [
-        goal('more', 'B10 10 groups ÷ one', ten / one, [0.4, 0.8, 1]),
-        goal('more', 'B10 100 groups ÷ one', hundred / one, [0.4, 0.8, 1]),
-      ],
+      goals: [goal('more', '10 groups ÷ one', ten / one, [0.4, 0.8, 1]), goal('more', '100 groups ÷ one', hundred / one, [0.4, 0.8, 1])],
       note: `${runs} runs of ${ms / 2_000} s; ${UNDER_WAY} writes at once in all, each process calling those groups that it leads. Load before the start ${fixed(load, 2)}.`,
     }
   },
