@@ -15,7 +15,8 @@ import { pass, Sim } from './world/sim.ts'
 const TICK_MS = 500
 /** Beside what time itself must do (entries become too old, clocks that leapt are waited for): the reconnecting and syncing. */
 const SETTLE_MS = 60_000
-const FLOW_MS = 30_000
+/** Longer than a producer keeps the place of a consumer that is away. */
+const FLOW_MS = 35_000
 /** So long nothing may change once everything is well. */
 const STABLE_MS = 3_000
 /** Survivors have taken a goodbye out of their catalogs by then. */

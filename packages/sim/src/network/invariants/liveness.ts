@@ -154,6 +154,11 @@ export const partingsEnd: Goal = {
       if (left !== undefined)
         return `consumer ${consumer.id} on ${consumer.life.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
+    // Under `wait` a producer keeps the place of a consumer that is away, also of one that has closed meanwhile.
+    for (const { id, life, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
+      const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
+      if (away !== undefined) return `producer ${id} on ${life.name} still keeps a place for ${sim.nameOf(away.info.peerId)}`
+    }
     return undefined
   },
 }
