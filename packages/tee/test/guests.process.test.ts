@@ -51,10 +51,9 @@ it('guests in other processes take part if they run the expected program, until 
       map: told().some((line) => line.startsWith('mosaik:groups') && !line.includes(group.id)),
     })
     await expect.poll(whereRefused, { timeout: 30_000 * FACTOR }).toEqual({ stream: true, group: true, map: true })
-    terminal.kill()
   }
 
-  // By now the guest's ticket has been renewed more than once.
+  // The strangers stay: a renewal that is fetched from a killed neighbour is late by more than these short tickets allow.
   await guest.next(/^ticket /m)
   await guest.next(/^ticket /m)
   await producer.send(2)

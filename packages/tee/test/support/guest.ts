@@ -18,7 +18,7 @@ if (shows === 'expired-ticket') {
   const claims = { peerId: network.local.id, networkId: network.id, quotedAt: expiresAt - 1000, expiresAt }
   network.discovery.addTicket(createTeeTicket(claims, await tee.provider.quote(reportDataOf(claims))))
 } else if (shows !== 'no-ticket') {
-  const { ticket } = await show(network, tee, '4s')
+  const { ticket } = await show(network, tee, 4_000 * Number(process.env['TIME_FACTOR'] ?? 1))
   void (async () => {
     for await (const { id } of ticket) console.log(`ticket ${id}`)
   })()
