@@ -242,6 +242,17 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
     await open()
   })
 
+  it('a busy node accepts several streams in each turn of its event loop', async () => {
+    const { open } = await connect(kind)
+    let turns = 0
+    const busy = setInterval(() => {
+      turns += 1
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+    })
+    await Promise.all(Array.from({ length: 300 }, open)).finally(() => clearInterval(busy))
+    expect(turns).toBeLessThan(150)
+  })
+
   it('an open beyond the limit waits for its signal, and harms nothing', async () => {
     const { connection, open } = await connect(kind)
     const streams: Stream[] = []

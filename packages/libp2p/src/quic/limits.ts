@@ -37,6 +37,9 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
   maxHandshakes: 1024,
 })
 
+/** Native calls that wait for streams of one peer: the most streams that one turn of the event loop accepts. */
+export const MAX_ACCEPTS = 32
+
 /** Smallest and largest native read. A read that waits holds its size in memory, so idle streams use the smallest. */
 export const MIN_READ_BYTES = 2048
 export const MAX_READ_BYTES: number = 128 * 1024
