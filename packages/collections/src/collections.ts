@@ -5,7 +5,6 @@ import { partsOf } from './definition.ts'
 import type { Definition, DefinitionParts } from './definition.ts'
 import { ReplicaMeters } from './driver/meters.ts'
 import { Replica } from './driver/replica.ts'
-import type { Place } from './handles/collection.ts'
 import type { CollectionKind, CollectionMachine, Command, Reply } from './machines/index.ts'
 import { DEFINITION, TYPES } from './option-names.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
@@ -93,13 +92,11 @@ class NodeCollections implements Collections {
   }
 
   reader<R, W>(definition: Definition<R, W>, options?: OpenOptions): R {
-    const parts = partsOf(definition)
-    return this.#open(definition, parts, 'observer', options, (place) => parts.reader(place))
+    return this.#open(definition, 'reader', options) as R
   }
 
   writer<R, W>(definition: Definition<R, W>, options?: OpenOptions): W {
-    const parts = partsOf(definition)
-    return this.#open(definition, parts, 'normal', options, (place) => parts.writer(place))
+    return this.#open(definition, 'writer', options) as W
   }
 
   describe(): readonly CollectionDescription[] {
@@ -128,14 +125,11 @@ class NodeCollections implements Collections {
     opened.delete(this.#groups)
   }
 
-  #open<Handle>(
-    definition: Definition<unknown, unknown>,
-    parts: Parts,
-    usual: Preference,
-    options: OpenOptions | undefined,
-    make: (place: Place<unknown>) => Handle,
-  ): Handle {
+  #open(definition: Definition<unknown, unknown>, role: 'reader' | 'writer', options: OpenOptions | undefined): unknown {
+    const parts = partsOf(definition)
     const { id, name } = definition
+    const isWriter = role === 'writer'
+    const usual: Preference = isWriter ? 'normal' : 'observer'
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
     const { storage = parts.joining.storage, preference = usual } = check.options('options', options)
     const { logger } = this.#groups.endpoint
@@ -159,7 +153,7 @@ class NodeCollections implements Collections {
         'the collection %s was read after it was closed, and no longer changes; close its network later, or end the loop that reads it (`await using` closes at the end of the block)',
         name,
       )
-    const handle = make({ id, name, replica: shared.replica, release, readAfterClose })
+    const handle = parts[role]({ id, name, replica: shared.replica, isWriter, release, readAfterClose })
     this.#handles.add(handle as Closable)
     return handle
   }

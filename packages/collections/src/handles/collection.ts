@@ -19,6 +19,7 @@ import type { Change, Collection, CollectionConditions, CollectionGroup, Committ
 import { ChangeReader } from './change-reader.ts'
 import { groupView } from './group-view.ts'
 import { handBack } from './hand-back.ts'
+import { adviceFor, watchMissingWrites } from './missing-writes.ts'
 
 const ofWrite = mustAwait('a write to a collection', ['version', 'result'])
 
@@ -28,6 +29,7 @@ export interface Place<State> {
   /** For messages. */
   readonly name: string
   readonly replica: Replica<State>
+  readonly isWriter: boolean
   /** Both are called once. */
   release(): Promise<void>
   readAfterClose(): void
@@ -43,6 +45,16 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   readonly #readers = new Set<ChangeReader>()
   readonly #closing = createClosing()
   #isReadAfterClose = false
+  #hasMissedWrite = false
+
+  static {
+    watchMissingWrites<object>(this.prototype, (handle, method) => {
+      if (!(#place in handle) || handle.#hasMissedWrite) return
+      handle.#hasMissedWrite = true
+      const { name, replica, isWriter } = handle.#place
+      replica.logger.warn('the collection %s has no %s(); %s', name, method, adviceFor(handle, isWriter))
+    })
+  }
 
   constructor(place: Place<State>) {
     this.id = place.id

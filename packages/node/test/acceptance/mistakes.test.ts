@@ -242,6 +242,24 @@ it('a read of something that is closed is reported once', async () => {
   })
 })
 
+it('a write that a handle does not have is answered with those that it has, or with the way to a writer', async () => {
+  await stage('missing writes', async ({ node }) => {
+    const { logger, warnings } = listener()
+    const { collections } = await node({ logger })
+    const Jobs = defineMap('jobs', undefined, { consensus: 'fast' })
+    const [writer, reader] = [collections.writer(Jobs), collections.reader(Jobs)]
+    await writer.insert('a', 1)
+    inspect([writer, await Promise.resolve(reader), JSON.stringify(reader)])
+    expect(warnings).toEqual([])
+    for (const method of ['set', 'delete']) expect(Reflect.get(writer, method)).toBeUndefined()
+    expect([Reflect.get(reader, 'insert'), 'insert' in reader, reader instanceof Object]).toEqual([undefined, false, true])
+    expect(warnings).toEqual([
+      'the collection jobs has no set(); its writes are insert, extend, remove, removeMany, compareExchange, clear',
+      'the collection jobs has no insert(); a reader cannot write, so open it with collections.writer()',
+    ])
+  })
+})
+
 it('close() ends every call that is pending', async () => {
   await stage('pending', async ({ node, pass }) => {
     const [one, two] = [await node(), await node()]

@@ -1,0 +1,21 @@
+/** Writes of the collections, and what JavaScript's own collections call theirs. */
+const WRITES = /^(?:add|clear|compareExchange|delete|extend|insert|pop|push|put|remove|set|shift|swap|truncate|unshift|update|write)/
+
+/**
+ * Calls `report` when a program looks up a write that a handle does not have. Node runs TypeScript without checking types, and "is not a function"
+ * does not say what to do. The handle still lacks the method, so programs that test for it continue to work.
+ */
+export function watchMissingWrites<Handle>(prototype: object, report: (handle: Handle, method: string) => void): void {
+  const get = (target: object, key: string | symbol, handle: Handle): unknown => {
+    if (typeof key === 'string' && WRITES.test(key)) report(handle, key)
+    return Reflect.get(target, key, handle)
+  }
+  Object.setPrototypeOf(prototype, new Proxy({}, { get }))
+}
+
+/** The next step for a program that has called a missing write. A writer's class adds its writes, and nothing else, to the reader's. */
+export function adviceFor(handle: object, isWriter: boolean): string {
+  if (!isWriter) return 'a reader cannot write, so open it with collections.writer()'
+  const writes = Object.getOwnPropertyNames(Object.getPrototypeOf(handle)).filter((name) => name !== 'constructor')
+  return `its writes are ${writes.join(', ')}`
+}
