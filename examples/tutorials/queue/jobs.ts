@@ -9,7 +9,7 @@ export interface Job {
 
 export const Jobs = defineMap<string, Job>('jobs')
 
-/** What all programs of the queue share. A node that was killed is forgotten after 20 s. */
+/** What all programs of the queue share. */
 export function join(): Promise<Network> {
-  return createNetwork('my-queue', { zeroConfig: 'machine', discovery: { announceInterval: '5s', purgeAfter: '20s' } })
+  return createNetwork('my-queue', { zeroConfig: 'machine' })
 }

@@ -26,7 +26,9 @@ async function giveBack(): Promise<void> {
   for await (const nodes of network.discovery.catalog) {
     if (!jobs.isOnline) continue
     for (const [name, job] of jobs) {
-      const isLost = job.state === 'running' && job.worker !== me && !nodes.has(job.worker!)
+      if (job.state !== 'running' || job.worker === me) continue
+      const worker = nodes.get(job.worker!)
+      const isLost = worker === undefined || worker.unreachableSince !== undefined
       if (isLost) await jobs.compareExchange(name, job, { ...job, state: 'waiting' }, { timeout: '1m' })
     }
   }
