@@ -77,10 +77,17 @@ describe('beside a market, the command shows what its processes say of themselve
     const ends = { producers: [{ name: named(leader()) }], consumers: [{ name: 'observer' }] }
     expect(streams.find((stream) => stream['name'] === 'orderbook.fills')).toMatchObject(ends)
     // The leader repeats how many fills there are, and sends those again that somebody asks for.
-    const seen = run('sub', 'orderbook.fills', '--count', '20')
     const { fills } = observer.said('status')
+    const items: { readonly next: number; readonly fills: readonly { readonly number: number }[] }[] = []
+    const enough = new AbortController()
+    const onValue = (item: Value): void => void items.push(item as (typeof items)[number])
+    const seen = typed(['sub', 'orderbook.fills'], { me, network: name, signal: enough.signal, onValue }).catch((error: unknown) => error)
+    const soon = { timeout: 10_000 * factor }
+    await expect.poll(() => items.length, soon).toBeGreaterThan(0)
     await run('pub', 'orderbook.fills.again', '{"from":1}')
-    const items = (await seen) as unknown as readonly { readonly next: number; readonly fills: readonly { readonly number: number }[] }[]
+    await expect.poll(() => items.some((item) => item.fills.at(-1)?.number === fills), soon).toBe(true)
+    enough.abort()
+    expect(await seen).toBe(enough.signal.reason)
     expect(items.at(-1)?.next).toBe(Number(fills) + 1)
     expect(items.flatMap((item) => item.fills).map((fill) => fill.number)).toEqual(Array.from({ length: Number(fills) }, (_, i) => i + 1))
   })
