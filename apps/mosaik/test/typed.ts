@@ -1,6 +1,7 @@
 import { createOutput, parseProgram } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
 import { silentLogger } from '@mosaik/core'
+import type { Logger } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import { program } from '../src/verbs/index.ts'
 
@@ -11,19 +12,20 @@ export interface TypedOptions {
   readonly me: Network
   readonly network: string
   readonly signal?: AbortSignal
+  readonly logger?: Logger
   /** Gets each value as it is printed. */
   readonly onValue?: (value: Value) => void
 }
 
 /** What a verb prints with `--json`. */
-export async function typed(argv: readonly string[], { me, network, signal, onValue }: TypedOptions): Promise<readonly Value[]> {
+export async function typed(argv: readonly string[], { onValue, ...options }: TypedOptions): Promise<readonly Value[]> {
   const values: Value[] = []
   const output = createOutput({ quiet: false, json: true }, (text) => {
     const value = JSON.parse(text) as Value
     values.push(value)
     onValue?.(value)
   })
-  await run([...argv, '--json'], output, { me, network, ...(signal !== undefined && { signal }) })
+  await run([...argv, '--json'], output, options)
   return values
 }
 
@@ -31,10 +33,10 @@ export async function typed(argv: readonly string[], { me, network, signal, onVa
 export async function run(
   argv: readonly string[],
   output: ReturnType<typeof createOutput>,
-  { me, network, signal }: TypedOptions,
+  { me, network, signal, logger = silentLogger }: TypedOptions,
 ): Promise<void> {
   const { line, options } = parseProgram(program, [...argv, '--network-id', network], {}, (command) => command.exitOverride())
   const connect = async (): Promise<{ network: Network; metricsUrl: undefined }> => ({ network: me, metricsUrl: undefined })
-  const run = { options, signal: signal ?? new AbortController().signal, output, logger: silentLogger, connect }
+  const run = { options, signal: signal ?? new AbortController().signal, output, logger, connect }
   await (line as ProgramCommand).main(run)
 }

@@ -1,6 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { format } from 'node:util'
+import { silentLogger } from '@mosaik/core'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -9,6 +11,7 @@ import { fill, openShop, Ticks } from './definitions.ts'
 import { typed } from './typed.ts'
 import type { Value } from './typed.ts'
 
+const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const name = randomId()
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-verbs-'))
 const path = (file: string): string => join(directory, file)
@@ -129,6 +132,21 @@ describe('streams', () => {
     expect(await received).toEqual([{ symbol: 'ETH', n: 1 }, { symbol: 'ETH', n: 3 }]) // prettier-ignore
     expect(await run('ls', 'streams')).toMatchObject([{ name: 'ticks', producers: [{ name: 'ann' }], total: { items: 2 } }])
     await ticks.close()
+  })
+
+  it('are missed aloud when their producer goes, and received again when one comes', async () => {
+    const warnings: string[] = []
+    const logger = { ...silentLogger, warn: (...words: unknown[]) => void warnings.push(format(...words)) }
+    const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), { timeout: 15_000 * factor }).toBe(text)
+    const first = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
+    const received = typed(['sub', 'ticks', '--count', '2'], { me, network: name, logger })
+    await first.send({ symbol: 'ETH', n: 1 })
+    await first.close()
+    await told('no node sends ticks to this node; still waiting, and mosaik ls shows who is there')
+    await using second = nodes[1]!.streams.produce(Ticks, { lagging: 'wait' })
+    await told('a node sends ticks now')
+    await second.send({ symbol: 'ETH', n: 2 })
+    expect(await received).toMatchObject([{ n: 1 }, { n: 2 }])
   })
 
   it('are sent to', async () => {

@@ -6,6 +6,7 @@ import { definitionOf, verbOf } from '../collections/find.ts'
 import { HANDLING } from '../collections/kinds.ts'
 import type { Entry, Handling, Kind } from '../collections/kinds.ts'
 import { openCollection } from '../collections/open.ts'
+import { reportOutages } from '../outages.ts'
 import { similar } from '../similar.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { shown } from '../terminal/text.ts'
@@ -75,6 +76,11 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
       const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
       const handle = await openCollection(seen, definition, run)
+      using _outages = reportOutages(seen.network.discovery.endpoint.clock, run.logger, {
+        isUp: () => handle.isOnline,
+        down: `${shown(name)} has no leader that this node can reach`,
+        up: `${shown(name)} has a leader again`,
+      })
       const open: Open = { run, handle, handling: HANDLING[kind] as Handling<never> as Handling<Collection<unknown>> }
       if (read !== undefined) await importFrom(run, read, open)
       else if (action === 'export') await exportTo(run, open)

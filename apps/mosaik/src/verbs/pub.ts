@@ -3,8 +3,10 @@ import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { sleep } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
+import { reportOutages } from '../outages.ts'
 import { streamOf } from '../streams/find.ts'
 import { createScreen } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
 import { count, plural } from '../terminal/units.ts'
 import { valueOf } from '../values/argument.ts'
 import { visit } from '../visit.ts'
@@ -38,6 +40,11 @@ export const pub: ProgramCommand<PubFlags> = {
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     await using producer = network.streams.produce(stream, { lagging: 'wait' })
     const { clock } = network.discovery.endpoint
+    using _outages = reportOutages(clock, run.logger, {
+      isUp: () => producer.consumers.length > 0,
+      down: `no node receives ${shown(options.name)} from this node`,
+      up: `a node receives ${shown(options.name)} now`,
+    })
     const begun = clock.monotonic()
     let sent = 0
     for await (const item of items.length > 0 ? repeated(items, options.count) : typed(run)) {

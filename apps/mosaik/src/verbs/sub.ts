@@ -2,6 +2,7 @@ import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { sleep } from '@mosaik/core'
 import type { Consumer, Criteria } from '@mosaik/node'
+import { reportOutages } from '../outages.ts'
 import { streamOf } from '../streams/find.ts'
 import { whereFlag } from '../streams/where.ts'
 import type { Where } from '../streams/where.ts'
@@ -20,8 +21,6 @@ interface SubFlags {
   readonly streamVersion?: number
 }
 
-/** Before people are told that nothing comes, ms. */
-const PATIENCE_MS = 3_000
 const RATE_MS = 1_000
 
 export const sub: ProgramCommand<SubFlags> = {
@@ -45,15 +44,12 @@ export const sub: ProgramCommand<SubFlags> = {
     const where = options.where === undefined ? {} : { where: options.where as Criteria<unknown> }
     await using consumer = network.streams.consume(stream, where)
     const { clock } = network.discovery.endpoint
-    const cancel = clock.after(PATIENCE_MS, () => {
-      if (consumer.producers.every(({ state }) => state !== 'connected'))
-        logger.warn('no node sends %s to this node yet', shown(options.name))
+    using _outages = reportOutages(clock, logger, {
+      isUp: () => consumer.producers.some(({ state }) => state === 'connected'),
+      down: `no node sends ${shown(options.name)} to this node`,
+      up: `a node sends ${shown(options.name)} now`,
     })
-    try {
-      await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))
-    } finally {
-      cancel()
-    }
+    await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))
   },
 }
 
