@@ -85,7 +85,7 @@ function checkRevocation([, authority, root]: SnpChain, { crl }: ReadSnpCollater
     return
   }
   checkRevocationList(crl, root, now, refuseSnp)
-  if (crl.serials.has(authority.serial)) refuseSnp('revoked', `${authority.name} (serial number ${authority.serial}) has been revoked`)
+  if (crl.revokes(authority.serial)) refuseSnp('revoked', `${authority.name} (serial number ${authority.serial}) has been revoked`)
 }
 
 /** The certificate must be for this chip and its reported firmware. */

@@ -71,8 +71,10 @@ it("Intel's certificates, as OpenSSL reads them", () => {
 
 it("Intel's revocation list", () => {
   const list = readRevocationList(tdxCollateral('phala-v4-uptodate').pckCrl)
-  expect(list.serials.size).toBe(44)
-  expect([...list.serials].every((serial) => /^[0-9a-f]{38,40}$/.test(serial))).toBe(true)
+  // As OpenSSL prints them: the first, one that begins with a zero, and the last, which DER writes with a zero byte in front.
+  const serials = ['6fc34e5023e728923435d61aa4b83c618166ad35', '071de0778f9e5fc4f2878f30d6b07c9a30e6b30b', 'a17c51722ec1e0c3278fe8bdf052059cbec4e648'] // prettier-ignore
+  expect(serials.filter((serial) => list.revokes(serial))).toEqual(serials)
+  expect(['', '35', ...serials.map((serial) => `5${serial.slice(1)}`)].filter((serial) => list.revokes(serial))).toEqual([])
   expect([list.thisUpdate, list.nextUpdate].map((at) => new Date(at).toISOString())).toEqual([
     '2025-06-19T10:00:35.000Z',
     '2025-07-19T10:00:35.000Z',

@@ -88,9 +88,12 @@ export function numberOf(node: Node | undefined): string {
 
 /** UTCTime or GeneralizedTime as certificates have them, to the second; ms since the epoch. */
 export function timeOf(node: Node | undefined): number {
-  const text = Buffer.from(contentOf(node)).toString('latin1')
+  const text = node?.source.toString('latin1', node.contentStart, node.end) ?? ''
   const century = node?.tag === UTC_TIME ? (text < '50' ? '20' : '19') : node?.tag === GENERALIZED_TIME ? '' : 'none'
-  const time = momentOf(`${century}${text}`.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\dZ)$/, '$1-$2-$3T$4:$5:$6'))
+  const all = century + text
+  const time = momentOf(
+    `${all.slice(0, 4)}-${all.slice(4, 6)}-${all.slice(6, 8)}T${all.slice(8, 10)}:${all.slice(10, 12)}:${all.slice(12)}`,
+  )
   if (time === undefined) throw new Error('not a time')
   return time
 }

@@ -12,8 +12,8 @@ export interface RevocationList {
   readonly issuer: Uint8Array
   readonly thisUpdate: number
   readonly nextUpdate: number
-  /** Hex digits, as in certificates. */
-  readonly serials: ReadonlySet<string>
+  /** Takes hex digits, as certificates have them. */
+  revokes(serial: string): boolean
 }
 
 /** Throws an `Error` for anything but one whole list that says when the next one comes. */
@@ -22,14 +22,19 @@ export function readRevocationList(der: Uint8Array): RevocationList {
   const fields = childrenOf(list)
   const first = fields[0]?.tag === INTEGER ? 1 : 0 // the version may be left out
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
-  const revoked = entries?.tag === SEQUENCE ? childrenOf(entries) : []
+  const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstOf) : []
+  if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number is not an integer')
   return {
     signed: bytesOf(list),
     signature: contentOf(signature).subarray(1), // behind the number of unused bits
     issuer: bytesOf(issuer),
     thisUpdate: timeOf(thisUpdate),
     nextUpdate: timeOf(nextUpdate),
-    serials: new Set(revoked.map((entry) => numberOf(firstOf(entry)))),
+    revokes: (serial) => {
+      // Making text of every number would cost a fifth of a signature check; the last byte rules out nearly all.
+      const last = Number.parseInt(serial.slice(-2) || '0', 16)
+      return serials.some((node) => node.source[node.end - 1] === last && numberOf(node) === serial)
+    },
   }
 }
 

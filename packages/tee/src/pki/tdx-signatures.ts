@@ -30,8 +30,8 @@ export function checkRevocations([machine, authority, root]: MachineChain, colla
   const { pckCrl, rootCrl, tcbInfo, enclaveIdentity } = collateral
   checkRevocationList(rootCrl, root, now, refuseTdx)
   checkRevocationList(pckCrl, authority, now, refuseTdx)
-  const isRevoked = ({ serial }: Certificate): boolean => rootCrl.serials.has(serial)
-  const revoked = pckCrl.serials.has(machine.serial) ? machine : [authority, ...tcbInfo.chain, ...enclaveIdentity.chain].find(isRevoked)
+  const isRevoked = ({ serial }: Certificate): boolean => rootCrl.revokes(serial)
+  const revoked = pckCrl.revokes(machine.serial) ? machine : [authority, ...tcbInfo.chain, ...enclaveIdentity.chain].find(isRevoked)
   if (revoked !== undefined) refuseTdx('revoked', `${revoked.name} (serial number ${revoked.serial}) has been revoked`)
 }
 
