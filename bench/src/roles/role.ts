@@ -5,7 +5,7 @@ import { quantile } from '../stats.ts'
 export type Role = (options: any) => Promise<void>
 
 export const tell = (message: { readonly type: string; readonly [key: string]: unknown }): void => {
-  if (process.connected) process.send?.(message)
+  if (process.connected) process.send?.(message, () => {}) // it fails when the benchmark has just hung up, which ends this process
 }
 
 /** Resolves with the next message of that type from the process that started this one. */
