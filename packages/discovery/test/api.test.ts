@@ -70,6 +70,17 @@ test('a bootstrap address that does not work is reported once, and when it does'
   await world.run(Promise.all([a.discovery.close(), again.close()]))
 })
 
+test('a bootstrap node that has answered may leave without a warning', async () => {
+  await using world = simWorld({ seed: 12 })
+  const b = await simNode(world)
+  const a = await simNode(world, { bootstrap: b.address })
+  await world.run(a.discovery.catalog.until(({ size }) => size === 1))
+  await world.run(b.discovery.close().then(() => b.endpoint.close()))
+  await world.run('60s')
+  expect(a.log.filter((line) => line.includes(b.address))).toEqual([expect.stringMatching(/the node at .* is gone/)])
+  await world.run(a.discovery.close())
+})
+
 test('arguments are checked', async () => {
   await using world = simWorld({ seed: 3 })
   const node = await simNode(world)

@@ -15,6 +15,8 @@ export class Dialler {
   readonly #dialling = new Set<string>()
   /** Bootstrap addresses that were reported not to work. */
   readonly #reported = new Set<string>()
+  /** Bootstrap addresses that have worked. */
+  readonly #proven = new Set<string>()
 
   constructor(node: NodeContext) {
     this.#node = node
@@ -43,10 +45,11 @@ export class Dialler {
   }
 
   async #connect(to: string, signal: AbortSignal): Promise<void> {
-    const { endpoint, log, meters } = this.#node
+    const { config, endpoint, log, meters } = this.#node
     meters.dials.add()
     try {
       const peer = await endpoint.connect(to, { signal })
+      if (config.bootstrap.includes(to)) this.#proven.add(to)
       if (this.#reported.delete(to)) log.info('%s answers now', to)
       this.onReached(to, peer)
     } catch (error) {
@@ -56,7 +59,7 @@ export class Dialler {
     }
   }
 
-  /** Loudly, once, for what the user has configured; whoever waits for others looks there first. */
+  /** Warns once of a bootstrap address that may be a mistake. One that has worked is right: its node has stopped, which nodes may do. */
   #report(to: string, error: unknown): void {
     const { config, log } = this.#node
     const message = error instanceof Error ? error.message : error
@@ -64,6 +67,7 @@ export class Dialler {
     this.#reported.add(to)
     if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
       log.warn('the node at the bootstrap address %s is in another network; start both with the same network name', to)
+    else if (this.#proven.has(to)) log.info('the node at the bootstrap address %s is gone, and will be dialled again: %s', to, message)
     else log.warn('the bootstrap address %s cannot be reached; check it, and that its node runs. It will be tried again. %s', to, message)
   }
 }
