@@ -80,3 +80,10 @@ it("Intel's revocation list", () => {
     '2025-07-19T10:00:35.000Z',
   ])
 })
+
+it('a list that has been read does not change with the buffer that it came from', () => {
+  const bytes = Uint8Array.from(tdxCollateral('phala-v4-uptodate').pckCrl)
+  const list = readRevocationList(bytes)
+  bytes.fill(0)
+  expect(list.revokes('6fc34e5023e728923435d61aa4b83c618166ad35')).toBe(true)
+})

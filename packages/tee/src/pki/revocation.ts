@@ -18,7 +18,7 @@ export interface RevocationList {
 
 /** Throws an `Error` for anything but one whole list that says when the next one comes. */
 export function readRevocationList(der: Uint8Array): RevocationList {
-  const [list, , signature] = childrenOf(readDer(der))
+  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // a copy: the signature is checked once, and serial numbers are read later
   const fields = childrenOf(list)
   const first = fields[0]?.tag === INTEGER ? 1 : 0 // the version may be left out
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
