@@ -29,7 +29,8 @@ async function demo(flags: readonly string[], onPrint: (printed: string, child: 
 }
 
 it('stops a follower, kills the leader, lets a matcher join, and every sum holds', { timeout: 60_000 * FACTOR }, async () => {
-  const { stdout, stderr, code } = await demo(['--json', '--count', '2500', '--rate', '400', '--network-id', 'orderbook-test'])
+  // At this rate the traders could be done long before the kill, as they can on a busy machine at any rate.
+  const { stdout, stderr, code } = await demo(['--json', '--count', '2500', '--rate', '100000', '--network-id', 'orderbook-test'])
   expect(code, stderr).toBe(0)
   const lines = stdout.trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>) // prettier-ignore
   const summary = lines.find(({ event }) => event === 'summary')

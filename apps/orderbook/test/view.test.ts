@@ -10,7 +10,7 @@ function child(name: string, said: Readonly<Record<string, Fields>>, state: Chil
   const never = (): never => {
     throw new Error('a view does nothing to a process')
   }
-  return { name, pid: 1, state, said: (event) => said[event] ?? {}, kill: never, pause: never, resume: never, leave: never }
+  return { name, pid: 1, state, said: (event) => said[event] ?? {}, kill: never, pause: never, resume: never, release: never, leave: never }
 }
 
 /** The market after so many fills. */

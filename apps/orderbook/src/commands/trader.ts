@@ -1,3 +1,4 @@
+import { finished } from 'node:stream/promises'
 import { Option, wholeNumber } from '@mosaik/cli'
 import type { Output, ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/core'
@@ -5,7 +6,7 @@ import { checkName } from '../market/check-instruction.ts'
 import type { Instruction } from '../market/types.ts'
 import type { BadLineError } from '../orders/read-orders.ts'
 import type { Source } from '../roles/read-ahead.ts'
-import { checkFile, fromFile, generated } from '../roles/source.ts'
+import { checkFile, fromFile, generated, heldAfter } from '../roles/source.ts'
 import { runTrader } from '../roles/trader.ts'
 import { pairsFlag } from './pairs.ts'
 import { tell } from './tell.ts'
@@ -16,6 +17,7 @@ interface TraderFlags {
   readonly pairs: readonly string[]
   readonly count: number
   readonly rate?: number
+  readonly holdAfter?: number
   readonly orders?: string
   readonly bad: 'skip' | 'fail'
 }
@@ -29,6 +31,9 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     pairsFlag('of what is generated'),
     new Option('--count <number>', 'how many instructions are generated').argParser(wholeNumber(0)).default(1_000),
     new Option('--rate <number>', 'instructions per second; as fast as they are taken when absent').argParser(wholeNumber(1)),
+    new Option('--hold-after <number>', 'generate so many instructions, and the others when standard input ends')
+      .argParser(wholeNumber(0))
+      .conflicts('orders'),
     new Option('--orders <file>', 'send what this file has, CSV or JSON lines, in place of generated orders'),
     new Option('--bad <what>', 'on a line that is not an order: stop, or skip it').choices(['skip', 'fail']).default('fail'),
   ],
@@ -56,12 +61,20 @@ function checkGenerated({ name, pairs }: TraderFlags): void {
   }
 }
 
-function sourceOf({ orders, bad, name, seed, pairs, count }: TraderFlags, output: Output): Source<Instruction> {
-  if (orders === undefined) return () => generated(name, seed, pairs, count)
+function sourceOf({ orders, bad, name, seed, pairs, count, holdAfter = count }: TraderFlags, output: Output): Source<Instruction> {
+  if (orders === undefined) return (signal) => heldAfter(generated(name, seed, pairs, count), holdAfter, () => endOfInput(signal))
   if (bad === 'fail') return (signal) => fromFile(orders, { signal })
   const onSkip = ({ message, line }: BadLineError): void => {
     output.say(`skipped  ${message}`)
     output.event('skipped', { line, message })
   }
   return (signal) => fromFile(orders, { onBad: 'skip', onSkip, signal })
+}
+
+async function endOfInput(signal: AbortSignal): Promise<void> {
+  try {
+    await finished(process.stdin.resume(), { signal, writable: false })
+  } finally {
+    process.stdin.pause() // or it keeps the process alive
+  }
 }

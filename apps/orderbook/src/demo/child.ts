@@ -21,6 +21,8 @@ export interface Child {
   /** It stands still, and goes on. */
   pause(): void
   resume(): void
+  /** Ends its standard input, which a trader with `--hold-after` waits for. */
+  release(): void
   /** Waits until it has ended, asked to or by itself. */
   leave(): Promise<void>
 }
@@ -37,7 +39,7 @@ export function startChild(name: string, command: readonly string[], onChange: (
   const child = spawn(process.execPath, [...process.execArgv, ...command, '--json'], {
     detached: true,
     env: { ...process.env, NODE_COMPILE_CACHE: CACHE },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: ['pipe', 'pipe', 'pipe'],
   })
   const said = new Map<string, Fields>()
   let state: ChildState = 'running'
@@ -77,6 +79,7 @@ export function startChild(name: string, command: readonly string[], onChange: (
       state = 'running'
       child.kill('SIGCONT')
     },
+    release: () => void child.stdin.destroy(),
     leave: async () => {
       isAsked = true
       await end(child, 'SIGTERM')

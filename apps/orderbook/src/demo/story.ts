@@ -23,13 +23,15 @@ export interface Result {
 }
 
 const STANDSTILL_MS = 1_000
+/** Traders send this share of their instructions before another matcher leads, at most: on a busy machine they would be done before the kill. */
+const EARLY_SHARE = 0.7
 
 /** Three matchers, two traders and an observer; a follower stands still, the leader is killed, another matcher joins; then everything is added up. */
 export async function play(stage: Stage, { count, rate, seed }: StoryOptions): Promise<Result> {
   stage.say(`bootstrap listens at ${await stage.bootstrap()}`)
   for (const i of [1, 2, 3]) stage.start(`matcher-${i}`, 'matcher', '--check')
   const observer = stage.start('observer', 'observer')
-  const flags = ['--count', String(count), '--rate', String(rate), '--seed', seed]
+  const flags = ['--count', String(count), '--rate', String(rate), '--seed', seed, '--hold-after', String(Math.ceil(count * EARLY_SHARE))]
   const traders = ['ann', 'bob'].map((name) => stage.start(`trader ${name}`, 'trader', '--name', name, ...flags))
   const isReady = (): boolean =>
     stage.leader !== undefined &&
@@ -43,10 +45,10 @@ export async function play(stage: Stage, { count, rate, seed }: StoryOptions): P
   await reach(0.1)
   await standStill(stage)
   await reach(0.3)
-  const hasAll = (): boolean => traders.every(({ said }) => number(said('totals'), 'acknowledged') > 0)
-  const failover = await killLeader(stage, observer, hasAll)
+  const failover = await killLeader(stage, observer, traders, all)
   await join(stage, taken)
 
+  const hasAll = (): boolean => traders.every(({ said }) => number(said('totals'), 'acknowledged') > 0)
   await stage.until('all instructions to be acknowledged', hasAll)
   const throughput = Math.round(all / Math.max(...traders.map(({ said }) => number(said('totals'), 'seconds'))))
   stage.say(`all ${all} instructions are acknowledged`)
@@ -62,7 +64,7 @@ async function leaderOf(stage: Stage): Promise<Child> {
   return leader as unknown as Child
 }
 
-async function killLeader(stage: Stage, observer: Child, isOver: () => boolean): Promise<Result['failover']> {
+async function killLeader(stage: Stage, observer: Child, traders: readonly Child[], all: number): Promise<Result['failover']> {
   const leader = await leaderOf(stage)
   const seen = (): number => number(observer.said('status'), 'fills')
   const term = number(leader.said('status'), 'term')
@@ -73,8 +75,10 @@ async function killLeader(stage: Stage, observer: Child, isOver: () => boolean):
   await stage.until('another leader', isLed)
   const led = Math.round(performance.now() - killedAt)
   const before = seen()
-  await stage.until('the next fills', () => seen() > before || isOver())
-  if (seen() === before) throw new Error('the leader was killed too late: give a higher --count')
+  for (const trader of traders) trader.release()
+  const isLast = ({ said }: Child): boolean => number(said('state'), 'instructions') === all && number(said('state'), 'fills') === before
+  await stage.until('the next fills', () => seen() > before || stage.matchers.some(isLast))
+  if (seen() === before) throw new Error('nothing was filled after the leader was killed: give a higher --count')
   const fills = Math.round(performance.now() - killedAt)
   stage.say(`another matcher leads after ${led} ms, the next fills are seen after ${fills} ms`)
   return { leader: led, fills }

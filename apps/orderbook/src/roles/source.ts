@@ -14,6 +14,15 @@ export async function* generated(trader: string, seed: string, pairs: readonly s
   }
 }
 
+/** Passes on so many, and the others when `goOn` has resolved. */
+export async function* heldAfter<T>(source: AsyncIterable<T>, count: number, goOn: () => Promise<unknown>): AsyncGenerator<T> {
+  let passed = 0
+  for await (const item of source) {
+    if (passed++ === count) await goOn()
+    yield item
+  }
+}
+
 /** Those of a file, of whatever traders it names. */
 export async function* fromFile(file: string, options: ReadOptions): AsyncGenerator<Instruction> {
   for await (const { instruction } of readOrders(file, options)) yield instruction
