@@ -9,7 +9,6 @@ import { keyOf } from '../logic/statement.ts'
 import type { NodeContext } from './context.ts'
 import { Dialler } from './dialler.ts'
 import { follow } from './follow.ts'
-import type { Syncer } from './syncer.ts'
 
 /** Addresses taken from one find. */
 const MAX_HINTS = 8
@@ -31,10 +30,11 @@ const FAILURES = { burst: 16, everyMs: 1000 }
 
 /** Keeps this node connected: dials what it is told, the neighbours it should have, and what it lost when it is lonely. */
 export class Connector {
+  /** Called with a peer that this node has dialled. */
+  onDialled: (peer: PeerId) => void = () => {}
   /** Called with a peer that this node has dialled in vain. */
   onUndialable: (peer: PeerId) => void = () => {}
   readonly #node: NodeContext
-  readonly #syncer: Syncer
   readonly #neighbours: () => ReadonlySet<PeerId>
   readonly #dialler: Dialler
   readonly #book: AddressBook
@@ -50,9 +50,8 @@ export class Connector {
   /** Cancels the timer for the next time at which neighbours are chosen anew. */
   #retry: () => void = () => {}
 
-  constructor(node: NodeContext, syncer: Syncer, neighbours: () => ReadonlySet<PeerId>) {
+  constructor(node: NodeContext, neighbours: () => ReadonlySet<PeerId>) {
     this.#node = node
-    this.#syncer = syncer
     this.#neighbours = neighbours
     this.#book = new AddressBook(node.config.bootstrap)
     this.#selfKey = keyOf(node.endpoint.id)
@@ -221,7 +220,7 @@ export class Connector {
   #reached(to: string, peer: PeerId): void {
     if (to !== peer) this.#book.answered(to, peer)
     this.#failed.delete(peer)
-    this.#node.scope.spawn(() => this.#syncer.trySync(peer))
+    this.onDialled(peer)
   }
 
   #avoid(peer: PeerId): void {

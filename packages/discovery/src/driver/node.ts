@@ -51,7 +51,7 @@ export class DiscoveryNode {
     })
     const puller = new Puller(node, this.#syncer)
     const reconciler = new Reconciler(node, this.#syncer, neighbours)
-    this.connector = new Connector(node, this.#syncer, neighbours)
+    this.connector = new Connector(node, neighbours)
     this.pinger = new Pinger(node)
     this.#announcer = new Announcer(node) // refuses a second discovery, before anything else joins a topic
     this.#lookout = new Lookout(node, neighbours)
@@ -104,11 +104,15 @@ export class DiscoveryNode {
     keeper.onLost = (entry) => connector.lostSight(entry.peerId, entry.addresses)
     keeper.onChange = (change) => {
       if (change.type !== 'updated') connector.changed() // most changes are renewals, and a plan looks at everyone
-      if (change.type === 'discovered') pinger.discovered(change.entry.peerId)
+      if (change.type === 'discovered') {
+        pinger.discovered(change.entry.peerId)
+        reconciler.discovered()
+      }
       if (change.type !== 'departed') return
       pinger.departed(change.peerId)
       lookout.departed(change.peerId)
     }
+    connector.onDialled = (peer) => reconciler.dialled(peer)
     connector.onUndialable = (peer) => lookout.undialable(peer)
     this.intake.onTaken = (head, isNews) => {
       puller.arrived(head)

@@ -1,5 +1,6 @@
 import { backoff, sleep } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
+import { Rush } from '../logic/rush.ts'
 import { CalmCounter, sample } from '../logic/schedule.ts'
 import type { NodeContext } from './context.ts'
 import type { Syncer } from './syncer.ts'
@@ -12,6 +13,8 @@ const GREET_MS = 100
 const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
+/** Comparisons that wait for the end of a rush. Further ones are left out: those that wait bring the same. */
+const MAX_PUT_OFF = 8
 const SETTLING_IN = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
 const SETTLING_ROUNDS = 5
 /** What is announced at the same moment has time to arrive before catalogs are compared, so that they are equal. */
@@ -20,6 +23,7 @@ const SETTLE_MS = 500
 /**
  * Decides with whom catalogs are compared: new neighbours, one neighbour at random now and then (after news at every
  * announce interval), and two more after a comparison brought news of others. Never everyone: what everyone must know travels by announcements.
+ * In a rush they are put off, and then made one after the other.
  */
 export class Reconciler {
   readonly #node: NodeContext
@@ -28,6 +32,9 @@ export class Reconciler {
   /** When catalogs were last compared with a peer, by either side; monotonic. */
   readonly #compared = new Map<PeerId, number>()
   readonly #calm = new CalmCounter()
+  readonly #rush = new Rush()
+  /** Undefined unless there is a rush, or comparisons that it has put off. */
+  #putOff: Set<PeerId> | undefined
   #greetings = 0
   /** Which settling-in is the latest one. */
   #round = 0
@@ -42,6 +49,20 @@ export class Reconciler {
   /** Somebody came, left or said something new; a renewal is no news. */
   news(): void {
     this.#calm.news()
+  }
+
+  discovered(): void {
+    const { endpoint, scope } = this.#node
+    if (!this.#rush.arrival(endpoint.clock.monotonic()) || this.#putOff !== undefined) return
+    const putOff = (this.#putOff = new Set())
+    scope.spawn((signal) => this.#afterRush(putOff, signal))
+  }
+
+  /** This node has dialled a peer. A stranger may lead to a network of which nothing is known here. */
+  dialled(peer: PeerId): void {
+    const { keeper, scope } = this.#node
+    if (this.#putOff !== undefined && keeper.store.entryOf(peer) !== undefined) this.#compareWith(peer)
+    else scope.spawn(() => this.#syncer.trySync(peer))
   }
 
   tick(): void {
@@ -101,7 +122,28 @@ export class Reconciler {
   }
 
   #compareWith(peer: PeerId): void {
-    if (!this.#syncer.isSyncing(peer)) this.#node.scope.spawn(() => this.#syncer.trySync(peer))
+    if (this.#syncer.isSyncing(peer)) return
+    if (this.#putOff === undefined) this.#node.scope.spawn(() => this.#syncer.trySync(peer))
+    else if (this.#putOff.size < MAX_PUT_OFF) this.#putOff.add(peer)
+  }
+
+  /** At least one comparison: gossip loses words while its connections are being made. */
+  async #afterRush(putOff: Set<PeerId>, signal: AbortSignal): Promise<void> {
+    const { connections } = this.#node.endpoint
+    await this.#ebb(signal)
+    if (putOff.size === 0) this.#compareWithSome(1)
+    for (const peer of putOff) {
+      if (connections.value.has(peer)) await this.#syncer.trySync(peer)
+      putOff.delete(peer)
+      await this.#ebb(signal)
+    }
+    this.#putOff = undefined
+  }
+
+  async #ebb(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#node.endpoint
+    const left = (): number => this.#rush.left(clock.monotonic())
+    while (left() > 0) await sleep(clock, Math.ceil(left()), { signal })
   }
 
   #after(ms: number, task: () => void): void {

@@ -1,0 +1,27 @@
+/** So many peers, each discovered less than `EBB_MS` after the one before, are a rush. */
+const CROWD = 32
+const EBB_MS = 500
+/** One that lasts longer is how things are. */
+const LONGEST_MS = 15_000
+
+/** Tells when many peers are arriving at once. No two catalogs are equal then, so each comparison lists a whole one, and moves what is under way already. */
+export class Rush {
+  #count = 0
+  #begunAt = 0
+  #lastAt = Number.NEGATIVE_INFINITY
+
+  /** A peer was discovered. True: with this one it is a rush. */
+  arrival(now: number): boolean {
+    if (now - this.#lastAt >= EBB_MS) {
+      this.#count = 0
+      this.#begunAt = now
+    }
+    this.#lastAt = now
+    return ++this.#count === CROWD
+  }
+
+  /** For how long it lasts if nobody else arrives, ms. 0: there is none. */
+  left(now: number): number {
+    return this.#count < CROWD ? 0 : Math.max(0, Math.min(this.#lastAt + EBB_MS, this.#begunAt + LONGEST_MS) - now)
+  }
+}
