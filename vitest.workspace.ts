@@ -12,6 +12,7 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions } },
   test: {
+    globalSetup: ['tools/test/bundle.ts'],
     projects: [
       {
         extends: true,
@@ -28,6 +29,7 @@ export default defineConfig({
       TIME_FACTOR: String(factor),
       // Tests start hundreds of processes, and half of what a start costs is the compiling of the same modules.
       NODE_COMPILE_CACHE: fileURLToPath(new URL('node_modules/.cache/compiled', import.meta.url)),
+      NODE_OPTIONS: '--conditions=@mosaik/bundled',
       // Whatever a test or a program asks for: nothing is looked for beyond this machine.
       MOSAIK_ZERO_CONFIG: 'machine',
     },

@@ -58,7 +58,8 @@ describe.each(packages)('%s', (folder) => {
     for (const [door, target] of Object.entries(about.exports ?? {})) {
       if (typeof target === 'string') continue
       const source = target['@mosaik/source'] ?? ''
-      expect(Object.keys(target), door).toEqual(['@mosaik/source', 'types', 'default'])
+      const bundled = folder === 'packages/libp2p' ? ['@mosaik/bundled'] : []
+      expect(Object.keys(target), door).toEqual([...bundled, '@mosaik/source', 'types', 'default'])
       expect(existsSync(join(root, folder, source)), `${door}: ${source}`).toBe(true)
       const built = source.replace('./src/', './dist/').replace(/\.ts$/, '')
       expect(target).toMatchObject({ types: `${built}.d.ts`, default: `${built}.js` })

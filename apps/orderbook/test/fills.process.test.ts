@@ -21,7 +21,7 @@ afterEach(async () => {
 
 /** A stage, and every fill that the process named `observer` tells. */
 function watchedStage(): { readonly stage: Stage; readonly fills: readonly Fill[] } {
-  vi.stubEnv('NODE_OPTIONS', '--conditions=@mosaik/source')
+  vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
   const fills: Fill[] = []
   let last: Fields = {}
   const show = (children: readonly Child[]): void => {

@@ -31,7 +31,7 @@ it.each(['SIGTERM', 'SIGKILL'])(
   'what is stored is there again after all matchers have ended by %s',
   { timeout: 2 * WITHIN },
   async (signal) => {
-    vi.stubEnv('NODE_OPTIONS', '--conditions=@mosaik/source')
+    vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
     room = await mkdtemp(join(tmpdir(), 'orderbook-'))
     const first = await market(600)
     expect(first.totals).toMatchObject({ sent: 600, takenBefore: 0 })

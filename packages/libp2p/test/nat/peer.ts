@@ -1,7 +1,7 @@
 // An endpoint on a host of the lab. Started by peers.ts, tells its parent what it logs and where it can be reached, and connects when told to.
 import { setTimeout as delay } from 'node:timers/promises'
 import { format } from 'node:util'
-import { createEndpoint } from '../../src/index.ts'
+import { createEndpoint } from '@mosaik/libp2p'
 
 const line = (...args: unknown[]): void => {
   process.send?.({ line: format(...args.map((arg) => (arg instanceof Error ? arg.message : arg))) })

@@ -1,6 +1,6 @@
 // A peer in a process of its own. Run by peer.process.test.ts; obeys messages of its parent.
 import { silentLogger } from '@mosaik/core'
-import { createEndpoint } from '../../src/index.ts'
+import { createEndpoint } from '@mosaik/libp2p'
 
 const transport = process.argv[2] === 'tcp' ? 'tcp/0' : 'udp/0/quic-v1'
 const endpoint = await createEndpoint('process-test', { listen: [`/ip4/127.0.0.1/${transport}`], logger: silentLogger })

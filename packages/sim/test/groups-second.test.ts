@@ -1,3 +1,0 @@
-import { campaign } from './campaign.ts'
-
-campaign('groups', 76, 150)
