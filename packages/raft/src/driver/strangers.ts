@@ -16,6 +16,7 @@ export class Strangers {
 
   /** Those who have renewed their entries meanwhile; undefined when they are the same as the last time. */
   look(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
+    if (unbonded.length === 0 && this.#seen.size === 0) return undefined
     const present = new Map(unbonded.map((entry) => [entry.peerId, entry]))
     for (const peerId of this.#seen.keys()) if (!present.has(peerId)) this.#seen.delete(peerId)
     for (const entry of unbonded) if (!this.#seen.has(entry.peerId)) this.#seen.set(entry.peerId, { since: now, entry })

@@ -31,3 +31,11 @@ it('a node that is gone is not taken for one that cannot be reached', async () =
   await world.run(world.pass(400_000))
   expect(world.nodes.flatMap(({ told }) => told.filter(({ type }) => type === 'apart'))).toEqual([])
 })
+
+it('nor is one that has left the group and stays in the network', async () => {
+  await using world = new GroupWorld('left')
+  const nodes = await world.voters(3)
+  await world.run(nodes[2]!.group.close())
+  await world.run(world.pass(400_000))
+  expect(world.nodes.flatMap(({ told }) => told.filter(({ type }) => type === 'apart'))).toEqual([])
+})

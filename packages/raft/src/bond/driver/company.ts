@@ -1,3 +1,4 @@
+import type { GroupId, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { Party } from './party.ts'
@@ -5,6 +6,8 @@ import type { Party } from './party.ts'
 /** What this node knows of the network: since when it has company, and who of it is in a group. */
 export class Company {
   readonly #context: BondContext
+  /** Who says to be in which group. Every leader asks again and again, which must not cost the whole catalog. */
+  readonly #present = new Map<GroupId, Set<PeerId>>()
   /** When this node began, or met its first peer: what it knows before that says little of the network. */
   #since: number
   #isAlone: boolean
@@ -13,23 +16,42 @@ export class Company {
     this.#context = context
     this.#since = context.clock.monotonic()
     this.#isAlone = context.discovery.catalog.value.size === 0
+    for (const entry of context.discovery.catalog.value) this.#add(entry)
   }
 
-  /** The catalog has changed. */
-  look(): void {
+  /** A peer's entry is new, changed or gone. */
+  onEntry(entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
+    if (before !== undefined) this.#remove(before)
+    if (entry !== undefined) this.#add(entry)
+    this.#look()
+  }
+
+  #look(): void {
     if (!this.#isAlone || this.#context.discovery.catalog.value.size === 0) return
     this.#isAlone = false
     this.#since = this.#context.clock.monotonic()
   }
 
   hasMetAll(party: Party, ms: number): boolean {
-    this.look()
+    this.#look()
     if (this.#context.clock.monotonic() - this.#since < ms) return false
     return this.unbonded(party).length === 0
   }
 
   unbonded({ groupId, bonds }: Party): PeerEntry[] {
-    const bonded = new Set(bonds.value.map(({ peerId }) => peerId))
-    return [...this.#context.discovery.catalog.value].filter(({ peerId, groups }) => groups.has(groupId) && !bonded.has(peerId))
+    const unbonded = new Set(this.#present.get(groupId))
+    for (const { peerId } of bonds.value) unbonded.delete(peerId)
+    return [...unbonded].flatMap((peerId) => this.#context.discovery.catalog.value.get(peerId) ?? [])
+  }
+
+  #add({ peerId, groups }: PeerEntry): void {
+    for (const groupId of groups) this.#present.set(groupId, (this.#present.get(groupId) ?? new Set<PeerId>()).add(peerId))
+  }
+
+  #remove({ peerId, groups }: PeerEntry): void {
+    for (const groupId of groups) {
+      const peers = this.#present.get(groupId)
+      if (peers?.delete(peerId) === true && peers.size === 0) this.#present.delete(groupId)
+    }
   }
 }

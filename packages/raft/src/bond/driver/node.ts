@@ -115,7 +115,7 @@ export class BondNode implements PairHost, PeerFollower {
 
   onEntry(peerId: PeerId, entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
     if (entry !== undefined && before !== undefined && isSameOffer(before, entry)) return
-    this.company.look()
+    this.company.onEntry(entry, before)
     for (const { party } of [...this.#parties.values()]) {
       const isNamed = entry?.groups.has(party.groupId) === true || party.configured.has(peerId)
       if (entry !== undefined) this.#misfits.look(party, entry, (group) => this.#parties.has(group as GroupId))
