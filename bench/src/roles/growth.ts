@@ -12,6 +12,8 @@ export interface Grown {
   /** Until then, for each node: what catalog syncs have sent, and CPU time. */
   readonly bytes: number
   readonly cpuMs: number
+  /** Bytes of all entries. */
+  readonly catalog: number
   /** Heap for each node. */
   readonly heap: number
   /** Share of a core for each node when nothing happens. */
@@ -30,12 +32,13 @@ export async function run({ nodes }: { nodes: number }): Promise<void> {
   const fullMs = world.now
   const cpuMs = ((cpuSeconds() - begun) * 1_000) / nodes
   const bytes = all.reduce((sum, node) => sum + syncBytes(node), 0) / nodes
+  const catalog = all.reduce((sum, { discovery }) => sum + discovery.exportMe().length, 0)
   await world.run('60s') // what a start leaves to do
   const heap = (heapNow() - empty) / nodes
   const rested = cpuSeconds()
   await world.run(IDLE_NODE_MS / nodes)
   const idle = (cpuSeconds() - rested) / (IDLE_NODE_MS / 1_000)
-  tell({ type: 'grown', fullMs, bytes, cpuMs, heap, idle } satisfies Grown & { type: string })
+  tell({ type: 'grown', fullMs, bytes, catalog, cpuMs, heap, idle } satisfies Grown & { type: string })
 }
 
 function heapNow(): number {

@@ -17,6 +17,8 @@ export interface Used {
   readonly rss: number
   /** Sent by catalog syncs. */
   readonly bytes: number
+  /** Bytes of their own entries. */
+  readonly entries: number
 }
 
 /** Some nodes of a network that spans several machines. They start at once. */
@@ -32,6 +34,7 @@ export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<voi
     cpu,
     rss: process.memoryUsage.rss(),
     bytes: networks.reduce((sum, node) => sum + syncBytes(node), 0),
+    entries: networks.reduce((sum, { discovery }) => sum + discovery.exportMe().length, 0),
   })
   tell({ type: 'full', ...used(cpuSeconds()) })
   for (;;) {

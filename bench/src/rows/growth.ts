@@ -25,8 +25,9 @@ export const growth: Bench = {
     const rows: string[][] = []
     const add = async (name: string, measure: () => Promise<Grown>): Promise<void> => {
       try {
-        const { fullMs, bytes, cpuMs, heap, idle } = await measure()
-        rows.push([name, fixed(fullMs, 0), fixed(bytes / 1024, 1), fixed(cpuMs, 0), fixed(heap / 2 ** 20, 2), fixed(idle * 100, 3)])
+        const { fullMs, bytes, catalog, cpuMs, heap, idle } = await measure()
+        const syncs = [fixed(bytes / 1024, 1), fixed(bytes / catalog, 2)]
+        rows.push([name, fixed(fullMs, 0), ...syncs, fixed(cpuMs, 0), fixed(heap / 2 ** 20, 2), fixed(idle * 100, 4)])
         progress(`  ${rows.at(-1)?.join('  ')}`)
       } catch (error) {
         failed(error)
@@ -38,7 +39,15 @@ export const growth: Bench = {
     else progress('  network namespaces need root on Linux: that row is left out')
     return {
       title: this.title,
-      head: ['nodes, started at once', 'full catalogs, ms', 'KiB of syncs', 'CPU until then, ms', 'memory, MiB', 'idle, % of a core'],
+      head: [
+        'nodes, started at once',
+        'full catalogs, ms',
+        'KiB of syncs',
+        '÷ size of a catalog',
+        'CPU until then, ms',
+        'memory, MiB',
+        'idle, % of a core',
+      ],
       rows,
       note: 'Each column but the first two is for one node. Simulated rows count virtual time, the JavaScript heap, and no transport; nodes of one process check a signature once for all.',
     }
@@ -75,7 +84,14 @@ async function real(): Promise<Grown> {
     }),
   )
   const each = (all: readonly Used[], what: keyof Used): number => all.reduce((sum, used) => sum + used[what], 0) / total
-  return { fullMs, bytes: each(full, 'bytes'), cpuMs: each(full, 'cpu') * 1_000, heap: each(idled, 'rss'), idle: each(idled, 'cpu') }
+  return {
+    fullMs,
+    bytes: each(full, 'bytes'),
+    catalog: each(full, 'entries') * total,
+    cpuMs: each(full, 'cpu') * 1_000,
+    heap: each(idled, 'rss'),
+    idle: each(idled, 'cpu'),
+  }
 }
 
 async function next<T>(child: ChildProcess, type: string, signal: AbortSignal): Promise<T> {

@@ -21,7 +21,9 @@ const cpuOf = ({ cpu }: Sample): number => cpu
 
 export const allKinds: Bench = {
   title: 'Collections: the six kinds',
-  async run(settings) {
+  async run(given) {
+    // Snapshots and full collections of garbage come about once a second: a shorter run has one, or none.
+    const settings = { ...given, ms: 2 * given.ms }
     const load = loadavg()[0] ?? NaN
     const results = await together(this.title, settings)
     const share = (store: StoreName): number => results.ratio([store, SINGLE.name], [RAW, SINGLE.name], rateOf)
