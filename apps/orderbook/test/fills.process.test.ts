@@ -52,7 +52,8 @@ it('processes make the fills of the simple engine when the leader is killed and 
     stage.leader !== undefined && status('voters').every((count) => count === 3) && observer.said('status')['leader'] !== undefined
   await stage.until('3 voters with a leader', isReady)
 
-  const trader = stage.start('trader', 'trader', '--name', 'ann', '--seed', SEED, '--count', String(COUNT), '--rate', String(RATE))
+  const flow = ['--seed', SEED, '--count', String(COUNT), '--rate', String(RATE), '--hold-after', String(0.8 * COUNT)]
+  const trader = stage.start('trader', 'trader', '--name', 'ann', ...flow)
   const reach = (share: number): Promise<number> =>
     stage.until(`${share * COUNT} instructions`, () => stage.leader !== undefined && Math.max(...status('instructions')) >= share * COUNT)
   await reach(0.1)
@@ -63,6 +64,7 @@ it('processes make the fills of the simple engine when the leader is killed and 
   await reach(0.4)
   await (stage.leader as Child).kill()
   expect(trader.said('totals'), 'it was killed while orders came in').toEqual({})
+  trader.release()
 
   await stage.until('all fills', () => fills.length >= expected.length && number(trader.said('totals'), 'acknowledged') === COUNT)
   await sameState(stage, COUNT)

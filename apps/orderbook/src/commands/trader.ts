@@ -31,7 +31,7 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     pairsFlag('of what is generated'),
     new Option('--count <number>', 'how many instructions are generated').argParser(wholeNumber(0)).default(1_000),
     new Option('--rate <number>', 'instructions per second; as fast as they are taken when absent').argParser(wholeNumber(1)),
-    new Option('--hold-after <number>', 'generate so many instructions, and the others when standard input ends')
+    new Option('--hold-after <number>', 'pause after this number of generated instructions until standard input ends')
       .argParser(wholeNumber(0))
       .conflicts('orders'),
     new Option('--orders <file>', 'send what this file has, CSV or JSON lines, in place of generated orders'),

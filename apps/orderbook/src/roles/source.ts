@@ -14,7 +14,7 @@ export async function* generated(trader: string, seed: string, pairs: readonly s
   }
 }
 
-/** Passes on so many, and the others when `goOn` has resolved. */
+/** Passes on the first `count` items, and the rest when `goOn` has resolved. */
 export async function* heldAfter<T>(source: AsyncIterable<T>, count: number, goOn: () => Promise<unknown>): AsyncGenerator<T> {
   let passed = 0
   for await (const item of source) {
