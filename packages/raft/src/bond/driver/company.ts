@@ -6,7 +6,7 @@ import type { Party } from './party.ts'
 /** What this node knows of the network: since when it has company, and who of it is in a group. */
 export class Company {
   readonly #context: BondContext
-  /** Who says to be in which group. Every leader asks again and again, which must not cost the whole catalog. */
+  /** Peers by the groups that their entries name: each leader asks every few seconds, and must not scan the catalog for it. */
   readonly #present = new Map<GroupId, Set<PeerId>>()
   /** When this node began, or met its first peer: what it knows before that says little of the network. */
   #since: number
