@@ -144,9 +144,13 @@ export function onReadAnswer(s: State, m: ReadAnswer): void {
   for (const id of ids) reads.positioned.push({ id, index: m.index })
 }
 
-/** On a tick: an answer that does not come is asked for again. */
+/**
+ * On a tick: an answer that does not come is asked for again, and a round is counted again. The voters may have changed so that those who have confirmed it are
+ * a majority now, and none of them confirms it twice.
+ */
 export function retryReads(s: State): void {
   const { reads } = s
+  settleRound(s)
   if (reads.asked === undefined || s.now < reads.asked.until) return
   reads.waiting.push(...reads.asked.ids)
   reads.asked = undefined

@@ -113,3 +113,18 @@ describe('a leader that leaves alone', () => {
     expect(cluster.node('b').core.state).toMatchObject({ lineage: { id: LINEAGE }, leader: 'A' })
   })
 })
+
+it('a strong read is answered when a learner that has confirmed it becomes the voter that makes a majority', () => {
+  const timing = { newcomerDelay: 600 }
+  const cluster = existing('ab', { timing })
+  const leader = cluster.node('a')
+  const isAnswered = (): boolean => leader.events.some(({ type }) => type === 'read-ready')
+  cluster.add('c', { timing })
+  cluster.tick(200)
+  cluster.crash('b')
+  cluster.step(leader, { type: 'read', id: 1 })
+  cluster.tick(200)
+  expect([votersOf(cluster), isAnswered()]).toEqual(['a: ab', false])
+  cluster.tick(600)
+  expect([votersOf(cluster), isAnswered()]).toEqual(['a: abc', true])
+})
