@@ -24,4 +24,4 @@ async function count(): Promise<void> {
   }
 }
 
-await Promise.race([count(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([count(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

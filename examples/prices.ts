@@ -17,4 +17,4 @@ async function sell(): Promise<void> {
   }
 }
 
-await Promise.race([sell(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([sell(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

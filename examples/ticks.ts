@@ -18,4 +18,4 @@ async function speak(): Promise<void> {
   }
 }
 
-await Promise.race([listen(), speak(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([listen(), speak(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

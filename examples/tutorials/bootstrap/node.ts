@@ -18,4 +18,4 @@ async function report(): Promise<void> {
   }
 }
 
-await Promise.race([report(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([report(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

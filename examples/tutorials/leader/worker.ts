@@ -18,4 +18,4 @@ async function work(): Promise<void> {
   }
 }
 
-await Promise.race([work(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([work(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

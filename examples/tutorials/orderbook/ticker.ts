@@ -9,4 +9,4 @@ async function show(): Promise<void> {
   }
 }
 
-await Promise.race([show(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([show(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

@@ -17,4 +17,4 @@ async function trade(): Promise<void> {
   }
 }
 
-await Promise.race([trade(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([trade(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

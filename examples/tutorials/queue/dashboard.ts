@@ -15,4 +15,4 @@ server.listen(Number(process.argv[2] ?? 8080), '127.0.0.1', () => {
   console.log(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
 })
 
-await new Promise((resolve) => process.once('SIGINT', resolve)) // until Ctrl+C
+await new Promise((resolve) => process.on('SIGINT', resolve)) // until Ctrl+C

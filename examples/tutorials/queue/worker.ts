@@ -34,4 +34,4 @@ async function giveBack(): Promise<void> {
   }
 }
 
-await Promise.race([work(), giveBack(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([work(), giveBack(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

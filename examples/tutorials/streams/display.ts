@@ -8,4 +8,4 @@ async function show(): Promise<void> {
   for await (const { sensor, celsius } of network.streams.consume(Readings)) console.log(`${sensor}: ${celsius} °C`)
 }
 
-await Promise.race([show(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([show(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C

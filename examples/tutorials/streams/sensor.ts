@@ -15,4 +15,4 @@ async function measure(): Promise<void> {
   }
 }
 
-await Promise.race([measure(), new Promise((resolve) => process.once('SIGINT', resolve))]) // until Ctrl+C
+await Promise.race([measure(), new Promise((resolve) => process.on('SIGINT', resolve))]) // until Ctrl+C
