@@ -1,9 +1,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../tools/test/time.ts'
 import { addressOf, killAll, start } from '../tools/test/terminal.ts'
 import type { Terminal } from '../tools/test/terminal.ts'
 
 // Several processes start one after the other, each of which loads all sources.
-vi.setConfig({ testTimeout: 60_000 * Number(process.env['TIME_FACTOR'] ?? 1) })
+vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 afterEach(killAll)
 

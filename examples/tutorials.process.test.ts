@@ -2,11 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../tools/test/time.ts'
 import { addressOf, killAll, start } from '../tools/test/terminal.ts'
 import type { Terminal } from '../tools/test/terminal.ts'
 
 // Several processes start one after the other, each of which loads all sources.
-vi.setConfig({ testTimeout: 90_000 * Number(process.env['TIME_FACTOR'] ?? 1) })
+vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 
 const room = mkdtempSync(join(tmpdir(), 'mosaik-tutorial-'))
 vi.stubEnv('TMPDIR', room) // where a member keeps its log

@@ -5,12 +5,13 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
+import { TIME_FACTOR } from './test/time.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 /** Shown in the README: two nodes exchange an item and share a Map. */
 const FIRST = join(ROOT, 'examples/first.ts')
 const FIRST_PRINTS = 'bob received 7\nbob reads 3200\n'
-const LIMIT_MS = 240_000 * Number(process.env['TIME_FACTOR'] ?? 1)
+const LIMIT_MS = 240_000 * TIME_FACTOR
 
 export interface Project {
   readonly path: string

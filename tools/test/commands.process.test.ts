@@ -2,15 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from './time.ts'
 import { COMMANDS } from './commands.ts'
 import type { Command } from './commands.ts'
 import { commandsOf, sessions } from './shell.ts'
 import { addressOf, killAll, type } from './terminal.ts'
 import type { Terminal } from './terminal.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-
-vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * FACTOR, hookTimeout: 20_000 * FACTOR })
+vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR, hookTimeout: 20_000 * TIME_FACTOR })
 
 const room = mkdtempSync(join(tmpdir(), 'mosaik-commands-'))
 vi.stubEnv('TMPDIR', room) // what they leave there is not for the next run

@@ -3,11 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
 import { root } from './workspace.ts'
 
 // Two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict types.
-vi.setConfig({ testTimeout: 300_000 * Number(process.env['TIME_FACTOR'] ?? 1) })
+vi.setConfig({ testTimeout: 300_000 * TIME_FACTOR })
 
 const run = promisify(execFile)
 const projects = createProjects()

@@ -4,14 +4,13 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from './time.ts'
 import { exampleOf, hasTestOfItsOwn, programs } from './markdown.ts'
 import type { Block } from './markdown.ts'
 import { root } from './workspace.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-
 // Each is a process that loads all sources, and then mostly waits.
-vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * FACTOR })
+vi.setConfig({ maxConcurrency: 2, testTimeout: 120_000 * TIME_FACTOR })
 
 /** Programs that go on until they are told to end, and what they have printed by then. */
 const UNTIL: Readonly<Record<string, RegExp>> = { 'packages/cli/README.md': /others can join with/ }
@@ -39,7 +38,7 @@ async function run(block: Block) {
     cwd: join(root, placeOf(block)),
     env: { ...process.env, FORCE_COLOR: undefined },
     stdio: ['ignore', 'pipe', 'pipe'],
-    timeout: 60_000 * FACTOR,
+    timeout: 60_000 * TIME_FACTOR,
     killSignal: 'SIGKILL',
   })
   const until = UNTIL[block.page]

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { delimiter, dirname, join } from 'node:path'
+import { TIME_FACTOR } from './time.ts'
 import { root } from './workspace.ts'
 
 /** A command that runs in a terminal of its own, at the root of the repository. */
@@ -20,7 +21,7 @@ export interface Terminal {
   kill(): void
 }
 
-const PATIENCE_MS = 100_000 * Number(process.env['TIME_FACTOR'] ?? 1)
+const PATIENCE_MS = 100_000 * TIME_FACTOR
 const SHIMS = join(import.meta.dirname, 'bin')
 const open = new Set<ChildProcess>()
 process.once('exit', killAll)

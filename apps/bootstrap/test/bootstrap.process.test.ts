@@ -9,10 +9,10 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { createNetwork, peerIdOf, randomId, secretKey, uniqueId } from '@mosaik/node'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 // A process loads all sources before it says anything.
-vi.setConfig({ testTimeout: 60_000 * FACTOR })
+vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const running: ChildProcessByStdio<null, Readable, Readable>[] = []
 
@@ -62,7 +62,7 @@ describe('mosaik-bootstrap', () => {
       const exited = once(child, 'exit')
       child.kill('SIGTERM')
       expect(await exited).toEqual([0, null])
-      expect(performance.now() - begun).toBeLessThan(5_000 * FACTOR)
+      latencyBound(performance.now() - begun, 5_000)
       await first.discovery.catalog.until((catalog) => catalog.size === 1)
     },
   )
@@ -141,7 +141,7 @@ describe('mosaik-bootstrap', () => {
     const begun = performance.now()
     child.kill('SIGTERM')
     expect(await once(child, 'exit')).toEqual([0, null])
-    expect(performance.now() - begun).toBeLessThan(5_000 * FACTOR)
+    latencyBound(performance.now() - begun, 5_000)
     endless.destroy()
   })
 })

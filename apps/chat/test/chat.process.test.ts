@@ -6,10 +6,10 @@ import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { randomId } from '@mosaik/node'
 import { afterEach, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { GONE_AFTER_MS } from '../src/presence.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-vi.setConfig({ testTimeout: 90_000 * FACTOR })
+vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const running: ChildProcessByStdio<Writable, Readable, null>[] = []
 

@@ -3,6 +3,7 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../../orderbook/src/demo/child.ts'
 import type { Stage } from '../../orderbook/src/demo/stage.ts'
 import { createStage } from '../../orderbook/test/stages.ts'
@@ -11,7 +12,6 @@ import { typed } from './typed.ts'
 import type { Value } from './typed.ts'
 import { browserPath, launch, openPage } from './ui/browser.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const name = randomId()
 const over = new AbortController()
 const INSTRUCTIONS = 400
@@ -44,7 +44,7 @@ beforeAll(async () => {
     trader.state === 'done' && stage.matchers.every(({ said }) => said('status')['voters'] === 3 && said('status')['members'] === 4)
   await stage.until('a whole market that has taken all instructions', isCalm)
   browser = await starting
-}, 120_000 * factor)
+}, 120_000 * TIME_FACTOR)
 
 afterAll(async () => {
   over.abort()
@@ -82,7 +82,7 @@ describe('beside a market, the command shows what its processes say of themselve
     const enough = new AbortController()
     const onValue = (item: Value): void => void items.push(item as (typeof items)[number])
     const seen = typed(['sub', 'orderbook.fills'], { me, network: name, signal: enough.signal, onValue }).catch((error: unknown) => error)
-    const soon = { timeout: 10_000 * factor }
+    const soon = { timeout: 10_000 * TIME_FACTOR }
     await expect.poll(() => items.length, soon).toBeGreaterThan(0)
     await run('pub', 'orderbook.fills.again', '{"from":1}')
     await expect.poll(() => items.some((item) => item.fills.at(-1)?.number === fills), soon).toBe(true)
@@ -135,7 +135,7 @@ it(
     await page?.getByText(`${running} nodes up`).waitFor()
     const lost = leader()
     const help = `Start ${named(lost)} again (missing for `
-    const soon = { timeout: 10_000 * factor, interval: 200 }
+    const soon = { timeout: 10_000 * TIME_FACTOR, interval: 200 }
     const commandSays = async (): Promise<void> => {
       const advice = [expect.stringContaining(help), expect.any(String)]
       await expect.poll(() => run('group', 'orderbook'), soon).toMatchObject([{ mayLose: 0, advice }])
@@ -147,5 +147,5 @@ it(
     await lost.kill()
     await Promise.all([commandSays(), pageSays()])
   },
-  90_000 * factor,
+  90_000 * TIME_FACTOR,
 )

@@ -8,11 +8,11 @@ import { createOutput } from '@mosaik/cli'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { VISITOR } from '../src/overview/index.ts'
 import { Prices } from './definitions.ts'
 import { run } from './typed.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const page = readFileSync(fileURLToPath(new URL('../../../docs/operating.md', import.meta.url)), 'utf8')
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-operating-'))
 const name = randomId()
@@ -72,8 +72,8 @@ beforeAll(async () => {
   eve = startEve()
   me = nodes[2]!
   const [prices] = nodes.slice(0, 2).map(({ collections }) => collections.writer(Prices))
-  await prices!.extend([['ETH', 3_200], ['BTC', 61_000], ['USD', 1]], { timeout: 50_000 * factor }) // prettier-ignore
-}, 60_000 * factor)
+  await prices!.extend([['ETH', 3_200], ['BTC', 61_000], ['USD', 1]], { timeout: 50_000 * TIME_FACTOR }) // prettier-ignore
+}, 60_000 * TIME_FACTOR)
 
 afterAll(async () => {
   eve.kill('SIGKILL')
@@ -95,8 +95,8 @@ it(
         for (const command of shown) actual += await typed(command)
         expect(filledIn(printed, actual), `${shown.join('; ')} printed\n${actual}`).toBe(words(actual))
       }
-      await vi.waitFor(asWritten, { timeout: 30_000 * factor, interval: 200 })
+      await vi.waitFor(asWritten, { timeout: 30_000 * TIME_FACTOR, interval: 200 })
     }
   },
-  120_000 * factor,
+  120_000 * TIME_FACTOR,
 )

@@ -6,10 +6,10 @@ import { fileURLToPath } from 'node:url'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { GroupState, Overview } from '../src/overview/index.ts'
 import { Prices, Ticks } from './definitions.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const name = randomId()
 const listen = '/ip4/127.0.0.1/udp/0/quic-v1'
 const nodes: Network[] = []
@@ -31,7 +31,7 @@ beforeAll(async () => {
   }
   prices = nodes.map(({ collections }) => collections.writer(Prices))[0] as typeof prices
   await prices.when.online() // which takes three
-}, 60_000 * factor)
+}, 60_000 * TIME_FACTOR)
 
 afterAll(async () => {
   eve.kill('SIGKILL')
@@ -56,14 +56,14 @@ it(
     eve.kill('SIGKILL')
     const isMissed = ({ members }: GroupState): boolean => members.some(({ isReachable }) => !isReachable)
     const { members } = await until((group) => group.health === 'at-risk' && group.mayLose === 0 && isMissed(group))
-    expect(Date.now() - killedAt).toBeLessThan(10_000 * factor)
+    latencyBound(Date.now() - killedAt, 10_000)
     const missing = members.filter(({ isReachable }) => !isReachable)
     expect(missing).toMatchObject([{ name: 'eve', missingSince: expect.any(Number) }])
     expect(missing[0]?.missingSince).toBeGreaterThan(killedAt - 1_000)
     top.kill('SIGINT')
     expect(await once(top, 'exit')).toEqual([0, null])
   },
-  60_000 * factor,
+  60_000 * TIME_FACTOR,
 )
 
 it(
@@ -86,5 +86,5 @@ it(
     await prices.extend(Array.from({ length: 20_000 }, (_, n) => [`item ${n}`, n] as const))
     expect(await untilRead('map', 'prices', 'export')).toEqual([0, ''])
   },
-  60_000 * factor,
+  60_000 * TIME_FACTOR,
 )

@@ -6,12 +6,12 @@ import { silentLogger } from '@mosaik/core'
 import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { VISITOR } from '../src/overview/index.ts'
 import { fill, openShop, Ticks } from './definitions.ts'
 import { typed } from './typed.ts'
 import type { Value } from './typed.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const name = randomId()
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-verbs-'))
 const path = (file: string): string => join(directory, file)
@@ -137,7 +137,7 @@ describe('streams', () => {
   it('are missed aloud when their producer goes, and received again when one comes', async () => {
     const warnings: string[] = []
     const logger = { ...silentLogger, warn: (...words: unknown[]) => void warnings.push(format(...words)) }
-    const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), { timeout: 15_000 * factor }).toBe(text)
+    const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), { timeout: 15_000 * TIME_FACTOR }).toBe(text)
     const first = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
     const received = typed(['sub', 'ticks', '--count', '2'], { me, network: name, logger })
     await first.send({ symbol: 'ETH', n: 1 })

@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 
 const running: ChildProcess[] = []
@@ -28,7 +28,7 @@ async function demo(flags: readonly string[], onPrint: (printed: string, child: 
   return { ...printed, code }
 }
 
-it('stops a follower, kills the leader, lets a matcher join, and every sum holds', { timeout: 60_000 * FACTOR }, async () => {
+it('stops a follower, kills the leader, lets a matcher join, and every sum holds', { timeout: 60_000 * TIME_FACTOR }, async () => {
   // At this rate the traders could be done long before the kill, as they can on a busy machine at any rate.
   const { stdout, stderr, code } = await demo(['--json', '--count', '2500', '--rate', '100000', '--network-id', 'orderbook-test'])
   expect(code, stderr).toBe(0)
@@ -39,7 +39,7 @@ it('stops a follower, kills the leader, lets a matcher join, and every sum holds
   expect(summary?.['fills']).toBeGreaterThan(100)
 })
 
-it('ends soon when it is interrupted, and says so', { timeout: 40_000 * FACTOR }, async () => {
+it('ends soon when it is interrupted, and says so', { timeout: 40_000 * TIME_FACTOR }, async () => {
   let isAsked = false
   const { stderr, code } = await demo([], (printed, child) => {
     if (isAsked || !printed.includes('bootstrap listens')) return

@@ -1,4 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../src/demo/child.ts'
 import type { Stage } from '../src/demo/stage.ts'
 import { number } from '../src/demo/summary.ts'
@@ -8,9 +9,8 @@ import { SimpleEngine } from './simple-engine.ts'
 import { createStage, sameState, WITHIN } from './stages.ts'
 import { sameFills } from './twin.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
-const [SEED, COUNT, RATE] = ['fill by fill', 5_000, Math.ceil(1_000 / FACTOR)] as const
+const [SEED, COUNT, RATE] = ['fill by fill', 5_000, Math.ceil(1_000 / TIME_FACTOR)] as const
 
 let stage: Stage
 

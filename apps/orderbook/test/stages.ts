@@ -1,10 +1,11 @@
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../src/demo/child.ts'
 import { Stage } from '../src/demo/stage.ts'
 import { number } from '../src/demo/summary.ts'
 import { silentView } from '../src/demo/view.ts'
 
 /** What one stage may take, ms. Matchers that start late on a busy machine vote after 10 s each. */
-export const WITHIN: number = 120_000 * Number(process.env['TIME_FACTOR'] ?? 1)
+export const WITHIN: number = 120_000 * TIME_FACTOR
 
 /** For processes of a test: they show nothing, and `show` is given what they have said whenever that changes. */
 export function createStage(network: string, show?: (children: readonly Child[]) => void): Stage {

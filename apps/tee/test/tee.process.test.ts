@@ -8,13 +8,14 @@ import { createTeeTicket } from '@mosaik/tee'
 import type { TdxCollateral } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
 import { generateSecretKey, peerIdOf, uniqueId } from '@mosaik/node'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { firmwareOf, kernelOf } from '../../../packages/tee-image/test/support/files.ts'
 import { debOf } from '../../../packages/tee-image/test/support/packages.ts'
 import { pcsOf } from '../../../packages/tee/test/support/services.ts'
 import { tdxCollateral, vector } from '../../../packages/tee/test/vectors.ts'
 import { writeBundle } from '../../../packages/tee/src/wire/bundle.ts'
 
-vi.setConfig({ testTimeout: 60_000 * Number(process.env['TIME_FACTOR'] ?? 1) })
+vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const VECTORS = fileURLToPath(new URL('../../../packages/tee/test/vectors/tdx/', import.meta.url))
 const QUOTE = join(VECTORS, 'phala-v4-uptodate.quote')

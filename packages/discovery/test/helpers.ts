@@ -1,11 +1,12 @@
 import { createMetrics } from '@mosaik/core'
 import type { Endpoint, Logger, Metrics, PeerId } from '@mosaik/core'
 import type { SimEndpointOptions, SimWorld } from '@mosaik/core/testing'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import type { Discovery, DiscoveryOptions } from '../src/index.ts'
 
 /** For tests that simulate much: they have time also on a busy machine. */
-export const LONG: number = 180_000 * Number(process.env['TIME_FACTOR'] ?? 1)
+export const LONG: number = 180_000 * TIME_FACTOR
 
 export interface Node {
   readonly endpoint: Endpoint

@@ -6,14 +6,14 @@ import { randomId } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import { createEndpoint } from '@mosaik/libp2p'
 import { expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import type { Discovery } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
-const SHOWN_MS = 10_000 * factor
+const SHOWN_MS = 10_000 * TIME_FACTOR
 const NODES = 8
 
-test('a process that is killed or stopped is unreachable for everyone within 10 s', { timeout: 60_000 * factor }, async (t) => {
+test('a process that is killed or stopped is unreachable for everyone within 10 s', { timeout: 60_000 * TIME_FACTOR }, async (t) => {
   const network = randomId()
   const start = async (bootstrap: readonly string[]): Promise<Discovery> => {
     const endpoint = await createEndpoint(network, { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'] })

@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from './nat/in-lab.ts'
 import { makeLab, type Lab } from './nat/lab.ts'
 import { meet, startBehind, startRelay, WAYS, type Peer } from './nat/peers.ts'
@@ -34,7 +35,7 @@ describeInLab('nodes behind NATs', () => {
     await lost(from, to, before)
     await meet(from, to)
     await punched(from, to, before)
-    expect(performance.now() - start).toBeLessThan(10_000 * Number(process.env['TIME_FACTOR'] ?? 1))
+    latencyBound(performance.now() - start, 10_000)
   }
 
   test('meet at their private addresses where they share a router', async () => {

@@ -1,9 +1,9 @@
 import { seededPrng, silentLogger, MosaikError } from '@mosaik/core'
 import type { Endpoint, Prng } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const NODES = 5
 const WORKERS = 8
 const CHURN_MS = 2500
@@ -41,7 +41,7 @@ async function churn(create: () => Promise<Endpoint>, prng: Prng): Promise<Recor
     serve(nodes[i], pick)
     const began = performance.now()
     await a.close()
-    expect(performance.now() - began).toBeLessThan(CLOSE_MS * factor)
+    latencyBound(performance.now() - began, CLOSE_MS)
     restarting.delete(i)
     return 'restarted'
   }

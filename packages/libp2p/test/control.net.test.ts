@@ -5,12 +5,12 @@ import type { Connection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2p } from 'libp2p'
 import { describe, expect, it, vi, type TestContext } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { decodeControl, encodeControl, type ControlFrame } from '../src/control/frames.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 import { MIN_ANSWER_MS } from '../src/logic/liveness.ts'
 import { quic } from '../src/quic/transport.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const NETWORK = 'control-test'
 const CONTROL = '/mosaik/control/1.0'
 const ECHO = '/echo/1.0'
@@ -54,7 +54,7 @@ function framesOf(stream: Stream): ControlFrame[] {
 }
 
 const until = (condition: () => boolean, ms = 8000): Promise<void> =>
-  vi.waitFor(() => expect(condition()).toBe(true), { timeout: ms * factor, interval: 10 })
+  vi.waitFor(() => expect(condition()).toBe(true), { timeout: ms * TIME_FACTOR, interval: 10 })
 
 function hello(node: Libp2p, endpoint: Endpoint, changes: Partial<Extract<ControlFrame, { type: 'hello' }>> = {}): Uint8Array {
   const proof = networkProof(uniqueId(NETWORK), node.peerId.toString() as PeerId, endpoint.id)
@@ -205,7 +205,7 @@ describe.concurrent('the control stream', () => {
     for (let i = 0; i < 32; i++) stream.send(new Uint8Array(64 * 1024))
     const began = performance.now()
     await a.close()
-    expect(performance.now() - began).toBeLessThan(2500 * factor)
+    latencyBound(performance.now() - began, 2500)
     expect(bytes).toBe(32 * 64 * 1024)
     await until(() => !b.connections.value.has(a.id), 500)
   })
@@ -220,7 +220,7 @@ describe.concurrent('the control stream', () => {
     for (let i = 0; i < 320; i++) stream.send(new Uint8Array(64 * 1024))
     const began = performance.now()
     await a.close()
-    expect(performance.now() - began).toBeLessThan(2500 * factor)
+    latencyBound(performance.now() - began, 2500)
   })
 
   it('resets streams that nobody reads', async (t) => {

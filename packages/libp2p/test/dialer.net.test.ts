@@ -2,9 +2,9 @@ import { createServer, type Server } from 'node:net'
 import { createMetrics, generateSecretKey, peerIdOf, silentLogger, splitAddress } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
 import { afterEach, describe, expect, it } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 
 const endpoints: Endpoint[] = []
@@ -30,7 +30,7 @@ describe('dialling', () => {
     a.learn(b.id, [...dead, plain(b)])
     const began = performance.now()
     await a.connect(b.id)
-    expect(performance.now() - began).toBeLessThan(1500 * factor)
+    latencyBound(performance.now() - began, 1500)
   })
 
   it('many at once to one peer make one connection', async () => {
@@ -98,7 +98,7 @@ describe('dialling', () => {
     const { port } = server.address() as { port: number }
     const began = performance.now()
     await expect(a.connect(`/ip4/127.0.0.1/tcp/${port}/p2p/${nobody()}`)).rejects.toThrow(/no answer/)
-    expect(performance.now() - began).toBeLessThan(11_000 * factor)
+    latencyBound(performance.now() - began, 11_000)
   })
 
   it('by name works', async () => {
@@ -112,7 +112,7 @@ describe('an endpoint', () => {
     const began = performance.now()
     const a = await createEndpoint('dialer-test', { logger: silentLogger })
     endpoints.push(a)
-    expect(performance.now() - began).toBeLessThan(1000 * factor)
+    latencyBound(performance.now() - began, 1000)
     expect(a.addresses.some((address) => address.startsWith('/ip4/127.0.0.1/udp/'))).toBe(true)
     for (const address of a.addresses) expect(address).not.toMatch(/\/0\.0\.0\.0\/|\/::\/|\/fe80:/i)
     const b = await start()
@@ -154,6 +154,6 @@ describe('an endpoint', () => {
       await Promise.all([1, 2, 3].map((step) => endpoint.connect(all[(i + step) % 50]!.addresses[0]!)))
     const began = performance.now()
     await Promise.all(endpoints.splice(0).map((endpoint) => endpoint.close()))
-    expect(performance.now() - began).toBeLessThan(5000 * factor)
+    latencyBound(performance.now() - began, 5000)
   })
 })

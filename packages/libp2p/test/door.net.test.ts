@@ -4,6 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { afterEach, expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createPaths } from '../src/logic/paths.ts'
 import { createNode, type Node } from '../src/node.ts'
 import { componentsOf } from '../src/node-components.ts'
@@ -17,7 +18,6 @@ import { createRelayServer } from '../src/relay/server.ts'
 import { createUpgrades, OLD_UPGRADE_PROTOCOL, UPGRADE_PROTOCOL } from '../src/relay/upgrade.ts'
 import { countingMetrics, eventually, rawHost, type RawHost } from './support/raw-host.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
@@ -45,7 +45,7 @@ test('a door lets in its peer and nobody else, and closes behind it', async () =
   const closed = Promise.withResolvers<void>()
   const door = quicOf(host.libp2p)!.listenFor(peer.libp2p.peerId.toString(), { family: 4, port }, closed.resolve)
   const address = `/ip4/127.0.0.1/udp/${port}/quic-v1`
-  const signal = AbortSignal.timeout(10_000 * factor)
+  const signal = AbortSignal.timeout(10_000 * TIME_FACTOR)
   const refused = await stranger.dial(address, signal).catch(() => undefined)
   if (refused?.status === 'open') await once(refused as unknown as EventTarget, 'close', { signal })
   expect(door.isTaken).toBe(false)
@@ -85,7 +85,7 @@ async function acrossRelay(): Promise<{ a: RawHost; b: RawHost; address: string;
   cleanups.push((await createRelayServer(relay)).close)
   const client = createRelayClient(b, [relay.addresses.value[0]!])
   cleanups.push(client.close)
-  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * factor) })
+  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   return { a, b, address: `${relay.addresses.value[0]}/p2p-circuit/p2p/${b.id}`, metrics }
 }
 
@@ -108,7 +108,7 @@ test('a node answers one that knows only the old upgrade', async () => {
   const { a, b, address } = await acrossRelay()
   await upgrades(b)
   const relayed = await a.libp2p.dial(multiaddr(address))
-  const signal = AbortSignal.timeout(10_000 * factor)
+  const signal = AbortSignal.timeout(10_000 * TIME_FACTOR)
   const frames = framed(await relayed.newStream(OLD_UPGRADE_PROTOCOL, { signal, runOnLimitedConnection: true }))
   await frames.write([...a.addresses.value], signal)
   expect(await frames.read(signal)).toEqual(b.addresses.value.filter((each) => !each.includes('p2p-circuit')))
@@ -120,7 +120,7 @@ test('hostile frames end the exchange and nothing else', async () => {
   const { a, b, address } = await acrossRelay()
   await upgrades(b)
   const relayed = await a.libp2p.dial(multiaddr(address))
-  const signal = AbortSignal.timeout(10_000 * factor)
+  const signal = AbortSignal.timeout(10_000 * TIME_FACTOR)
   for (const bytes of [
     [0xff, 0xff, 0xff, 0xff],
     [0, 0, 0, 1, 0xff],

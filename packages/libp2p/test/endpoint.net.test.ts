@@ -4,9 +4,9 @@ import { silentLogger } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import { endpointSuite } from '@mosaik/core/testing'
 import { describe, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 
-const timeFactor = Number(process.env['TIME_FACTOR'] ?? 1)
 let counter = 0
 const unixSocket = (): string => `/unix/${encodeURIComponent(join(tmpdir(), `mosaik-${process.pid}-${++counter}.sock`))}`
 
@@ -66,6 +66,6 @@ for (const { name, options, failures = [], alone = [] } of transports) {
         return failures.includes(title) ? it.fails(title, () => repeat(body), timeout * TRIES) : run(title, body, timeout)
       },
     },
-    { timeFactor },
+    { timeFactor: TIME_FACTOR },
   )
 }

@@ -1,10 +1,10 @@
 import { silentLogger, uniqueId } from '@mosaik/core'
 import type { Endpoint, GossipTopic } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 import { eventually } from './support/raw-host.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const LISTEN = ['/ip4/127.0.0.1/udp/0/quic-v1']
 const key = uniqueId('where we meet')
 const open: Endpoint[] = []
@@ -33,9 +33,9 @@ test('thirty endpoints on one hub hear an announcement within two seconds', asyn
     )
   }
   await Promise.all(leaves.map((leaf) => leaf.connect(hub.addresses[0] as string)))
-  await topics.get(hub)?.neighbours.until((set) => set.size === 30, { signal: AbortSignal.timeout(10_000 * factor) })
+  await topics.get(hub)?.neighbours.until((set) => set.size === 30, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
   for (const leaf of leaves)
-    await topics.get(leaf)?.neighbours.until((set) => set.has(hub.id), { signal: AbortSignal.timeout(10_000 * factor) })
+    await topics.get(leaf)?.neighbours.until((set) => set.has(hub.id), { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
   const [sender, ...others] = leaves as [Endpoint, ...Endpoint[]]
   // An announcement that overtakes a leaf's joining is not repeated for it; the next one reaches everybody.
   let sent = 0
@@ -55,7 +55,7 @@ test('ten endpoints that know one bootstrap address of the table find each other
       await session.provide(key)
       const found = new Set<string>()
       while (found.size < 9) {
-        for await (const addresses of session.find(key, { signal: AbortSignal.timeout(15_000 * factor) }))
+        for await (const addresses of session.find(key, { signal: AbortSignal.timeout(15_000 * TIME_FACTOR) }))
           found.add(addresses[0]?.split('/p2p/').at(-1) ?? '')
         await new Promise((resolve) => setTimeout(resolve, 50))
       }

@@ -4,6 +4,7 @@ import { generateSecretKey, peerIdOf, seedOf, silentLogger, uniqueId } from '@mo
 import type { Endpoint, Logger, PeerId, SecretKey } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 import { createMainlinePeers } from '../src/mainline/peers.ts'
 import { placeOf, seal, slotsOf, unseal } from '../src/mainline/places.ts'
@@ -15,7 +16,6 @@ import { eventually, rawHost } from './support/raw-host.ts'
 import type { RawHost } from './support/raw-host.ts'
 
 const NETWORK = 'mainline'
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 
 interface Node {
   readonly id: PeerId
@@ -148,7 +148,7 @@ it('warns once where nobody answers, and closes at once', async () => {
   const began = performance.now()
   await node.source.close()
   await sought
-  expect(performance.now() - began).toBeLessThan(200 * FACTOR)
+  latencyBound(performance.now() - began, 200)
 })
 
 /** A port that nobody has at the moment. */

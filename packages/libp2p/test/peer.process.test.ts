@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { createMetrics, silentLogger, splitAddress } from '@mosaik/core'
 import type { ByteStream, Endpoint, Metrics, PeerId } from '@mosaik/core'
 import { describe, expect, it, type TestContext } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 /** How soon a killed or stopped process must be noticed over QUIC. */
 const NOTICED_MS = 4000
 /** The kernel tells it over TLS. Most of this is for the end of a process on a busy machine. */
@@ -56,18 +56,18 @@ async function converse(endpoint: Endpoint, address: string): Promise<Conversati
 /** Waits until the peer is gone and answers how long that took, ms. */
 async function lost(endpoint: Endpoint, peer: PeerId): Promise<number> {
   const began = performance.now()
-  await endpoint.connections.until((peers) => !peers.has(peer), { signal: AbortSignal.timeout(25_000 * factor) })
+  await endpoint.connections.until((peers) => !peers.has(peer), { signal: AbortSignal.timeout(25_000 * TIME_FACTOR) })
   return performance.now() - began
 }
 
 // Some silences take 15 s to be judged, and processes take their time to start on a busy machine.
-describe('a peer in another process', { timeout: 60_000 * factor }, () => {
+describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
   it('that is killed is noticed within 4 s, and all its streams close', async (t) => {
     const peer = await startPeer(t, 'quic')
     const endpoint = await startEndpoint(t, 'quic')
     const conversations = await Promise.all(Array.from({ length: 10 }, () => converse(endpoint, peer.address)))
     peer.child.kill('SIGKILL')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * factor)
+    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * TIME_FACTOR)
     for (const { closed } of conversations) expect(await closed).toBeInstanceOf(Error)
   })
 
@@ -77,7 +77,7 @@ describe('a peer in another process', { timeout: 60_000 * factor }, () => {
     const conversations = await Promise.all(Array.from({ length: 10 }, () => converse(endpoint, peer.address)))
     const ends = Promise.all(conversations.map(({ closed }) => closed))
     peer.child.kill('SIGKILL')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(AT_ONCE_MS * factor)
+    expect(await lost(endpoint, peer.id)).toBeLessThan(AT_ONCE_MS * TIME_FACTOR)
     for (const error of await ends) expect(error).toBeInstanceOf(Error)
   })
 
@@ -86,7 +86,7 @@ describe('a peer in another process', { timeout: 60_000 * factor }, () => {
     const endpoint = await startEndpoint(t, 'quic')
     const { closed } = await converse(endpoint, peer.address)
     peer.child.kill('SIGSTOP')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * factor)
+    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * TIME_FACTOR)
     expect(await closed).toBeInstanceOf(Error)
   })
 
@@ -96,7 +96,7 @@ describe('a peer in another process', { timeout: 60_000 * factor }, () => {
     const endpoint = await startEndpoint(t, 'tcp', metrics)
     const { closed } = await converse(endpoint, peer.address)
     peer.child.kill('SIGSTOP')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(18_000 * factor)
+    expect(await lost(endpoint, peer.id)).toBeLessThan(18_000 * TIME_FACTOR)
     expect(await closed).toBeInstanceOf(Error)
     expect(metrics.text()).toMatch(/mosaik_network_connections_suspect\{[^}]*\} 1/)
   })
@@ -145,6 +145,6 @@ describe('a peer in another process', { timeout: 60_000 * factor }, () => {
     const began = performance.now()
     peer.child.send({ close: true })
     expect(await exit).toEqual([0, null])
-    expect(performance.now() - began).toBeLessThan(4000 * factor)
+    latencyBound(performance.now() - began, 4000)
   })
 })

@@ -1,6 +1,7 @@
 import { silentLogger } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createNode } from '../src/node.ts'
 import { resolveOptions } from '../src/options.ts'
 import { circuitTransport } from '../src/relay/circuit.ts'
@@ -11,7 +12,6 @@ import { createRelayServer } from '../src/relay/server.ts'
 import type { Host } from '../src/seam.ts'
 import { rawHost } from './support/raw-host.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const cleanups: (() => Promise<void>)[] = []
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
@@ -29,7 +29,7 @@ async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promis
   cleanups.push(relaying.close)
   const relay = server.addresses.value[0] as string
   const holder = await start()
-  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * factor) })
+  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   return { relay, holder }
 }
 
@@ -44,7 +44,7 @@ test('one node has more than 64 connections through one relay', async () => {
   const node = await createNode(resolveOptions({ listen: [], logger: silentLogger }), { transports: [circuitTransport] })
   await node.libp2p.start()
   cleanups.push(async () => node.libp2p.stop())
-  const signal = AbortSignal.timeout(20_000 * factor)
+  const signal = AbortSignal.timeout(20_000 * TIME_FACTOR)
   await Promise.all(Array.from({ length: 70 }, () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)))
   expect(node.libp2p.getConnections(holder.libp2p.peerId)).toHaveLength(70)
 }, 30_000)
@@ -64,7 +64,7 @@ test('a relay refuses the slot and the connection beyond its limits, and gives t
   await expect(dial()).rejects.toThrow(/PERMISSION_DENIED/)
 
   await holder.libp2p.stop()
-  await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * factor) })
+  await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
 }, 20_000)
 
 test('a slot is held at a relay whose clock is far behind', async () => {
@@ -76,5 +76,5 @@ test('a slot is held at a relay whose clock is far behind', async () => {
     void stream.close()
   })
   const client = takeSlot(await start(), relay.addresses.value[0] as string)
-  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * factor) })
+  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
 })

@@ -1,12 +1,12 @@
 import { generateSecretKey, silentLogger } from '@mosaik/core'
 import type { ByteStream, Endpoint } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 import type { EndpointOptions } from '../src/index.ts'
 import { skipLongWaits } from './support/long-waits.ts'
 
 const HOUR = 60 * 60_000
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const open: Endpoint[] = []
 const time = skipLongWaits()
 
@@ -24,7 +24,7 @@ async function endpoint(options: EndpointOptions): Promise<Endpoint> {
 /** Waits for a wall clock that shows `ms` more. */
 async function pass(ms: number): Promise<void> {
   const end = time.passed + ms
-  await expect.poll(() => time.passed, { timeout: 30_000 * factor, interval: 5 }).toBeGreaterThan(end)
+  await expect.poll(() => time.passed, { timeout: 30_000 * TIME_FACTOR, interval: 5 }).toBeGreaterThan(end)
 }
 
 test(
@@ -34,7 +34,7 @@ test(
     const options: EndpointOptions = { listen: [], secretKey: generateSecretKey(), relay: { servers: [relay.addresses[0] as string] } }
     const start = async (): Promise<Endpoint> => {
       const node = await endpoint(options)
-      await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * factor) })
+      await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
       return node
     }
     const first = await start()
@@ -60,5 +60,5 @@ test(
     const late = await endpoint({ listen: [] })
     expect(await late.connect(address)).toBe(node.id)
   },
-  40_000 * factor,
+  40_000 * TIME_FACTOR,
 )

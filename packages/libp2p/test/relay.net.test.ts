@@ -1,10 +1,10 @@
 import { createMetrics, generateSecretKey, silentLogger } from '@mosaik/core'
 import type { ByteStream, Endpoint } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createEndpoint } from '../src/index.ts'
 import type { EndpointOptions } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const ECHO = '/test/echo/1.0'
 const open: Endpoint[] = []
@@ -59,8 +59,8 @@ test('two nodes that listen only through a relay exchange bytes', async () => {
   const servers = [...relay.addresses]
   const [a, b] = await Promise.all([endpoint({ listen: [], relay: { servers } }), endpoint({ listen: [], relay: { servers } })])
   expect(a.addresses.filter((address) => !relayed(address))).toEqual([])
-  await b.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * factor) })
-  await b.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * factor) })
+  await b.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
+  await b.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   for (const address of b.addresses) expect(address).toMatch(new RegExp(`/p2p/${relay.id}/p2p-circuit/p2p/${b.id}$`))
   const stream = await a.open(b.addresses[0] as string, ECHO)
   expect(stream.peerId).toBe(b.id)
@@ -72,13 +72,13 @@ test('a relay that is killed and comes back on its port is used again', async ()
   const secretKey = generateSecretKey()
   const first = await endpoint({ listen: [QUIC], relay: { serve: true }, secretKey })
   const node = await endpoint({ listen: [], relay: { servers: [first.addresses[0] as string] } })
-  await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * factor) })
+  await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   const listen = [`/ip4/127.0.0.1/udp/${port(first)}/quic-v1`]
   await first.close()
-  await node.online.until((is) => !is, { signal: AbortSignal.timeout(10_000 * factor) })
+  await node.online.until((is) => !is, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
   expect(node.addresses.filter(relayed)).toEqual([])
   const again = await endpoint({ listen, relay: { serve: true }, secretKey })
-  await node.online.until((is) => is, { signal: AbortSignal.timeout(15_000 * factor) })
+  await node.online.until((is) => is, { signal: AbortSignal.timeout(15_000 * TIME_FACTOR) })
   const other = await endpoint({ listen: [] })
   expect(await other.connect(node.addresses.find(relayed) as string)).toBe(node.id)
   expect(again.id).toBe(first.id)
@@ -93,17 +93,17 @@ test('two relays hold a slot each, and one of them is enough to start with', asy
   await two.close()
   const began = performance.now()
   const node = await endpoint({ listen: [], relay: { servers } })
-  expect(performance.now() - began).toBeLessThan(1_000 * factor)
-  await node.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * factor) })
+  latencyBound(performance.now() - began, 1_000)
+  await node.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   await endpoint({ listen, relay: { serve: true }, secretKey })
-  await node.addressesWatch.until(hasRelays(2), { signal: AbortSignal.timeout(20_000 * factor) })
+  await node.addressesWatch.until(hasRelays(2), { signal: AbortSignal.timeout(20_000 * TIME_FACTOR) })
 }, 40_000)
 
 test('a relay serves its own network only', async () => {
   const relay = await endpoint({ listen: [QUIC], relay: { serve: true } })
   const servers = [relay.addresses[0] as string]
   const node = await endpoint({ listen: [], relay: { servers } })
-  await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * factor) })
+  await node.online.until((is) => is, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   const warnings: unknown[][] = []
   const { debug, info, error } = silentLogger
   const logger = { debug, info, error, warn: (...args: unknown[]) => void warnings.push(args) }
@@ -119,7 +119,7 @@ test('peers that met through a relay connect directly', async () => {
   const servers = [relay.addresses[0] as string]
   const metrics = createMetrics()
   const [a, b] = [await endpoint({ listen: [QUIC], relay: { servers } }), await endpoint({ listen: [], metrics })]
-  await a.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * factor) })
+  await a.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   await b.connect(a.addresses.find(relayed) as string)
   await expect.poll(() => metrics.text(), { timeout: 10_000 }).toMatch(/mosaik_relay_upgrades\S*result="direct"\S* 1/)
   await relay.close()
@@ -133,7 +133,7 @@ test('where only the listening side can be dialled back, it dials', async () => 
   const metrics = createMetrics()
   // b is hidden behind the relay, a can be dialled: a asks, b dials
   const [a, b] = [await endpoint({ listen: [QUIC], metrics }), await endpoint({ listen: [], relay: { servers } })]
-  await b.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * factor) })
+  await b.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   await a.connect(b.addresses[0] as string)
   await expect.poll(() => metrics.text(), { timeout: 10_000 }).toMatch(/mosaik_relay_upgrades\S*result="direct"\S* 1/)
   await relay.close()

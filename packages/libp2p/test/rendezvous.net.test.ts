@@ -1,6 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { RendezvousSession } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createIdentity } from '../src/rendezvous/identity.ts'
 import { createRendezvous } from '../src/rendezvous/rendezvous.ts'
 import type { RendezvousPart } from '../src/rendezvous/rendezvous.ts'
@@ -9,7 +10,6 @@ import { settingsOf } from '../src/rendezvous/tables.ts'
 import { eventually, rawHost } from './support/raw-host.ts'
 import type { RawHost, RawHostOptions } from './support/raw-host.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const key = uniqueId('where we meet')
 const QUIC = ['/ip4/127.0.0.1/udp/0/quic-v1']
 const cleanups: (() => Promise<void>)[] = []
@@ -70,7 +70,7 @@ test('ten nodes that know one bootstrap address find each other', async () => {
       )
     }),
   )
-  expect(performance.now() - began).toBeLessThan(15_000 * factor)
+  latencyBound(performance.now() - began, 15_000)
 }, 30_000)
 
 test('nodes that only ask are found as well as those that serve', async () => {

@@ -4,11 +4,11 @@ import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { createLibp2p, type Libp2p } from 'libp2p'
 import { afterEach, describe, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { MUX_PROTOCOL } from '../src/tls/connection.ts'
 import { createIdentity } from '../src/tls/identity.ts'
 import { tls } from '../src/tls/transport.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const nodes: Libp2p[] = []
 const sockets: Socket[] = []
 afterEach(async () => {
@@ -64,7 +64,7 @@ describe('a TLS listener', () => {
     const noisy = await secure(port, await identity())
     noisy.write(new Uint8Array(100).fill(0xff))
     await ended(noisy)
-    await expect.poll(() => node.getConnections().length, { timeout: 5000 * factor }).toBe(1)
+    await expect.poll(() => node.getConnections().length, { timeout: 5000 * TIME_FACTOR }).toBe(1)
     expect(good.destroyed).toBe(false)
   })
 
@@ -72,7 +72,7 @@ describe('a TLS listener', () => {
     const { node, port } = await listen()
     for (let i = 0; i < 60; i++) sockets.push(connectPlain(port, '127.0.0.1').on('error', () => undefined))
     await secure(port, await identity())
-    await expect.poll(() => node.getConnections().length, { timeout: 5000 * factor }).toBe(1)
+    await expect.poll(() => node.getConnections().length, { timeout: 5000 * TIME_FACTOR }).toBe(1)
   })
 
   it('ends its connections and leaves its port when it closes', async () => {

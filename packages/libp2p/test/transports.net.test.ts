@@ -6,12 +6,12 @@ import type { Connection, Stream, Transport } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2p } from 'libp2p'
 import { afterEach, describe, expect, it } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { quic } from '../src/quic/transport.ts'
 import type { Duplex } from '../src/stream/duplex.ts'
 import { PipedStream } from '../src/stream/piped-stream.ts'
 import { tls } from '../src/tls/transport.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const MIB = 1024 * 1024
 const ECHO = '/quic-test/1'
 const MANY = { maxInboundStreams: 10_000, maxOutboundStreams: 10_000 }
@@ -86,7 +86,7 @@ function pipeOf(stream: Stream): Duplex {
 }
 
 const until = async (condition: () => boolean): Promise<void> => {
-  await expect.poll(condition, { timeout: 8000 * factor, interval: 10 }).toBe(true)
+  await expect.poll(condition, { timeout: 8000 * TIME_FACTOR, interval: 10 }).toBe(true)
 }
 
 describe.each([QUIC, TLS])('$name: the face for libp2p', (kind) => {
@@ -158,7 +158,7 @@ describe.each([QUIC, TLS])('$name: the face for libp2p', (kind) => {
     near.send(new Uint8Array(total))
     await until(() => near.writeBufferLength > 0 && near.writeBufferLength < total)
     let before = -1
-    await expect.poll(() => before === (before = near.writeBufferLength), { timeout: 8000 * factor, interval: 300 }).toBe(true)
+    await expect.poll(() => before === (before = near.writeBufferLength), { timeout: 8000 * TIME_FACTOR, interval: 300 }).toBe(true)
     expect(total - near.writeBufferLength).toBeLessThan(4 * MIB)
     expect(seen.bytes).toBe(0)
     far.resume()
@@ -171,7 +171,7 @@ describe.each([QUIC, TLS])('$name: the face for libp2p', (kind) => {
     const total = 12 * MIB
     near.send(new Uint8Array(total))
     let before = -1
-    await expect.poll(() => before === (before = near.writeBufferLength), { timeout: 8000 * factor, interval: 300 }).toBe(true)
+    await expect.poll(() => before === (before = near.writeBufferLength), { timeout: 8000 * TIME_FACTOR, interval: 300 }).toBe(true)
     expect(near.writeBufferLength).toBeGreaterThan(0)
     expect(far.status).toBe('open')
     const seen = received(far)
@@ -214,7 +214,7 @@ describe.each([QUIC, TLS])('$name: the pipe below', (kind) => {
     near.attach({ onData: () => undefined, onDrain: write, onEnd: () => undefined, onClosed: () => undefined })
     write()
     let before = -1
-    await expect.poll(() => before === (before = sent), { timeout: 8000 * factor, interval: 300 }).toBe(true)
+    await expect.poll(() => before === (before = sent), { timeout: 8000 * TIME_FACTOR, interval: 300 }).toBe(true)
     expect(sent).toBeLessThan(4 * MIB)
     let got = 0
     far.attach({
@@ -259,7 +259,7 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
     for (let i = 0; i < 8; i++) streams.push(...(await Promise.all(Array.from({ length: 128 }, open))).map(([near]) => near))
     await expect(connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(200) })).rejects.toThrow()
     for (const stream of streams.slice(0, 256)) stream.abort(new Error('make room')) // Room is announced in lots.
-    await connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(8000 * factor) })
+    await connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(8000 * TIME_FACTOR) })
   })
 
   it('a dial honours its signal', async () => {
@@ -267,7 +267,7 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
     const began = performance.now()
     const address = multiaddr(`/ip4/127.0.0.1${kind.port.replace('0', String(await silentPort(kind)))}`)
     await expect(a.dial(address, { signal: AbortSignal.timeout(200) })).rejects.toThrow()
-    expect(performance.now() - began).toBeLessThan(1500 * factor)
+    latencyBound(performance.now() - began, 1500)
   })
 
   it('another peer than the one dialled is refused', async () => {
@@ -300,7 +300,7 @@ describe('QUIC: handshakes', () => {
     const good = await createNode(QUIC)
     const began = performance.now()
     await good.dial(b.getMultiaddrs())
-    expect(performance.now() - began).toBeLessThan(1500 * factor)
+    latencyBound(performance.now() - began, 1500)
     for (const end of ends) end.abort()
   })
 })

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { describeInLab } from './nat/in-lab.ts'
 import { makeLab, type Lab } from './nat/lab.ts'
 import { startPeer, type Peer } from './nat/peers.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const listen = ['/ip4/0.0.0.0/udp/4001/quic-v1', '/ip4/0.0.0.0/tcp/4001/tls']
 const [QUIC, TLS] = ['/ip4/10.0.0.3/udp/4001/quic-v1', '/ip4/10.0.0.3/tcp/4001/tls']
 
@@ -43,7 +43,7 @@ describeInLab('two machines of one network', () => {
       const far = await startPeer(lab, 'far', { listen })
       const { at, ms } = await connect(near, far, given)
       expect([dropped, at]).toEqual([dropped, expected])
-      expect(ms).toBeLessThan(1000 * factor)
+      expect(ms).toBeLessThan(1000 * TIME_FACTOR)
       const reasons = near.lines.filter((line) => line.startsWith(`${far.id} stays on ${QUIC}`) && line.includes('no answer over TCP'))
       expect(reasons).toHaveLength(dropped === 'tcp' ? 1 : 0)
       await near.echo(far.id)
@@ -59,7 +59,7 @@ describeInLab('two machines of one network', () => {
     drop(lab, 'meta l4proto tcp')
     const began = performance.now()
     await near.echo(far.id)
-    expect(performance.now() - began).toBeLessThan(7_000 * factor)
+    latencyBound(performance.now() - began, 7_000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
   }, 60_000)
 })
@@ -99,7 +99,7 @@ describeInLab('a busy connection over TLS', () => {
     drop(lab, 'meta l4proto tcp')
     const moved = `${far.id} moves to ${QUIC}, since TCP no longer gets through to ${TLS}`
     const [times] = await Promise.all([roundTrips(near, 8), near.until('the move', ({ lines }) => lines.includes(moved))])
-    expect(Math.max(...times)).toBeLessThan(1000 * factor)
+    expect(Math.max(...times)).toBeLessThan(1000 * TIME_FACTOR)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
   }, 60_000)
 })

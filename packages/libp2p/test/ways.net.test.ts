@@ -4,9 +4,9 @@ import { format } from 'node:util'
 import { joinAddress, randomId } from '@mosaik/core'
 import type { Endpoint, Logger } from '@mosaik/core'
 import { describe, expect, it, type TestContext } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const TLS = '/ip4/127.0.0.1/tcp/0/tls'
 const TCP = '/ip4/127.0.0.1/tcp/0'
@@ -73,7 +73,7 @@ describe('peers that are near each other', () => {
     a.endpoint.learn(b.endpoint.id, [addressOf(b.endpoint, '/quic-v1'), joinAddress(`/ip4/127.0.0.1/tcp/${silent}/tls`, b.endpoint.id)])
     const began = performance.now()
     await a.endpoint.connect(b.endpoint.id)
-    expect(performance.now() - began).toBeLessThan(1000 * factor)
+    latencyBound(performance.now() - began, 1000)
     expect(connectedAt(a.lines).map(isTls)).toEqual([false])
   })
 })

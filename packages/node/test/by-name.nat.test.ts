@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from '../../libp2p/test/nat/in-lab.ts'
 import { makeLab, publicAddress } from '../../libp2p/test/nat/lab.ts'
 import type { Lab } from '../../libp2p/test/nat/lab.ts'
@@ -11,7 +12,6 @@ import type { NetworkOptions } from '../src/index.ts'
 
 const TALKER = new URL('nat/talker.ts', import.meta.url)
 const MAINLINE = new URL('../../libp2p/test/nat/mainline.ts', import.meta.url)
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 
 /** A node that knows the network's name. What processes of one machine tell each other is kept apart: the lab's hosts share a disk. */
 function startTalker(lab: Lab, host: string, options: NetworkOptions): Promise<Peer> {
@@ -65,7 +65,7 @@ describeInLab('a node whose machine gets another address', () => {
       const began = performance.now()
       const lost = (lines: readonly string[]): number => lines.findIndex((line) => line.startsWith(`lost ${still.id}`))
       await mover.until('a word after the move', ({ lines }) => lost(lines) !== -1 && lines.includes(`hears ${still.id}`, lost(lines)))
-      expect(performance.now() - began).toBeLessThan(1_000 * FACTOR)
+      latencyBound(performance.now() - began, 1_000)
       for (const { lines } of [still, mover]) expect(lines.filter((line) => line.startsWith('missed'))).toEqual([])
     },
     60_000,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createNetwork, defineStream, MosaikError, randomId } from '../src/index.ts'
 import type { NetworkOptions } from '../src/index.ts'
 
@@ -13,7 +14,7 @@ describe('createNetwork', () => {
   it('is ready at once with nobody else there, at addresses that can be dialled', async () => {
     const begun = performance.now()
     await using network = await createNetwork(randomId(), {})
-    expect(performance.now() - begun).toBeLessThan(1_000 * Number(process.env['TIME_FACTOR'] ?? 1))
+    latencyBound(performance.now() - begun, 1_000)
     expect(network.local.addresses.length).toBeGreaterThan(0)
     for (const address of network.local.addresses) {
       expect(address).toMatch(new RegExp(`/p2p/${network.local.id}$`))
@@ -82,7 +83,7 @@ describe('createNetwork', () => {
     while (producer.trySend({ celsius: 1 }).ok);
     const begun = performance.now()
     await writer.close({ timeout: 500 })
-    expect(performance.now() - begun).toBeLessThan(3_000 * Number(process.env['TIME_FACTOR'] ?? 1))
+    latencyBound(performance.now() - begun, 3_000)
   })
 
   it('is cut short by its signal', async () => {

@@ -1,13 +1,12 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { drawCollectionsPlan } from '../src/collections/plan/plan.ts'
 import { KINDS } from '../src/collections/plan/types.ts'
 import { runCollectionsSeed } from '../src/collections/run-seed.ts'
 import type { Invariant } from '../src/collections/world/probe.ts'
 import { failureReport } from '../src/report.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
-
-it('tells the same story twice for one seed', { timeout: 60_000 * factor }, async () => {
+it('tells the same story twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {
   for (const seed of ['1', '2', '3', 'words work too']) {
     const { hash, events, counts } = await runCollectionsSeed(seed)
     expect(await runCollectionsSeed(seed)).toMatchObject({ hash, events, counts })

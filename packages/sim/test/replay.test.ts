@@ -1,13 +1,12 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { drawPlan, MAX_NODES } from '../src/network/plan/plan.ts'
 import { FAULTS } from '../src/network/plan/types.ts'
 import { failureReport } from '../src/report.ts'
 import { runSeed } from '../src/network/run-seed.ts'
 import type { Invariant } from '../src/network/world/probe.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
-
-it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * factor }, async () => {
+it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()
   for (const seed of ['1', '2', '3', 'words work too']) {
     const { hash, events, counts } = await runSeed(seed, { nodes: 6 })

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { buildImage } from '@mosaik/tee-image'
 import type { Image } from '@mosaik/tee-image'
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { readEventLog } from '../../tee/src/wire/event-log.ts'
 import type { TcgEvent } from '../../tee/src/wire/event-log.ts'
 
@@ -15,7 +16,7 @@ import type { TcgEvent } from '../../tee/src/wire/event-log.ts'
 // the same events for the TPM. `tools/boot-packages.sh` downloads the packages.
 
 const PACKAGES = fileURLToPath(new URL('../../../node_modules/.cache/boot', import.meta.url))
-const TIMEOUT = 300_000 * Number(process.env['TIME_FACTOR'] ?? 1)
+const TIMEOUT = 300_000 * TIME_FACTOR
 const MEMORY = 2 ** 30
 const SEPARATOR = 4
 

@@ -3,12 +3,12 @@ import type { Logger } from '@mosaik/core'
 import { createNetwork } from '@mosaik/node'
 import { createMockTee } from '@mosaik/tee/testing'
 import { afterEach, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { killAll, start } from '../../../tools/test/terminal.ts'
 import { definitions, IMAGE, Items, show } from './support/definitions.ts'
 
 // Each guest is a process that loads all sources.
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-vi.setConfig({ testTimeout: 120_000 * FACTOR })
+vi.setConfig({ testTimeout: 120_000 * TIME_FACTOR })
 afterEach(killAll)
 
 const REFUSED = { 'no-ticket': 'it has none', 'other-program': 'wrong-measurement', 'expired-ticket': '(expired)' } as const
@@ -50,7 +50,7 @@ it('guests in other processes take part if they run the expected program, until 
       group: told().some((line) => line.startsWith('mosaik:groups') && line.includes(group.id)),
       map: told().some((line) => line.startsWith('mosaik:groups') && !line.includes(group.id)),
     })
-    await expect.poll(whereRefused, { timeout: 30_000 * FACTOR }).toEqual({ stream: true, group: true, map: true })
+    await expect.poll(whereRefused, { timeout: 30_000 * TIME_FACTOR }).toEqual({ stream: true, group: true, map: true })
   }
 
   // The strangers stay: a renewal that is fetched from a killed neighbour is late by more than these short tickets allow.

@@ -2,6 +2,7 @@ import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
 import type { Browser, Page } from 'playwright-core'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome-stable', 'google-chrome', 'chrome']
 
@@ -29,7 +30,7 @@ export function launch(): Promise<Browser> {
 }
 
 /** What a test waits for, ms; and the first page, for which the server bundles the script. */
-const [WITHIN_MS, FIRST_MS] = [10_000, 40_000].map((ms) => ms * Number(process.env['TIME_FACTOR'] ?? 1)) as [number, number]
+const [WITHIN_MS, FIRST_MS] = [10_000, 40_000].map((ms) => ms * TIME_FACTOR) as [number, number]
 
 export async function openPage(browser: Browser, url: string, prepare?: (page: Page) => void): Promise<Page> {
   const page = await browser.newPage()

@@ -2,12 +2,12 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { VISITOR } from '../../src/overview/index.ts'
 import { Prices, Ticks } from '../definitions.ts'
 import { typed } from '../typed.ts'
 import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
 
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const name = randomId()
 /** What markup would do, if it were any. */
 const MARKUP = '<img src=x onerror="document.title=1">'
@@ -47,7 +47,7 @@ describe.skipIf(browserPath === undefined)('the page in a browser', () => {
       opened.on('console', (message) => complaints.push(message.text()))
       opened.on('pageerror', (error) => complaints.push(error.message))
     })
-  }, 90_000 * factor)
+  }, 90_000 * TIME_FACTOR)
 
   afterAll(async () => {
     over.abort()

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, patience: 30_000 * FACTOR, lanes: 2 } as const
+const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, patience: 30_000 * TIME_FACTOR, lanes: 2 } as const
 
 // The long form is `pnpm campaign`; README.md has its results.
 it.each([
@@ -16,5 +16,5 @@ it.each([
     expect(harm.kills).toBeGreaterThan(0)
     for (const { acknowledged } of kinds) expect(acknowledged).toBeGreaterThan(20)
   },
-  120_000 * FACTOR,
+  120_000 * TIME_FACTOR,
 )

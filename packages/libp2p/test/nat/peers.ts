@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import type { EndpointOptions } from '../../src/index.ts'
 import { publicAddress, type Lab } from './lab.ts'
 
@@ -61,7 +62,7 @@ export async function startProgram(lab: Lab, host: string, program: URL, argumen
       await peer.until(`an echo from ${id}`, ({ lines }) => lines.indexOf(`1000 bytes came back from ${id}`, before) !== -1)
     },
     async until(what, holds, ms = 15_000) {
-      const signal = AbortSignal.timeout(ms * Number(process.env['TIME_FACTOR'] ?? 1))
+      const signal = AbortSignal.timeout(ms * TIME_FACTOR)
       while (!holds(peer)) {
         const isAlive = child.exitCode === null && child.signalCode === null
         if (isAlive) await once(news, 'news', { signal }).catch(() => undefined)

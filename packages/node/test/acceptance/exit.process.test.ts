@@ -1,15 +1,14 @@
 import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
+import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 
 /** Runs a program in a process of its own; it has to end by itself. */
 async function run(program: string): Promise<{ code: number | null; output: string; errors: string }> {
   const child = spawn(process.execPath, ['--conditions=@mosaik/source', '--input-type=module', '--eval', program], {
     cwd: import.meta.dirname,
     env: { ...process.env, DEBUG: '' },
-    timeout: 18_000 * factor,
+    timeout: 18_000 * TIME_FACTOR,
     killSignal: 'SIGKILL',
   })
   const [output, errors, code] = await Promise.all([
@@ -41,7 +40,7 @@ it('a program ends by itself when its networks are closed, and prints nothing of
     console.log(Date.now())
   `)
   expect({ code, errors }).toEqual({ code: 0, errors: '' })
-  expect(Date.now() - Number(output)).toBeLessThan(900 * factor) // nothing lingers
+  latencyBound(Date.now() - Number(output), 900) // nothing lingers
 })
 
 it('a program ends at once after close, though a dial that nobody answers is under way', async () => {
@@ -51,7 +50,7 @@ it('a program ends at once after close, though a dial that nobody answers is und
     console.log(Date.now())
   `)
   expect({ code, errors }).toEqual({ code: 0, errors: '' })
-  expect(Date.now() - Number(output)).toBeLessThan(900 * factor)
+  latencyBound(Date.now() - Number(output), 900)
 })
 
 it('what was sent just before the end of a program arrives', async () => {

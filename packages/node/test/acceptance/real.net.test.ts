@@ -8,17 +8,17 @@ import { createNetwork } from '@mosaik/node'
 import type { Network, NetworkOptions } from '@mosaik/node'
 import { createStreams, defineStream } from '@mosaik/streams'
 import { describe, expect, it } from 'vitest'
+import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { codeOf, metric, outcome, take } from './support.ts'
 
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const TCP = '/ip4/127.0.0.1/tcp/0'
-const factor = Number(process.env['TIME_FACTOR'] ?? 1)
 const Ticks = defineStream<number>('ticks')
 const PROTOCOLS = ['/mosaik/discovery/sync/1.0', '/mosaik/discovery/ping/1.0', '/mosaik/streams/1.0']
 
 const start = (name: string, bootstrap: readonly string[] = [], options: NetworkOptions = {}): Promise<Network> =>
   createNetwork(name, { listen: [QUIC], ...options, discovery: { bootstrap, ...options.discovery } })
-const soon = (): AbortSignal => AbortSignal.timeout(15_000 * factor)
+const soon = (): AbortSignal => AbortSignal.timeout(15_000 * TIME_FACTOR)
 const known = (node: Network, other: { readonly local: { readonly id: string } }): Promise<unknown> =>
   node.discovery.catalog.until((catalog) => catalog.has(other.local.id as never), { signal: soon() })
 
@@ -47,7 +47,7 @@ describe('composed from three calls', () => {
       ].map((wait) => codeOf(wait))
       const begun = performance.now()
       for (const floor of order) await floors[floor].close()
-      expect(performance.now() - begun).toBeLessThan(8_000 * factor)
+      latencyBound(performance.now() - begun, 8_000)
       expect(await Promise.all(waits)).toEqual(['ERR_CLOSED', 'ERR_CLOSED', 'ERR_CLOSED', 'ERR_CLOSED'])
       await producer.close()
     }
@@ -293,7 +293,7 @@ describe('strangers on the wire', () => {
     expect(open.length).toBe(PROTOCOLS.length * hostile.length * 5)
     const begun = performance.now()
     await victim.close()
-    expect(performance.now() - begun).toBeLessThan(5_500 * factor)
+    latencyBound(performance.now() - begun, 5_500)
   })
 
   it('cannot hold up a close', async () => {
@@ -303,6 +303,6 @@ describe('strangers on the wire', () => {
     for (const protocol of PROTOCOLS) await stranger.open(victim.local.addresses[0]!, protocol, { signal: soon() }) // and never read
     const begun = performance.now()
     await victim.close({ timeout: '500ms' })
-    expect(performance.now() - begun).toBeLessThan(3_000 * factor)
+    latencyBound(performance.now() - begun, 3_000)
   })
 })

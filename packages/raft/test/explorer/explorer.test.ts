@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { Explorer } from './explore.ts'
 import { sceneOf } from './scenes.ts'
 import { storyOf } from './story.ts'
@@ -12,15 +13,11 @@ const SHORT = [
   'one of two servers leaves',
 ]
 
-test.for(SHORT)(
-  '%s: no order of messages and no fault breaks a rule',
-  { timeout: 20_000 * Number(process.env['TIME_FACTOR'] ?? 1) },
-  async (name, { annotate }) => {
-    const scene = sceneOf(name)
-    const { finding, complete, states } = new Explorer(scene, { faults: 1, states: 100_000, seed: '1' }).run()
-    await annotate(`${states} states`)
-    expect(finding && [finding.problem, ...storyOf(scene.members, finding.trace)]).toBeUndefined()
-    expect(complete).toBe(1)
-    expect(states).toBeGreaterThan(100)
-  },
-)
+test.for(SHORT)('%s: no order of messages and no fault breaks a rule', { timeout: 20_000 * TIME_FACTOR }, async (name, { annotate }) => {
+  const scene = sceneOf(name)
+  const { finding, complete, states } = new Explorer(scene, { faults: 1, states: 100_000, seed: '1' }).run()
+  await annotate(`${states} states`)
+  expect(finding && [finding.problem, ...storyOf(scene.members, finding.trace)]).toBeUndefined()
+  expect(complete).toBe(1)
+  expect(states).toBeGreaterThan(100)
+})

@@ -1,11 +1,12 @@
 import { MosaikError } from '@mosaik/core'
 import { describe, expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { MAX_CALLS } from '../../src/driver/calls.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
 import { GroupWorld, Journal } from './world.ts'
 import type { Node } from './world.ts'
 
-vi.setConfig({ testTimeout: 60_000 * Number(process.env['TIME_FACTOR'] ?? 1) })
+vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 const MIB = 1024 * 1024
 /** A batch as large as may be: so many of 252 encoded bytes, each with a length in front. */

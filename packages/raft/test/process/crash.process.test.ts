@@ -1,12 +1,12 @@
 import { setTimeout as pass } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { assertHeld } from './held.ts'
 import { ProcessGroup } from './processes.ts'
 import type { MemberProcess } from './processes.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 // Each process loads all sources, and a machine may be busy.
-vi.setConfig({ testTimeout: 120_000 * FACTOR, hookTimeout: 60_000 * FACTOR })
+vi.setConfig({ testTimeout: 120_000 * TIME_FACTOR, hookTimeout: 60_000 * TIME_FACTOR })
 
 it('the leader is killed right after execute has returned; then all at once, in the midst of writing, and started again', async () => {
   await using group = new ProcessGroup()

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { LOOPBACK } from '../../../../tools/test/transports.ts'
 import { playKills } from './kills.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
-const SHORT = { downtime: 300, between: 100, patience: 60_000 * FACTOR, retention: 64 } as const
+const SHORT = { downtime: 300, between: 100, patience: 60_000 * TIME_FACTOR, retention: 64 } as const
 
 // The long form is `pnpm campaign`; README.md has its results.
 it.each([
@@ -15,5 +15,5 @@ it.each([
     const result = await playKills({ seed: 'gate', listen: LOOPBACK[transport], victims, kills, ...SHORT })
     expect(result.acknowledged).toBeGreaterThan(kills * 5)
   },
-  90_000 * FACTOR,
+  90_000 * TIME_FACTOR,
 )

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { ProcessGroup } from './processes.ts'
 
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 /** The recovery timeout of the fast preset, an election, and a process that has to start. */
-const BACK_MS = 15_000 * FACTOR
+const BACK_MS = 15_000 * TIME_FACTOR
 
 it(
   'the only writer is killed and comes back with nothing, while two readers live: it has what they have, and goes on',
@@ -23,5 +23,5 @@ it(
     for (const member of [again, ...readers]) expect((await member.state()).lines).toEqual(['a', 'b', 'c'])
     expect((await again.state()).leader).toBe(again.id)
   },
-  120_000 * FACTOR,
+  120_000 * TIME_FACTOR,
 )

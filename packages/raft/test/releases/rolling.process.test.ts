@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { assertHeld } from '../process/held.ts'
 import { ProcessGroup } from '../process/processes.ts'
 import type { Fate, MemberProcess } from '../process/processes.ts'
-
-const FACTOR = Number(process.env['TIME_FACTOR'] ?? 1)
 
 it(
   'processes of the last release are killed one by one under writes, and processes of this version continue from their logs',
@@ -32,5 +31,5 @@ it(
     expect([...fates.values()].filter((fate) => fate === 'done').length).toBeGreaterThan(100)
     for (const { told } of group.members) expect(told.filter(({ surprise, ended }) => surprise ?? ended)).toEqual([])
   },
-  120_000 * FACTOR,
+  120_000 * TIME_FACTOR,
 )
