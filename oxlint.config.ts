@@ -96,6 +96,8 @@ const rules: Rules = {
   'typescript/no-explicit-any': 'error',
   'typescript/no-misused-promises': ['error', { checksVoidReturn: false }],
   'typescript/only-throw-error': 'error',
+  // A promise that is returned without `await` outlives the `using` declarations and escapes the `try` around it.
+  'typescript/return-await': ['error', 'error-handling-correctness-only'],
   'typescript/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
   'vitest/no-disabled-tests': 'error',
   'vitest/no-focused-tests': 'error',

@@ -67,7 +67,7 @@ export function networkAnswers({ network, overview, shelf }: Access): Pick<Answe
       async edit(body) {
         const { group, ...edit } = editIn(body)
         using lent = await shelf.lend(group)
-        return writeEdit(lent.collection, edit)
+        return await writeEdit(lent.collection, edit)
       },
     },
   }

@@ -131,7 +131,7 @@ async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overv
   const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
   await using handle = seen.network.collections.writer(definition, { preference: 'observer' })
   signal.throwIfAborted()
-  if (options.action === 'recover') return handle.group.recover()
+  if (options.action === 'recover') return await handle.group.recover()
   await handle.group.when.online({ signal })
   await handle.group.transferLeadership(to)
 }
