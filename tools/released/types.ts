@@ -1,11 +1,11 @@
 import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { API, SymbolFlags } from 'typescript/unstable/sync'
+import { API, SignatureKind, SymbolFlags } from 'typescript/unstable/sync'
 import type { Checker, Symbol as Name, Type } from 'typescript/unstable/sync'
 
 const HEAD = `/**
  * Written by \`tools/released/main.ts\`: every name that can be imported, and every option, method and property behind it, as released.
- * This compiles as long as all of them are there; more may come.
+ * This compiles as long as all of them are there, and no type that callers write has gained a required field.
  */
 // oxlint-disable typescript/no-explicit-any
 type Keys<T> = T extends unknown ? keyof T : never
@@ -15,7 +15,18 @@ type Has<T, K extends Keys<T>> = K
 type At<T, K> = T extends unknown ? (K extends keyof T ? NonNullable<T[K]> : never) : never
 /** These are still values of T. */
 type Takes<T, V extends T> = V
+/** T with only the fields K. It is a value of T unless another field is required. */
+type Only<T, K> = T extends object ? Pick<T, K & keyof T> : T
 `
+
+/** Types that callers write: options, and interfaces that they implement. None of them may gain a required field. */
+const WRITTEN_ENDING = /(?:Builder|Condition|Defaults|Limits|Machine|Options?|Policy|Range|Rules)$/
+const WRITTEN: ReadonlySet<string> = new Set([
+  'Advertisement', 'ByteStream', 'Clock', 'Codec', 'CollateralSource', 'CommandLine', 'Datum', 'Disk', 'DiskFault', 'DiskFile', 'DiskLock', 'Endpoint',
+  'Gossip', 'GossipTopic', 'HostAndPort', 'Http', 'HttpAnswer', 'LogRig', 'LogStore', 'Logger', 'MachineProfile', 'Metrics', 'NewSnapshot', 'Opened', 'Prng',
+  'Program', 'ProgramCommand', 'ProgramLine', 'QuoteProvider', 'Rendezvous', 'RendezvousSession', 'RendezvousTable', 'Rig', 'SetLike',
+  'SnapshotReceiver', 'SnapshotSource', 'StoredSnapshot', 'SuiteRunner', 'Ticket', 'TicketValidator', 'TsmFiles',
+]) // prettier-ignore
 
 interface Door {
   /** `@mosaik/core/jwt` */
@@ -77,6 +88,8 @@ function partOf(checker: Checker, door: string, module: Name, listed: Set<Name>)
     const name = `${alias}.${exported.name}`
     const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
     if (symbol.flags & SymbolFlags.Value) values.push(`typeof ${name}`)
+    if (symbol.flags & SymbolFlags.Function && !listed.has(symbol)) members.push(...parametersOf(checker, name, symbol))
+    if (symbol.flags & SymbolFlags.Function) listed.add(symbol)
     if (!(symbol.flags & SymbolFlags.Type)) continue
     const type = checker.getDeclaredTypeOfSymbol(symbol)
     const applied = name + argumentsOf(type, symbol)
@@ -109,12 +122,39 @@ function checksOf(checker: Checker, name: string, type: Type, isNested = false):
         .map((key) => `'${key}'`)
         .join(' | ')}>`,
     )
+  if (properties.size > 0 && isWritten(name)) {
+    const required = new Set(symbols.filter(({ flags }) => !(flags & SymbolFlags.Optional)).map(keyOf))
+    checks.push(`Takes<${name}, Only<${name}, ${[...required].toSorted().join(' | ') || 'never'}>>`)
+  }
   if (isNested) return checks
   for (const [key, property] of properties) {
     const held = checker.getTypeOfSymbol(property)
     if (held !== undefined && isPlain(held)) checks.push(...checksOf(checker, `At<${name}, '${key}'>`, held, true))
   }
   return checks
+}
+
+/** Whether callers write values of this type, or of the type around it. Handles, events and reports come from the library and may grow. */
+function isWritten(name: string): boolean {
+  const [, own = ''] = /\.(\w+)/.exec(name) ?? []
+  return name.includes('Parameters<') || WRITTEN_ENDING.test(own) || WRITTEN.has(own)
+}
+
+/** Parameters of a function whose types have no name of their own. */
+function parametersOf(checker: Checker, name: string, symbol: Name): readonly string[] {
+  const type = checker.getTypeOfSymbol(symbol)
+  const [signature, ...overloads] = type === undefined ? [] : checker.getSignaturesOfType(type, SignatureKind.Call)
+  if (signature === undefined || overloads.length > 0) return []
+  return signature.getParameters().flatMap((parameter, i) => {
+    const given = checker.getTypeOfSymbol(parameter)
+    return given !== undefined && isPlain(given) ? checksOf(checker, `NonNullable<Parameters<typeof ${name}>[${i}]>`, given, true) : []
+  })
+}
+
+/** A property's key as a type. The checker calls `Symbol.iterator` `__@iterator@12`. */
+function keyOf({ name }: Name): string {
+  const [, symbol] = /^__@(\w+)@/.exec(name) ?? []
+  return symbol === undefined ? `'${name}'` : `typeof Symbol.${symbol}`
 }
 
 /** Options within options, and choices: they have no name of their own. */

@@ -28,7 +28,7 @@ export interface ConnectionOptions extends OutputOptions {
   /** Addresses of relays through which others may dial this node, each ending in `/p2p/<peer id>`. */
   readonly relays: readonly string[]
   /** Addresses that others reach this node at and that it cannot know itself. */
-  readonly announce: readonly string[]
+  readonly announce?: readonly string[]
   readonly tags: readonly string[]
   /** What people call this node. Undefined: the program, or its role, and the host. */
   readonly nodeLabel?: string

@@ -9,7 +9,7 @@ import type { ConnectionOptions } from './flags.ts'
 export function networkOptionsOf({
   secret,
   listen,
-  announce,
+  announce = [],
   peers,
   zeroConfig,
   relays,
