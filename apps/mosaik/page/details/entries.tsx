@@ -37,18 +37,19 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
   const [find, setFind] = useState('')
   const [limit, setLimit] = useState(PAGE)
   const [opened, open] = useState<string>()
-  const [chosen, choose] = useState<ReadonlySet<string>>(new Set())
+  // Entries as they were when they were ticked: the server removes only those that are still the same.
+  const [chosen, choose] = useState<ReadonlyMap<string, Shown>>(new Map())
   const [problem, setProblem] = useState('')
   const query = new URLSearchParams({ group, find: useSettled(find), limit: String(limit) })
   const { value, contact, message } = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', seen)
   const { fields = [], rows = [], found = 0, changed = new Set(), isOnline = true } = value ?? {}
   const entryOf = (row: readonly string[]): Shown => Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
-  const toggle = (key: string): void =>
-    choose((before) => (before.has(key) ? new Set([...before].filter((each) => each !== key)) : new Set([...before, key])))
+  const toggle = (key: string, row: readonly string[]): void =>
+    choose((before) => new Map(before.has(key) ? [...before].filter(([each]) => each !== key) : [...before, [key, entryOf(row)]]))
   const removeChosen = async (): Promise<void> => {
+    choose(new Map())
     try {
-      await remove(group, rows.filter((row) => chosen.has(keyOf(fields, row))).map(entryOf))
-      choose(new Set())
+      await remove(group, [...chosen.values()])
       setProblem('')
     } catch (error) {
       setProblem((error as Error).message)
@@ -96,7 +97,12 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
                 <tr key={key} class={isOpen ? 'open' : ''}>
                   {canWrite && (
                     <td class="choice">
-                      <input type="checkbox" aria-label={`Choose ${plain(key)}`} checked={chosen.has(key)} onChange={() => toggle(key)} />
+                      <input
+                        type="checkbox"
+                        aria-label={`Choose ${plain(key)}`}
+                        checked={chosen.has(key)}
+                        onChange={() => toggle(key, row)}
+                      />
                     </td>
                   )}
                   {row.map((json, i) => (

@@ -4,7 +4,7 @@ import { MosaikError } from '@mosaik/node'
 import { problemOf, sendEvents } from './events.ts'
 import type { PageEvent } from './events.ts'
 import { isSame, refusalOf } from './guard.ts'
-import type { Rules } from './guard.ts'
+import type { Exemption, Rules } from './guard.ts'
 
 /** What the page may ask for, by the part of the path behind `/api/`. */
 export interface Answers {
@@ -21,6 +21,11 @@ export interface Desk {
   readonly script: () => Promise<string>
   readonly answers: Answers
   readonly viewers: WatchSource<number>
+}
+
+interface Route {
+  readonly exemption?: Exemption
+  serve(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): Promise<void> | void
 }
 
 /** Events are followed by so many at a time; a window takes two at most. */
@@ -61,47 +66,71 @@ const PAGE = `<!doctype html>
 <script type="module" src="page.js"></script>
 `
 
-/** Never rejects. */
-export async function answer(request: IncomingMessage, response: ServerResponse, desk: Desk): Promise<void> {
-  const { method, headers } = request
-  const { pathname: path, searchParams } = URL.parse(request.url ?? '/', 'http://localhost') ?? new URL('http://localhost/unknown')
-  for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
-  const refusal = refusalOf({ method, path, headers }, desk.rules)
-  if (refusal !== undefined) return sendJson(response, refusal.status, { message: refusal.text })
-  try {
-    if (method === 'POST') await write(request, response, path, desk)
-    else await read(response, path, searchParams, desk)
-  } catch (error) {
-    sendJson(response, MosaikError.is(error) ? 400 : 500, problemOf(error))
+/** The route table, by method and exact path, like `GET /api/overview`. HEAD uses the route of GET. */
+export function routesOf({ rules, script, answers, viewers }: Desk): ReadonlyMap<string, Route> {
+  const routes = new Map<string, Route>()
+  routes.set('GET /', { exemption: 'public', serve: (_, response) => send(response, 200, 'text/html; charset=utf-8', PAGE) })
+  routes.set('GET /page.js', {
+    exemption: 'public',
+    serve: async (_, response) => send(response, 200, 'text/javascript; charset=utf-8', await script()),
+  })
+  routes.set('POST /api/session', { exemption: 'login', serve: withBody((body, response) => beginSession(response, body, rules)) })
+  for (const [name, read] of Object.entries(answers.values)) routes.set(`GET /api/${name}`, valueRoute(read))
+  for (const [name, events] of Object.entries(answers.events)) routes.set(`GET /api/${name}`, eventsRoute(events, viewers))
+  for (const [name, write] of Object.entries(answers.writes))
+    routes.set(`POST /api/${name}`, { serve: withBody(async (body, response) => sendJson(response, 200, (await write(body)) ?? {})) })
+  return routes
+}
+
+/** Returns the request handler, which never rejects. Every request passes the access check, also one for a path without a route. */
+export function handlerOf(desk: Desk): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
+  const routes = routesOf(desk)
+  return async (request, response) => {
+    const { method, headers } = request
+    const url = URL.parse(`http://localhost${request.url}`)
+    const route = routes.get(`${method === 'HEAD' ? 'GET' : method} ${url?.pathname}`)
+    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
+    const refusal = refusalOf({ method, headers, exemption: route?.exemption }, desk.rules)
+    if (refusal !== undefined) return sendJson(response, refusal.status, { message: refusal.text })
+    if (url === null || route === undefined) return sendNotFound(request, response)
+    try {
+      await route.serve(request, response, url.searchParams)
+    } catch (error) {
+      sendJson(response, MosaikError.is(error) ? 400 : 500, problemOf(error))
+    }
   }
 }
 
-async function read(response: ServerResponse, path: string, query: URLSearchParams, { script, answers, viewers }: Desk): Promise<void> {
-  if (path === '/') return send(response, 200, 'text/html; charset=utf-8', PAGE)
-  if (path === '/page.js') return send(response, 200, 'text/javascript; charset=utf-8', await script())
-  const name = path.slice('/api/'.length)
-  const events = Object.hasOwn(answers.events, name) ? answers.events[name] : undefined
-  if (events === undefined) {
-    const value = Object.hasOwn(answers.values, name) ? answers.values[name]?.(query) : undefined
-    return value === undefined ? sendJson(response, 404, { message: `there is no ${path}` }) : sendJson(response, 200, value)
-  }
-  if (viewers.value >= MAX_VIEWERS) return sendJson(response, 503, { message: `${MAX_VIEWERS} windows follow this network; close one` })
-  viewers.set(viewers.value + 1)
-  try {
-    await sendEvents(response, (signal) => events(query, signal))
-  } finally {
-    viewers.set(viewers.value - 1)
+function valueRoute(read: Answers['values'][string]): Route {
+  return {
+    serve(request, response, query) {
+      const value = read(query)
+      return value === undefined ? sendNotFound(request, response) : sendJson(response, 200, value)
+    },
   }
 }
 
-async function write(request: IncomingMessage, response: ServerResponse, path: string, { rules, answers }: Desk): Promise<void> {
-  const body = await bodyOf(request)
-  if (body === undefined) return sendJson(response, 413, { message: `send JSON of at most ${MAX_BODY_BYTES} bytes` })
-  const name = path.slice('/api/'.length)
-  if (name === 'session') return beginSession(response, body.value, rules)
-  const action = Object.hasOwn(answers.writes, name) ? answers.writes[name] : undefined
-  if (action === undefined) return sendJson(response, 404, { message: `there is no ${path}` })
-  sendJson(response, 200, (await action(body.value)) ?? {})
+function eventsRoute(events: Answers['events'][string], viewers: Desk['viewers']): Route {
+  return {
+    async serve({ method }, response, query) {
+      if (method === 'HEAD') return send(response, 200, 'text/event-stream', '')
+      if (viewers.value >= MAX_VIEWERS) return sendJson(response, 503, { message: `${MAX_VIEWERS} windows follow this network; close one` })
+      viewers.set(viewers.value + 1)
+      try {
+        await sendEvents(response, (signal) => events(query, signal))
+      } finally {
+        viewers.set(viewers.value - 1)
+      }
+    },
+  }
+}
+
+function withBody(serve: (body: unknown, response: ServerResponse) => Promise<void> | void): Route['serve'] {
+  return async (request, response) => {
+    const body = await bodyOf(request)
+    if (body === undefined) return sendJson(response, 413, { message: `send JSON of at most ${MAX_BODY_BYTES} bytes` })
+    await serve(body.value, response)
+  }
 }
 
 /** Changes the token for a cookie, which scripts cannot read and other sites cannot use. */
@@ -127,6 +156,10 @@ async function bodyOf(request: IncomingMessage): Promise<{ readonly value: unkno
   } catch {
     return undefined
   }
+}
+
+function sendNotFound({ method, url }: IncomingMessage, response: ServerResponse): void {
+  sendJson(response, 404, { message: `${method} ${url} was not found` })
 }
 
 function sendJson(response: ServerResponse, status: number, value: unknown): void {

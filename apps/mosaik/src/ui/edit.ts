@@ -29,83 +29,173 @@ type Fields = Readonly<Record<string, unknown>>
 type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 interface Changes<Writer> {
+  /** Fields that `put` must have for a new entry. A replacement keeps the key and has the others. */
+  readonly typed: readonly string[]
   add(handle: Writer, typed: Fields): Promise<Committed<unknown>>
   replace(handle: Writer, old: Fields, typed: Fields): Promise<Committed<unknown>>
   remove(handle: Writer, old: readonly Fields[]): Promise<Committed<unknown>>
 }
 
+/** Latest edit of each collection. Edits run one at a time, so that each is compared with the result of the one before. */
+const latest = new WeakMap<object, Promise<unknown>>()
+
 /**
- * Writes what was edited, if what was shown is still there. Rejects with `ERR_SUPERSEDED` when somebody else has changed it, `ERR_INVALID_DATUM`
- * for what is no value, and as writes do. Returns the version.
+ * Writes an edit if the entries are still as they were shown, and returns the version. Rejects with `ERR_SUPERSEDED` when one has changed,
+ * `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` for an unusable edit, and as writes do.
  */
-export async function writeEdit({ kind, handle, handling }: OpenCollection, { old, put }: Edit): Promise<{ readonly version: number }> {
-  const shown = old.map((entry) => mapped(entry, parseJson))
-  const changes = CHANGES[kind] as Changes<never> as Changes<typeof handle>
-  const samples = [...first(handling.entries(handle), SAMPLE)]
-  const typed = put && mapped(put, (text, field) => valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
-  if (typed !== undefined && Object.values(typed).includes(undefined)) fail('ERR_INVALID_DATUM', 'undefined cannot be stored')
-  const [replaced] = shown
-  if (typed === undefined) return versionOf(await changes.remove(handle, shown))
-  return versionOf(await (replaced === undefined ? changes.add(handle, typed) : changes.replace(handle, replaced, typed)))
+export async function writeEdit(open: OpenCollection, edit: Edit): Promise<{ readonly version: number }> {
+  const run = (): Promise<Committed<unknown>> => apply(open, edit)
+  const written = (latest.get(open.handle) ?? Promise.resolve()).then(run, run)
+  latest.set(open.handle, written)
+  return { version: (await written).version.index }
 }
 
-/** So many entries say whether a word is text or a number. */
+async function apply({ kind, handle, handling }: OpenCollection, { old, put }: Edit): Promise<Committed<unknown>> {
+  const changes = CHANGES[kind] as Changes<never> as Changes<typeof handle>
+  const shown = old.map((entry) => complete(mapped(entry, shownValue), handling.fields))
+  const [replaced, ...others] = shown
+  if (put === undefined)
+    return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
+  if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, and "old" has ${shown.length}`)
+  const samples = [...first(handling.entries(handle), SAMPLE)]
+  const typed = mapped(put, (text, field) => valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
+  if (replaced === undefined) return changes.add(handle, complete(typed, changes.typed))
+  return changes.replace(handle, replaced, complete(typed, changes.typed.filter((field) => field !== 'key'))) // prettier-ignore
+}
+
+/** Number of entries that decide whether a word is text or a number. */
 const SAMPLE = 100
 
 const map: Changes<MapWriter<unknown, unknown>> = {
+  typed: ['key', 'value'],
   add: async (handle, { key, value }) => {
     const written = await handle.compareExchange(key, undefined, value)
-    return written.result ? written : fail('ERR_ALREADY_EXISTS', `${textOf(key)} is there already; change that one`)
+    return written.result ? written : exists(key)
   },
   replace: async (handle, { key, value }, typed) => checked(await handle.compareExchange(key, value, typed['value'])),
-  remove: async (handle, [first, ...others]) =>
-    others.length > 0
-      ? handle.removeMany([first, ...others].map((entry) => entry?.['key']))
-      : checked(await handle.compareExchange(first?.['key'], first?.['value'])),
+  remove: (handle, old) =>
+    removeEach(
+      old,
+      ({ key, value }, next) => handle.compareExchange(key, value, next),
+      ({ key, value }) => isEqual(handle.get(key), value),
+    ),
 }
 
 const set: Changes<SetWriter<unknown>> = {
+  typed: ['value'],
   add: (handle, { value }) => handle.insert(value),
   replace: () => fail('ERR_INVALID_OPTION', 'a value of a set does not change; remove it and add another one'),
   remove: (handle, old) => handle.removeMany(old.map(({ value }) => value)),
 }
 
+/** A list has no conditional write. The entry is compared before the write, and the write is undone if it has hit another value all the same. */
 const vec: Changes<VecWriter<unknown>> = {
+  typed: ['value'],
   add: (handle, { value }) => handle.pushBack(value),
-  replace: async (handle, old, { value }) => handle.set(placeOf(handle, old), value),
-  remove: async (handle, [old, ...others]) =>
-    others.length > 0 || old === undefined
-      ? fail('ERR_INVALID_OPTION', 'remove one at a time: those behind it move up')
-      : handle.remove(placeOf(handle, old)),
+  replace: async (handle, old, { value }) => {
+    const index = await indexOf(handle, old)
+    return keptOrUndone(await handle.set(index, value), old, (hit) => handle.set(index, hit))
+  },
+  remove: async (handle, [old, ...others]) => {
+    if (old === undefined || others.length > 0) return fail('ERR_INVALID_OPTION', 'remove one at a time: those behind it move up')
+    const index = await indexOf(handle, old)
+    return keptOrUndone(await handle.remove(index), old, (hit) => handle.insert(Math.min(index, handle.length), hit))
+  },
 }
 
 const cell: Changes<CellWriter<unknown>> = {
+  typed: ['value'],
   add: async (handle, { value }) => checked(await handle.compareExchange(undefined, value)),
   replace: async (handle, old, { value }) => checked(await handle.compareExchange(old['value'], value)),
   remove: async (handle, [old]) => checked(await handle.compareExchange(old?.['value'])),
 }
 
 const once: Changes<OnceWriter<unknown>> = {
+  typed: ['value'],
   add: async (handle, { value }) => checked(await handle.write(value)),
   replace: () => fail('ERR_INVALID_OPTION', 'it keeps its first value for ever'),
   remove: () => fail('ERR_INVALID_OPTION', 'it keeps its first value for ever'),
 }
 
+/** A queue compares values in the write itself. Priorities and absent keys are compared on this node, after a write has made it current. */
 const queue: Changes<Queue> = {
-  add: (handle, { priority, key, value }) =>
-    handle.has(key)
-      ? fail('ERR_ALREADY_EXISTS', `${textOf(key)} is there already; change that one`)
-      : handle.insert(priority as number, key, value),
-  replace: (handle, { key, value }, typed) =>
-    isEqual(handle.get(key), value) ? handle.insert(typed['priority'] as number, key, typed['value']) : changed(),
-  remove: (handle, old) => handle.removeMany(old.map(({ key }) => key)),
+  typed: ['priority', 'key', 'value'],
+  add: async (handle, { priority, key, value }) => {
+    await handle.compareExchangeValue(key, value, value)
+    return handle.has(key) ? exists(key) : handle.insert(priority as number, key, value)
+  },
+  replace: async (handle, old, { priority, value }) => {
+    if (!['number', 'bigint', 'string'].includes(typeof priority) || Number.isNaN(priority))
+      fail('ERR_INVALID_DATUM', `${textOf(priority)} is not a priority; give a number or text`)
+    await handle.compareExchangeValue(old['key'], old['value'], old['value'])
+    if (!isQueued(handle, old)) changed()
+    const written = checked(await handle.compareExchangeValue(old['key'], old['value'], value))
+    return isEqual(priority, old['priority']) ? written : handle.updatePriority(old['key'], priority as number)
+  },
+  remove: (handle, old) =>
+    removeEach(
+      old,
+      ({ key, value }, next) => handle.compareExchangeValue(key, value, next),
+      (entry) => isQueued(handle, entry),
+    ),
 }
 
 const CHANGES: Readonly<Record<Kind, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
 
-function placeOf(handle: VecWriter<unknown>, { index, value }: Fields): number {
-  if (typeof index !== 'number' || !isEqual(handle.at(index), value)) changed()
-  return index as number
+/** Removes nothing if an entry has changed before the call. An entry that changes during the call stays, and the error names it. */
+async function removeEach(
+  old: readonly Fields[],
+  exchange: (entry: Fields, next: unknown) => Promise<Committed<boolean>>,
+  isAsShown: (entry: Fields) => boolean,
+): Promise<Committed<unknown>> {
+  const [probe = {}] = old
+  await exchange(probe, probe['value']) // changes nothing, and makes this node current
+  if (!old.every(isAsShown)) changed()
+  const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
+  const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))
+  if (kept.length === 0) return written.at(-1) as Committed<boolean>
+  if (kept.length === old.length) changed()
+  return fail('ERR_SUPERSEDED', `somebody has changed ${kept.join(', ')} meanwhile; only the other entries were removed`)
+}
+
+function isQueued(handle: Queue, { priority, key, value }: Fields): boolean {
+  return isEqual(handle.get(key), value) && isEqual(handle.priorityOf(key), priority)
+}
+
+async function indexOf(handle: VecWriter<unknown>, { index, value }: Fields): Promise<number> {
+  await handle.truncate(Number.MAX_SAFE_INTEGER) // changes nothing, and makes this node current
+  return typeof index === 'number' && isEqual(handle.get(index), value) ? index : changed()
+}
+
+async function keptOrUndone(
+  written: Committed<unknown>,
+  old: Fields,
+  undo: (hit: unknown) => Promise<unknown>,
+): Promise<Committed<unknown>> {
+  if (isEqual(written.result, old['value'])) return written
+  if (written.result === undefined) changed()
+  await undo(written.result)
+  return fail(
+    'ERR_SUPERSEDED',
+    `somebody has changed the list during the edit; ${textOf(written.result)} was put back, so check its position`,
+  )
+}
+
+/** No JSON text ends with an ellipsis, but a value that the page has truncated does. */
+function shownValue(json: string): unknown {
+  if (json.endsWith('…')) fail('ERR_INVALID_DATUM', 'an entry is too long to be shown in full and cannot be compared; use the command line')
+  return parseJson(json)
+}
+
+function complete(entry: Fields, fields: readonly string[]): Fields {
+  const missing = fields.find((field) => entry[field] === undefined)
+  return missing === undefined
+    ? entry
+    : fail('ERR_INVALID_DATUM', `the ${missing} is missing or undefined; an entry needs ${fields.join(', ')}`)
+}
+
+function exists(key: unknown): never {
+  return fail('ERR_ALREADY_EXISTS', `${textOf(key)} is there already; change that one`)
 }
 
 function checked(written: Committed<boolean>): Committed<boolean> {
@@ -130,10 +220,6 @@ function textOf(value: unknown): string {
 
 function mapped(texts: Shown, read: (text: string, field: string) => unknown): Fields {
   return Object.fromEntries(Object.entries(texts).map(([field, text]) => [field, read(text, field)]))
-}
-
-function versionOf({ version }: Committed<unknown>): { readonly version: number } {
-  return { version: version.index }
 }
 
 function* first<T>(items: Iterable<T>, count: number): Generator<T> {

@@ -5,15 +5,15 @@ import type { Network } from '@mosaik/node'
 import type { Overview } from '../overview/index.ts'
 import { versionsOf } from '../streams/find.ts'
 import { toJson } from '../values/json.ts'
-import { MAX_TEXT } from './rows.ts'
+import { truncated } from './rows.ts'
 
 const ITEMS = 10
 /** What comes later is not waited for, ms. */
 const PATIENCE_MS = 60_000
 
 /**
- * The next ten items of a stream as JSON. It is consumed as by any other node, and let go of after that. Rejects with `ERR_NOT_FOUND` when its nodes withhold its name,
- * and `ERR_TIMEOUT`.
+ * The next ten items of a stream as JSON; a long item becomes a JSON string with its beginning. This node is a consumer until then.
+ * Rejects with `ERR_NOT_FOUND` when its nodes withhold its name, and `ERR_TIMEOUT`.
  */
 export async function* peek(
   { streams, discovery }: Network,
@@ -29,7 +29,8 @@ export async function* peek(
   const options = signal === undefined ? {} : { signal }
   for (let count = 0; count < ITEMS; count++) {
     const item = await deadline(discovery.endpoint.clock, PATIENCE_MS, (within) => consumer.receive({ signal: within }), late, options)
-    const text = JSON.stringify(toJson(item))
-    yield text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text
+    const json = JSON.stringify(toJson(item))
+    const shown = truncated(json)
+    yield shown === json ? json : JSON.stringify(shown)
   }
 }

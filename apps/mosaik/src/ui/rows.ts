@@ -11,7 +11,7 @@ export interface Query {
   readonly limit: number
 }
 
-export const MAX_TEXT = 10_000
+const MAX_TEXT = 10_000
 const MAX_ROWS = 1_000
 const MAX_WORDS = 100
 
@@ -58,13 +58,18 @@ async function find({ handle, handling }: OpenCollection, { words, limit }: Quer
     const texts = fields.map((field) => JSON.stringify(toJson(entry[field])))
     if (words.length === 0 || texts.some((text) => words.some((word) => text.toLowerCase().includes(word)))) {
       found++
-      if (rows.length < limit) rows.push(texts.map((text) => (text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text)))
+      if (rows.length < limit) rows.push(texts.map(truncated))
     }
     if (++looked % LOOKED_AT_ONCE !== 0 || clock.monotonic() - paused < SLICE_MS) continue
     await sleep(clock, 0, waiting)
     paused = clock.monotonic()
   }
   return { fields, rows, found }
+}
+
+/** Cuts JSON after `MAX_TEXT` characters and appends an ellipsis. The result of a cut is not JSON: send it as a string. */
+export function truncated(json: string): string {
+  return json.length > MAX_TEXT ? `${json.slice(0, MAX_TEXT).toWellFormed()}…` : json
 }
 
 function sizeOf(handle: object): number | undefined {

@@ -6,7 +6,7 @@ import { hostname } from 'node:os'
 import { createWatch } from '@mosaik/core'
 import type { Watch } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
-import { answer } from './answer.ts'
+import { handlerOf } from './answer.ts'
 import type { Answers } from './answer.ts'
 
 export interface UiOptions {
@@ -22,6 +22,7 @@ export interface UiOptions {
 export interface UiServer extends AsyncDisposable {
   /** To be opened by people. With the token, where one is needed. */
   readonly url: string
+  readonly port: number
   readonly needsToken: boolean
   /** How many browsers follow something. */
   readonly viewers: Watch<number>
@@ -40,15 +41,13 @@ export async function serveUi({ host, port, canWrite, script, answers }: UiOptio
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 })
   server.maxConnections = MAX_CONNECTIONS
   const bound = await listen(server, host, port)
-  const isLocal = LOOPBACK.test(host)
-  const token = isLocal ? undefined : randomBytes(24).toString('base64url')
-  const names = isLocal ? [host, 'localhost', '127.0.0.1', '::1'] : [ANYWHERE.has(host) ? hostname() : host]
-  const hosts = names.map((name) => new URL(`http://${name.includes(':') ? `[${name}]` : name}:${bound}`).host)
-  const rules = { hosts: isLocal ? new Set(hosts) : undefined, token, cookie: `mosaik-${bound}`, canWrite }
-  const desk = { rules, script, answers, viewers }
-  server.on('request', (request, response) => void answer(request, response, desk))
+  const token = LOOPBACK.test(host) ? undefined : randomBytes(24).toString('base64url')
+  const name = ANYWHERE.has(host) ? hostname() : host
+  const handle = handlerOf({ rules: { token, cookie: `mosaik-${bound}`, canWrite }, script, answers, viewers })
+  server.on('request', (request, response) => void handle(request, response))
   return {
-    url: `http://${hosts[0]}/${token === undefined ? '' : `#token=${token}`}`,
+    url: `http://${name.includes(':') ? `[${name}]` : name}:${bound}/${token === undefined ? '' : `#token=${token}`}`,
+    port: bound,
     needsToken: token !== undefined,
     viewers,
     [Symbol.asyncDispose]: () =>

@@ -60,7 +60,7 @@ export const ui: ProgramCommand<UiFlags> = {
     output.event('listening', { url: server.url, canWrite: options.write })
     output.say(`open ${server.url}`)
     if (server.needsToken)
-      logger.warn('the page is sent as plain text, its token too; safer is: ssh -L %d:localhost:%d HOST', options.port, options.port)
+      logger.warn('the page is sent as plain text, its token too; safer is: ssh -L %d:localhost:%d HOST', server.port, server.port)
     await look(lookout, trends, server.viewers, signal, clock)
   },
 }

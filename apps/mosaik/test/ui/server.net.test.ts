@@ -1,12 +1,14 @@
 import { EventEmitter, once } from 'node:events'
-import { createServer, request } from 'node:http'
-import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
+import { createServer, METHODS, request, ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { createWatch } from '@mosaik/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { answer } from '../../src/ui/answer.ts'
+import { handlerOf, routesOf } from '../../src/ui/answer.ts'
 import type { Answers, Desk } from '../../src/ui/answer.ts'
+import { networkAnswers, overviewAnswers } from '../../src/ui/answers.ts'
 import { sendEvents } from '../../src/ui/events.ts'
 import { serveUi } from '../../src/ui/server.ts'
 import type { UiServer } from '../../src/ui/server.ts'
@@ -65,7 +67,10 @@ describe('on loopback', () => {
 
   it.each([
     ['under a name of somebody else (DNS rebinding)', 421, { host: 'evil.example' }],
-    ['at another port of this machine', 421, { host: '127.0.0.1:1' }],
+    ['under a name that begins like loopback', 421, { host: 'localhost.evil.example:9000' }],
+    ['under a name that begins like a loopback address', 421, { host: '127.0.0.1.evil.example' }],
+    ['under a name that ends like loopback', 421, { host: 'evil-localhost' }],
+    ['through a tunnel for a page at another port', 403, { host: 'localhost:9000', origin: 'http://localhost:3000' }],
     ['for another site', 403, { 'sec-fetch-site': 'cross-site' }],
     ['for another port of this site', 403, { 'sec-fetch-site': 'same-site' }],
     ['for a page from elsewhere', 403, { origin: 'http://evil.example' }],
@@ -86,6 +91,14 @@ describe('on loopback', () => {
     expect(written.splice(0)).toEqual([{ a: 1 }])
   })
 
+  it.each(['localhost:9000', '127.0.0.1:9000', '[::1]:9000', 'localhost'])('works through a tunnel that ends at %s', async (tunnel) => {
+    const headers = { host: tunnel, origin: `http://${tunnel}`, 'sec-fetch-site': 'same-origin' }
+    expect((await ask(url, 'GET', headers)).status).toBe(200)
+    expect((await ask(`${url}api/secret`, 'GET', headers)).status).toBe(200)
+    expect((await ask(`${url}api/edit`, 'POST', { ...headers, ...JSON_TYPE }, '{}')).status).toBe(200)
+    expect(written.splice(0)).toEqual([{}])
+  })
+
   it('takes only JSON of a limited size, which a form of another site cannot send', async () => {
     expect((await ask(`${url}api/edit`, 'POST', { 'content-type': 'text/plain' }, '{}')).status).toBe(415)
     expect((await ask(`${url}api/edit`, 'POST', JSON_TYPE, '{')).status).toBe(413)
@@ -95,7 +108,17 @@ describe('on loopback', () => {
   })
 
   it('knows nothing but what it offers', async () => {
-    for (const path of ['api/nothing', 'api/constructor', 'api/', 'other', '../package.json']) {
+    for (const path of [
+      'api/nothing',
+      'api/constructor',
+      'api/',
+      'other',
+      'abc/secret',
+      'api.secret',
+      '/x/api/secret',
+      'api/edit',
+      '../package.json',
+    ]) {
       expect((await ask(url + path)).status, path).toBe(404)
     }
   })
@@ -114,11 +137,14 @@ describe('on loopback', () => {
   })
 })
 
+function deskOf(parts: Partial<Desk['rules']>, viewers = 0): Desk {
+  return { rules: { token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }, script, answers, viewers: createWatch(viewers) }
+}
+
 /** A server with other rules, which a test can have without leaving loopback. */
 async function withDesk(parts: Partial<Desk['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
-  const rules = { hosts: undefined, token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }
-  const desk = { rules, script, answers, viewers: createWatch(viewers) }
-  const server = createServer((asked, response) => void answer(asked, response, desk)).listen(0, '127.0.0.1')
+  const handle = handlerOf(deskOf(parts, viewers))
+  const server = createServer((asked, response) => void handle(asked, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   await use(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
   server.close()
@@ -135,6 +161,58 @@ describe('elsewhere', () => {
       expect(opened.headers['set-cookie']).toEqual(['mosaik-1=sesame; HttpOnly; SameSite=Strict; Path=/'])
       expect((await ask(`${url}api/secret`, 'GET', { cookie: 'other=1; mosaik-1=sesame' })).status).toBe(200)
     }))
+})
+
+describe('every method, on every route and on paths without a route,', () => {
+  // The routes of the real page, without a network behind them: a request that reaches one gets another status than the refusal.
+  const [shown, done] = [overviewAnswers({} as never), networkAnswers({ network: { discovery: { endpoint: {} } } } as never)]
+  const all = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
+  const routes = [...routesOf({ ...deskOf({}), answers: all }).keys()]
+  const known = new Set(routes.map((route) => route.slice(route.indexOf('/'))))
+  const near = (path: string): string[] => [
+    path,
+    `${path}/`,
+    `/abc${path.slice(4)}`,
+    `/api.${path.slice(5)}`,
+    `//x${path}`,
+    `/page.js/..${path}x`,
+  ]
+  const paths = [...new Set([...known].flatMap(near))]
+  const PUBLIC = ['GET /', 'HEAD /', 'GET /page.js', 'HEAD /page.js']
+
+  /** Returns the requests that were not refused with `status`, or with 405 for a method that the server does not have. */
+  async function allowed(rules: Partial<Desk['rules']>, headers: IncomingHttpHeaders, status: number): Promise<string[]> {
+    const handle = handlerOf({ ...deskOf({ canWrite: true, ...rules }), answers: all })
+    const passed: string[] = []
+    for (const method of METHODS) {
+      for (const url of paths) {
+        const asked = Object.assign(Readable.from([Buffer.from('{}')]), {
+          method,
+          url,
+          headers: { host: 'localhost', ...JSON_TYPE, ...headers },
+        })
+        const response = new ServerResponse(asked as never)
+        await handle(asked as never, response)
+        if (response.statusCode !== status && response.statusCode !== 405) passed.push(`${method} ${url}`)
+      }
+    }
+    return passed.toSorted()
+  }
+
+  it('is refused without the token, except for the page and its script', async () => {
+    expect(routes).toEqual(expect.arrayContaining(['GET /api/overview', 'GET /api/rows', 'POST /api/edit', 'POST /api/session']))
+    expect(await allowed({ token: 'sesame' }, {}, 401)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({ token: 'sesame' }, { cookie: 'mosaik-1=' }, 401)).toEqual(PUBLIC.toSorted())
+  })
+
+  it('is refused for another site, except for the page and its script', async () => {
+    expect(await allowed({}, { 'sec-fetch-site': 'cross-site' }, 403)).toEqual(PUBLIC.toSorted())
+    expect(await allowed({ token: 'sesame' }, { cookie: 'mosaik-1=sesame', origin: 'http://evil.example' }, 403)).toEqual(PUBLIC.toSorted())
+  })
+
+  it('is refused under a foreign host name', async () => {
+    expect(await allowed({}, { host: 'evil.example' }, 421)).toEqual([])
+  })
 })
 
 it('writes nothing unless it was started so', () =>
