@@ -117,9 +117,6 @@ catalogs:
     dns-packet:
       specifier: 5.6.1
       version: 5.6.1
-    env-paths:
-      specifier: 4.0.0
-      version: 4.0.0
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
@@ -266,9 +263,6 @@ importers:
       '@mosaik/raft':
         specifier: workspace:^
         version: link:../../packages/raft
-      env-paths:
-        specifier: 'catalog:'
-        version: 4.0.0
       string-width:
         specifier: 'catalog:'
         version: 9.0.0
@@ -2177,10 +2171,6 @@ packages:
   emojilib@2.4.0:
     resolution: {integrity: sha512-5U0rVMU5Y2n2+ykNLQqMoqklN9ICBT/KsvC1Gz6vqHbz2AXXGkG+Pm5rMWk/8Vjrr/mY9985Hi8DYzn1F09Nyw==}
 
-  env-paths@4.0.0:
-    resolution: {integrity: sha512-pxP8eL2SwwaTRi/KHYwLYXinDs7gL3jxFcBYmEdYfZmZXbaVDvdppd0XBU8qVz03rDfKZMXg1omHCbsJjZrMsw==}
-    engines: {node: '>=20'}
-
   environment@1.1.0:
     resolution: {integrity: sha512-xUtoPkMggbz0MPyPiIWr1Kp4aeWJjDZ6SMvURhimjdZgsRuDplF5/s9hcgGhyXMhs+6vpnuoiZ2kFiu3FMnS8Q==}
     engines: {node: '>=18'}
@@ -2297,10 +2287,6 @@ packages:
   is-plain-obj@2.1.0:
     resolution: {integrity: sha512-YWnfyRwxL/+SsrWYfOpUtz5b3YD+nyfkHvjbcanzk8zgyO4ASD67uVMRt8k5bM4lLMDnXfriRhOpemw+NfT1eA==}
     engines: {node: '>=8'}
-
-  is-safe-filename@0.1.1:
-    resolution: {integrity: sha512-4SrR7AdnY11LHfDKTZY1u6Ga3RuxZdl3YKWWShO5iyuG5h8QS4GD2tOb04peBJ5I7pXbR+CGBNEhTcwK+FzN3g==}
-    engines: {node: '>=20'}
 
   it-all@3.0.11:
     resolution: {integrity: sha512-Gvqj6MO4GMLnFdtE68HZRpGBskNC+9+GQ+JevTGNYLyhjUuPhjDLU3jN1LpBemXJDW1bRSkczqA/qGyKlPKrcQ==}
@@ -4467,10 +4453,6 @@ snapshots:
 
   emojilib@2.4.0: {}
 
-  env-paths@4.0.0:
-    dependencies:
-      is-safe-filename: 0.1.1
-
   environment@1.1.0: {}
 
   err-code@3.0.1: {}
@@ -4553,8 +4535,6 @@ snapshots:
   is-network-error@1.3.2: {}
 
   is-plain-obj@2.1.0: {}
-
-  is-safe-filename@0.1.1: {}
 
   it-all@3.0.11: {}
 

@@ -44,7 +44,6 @@ catalog:
   commander: 15.1.0
   csv-parse: 7.0.3
   dns-packet: 5.6.1
-  env-paths: 4.0.0
   fast-check: 4.10.2
   immutable: 5.2.1
   libp2p: 3.3.11

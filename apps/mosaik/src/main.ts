@@ -8,12 +8,14 @@ import { program } from './verbs/index.ts'
 const BAD_ARGUMENTS = 2
 
 const argv = process.argv.slice(2)
-/** Undefined, and said why, when the saved contexts cannot be used. Saving another one must not depend on them. */
+const warn = (message: string): void => void process.stderr.write(`mosaik: ${message}\n`)
+
+/** Returns undefined, and prints the reason, when the context that is asked for cannot be used. */
 function environment(): NodeJS.ProcessEnv | undefined {
   try {
-    return argv[0] === 'context' ? process.env : { ...withContext(readContexts(), argv, process.env) }
+    return { ...withContext({ read: readContexts, warn }, argv, process.env) }
   } catch (error) {
-    process.stderr.write(`mosaik: ${error instanceof Error ? error.message : String(error)}\n`)
+    warn(error instanceof Error ? error.message : String(error))
     process.exitCode = BAD_ARGUMENTS
     return undefined
   }

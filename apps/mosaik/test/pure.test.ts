@@ -136,7 +136,8 @@ describe('contexts', () => {
 
   it('a named one wins over variables, the current one does not', () => {
     const saved = { current: 'prod', contexts: { prod, test: { MOSAIK_NETWORK_ID: 'test' } } }
-    const networkOf = (argv: readonly string[], env = {}): unknown => withContext(saved, argv, env)['MOSAIK_NETWORK_ID']
+    const networkOf = (argv: readonly string[], env = {}): unknown =>
+      withContext({ read: () => saved, warn: () => {} }, argv, env)['MOSAIK_NETWORK_ID']
     expect(networkOf(['ls'])).toBe('prod')
     expect(networkOf(['ls'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('mine')
     expect(networkOf(['ls', '--context', 'test'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('test')

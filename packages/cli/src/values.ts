@@ -38,9 +38,17 @@ export function listening(value: string, previous: readonly string[] = []): read
 
 /** QUIC and TCP on every interface, so that a node behind a firewall without UDP finds a way in; IPv6 where the machine has it. */
 export function everyInterface(port: number): readonly string[] {
-  const families = new Set(Object.values(networkInterfaces()).flatMap((each) => (each ?? []).map(({ family }) => family)))
+  const families = addressFamilies()
   const hosts = [...(families.has('IPv4') ? ['/ip4/0.0.0.0'] : []), ...(families.has('IPv6') ? ['/ip6/::'] : [])]
   return hosts.flatMap((host) => bothAt(host, port))
+}
+
+function addressFamilies(): ReadonlySet<string> {
+  try {
+    return new Set(Object.values(networkInterfaces()).flatMap((each) => (each ?? []).map(({ family }) => family)))
+  } catch {
+    return new Set(['IPv4']) // a sandbox without AF_NETLINK cannot list interfaces, but it can listen
+  }
 }
 
 function bothAt(host: string, port: number): readonly string[] {

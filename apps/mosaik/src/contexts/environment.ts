@@ -14,17 +14,31 @@ const KEPT = {
   secret: 'MOSAIK_SECRET',
 } as const
 
+/** Variables that may be printed. Every other one is withheld, also one that was added to the file by hand. */
+const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
+
+/** Where `withContext` gets the saved contexts, and reports that the current one is unusable. */
+export interface ContextSource {
+  read(): Contexts
+  warn(message: string): void
+}
+
 /**
- * The environment with what a saved context says. One that is named with `--context` or `MOSAIK_CONTEXT` wins over variables. The current one counts
- * only where nothing else names a network: its addresses are of no use in another one. Throws `ERR_INVALID_OPTION` for one that does not exist.
+ * Returns the environment with the variables of a saved context. A context named by `--context` or `MOSAIK_CONTEXT` overrides variables. The current
+ * context applies only when nothing else names a network. The contexts are read only in these two cases. Throws `ERR_INVALID_OPTION` when a named
+ * context does not exist or cannot be read.
  */
-export function withContext({ current, contexts }: Contexts, argv: readonly string[], env: Environment): Environment {
+export function withContext(source: ContextSource, argv: readonly string[], env: Environment): Environment {
+  if (!joinsNetwork(argv)) return env
   const named = contextIn(argv) ?? (env['MOSAIK_MOSAIK_CONTEXT'] || env['MOSAIK_CONTEXT'] || undefined)
-  const name = named ?? (namesNetwork(argv, env) ? undefined : current)
-  const context = name === undefined ? undefined : contexts[name]
-  if (context !== undefined) return named === undefined ? { ...context, ...env } : { ...env, ...context }
-  if (named === undefined) return env
+  if (named === undefined) return namesNetwork(argv, env) ? env : { ...currentOf(source), ...env }
+  const { contexts } = source.read()
+  if (Object.hasOwn(contexts, named)) return { ...env, ...contexts[named] }
   throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${similar(named, Object.keys(contexts))}`)
+}
+
+export function withoutSecrets(context: Context): Context {
+  return Object.fromEntries(Object.entries(context).filter(([variable]) => PRINTABLE.has(variable)))
 }
 
 /** What the flags of a command line say of a network. */
@@ -35,6 +49,23 @@ export function contextOf(options: Readonly<Record<string, unknown>>): Context {
     return typeof text === 'string' && text !== '' ? [[variable, text]] : []
   })
   return Object.fromEntries(given) as Context
+}
+
+/** An unreadable file is only a warning here: a verb that needs a network fails afterwards, and `dht NAME` needs none. */
+function currentOf(source: ContextSource): Context | undefined {
+  try {
+    const { current, contexts } = source.read()
+    return current === undefined ? undefined : contexts[current]
+  } catch (error) {
+    source.warn((error as Error).message)
+    return undefined
+  }
+}
+
+function joinsNetwork(argv: readonly string[]): boolean {
+  const [verb = 'help'] = argv
+  const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  return verb !== 'context' && verb !== 'help' && !flags.some((word) => ['--help', '-h', '--version'].includes(word))
 }
 
 function namesNetwork(argv: readonly string[], env: Environment): boolean {

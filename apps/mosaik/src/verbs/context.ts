@@ -1,8 +1,8 @@
 import { Argument } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
-import { contextOf } from '../contexts/environment.ts'
-import { CONTEXTS_FILE, readContexts, writeContexts } from '../contexts/store.ts'
+import { contextOf, withoutSecrets } from '../contexts/environment.ts'
+import { readContexts, writeContexts } from '../contexts/store.ts'
 import type { Contexts } from '../contexts/store.ts'
 import { similar } from '../similar.ts'
 import { createScreen } from '../terminal/screen.ts'
@@ -26,15 +26,17 @@ export const context: ProgramCommand<ContextFlags> = {
     const saved = readContexts()
     const screen = createScreen(output, options)
     if (action === 'ls') {
-      for (const [each, variables] of Object.entries(saved.contexts))
-        output.value({ name: each, isCurrent: each === saved.current, variables })
+      for (const [each, variables] of Object.entries(saved.contexts)) {
+        const hasSecret = 'MOSAIK_SECRET' in variables
+        output.value({ name: each, isCurrent: each === saved.current, variables: withoutSecrets(variables), hasSecret })
+      }
       return list(saved, screen)
     }
     if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${action} needs the name of a context`)
     const next = action === 'save' ? withSaved(saved, name, contextOf({ ...options })) : without(saved, name, action)
-    writeContexts(next)
+    const file = writeContexts(next)
     output.value({ name, isCurrent: next.current === name })
-    screen.line(action === 'delete' ? `deleted ${shown(name)}` : `${shown(name)} is used from now on; it is saved in ${CONTEXTS_FILE}`)
+    screen.line(action === 'delete' ? `deleted ${shown(name)}` : `${shown(name)} is used from now on; it is saved in ${file}`)
   },
 }
 
