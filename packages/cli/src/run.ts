@@ -47,9 +47,11 @@ export interface Run<Own extends object = object> {
   readonly logger: Logger
   /**
    * Starts a node as the flags ask for it, serves its metrics, and tells of it with the event `started`. It is closed when the body has
-   * ended. `overrides` win over the flags. Not for programs that are local. Rejects as `createNetwork` does, or when the address for metrics cannot be had.
+   * ended. `overrides` win over the flags, and its `networkId` over `--network-id`. Not for programs that are local. Rejects as `createNetwork` does, or when the address for metrics cannot be had.
    */
-  connect(overrides?: NetworkOptions): Promise<{ readonly network: Network; readonly metricsUrl: string | undefined }>
+  connect(
+    overrides?: NetworkOptions & { readonly networkId?: string },
+  ): Promise<{ readonly network: Network; readonly metricsUrl: string | undefined }>
 }
 
 /**
@@ -86,8 +88,8 @@ async function play(name: string, { line, options }: Parsed<ProgramCommand<never
     if (ending.reason === 'output-stalled') logger.warn('stopping: too much unread output')
   })
 
-  const connect: Run['connect'] = async (overrides) => {
-    const connection = await openConnection({ ...roleLabel(name, line), ...options }, logger, signal, overrides)
+  const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
+    const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, overrides)
     connections.push(connection)
     tell('started', { program: name, role: line.name, ...factsOf(connection) })
     return connection

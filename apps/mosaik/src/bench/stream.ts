@@ -6,6 +6,8 @@ import type { Network, StreamDef } from '@mosaik/node'
 export const BENCH: StreamDef<Uint8Array> = defineStream<Uint8Array>('mosaik.bench')
 
 const CONNECT_MS = 10_000
+/** Time that the last item may take after the measurement has ended, ms. */
+const STALL_MS = 10_000
 
 export interface StreamSpeed {
   readonly consumers: number
@@ -14,7 +16,7 @@ export interface StreamSpeed {
   readonly seconds: number
 }
 
-/** Sends as fast as the slowest consumer takes it, for so many ms. Somebody must consume. */
+/** Sends as fast as the slowest consumer takes it, for so many ms. Rejects with `ERR_UNREACHABLE` when no beacon connects, or one stops reading. */
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
   await using producer = streams.produce(BENCH, { lagging: 'wait' })
@@ -24,7 +26,12 @@ export async function measureStream({ streams, discovery }: Network, size: numbe
   const item = prng.bytes(size)
   const begun = clock.monotonic()
   let items = 0
-  for (; clock.monotonic() - begun < ms; items++) await producer.send(item, { signal })
+  const send = async (within: AbortSignal): Promise<void> => {
+    for (; clock.monotonic() - begun < ms; items++) await producer.send(item, { signal: within })
+  }
+  const stalled = (): Error =>
+    new MosaikError('ERR_UNREACHABLE', `a beacon has left or stopped reading after ${items} items; look with mosaik doctor`)
+  await deadline(clock, ms + STALL_MS, send, stalled, { signal })
   const seconds = (clock.monotonic() - begun) / 1_000
   return { consumers: producer.consumers.length, items, bytes: items * size, seconds }
 }

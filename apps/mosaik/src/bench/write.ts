@@ -1,3 +1,4 @@
+import type { Clock } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { CellWriter, Collection, Committed, MapWriter, OnceWriter, PriorityQueueWriter, SetWriter, VecWriter } from '@mosaik/node'
 import type { Kind } from '../collections/kinds.ts'
@@ -30,25 +31,31 @@ const IDLE: Readonly<Record<Kind, (handle: never) => Promise<Committed<unknown>>
 }
 
 /** Half of the time one write after the other, then many at once. */
-export async function measureWrites(handle: Collection<unknown>, kind: Kind, ms: number, signal: AbortSignal): Promise<WriteSpeed> {
+export async function measureWrites(
+  handle: Collection<unknown>,
+  kind: Kind,
+  clock: Clock,
+  ms: number,
+  signal: AbortSignal,
+): Promise<WriteSpeed> {
   const write = (): Promise<Committed<unknown>> => IDLE[kind](handle as never)
   const times: number[] = []
-  for (const end = performance.now() + ms / 2; performance.now() < end || times.length === 0;) {
+  for (const end = clock.monotonic() + ms / 2; clock.monotonic() < end || times.length === 0;) {
     signal.throwIfAborted()
-    const begun = performance.now()
+    const begun = clock.monotonic()
     await write()
-    times.push(performance.now() - begun)
+    times.push(clock.monotonic() - begun)
   }
-  const begun = performance.now()
+  const begun = clock.monotonic()
   let written = 0
   const writeOn = async (): Promise<void> => {
-    for (; performance.now() - begun < ms / 2; written++) {
+    for (; clock.monotonic() - begun < ms / 2; written++) {
       signal.throwIfAborted()
       await write()
     }
   }
   await Promise.all(Array.from({ length: TOGETHER }, writeOn))
-  const perSecond = (written * 1_000) / (performance.now() - begun)
+  const perSecond = (written * 1_000) / (clock.monotonic() - begun)
   const sorted = times.toSorted((a, b) => a - b)
   const at = (part: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] as number
   return { median: at(0.5), p99: at(0.99), perSecond }

@@ -4,19 +4,39 @@ import { MosaikError } from '@mosaik/node'
 import type { Collection, Definition } from '@mosaik/node'
 import type { Visit } from '../visit.ts'
 
-/** The state must be here by then, ms. */
+/** Time in which the collection must be online, ms. */
 const ONLINE_MS = 15_000
 
-/** Opens it as an observer, which never votes, and waits until everything is here. Rejects with `ERR_OFFLINE`, which says who is missing. */
+/**
+ * Joins a collection of the visit's overview as an observer, which never votes. Rejects with `ERR_NOT_ALLOWED` for a wrong secret, which
+ * gives a group id that no node reports.
+ */
+export async function joinCollection<Handle extends Collection<unknown>>(
+  { network, lookout }: Visit,
+  definition: Definition<unknown, Handle>,
+): Promise<Handle> {
+  const handle = network.collections.writer(definition, { preference: 'observer' })
+  const { collections } = lookout.overview.value
+  const hasSecret = collections.some(({ id, definition: reported }) => id === handle.id && reported.hasSecret)
+  if (!hasSecret || collections.some(({ group }) => group === handle.group.id)) return handle
+  await handle.close()
+  throw new MosaikError('ERR_NOT_ALLOWED', 'the collection has another secret; give the secret of its definition with --collection-secret')
+}
+
+/** Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE`, which names the missing members, after 15 s. */
 export async function openCollection<Handle extends Collection<unknown>>(
-  { network }: Visit,
+  seen: Visit,
   definition: Definition<unknown, Handle>,
   { signal }: Pick<Run, 'signal'>,
 ): Promise<Handle> {
-  const handle = network.collections.writer(definition, { preference: 'observer' })
+  const handle = await joinCollection(seen, definition)
   const late = (): Error =>
     new MosaikError('ERR_OFFLINE', `it cannot be read or written now: ${handle.group.status().missing ?? 'its state is on its way'}`)
-  const { clock } = network.discovery.endpoint
-  await deadline(clock, ONLINE_MS, (within) => handle.when.online({ signal: within }), late, { signal })
-  return handle
+  try {
+    await deadline(seen.network.discovery.endpoint.clock, ONLINE_MS, (within) => handle.when.online({ signal: within }), late, { signal })
+    return handle
+  } catch (error) {
+    await handle.close()
+    throw error
+  }
 }

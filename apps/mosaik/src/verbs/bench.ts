@@ -82,7 +82,7 @@ async function benchWrite(seen: Visit, run: Run<BenchFlags>): Promise<void> {
     throw new MosaikError('ERR_NOT_FOUND', `no program has a collection ${JSON.stringify(shown(name))} open${similar(name, known)}`)
   const definition = definitionOf({ name, kind, secret, group: undefined }, overview) as Definition<unknown, Collection<unknown>>
   const handle = await openCollection(seen, definition, run)
-  const speed = await measureWrites(handle, kind, options.seconds * 1_000, signal)
+  const speed = await measureWrites(handle, kind, seen.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: TOGETHER })
   const screen = createScreen(output, options)
   screen.line(`one at a time: half within ${latency(speed.median)}, 99 of 100 within ${latency(speed.p99)}`)

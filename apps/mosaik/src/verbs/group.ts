@@ -1,11 +1,12 @@
 import { Argument, Option } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
-import { sleep } from '@mosaik/core'
+import { abortable, sleep } from '@mosaik/core'
 import { groupKey, MosaikError } from '@mosaik/node'
 import type { Collection, Definition, PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
 import { definitionOf, isCalled } from '../collections/find.ts'
 import type { Kind } from '../collections/kinds.ts'
+import { joinCollection, openCollection } from '../collections/open.ts'
 import { adviceFor } from '../overview/index.ts'
 import type { GroupState, MemberState, Overview } from '../overview/index.ts'
 import { similar } from '../similar.ts'
@@ -129,11 +130,10 @@ async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overv
   // A collection is joined by its definition, as an observer: that works with members of every version.
   const wanted = { name: state.name ?? options.name, kind: collection.kind as Kind, secret: options.collectionSecret, group: state.id }
   const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
-  await using handle = seen.network.collections.writer(definition, { preference: 'observer' })
+  const isRecovery = options.action === 'recover'
+  await using handle = await (isRecovery ? joinCollection(seen, definition) : openCollection(seen, definition, run))
   signal.throwIfAborted()
-  if (options.action === 'recover') return await handle.group.recover()
-  await handle.group.when.online({ signal })
-  await handle.group.transferLeadership(to)
+  await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
 }
 
 /** Only its programs have the state machine of such a group, so one of them has to act. */

@@ -46,11 +46,23 @@ export const pub: ProgramCommand<PubFlags> = {
       up: `a node receives ${shown(options.name)} now`,
     })
     const begun = clock.monotonic()
-    let sent = 0
+    let [sent, sentAtLastLook, isSending] = [0, 0, false]
+    using _stalls = reportOutages(clock, run.logger, {
+      isUp: () => {
+        const isStalled = isSending && sent === sentAtLastLook && producer.consumers.length > 0
+        sentAtLastLook = sent
+        return !isStalled
+      },
+      down: `a consumer of ${shown(options.name)} takes no more items`,
+      up: `no consumer holds back ${shown(options.name)} any more`,
+    })
+    if (items.length === 0 && process.stdin.isTTY) createScreen(output, options).note('type one item per line; Ctrl+D ends the input')
     for await (const item of items.length > 0 ? repeated(items, options.count) : typed(run)) {
       const dueIn = options.rate === undefined ? 0 : begun + (sent * 1_000) / options.rate - clock.monotonic()
       if (dueIn > 0) await sleep(clock, dueIn, { signal })
+      isSending = true
       await producer.send(item, { signal })
+      isSending = false
       sent++
     }
     const consumers = producer.consumers.length
