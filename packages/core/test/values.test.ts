@@ -20,6 +20,12 @@ class Trade {
 }
 class Prices extends Map<string, number> {}
 class List extends Array<number> {}
+class Range {
+  readonly to = 2;
+  *[Symbol.iterator](): Generator<number> {
+    yield this.to
+  }
+}
 class Hidden {
   readonly #state = 5
   get state(): number {
@@ -34,7 +40,7 @@ describe.each(codecs)('%s', (_, there) => {
   test.each<[string, unknown, unknown]>([
     ['an object of a class is its own properties', new Trade(), { symbol: 'ETH', lots: [1, 2] }],
     ['a subclass is what it extends', [new Prices([['ETH', 5]]), List.of(1, 2)], [new Map([['ETH', 5]]), [1, 2]]],
-    ['an iterable is an array', { keys: new Map([['a', 1]]).keys(), all: new URLSearchParams('a=b') }, { keys: ['a'], all: [['a', 'b']] }],
+    ['whole characters stay', { '😀': ['\ufffd', 'ü😀'.repeat(9)] }, { '😀': ['\ufffd', 'ü😀'.repeat(9)] }],
     ['bytes are a Uint8Array', [Buffer.from('a'), new ArrayBuffer(1), new Date(5)], [Uint8Array.of(97), Uint8Array.of(0), new Date(5)]],
   ])('%s', (__, value, expected) => {
     const got = there(value)
@@ -77,6 +83,17 @@ describe.each(codecs)('%s', (_, there) => {
     ['half floats', new Float16Array(1), 'value is a Float16Array'],
     ['a name that would not arrive', { input: JSON.parse('{"__proto__": 1}') }, 'value.input has a property __proto__'],
     ['a promise of another realm', { total: runInNewContext('Promise.resolve(5)') }, 'value.total is a Promise'],
+    ['headers', { request: { headers: new Headers({ a: 'b' }) } }, 'value.request.headers is a Headers; convert it to an array'],
+    ['search parameters', [new URLSearchParams('a=b')], 'value[0] is a URLSearchParams'],
+    ['a form', new Map([['form', new FormData()]]), 'value.get("form") is a FormData'],
+    ['an iterator', { keys: new Map([['a', 1]]).keys() }, 'value.keys is an Iterator'],
+    ['an iterable with properties', { range: new Range() }, 'value.range is a Range'],
+    ['a short text that was cut', { name: '😀'.slice(1) }, 'value.name has half a surrogate pair'],
+    ['a long text that was cut', [1, `${'a'.repeat(300)}😀`.slice(0, -1)], 'value[1] has half a surrogate pair'],
+    ['a property name that was cut', { by: { 'a\ud83d': 1 } }, 'value.by has the property "a\\ud83d", whose name has half'],
+    ['a key of a Map that was cut', { by: new Map([['\ud83d', 1]]) }, 'value.by.keys() has half a surrogate pair'],
+    ['an element of a Set that was cut', new Set(['\ud83d']), 'value.values() has half a surrogate pair'],
+    ['a cut text beside a Date', { at: new Date(5), text: '\ud83d' }, 'value.text has half a surrogate pair'],
     ['a bigint without end', { n: 2n ** 513n }, 'value.n is a bigint of more than 64 bytes'],
   ])('%s is refused with its path', (__, value, reason) => {
     const error = caught(() => there(value))
@@ -98,6 +115,11 @@ describe.each(codecs)('%s', (_, there) => {
     const error = caught(() => there({ lazy }))
     expect([error.message.endsWith('value.lazy: not loaded'), error.cause]).toEqual([true, fault])
   })
+})
+
+test('the compatible codec, which encodes the snapshots of machines, still takes iterables and lone surrogates', () => {
+  const { encode, decode } = cbor<unknown>({ compatible: true })
+  expect([decode(encode(['\ud83d'])), decode(encode(new Set([1]).values()))]).toEqual([['\ufffd'], [1]])
 })
 
 test('an error of another realm is known by its code', () => {

@@ -1,6 +1,6 @@
 import { compareBytes } from '../id/unique-id.ts'
 import { ByteWriter } from './byte-writer.ts'
-import { dataForm, NotData } from './data-form.ts'
+import { checkName, checkText, dataForm, NotData } from './data-form.ts'
 import { timeOf } from './dates.ts'
 import { refusal, TooDeep } from './explain.ts'
 import { typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
@@ -122,6 +122,7 @@ function writeObject(out: ByteWriter, value: object, depth: number): void {
 function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: number): void {
   const keys = Object.keys(value)
   if (keys.some((key) => BEYOND_ASCII.test(key))) {
+    keys.forEach(checkName)
     const encoded = keys.map((key) => ({ key, bytes: alone(key, depth) }))
     encoded.sort((a, b) => compareBytes(a.bytes, b.bytes))
     for (let i = 0; i < keys.length; i++) keys[i] = (encoded[i] as { key: string }).key
@@ -194,7 +195,7 @@ function requireDistinct(sorted: readonly Uint8Array[], what: string): void {
 }
 
 function writeText(out: ByteWriter, text: string): void {
-  if (!text.isWellFormed()) return refuse('has half a surrogate pair, as text has that was cut within a character')
+  checkText(text)
   out.text(text)
 }
 

@@ -12,7 +12,7 @@ import { scanCbor } from './scan.ts'
 export interface CborOptions {
   /**
    * Reads and writes exactly as the first release did: for bytes that a program has stored with it, and for states that members of both versions compare.
-   * Whole numbers from 2³² to 2⁵³ with 64 bits are then bigints, and objects whose content is lost are not refused. Default: false.
+   * Whole numbers from 2³² to 2⁵³ with 64 bits are then bigints, and values that change in transit (iterables, lone surrogates, objects whose content is lost) are not refused. Default: false.
    */
   readonly compatible?: boolean
 }
@@ -23,10 +23,10 @@ const LIMITS = { depth: 64 }
  * The default codec: CBOR of plain data, with `Uint8Array`, `bigint`, `Date`, `Map`, `Set` and typed arrays. Unchecked: the
  * reader gets whatever the writer sent, so give a schema (`Datum`) where the writer is not trusted.
  *
- * Objects of classes arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`, other iterables as arrays.
+ * Objects of classes arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`.
  *
  * Both directions throw `ERR_INVALID_DATUM` (`error.datum` is the value or the bytes) for what is not data (functions, Promises,
- * regular expressions, cycles), nested deeper than 64, a bigint of more than 64 bytes, and anything malformed. `encode` gives the path:
+ * regular expressions, cycles, iterables other than arrays, Maps and Sets, text with a lone surrogate), nested deeper than 64, a bigint of more than 64 bytes, and anything malformed. `encode` gives the path:
  * `cannot be sent: value.total is a Promise`.
  *
  * `encode` answers a plain `Uint8Array` that nobody changes. As with `Buffer.from`, small ones share blocks of 8 KiB: keep
@@ -39,16 +39,15 @@ export function cbor<T>({ compatible = false }: CborOptions = {}): Codec<T> {
 
 // Nearly every value is plain and takes the short way in both directions; the general one decides about the rest, and about errors.
 const current = codecOf(
-  (value) => encodeCbor(portable(value, (each) => (mayBeNumber(each) ? bigInteger(each) : each))),
+  (value) => encodePlain(value) ?? encodeCbor(portable(value, (each) => (mayBeNumber(each) ? bigInteger(each) : each))),
   (bytes, int64) => decodeCbor(int64.length > 0 ? withNumbers(bytes, int64) : bytes),
 )
-const first = codecOf(encodeAsFirst, decodeCbor)
+const first = codecOf((value) => encodePlain(value, true) ?? encodeAsFirst(value), decodeCbor)
 
 function codecOf(
-  encodeOther: (value: unknown) => Uint8Array,
+  encode: (value: unknown) => Uint8Array,
   decodeOther: (bytes: Uint8Array, int64: readonly number[]) => unknown,
 ): Codec<unknown> {
-  const encode = (value: unknown): Uint8Array => encodePlain(value) ?? encodeOther(value)
   return Object.freeze<Codec<unknown>>({
     encode: (value) => {
       try {

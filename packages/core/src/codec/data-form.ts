@@ -6,13 +6,22 @@ import { typedArrayCopy } from './typed-arrays.ts'
 /** Why a value is not data, said of the value itself: `is a Promise`. */
 export class NotData extends Error {}
 
-/** Elements of an iterable at most: each takes a byte, and nothing larger than 16 MiB is sent. */
-const MAX_ELEMENTS = 2 ** 24
+const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
+
+/** Throws `NotData` for text with a lone surrogate, which UTF-8 cannot represent. */
+export function checkText(text: string): void {
+  if (!text.isWellFormed()) throw new NotData(`has ${HALF_A_PAIR}`)
+}
+
+/** Like `checkText`, for the name of a property. */
+export function checkName(name: string): void {
+  if (!name.isWellFormed()) throw new NotData(`has the property ${JSON.stringify(name)}, whose name has ${HALF_A_PAIR}`)
+}
 
 /**
  * The one place that decides what an object is sent as, whatever class or realm it is of: an array, a Map, a Set, a Date, bytes, a typed array or a
- * plain object, all of this realm. What is in it stays as it is. Other iterables are arrays of their elements, objects of classes are
- * their own enumerable properties. Throws `NotData` for objects whose content would be lost.
+ * plain object, all of this realm. What is in it stays as it is. Objects of classes are their own enumerable properties.
+ * Throws `NotData` for objects whose content would be lost, and for other iterables, such as `Headers` and generators.
  */
 export function dataForm(value: object): object {
   if (isPlain(value)) return { ...value } // first: most are
@@ -24,7 +33,7 @@ export function dataForm(value: object): object {
   if (ArrayBuffer.isView(value)) return isBytes(value) ? new Uint8Array(value) : (typedArrayCopy(value) ?? refuse(value))
   if (types.isNativeError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
-  if (Symbol.iterator in value) return elementsOf(value as Iterable<unknown>)
+  if (Symbol.iterator in value) return refuse(value, '; convert it to an array, a Map or a plain object')
   return Object.keys(value).length > 0 ? { ...value } : refuse(value)
 }
 
@@ -34,18 +43,10 @@ export function isPlain(value: object): boolean {
   return prototype === null || prototype === Object.prototype || Object.getPrototypeOf(prototype) === null
 }
 
-function elementsOf(iterable: Iterable<unknown>): unknown[] {
-  const elements: unknown[] = []
-  for (const element of iterable) {
-    if (elements.push(element) > MAX_ELEMENTS) throw new NotData(`has more than ${MAX_ELEMENTS} elements`)
-  }
-  return elements
-}
-
-function refuse(value: object): never {
+function refuse(value: object, advice: string = ''): never {
   const name = (value.constructor as { name?: unknown } | undefined)?.name
   const known = typeof name === 'string' && name !== '' ? name : tagOf(value)
-  throw new NotData(`is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}`)
+  throw new NotData(`is ${/^[AEIO]/.test(known) ? 'an' : 'a'} ${known}${advice}`)
 }
 
 function tagOf(value: object): string {

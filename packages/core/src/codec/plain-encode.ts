@@ -15,14 +15,18 @@ let start = 0
 let at = 0
 let depth = 0
 let encoding = false
+let replacesSurrogates = false
 
 /**
  * The CBOR of plain data: null, undefined, booleans, numbers, text, `Uint8Array`, arrays and plain objects, at most 64 deep.
  * Undefined for anything else, which the general encoder takes or refuses. Twice as fast as that one.
+ *
+ * Text with a lone surrogate is not plain, unless `isLossy` is set: then the surrogate is written as U+FFFD.
  */
-export function encodePlain(value: unknown): Uint8Array | undefined {
+export function encodePlain(value: unknown, isLossy: boolean = false): Uint8Array | undefined {
   if (encoding) throw new NotData('has a getter that encodes another value')
   encoding = true
+  replacesSurrogates = isLossy
   if (BLOCK_BYTES - at < SMALL_BYTES) newBlock(BLOCK_BYTES)
   start = at
   depth = 0
@@ -102,9 +106,7 @@ function object(fields: Readonly<Record<string, unknown>>): boolean {
   const names = Object.keys(fields)
   head(0xa0, names.length)
   for (const name of names) {
-    if (name === '__proto__') return false
-    text(name)
-    if (!item(fields[name])) return false
+    if (name === '__proto__' || !text(name) || !item(fields[name])) return false
   }
   return true
 }
@@ -120,7 +122,7 @@ function number(value: number): true {
   return true
 }
 
-function text(value: string): true {
+function text(value: string): boolean {
   const { length } = value
   reserve(3 * length)
   if (length >= SHORT_TEXT) return longText(value)
@@ -138,9 +140,11 @@ function text(value: string): true {
 }
 
 /** The head is written when the length is known; its place is guessed. */
-function longText(value: string): true {
+function longText(value: string): boolean {
   const guess = headBytes(value.length)
   const length = block.write(value, at + guess)
+  // ASCII has one byte per character and needs no check.
+  if (length !== value.length && !replacesSurrogates && !value.isWellFormed()) return false
   const needed = headBytes(length)
   if (needed !== guess) block.copyWithin(at + needed, at + guess, at + guess + length)
   head(0x60, length)

@@ -1,4 +1,4 @@
-import { dataForm, isPlain, NotData } from './data-form.ts'
+import { checkName, checkText, dataForm, isPlain, NotData } from './data-form.ts'
 import { TooDeep } from './explain.ts'
 
 const MAX_DEPTH = 64
@@ -13,6 +13,9 @@ export function portable(value: unknown, bigintOf: (value: bigint) => unknown, d
     case 'function':
     case 'symbol':
       throw new NotData(`is a ${typeof value}`)
+    case 'string':
+      checkText(value)
+      return value
     case 'bigint':
       if (value >= BIGINT_END || value < -BIGINT_END) throw new NotData('is a bigint of more than 64 bytes')
       return bigintOf(value)
@@ -33,6 +36,9 @@ function portableForm(value: object, inner: (part: unknown) => unknown): unknown
   if (!isPlain(form)) return form // dates, bytes and typed arrays
   const fields = form as Record<string, unknown>
   if (Object.hasOwn(fields, '__proto__')) throw new NotData('has a property __proto__')
-  for (const name of Object.keys(fields)) fields[name] = inner(fields[name])
+  for (const name of Object.keys(fields)) {
+    checkName(name)
+    fields[name] = inner(fields[name])
+  }
   return fields
 }
