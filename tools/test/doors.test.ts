@@ -59,6 +59,7 @@ it('@mosaik/core', async () => {
     networkProof
     noMetrics
     optionNames
+    otherCopyError
     peerIdFromPublicKey
     peerIdOf
     publicKeyOf

@@ -1,4 +1,4 @@
-import { check, isBytes, MosaikError, randomId, toBytes, uniqueId } from '@mosaik/core'
+import { check, isBytes, MosaikError, otherCopyError, randomId, toBytes, uniqueId } from '@mosaik/core'
 import type { TicketValidator, UniqueId } from '@mosaik/core'
 
 /** What the members of a group share and never send. Opaque: it prints nothing of itself, and holds nothing that could be copied out. */
@@ -43,6 +43,8 @@ export function groupKeyFrom(validator: TicketValidator): GroupKey {
 export function secretOf(key: GroupKey): Uint8Array {
   const secret = secrets.get(key)
   if (secret === undefined) {
+    // The keys of every release have this mark and are frozen; a clone has only the mark.
+    if (key?.['~groupKey'] && Object.isFrozen(key)) throw otherCopyError('the group key, or the collection definition that contains it,')
     throw new MosaikError('ERR_INVALID_OPTION', 'key must be made by groupKey(secret), randomGroupKey() or groupKeyFrom(validator)')
   }
   return toBytes(secret)

@@ -1,4 +1,4 @@
-import { MosaikError } from '../check/error.ts'
+import { MosaikError, otherCopyError } from '../check/error.ts'
 import { callUser } from '../observe/thrown.ts'
 
 export interface WaitOptions {
@@ -38,7 +38,11 @@ export function createWatch<T>(initial: T): WatchSource<T> {
  * as it was.
  */
 export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSource<U> {
-  if (!(source instanceof ValueWatch)) throw new MosaikError('ERR_INVALID_OPTION', 'mapWatch takes watches made by createWatch or mapWatch')
+  if (!(source instanceof ValueWatch)) {
+    if (typeof (source as Partial<ValueWatch<T>> | undefined)?.subscribe === 'function' && 'until' in source)
+      throw otherCopyError('the watch')
+    throw new MosaikError('ERR_INVALID_OPTION', 'mapWatch takes watches made by createWatch or mapWatch')
+  }
   let stop = (): void => {}
   const mapped = new ValueWatch(f(source.value), () => stop())
   stop = (source as ValueWatch<T>).subscribe({

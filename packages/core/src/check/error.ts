@@ -72,3 +72,11 @@ export function closedError(what: string, detail?: ErrorDetail): MosaikError {
     detail,
   )
 }
+
+/** Refuses a value that another installed copy of Mosaik has created. `what` names the value: `the secret key`. */
+export function otherCopyError(what: string): MosaikError {
+  return new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${what} comes from another copy of mosaik; list the installed copies with \`npm ls mosaik\`, and keep one (\`npm dedupe\`, or make mosaik a peer dependency of your library)`,
+  )
+}

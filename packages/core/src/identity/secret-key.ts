@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import { MosaikError } from '../check/error.ts'
+import { MosaikError, otherCopyError } from '../check/error.ts'
 import { toBytes, uniqueId } from '../id/unique-id.ts'
 import type { PeerId, SecretKey } from '../id/types.ts'
 import { systemPrng } from '../system/prng.ts'
@@ -81,8 +81,7 @@ export function seedOf(key: SecretKey): Uint8Array {
 
 function own(key: SecretKey): Ed25519Key {
   if (Ed25519Key.is(key)) return key
-  throw new MosaikError(
-    'ERR_INVALID_OPTION',
-    'a secret key is made by secretKey(text) or generateSecretKey(), of this copy of @mosaik/core',
-  )
+  // The keys of every release print the same text.
+  if ((key as { toJSON?: () => unknown } | null | undefined)?.toJSON?.() === PRINTED) throw otherCopyError('the secret key')
+  throw new MosaikError('ERR_INVALID_OPTION', 'a secret key is made by secretKey(text) or generateSecretKey()')
 }
