@@ -108,7 +108,7 @@ describe('receive', () => {
     const chunk = new Uint8Array(64 * KIBIBYTE)
     for (const size of [3, 20_000]) {
       chunk.set(messageFrame(pattern(size)))
-      raw.stream.send(chunk.subarray(0, size + 5))
+      raw.stream.send(chunk.subarray(0, size + 5), () => {}) // with `done`, the stream does not copy
       await clock.run(1)
       const message = await link.receive()
       expect(hex(message)).toBe(hex(pattern(size)))

@@ -1,4 +1,15 @@
-import { check, explained, isBytes, isUniqueId, MosaikError, splitAddress, uniqueId, waitNames, warnUnknownOptions } from '@mosaik/core'
+import {
+  check,
+  createTicket,
+  explained,
+  isBytes,
+  isUniqueId,
+  MosaikError,
+  splitAddress,
+  uniqueId,
+  waitNames,
+  warnUnknownOptions,
+} from '@mosaik/core'
 import type { Endpoint, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 import { checkTags, DISCOVERY, readOptions, whereabouts } from './config.ts'
 import { DiscoveryNode } from './driver/node.ts'
@@ -208,6 +219,11 @@ function checkTicket(name: string, ticket: Ticket): void {
   })
 }
 
+function copyOfTicket(name: string, ticket: Ticket): Ticket {
+  checkTicket(name, ticket)
+  return createTicket(ticket.class, ticket.data)
+}
+
 /** Undefined for entries of other networks. Throws `ERR_INVALID_OPTION` for what is no entry. */
 function unsignedEntry(entry: UnsignedEntry, { networkId, clock }: Endpoint): PeerEntry | undefined {
   if (typeof entry !== 'object' || entry === null)
@@ -216,7 +232,7 @@ function unsignedEntry(entry: UnsignedEntry, { networkId, clock }: Endpoint): Pe
   const peerId = check.peerId('peerId', entry.peerId)
   const addresses = check.list('addresses', entry.addresses, (name, value) => addressOf(name, value, peerId), { max: MAX_ADDRESSES })
   const ids = (name: string, texts: Iterable<string> | undefined): UniqueId[] => checkTags(name, [...(texts ?? [])]).map(uniqueId)
-  const tickets = check.list('tickets', entry.tickets, (name, value) => (checkTicket(name, value as Ticket), value as Ticket), {
+  const tickets = check.list('tickets', entry.tickets, (name, value) => copyOfTicket(name, value), {
     max: MAX_TICKETS,
   })
   const details = freezeDetails({

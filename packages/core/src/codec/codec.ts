@@ -1,4 +1,4 @@
-/** Values to bytes and back. Both directions throw on what they cannot take; `encode` answers bytes that nobody changes afterwards. */
+/** Values to bytes and back. Both directions throw on what they cannot take. Streams and groups copy what `encode` returns, so a codec may reuse its buffer. */
 export interface Codec<T> {
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): T

@@ -1,12 +1,13 @@
 import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
+import { blockCopy } from './block-copy.ts'
 import { cbor } from './cbor.ts'
 import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 
 const SHOWN_ISSUES = 5
 
 /**
- * The codec of a payload type. Without one: CBOR, unchecked. A codec: itself, with its errors made uniform. A schema: CBOR,
+ * The codec of a payload type. Without one: CBOR, unchecked. A codec: itself, with its errors made uniform and its output copied. A schema: CBOR,
  * validated in both directions; `encode` sends the value given, `decode` answers what the schema makes of it.
  *
  * `general` is used instead of `cbor()`, also where that was given.
@@ -77,7 +78,7 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
   return {
     encode: (value) => {
       const bytes = guard(value, () => codec.encode(value))
-      if (isBytes(bytes)) return bytes
+      if (isBytes(bytes)) return blockCopy(bytes) // the codec may return the caller's bytes, or reuse its buffer
       throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
     },
     decode: (bytes) => guard(bytes, () => codec.decode(bytes)),

@@ -31,8 +31,8 @@ export interface ByteStream {
   /** Hands the stream to its reader, once. Until then incoming bytes wait, bounded, and the writer is stopped. */
   attach(sink: ByteSink): void
   /**
-   * Takes `chunk`, which must not change until `done` is called: once at most, when the stream has no more need of the bytes,
-   * so that they can be written again. A stream may never call it. False: wait for `onDrain` before sending more. Ignored after
+   * Sends a copy of `chunk`. With `done` the stream borrows the bytes instead: they must not change until it calls `done`, which it
+   * does at most once, and possibly never. False: wait for `onDrain` before sending more. Ignored after
    * end, close or abort.
    */
   send(chunk: Uint8Array, done?: () => void): boolean

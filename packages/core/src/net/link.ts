@@ -37,7 +37,7 @@ export interface Link {
   /** Bytes given to `send` that have not left yet. */
   readonly queuedBytes: number
   /**
-   * Queues a message; the bytes must not change afterwards. False: above the high-water mark, wait for `onReady`.
+   * Queues a copy of the message. False: above the high-water mark, wait for `onReady`.
    * Ignored once ended. Throws `ERR_TOO_LARGE` above 16 MiB.
    */
   send(message: Uint8Array): boolean

@@ -60,7 +60,7 @@ export class Outbox {
       this.#credit -= size + MESSAGE_COST_BYTES
       writer.message(message)
     } else {
-      this.#waiting.push(message)
+      this.#waiting.push(new Uint8Array(message)) // the caller may reuse its buffer
       this.#waitingBytes += size + FRAME_HEADER_BYTES
     }
     if (!this.#blocked) {

@@ -105,10 +105,10 @@ class StreamEnd implements ByteStream {
     this.#schedule()
   }
 
-  send(chunk: Uint8Array): boolean {
+  send(chunk: Uint8Array, done?: () => void): boolean {
     if (this.#ended || this.#closed) return false
     const other = this.#other
-    if (chunk.length > 0) other.#arrive(chunk)
+    if (chunk.length > 0) other.#arrive(done === undefined ? new Uint8Array(chunk) : chunk)
     this.#blocked = other.#parcelBytes >= this.#windowBytes
     return !this.#blocked
   }

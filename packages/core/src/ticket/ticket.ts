@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { isBytes } from '../check/bytes.ts'
 import { check } from '../check/options.ts'
 import { MosaikError } from '../check/error.ts'
@@ -10,5 +11,13 @@ export function createTicket(cls: string, data: Uint8Array | string): Ticket {
     throw new MosaikError('ERR_INVALID_OPTION', 'the data of a ticket must be text or a Uint8Array')
   const bytes = typeof data === 'string' ? new TextEncoder().encode(data) : Uint8Array.from(data)
   const id = uniqueId(check.text<string>('class', cls))
-  return Object.freeze({ id: deriveId(id, bytes), class: id, data: bytes })
+  const ticket: Ticket = {
+    id: deriveId(id, bytes),
+    class: id,
+    // Catalogs share their tickets with validators and applications.
+    get data() {
+      return bytes.slice()
+    },
+  }
+  return Object.freeze(Object.defineProperty(ticket, inspect.custom, { value: () => ({ ...ticket }) }))
 }

@@ -5,6 +5,7 @@ import type { Logger } from '../observe/logger.ts'
 export interface Ticket {
   readonly id: UniqueId
   readonly class: UniqueId
+  /** A new copy on each access, if `createTicket` made the ticket. */
   readonly data: Uint8Array
 }
 

@@ -164,7 +164,9 @@ class GossipOverRouter implements Gossip {
     }
     this.#counters.published.add()
     this.#pace.message()
-    this.#router.publish(name, data.slice()).catch((error: unknown) => this.#logger.warn('gossip on %s was not sent: %o', name, error))
+    this.#router
+      .publish(name, new Uint8Array(data))
+      .catch((error: unknown) => this.#logger.warn('gossip on %s was not sent: %o', name, error))
   }
 
   #leave(name: string, topic: Topic): void {

@@ -85,7 +85,7 @@ class DuplexByteStream implements OpenStream {
 
   send(chunk: Uint8Array, done?: () => void): boolean {
     if (this.#sending) this.#init.egress.add(chunk.byteLength)
-    return this.#init.duplex.send(chunk, done)
+    return this.#init.duplex.send(done === undefined ? new Uint8Array(chunk) : chunk, done)
   }
 
   end(): void {

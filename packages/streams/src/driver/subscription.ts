@@ -244,11 +244,10 @@ export class Subscription {
     if (!this.#window.allows(bytes.length)) throw violation('more items than there was credit for')
     this.#window.spend(bytes.length)
     this.#received += 1
-    let shared = false
-    for (const member of this.#members) {
-      member.onItem(shared ? bytes.slice() : bytes, this.#lagging as Lagging)
-      shared = true
-    }
+    // A codec may change or return the bytes that it decodes, so only the last member gets the original.
+    const members = this.#members
+    const last = members.at(-1)
+    for (const member of members) member.onItem(member === last ? bytes : new Uint8Array(bytes), this.#lagging as Lagging)
     if (this.#owing) this.#considerGrant()
   }
 

@@ -170,7 +170,7 @@ export class SimGossip implements Gossip {
 }
 
 function rumourOf(given: Uint8Array): Rumour {
-  const data = given.slice()
+  const data = new Uint8Array(given)
   const digest = digestBytes(data)
   return { data, digest, key: `${data.length} ${digest} ${digestBytes(data, SECOND_OFFSET)}` }
 }

@@ -90,9 +90,9 @@ export class SimStream implements ByteStream {
     this.#deliverSoon()
   }
 
-  send(chunk: Uint8Array): boolean {
+  send(chunk: Uint8Array, done?: () => void): boolean {
     if (this.#closed !== undefined || this.#ending) return false
-    if (chunk.length > 0) this.#queue.push(chunk)
+    if (chunk.length > 0) this.#queue.push(done === undefined ? new Uint8Array(chunk) : chunk)
     this.#queued += chunk.length
     this.#pump()
     if (this.#queued > MAX_QUEUED_BYTES) this.abort(new MosaikError('ERR_TOO_LARGE', `more than ${MAX_QUEUED_BYTES} bytes wait to be sent`))
@@ -185,7 +185,7 @@ export class SimStream implements ByteStream {
     while (this.#queue.length > 0 && this.#window > 0) {
       const chunk = this.#queue[0] as Uint8Array
       const size = Math.min(chunk.length, this.#window, PIECE_BYTES)
-      const piece = chunk.slice(0, size) // a copy: nobody at the other side may see what becomes of the original
+      const piece = new Uint8Array(chunk.subarray(0, size)) // a copy: nobody at the other side may see what becomes of the original
       if (size === chunk.length) this.#queue.shift()
       else this.#queue[0] = chunk.subarray(size)
       this.#window -= size

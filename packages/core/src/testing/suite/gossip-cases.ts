@@ -14,7 +14,9 @@ export const gossipCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const members = await hub(rig, 4)
       const leaf = members[1] as Member
-      leaf.topic.publish(new TextEncoder().encode('news'))
+      const news = Buffer.from('news')
+      leaf.topic.publish(news)
+      news.fill(0) // the topic has made a copy
       const others = members.filter((member) => member !== leaf)
       await rig.wait(Promise.all(others.map((member) => member.heard((texts) => texts.includes('news')))), 'the news at all', 12_000)
       await rig.quiet(500)

@@ -21,7 +21,9 @@ export const streamCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const { near, far } = await converse(rig)
       const sender = record(near)
-      near.send(new TextEncoder().encode('early'))
+      const early = Buffer.from('early')
+      near.send(early)
+      early.fill(0) // the stream has made a copy
       near.end()
       await rig.quiet(200)
       const reader = record(far)
