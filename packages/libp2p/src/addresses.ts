@@ -1,8 +1,12 @@
-import { createWatch, joinAddress, mapWatch } from '@mosaik/core'
-import type { Clock, PeerId, Watch, WatchSource } from '@mosaik/core'
+import { createWatch, isAddress, joinAddress, mapWatch } from '@mosaik/core'
+import type { Clock, Logger, Watch, WatchSource } from '@mosaik/core'
+import { guarded } from './guard.ts'
+import { interfacesFailure } from './interfaces.ts'
 import { distance, isTlsText, isUnspecified, isZoneless, spread } from './logic/dial-order.ts'
 import { toNextTick } from './logic/grid.ts'
 import type { Node } from './node.ts'
+import type { ResolvedOptions } from './options.ts'
+import { dialableOf } from './target.ts'
 
 /** How often the interfaces of the machine are looked at, ms. */
 const REFRESH_MS = 5000
@@ -20,7 +24,8 @@ export interface OwnAddresses {
 }
 
 /** Follows the listeners of a started node, the machine's interfaces, and what is announced besides. */
-export function watchAddresses(node: Node, id: PeerId, clock: Clock): OwnAddresses {
+export function watchAddresses(node: Node, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
+  const { id } = options
   const announced = new Map<string, readonly string[]>()
   const watch = createWatch<readonly string[]>([])
   const online = mapWatch(watch as Watch<readonly string[]>, (addresses) => addresses.some(reachesOut))
@@ -42,27 +47,49 @@ export function watchAddresses(node: Node, id: PeerId, clock: Clock): OwnAddress
     node.tell(next)
     watch.set(Object.freeze(next))
   }
+  const onChange = guarded(logger, 'updating the addresses of this node', refresh)
+  const reportInterfaces = interfacesReporter(options, logger)
   let cancel = (): void => undefined
   const poll = (): void => {
-    refresh()
     cancel = clock.after(toNextTick(clock.monotonic(), REFRESH_MS), poll)
+    refresh()
+    reportInterfaces()
   }
   const events = node.libp2p as unknown as EventTarget
   const changes = ['transport:listening', 'transport:close', 'self:peer:update']
-  for (const change of changes) events.addEventListener(change, refresh)
+  for (const change of changes) events.addEventListener(change, onChange)
   poll()
   return {
     watch,
     online,
     announce: (source, addresses) => {
-      announced.set(source, addresses)
+      // Relays and peers supply some of these addresses, and one malformed address would invalidate this node's entry.
+      const valid = addresses.filter((address) => isAddress(address) && dialableOf([address]).length > 0)
+      if (valid.length < addresses.length) logger.info('ignoring %d malformed addresses (%s)', addresses.length - valid.length, source)
+      announced.set(source, valid)
       refresh()
     },
     close: (reason) => {
       cancel()
-      for (const change of changes) events.removeEventListener(change, refresh)
+      for (const change of changes) events.removeEventListener(change, onChange)
       watch.close(reason)
     },
+  }
+}
+
+/** Returns a function that logs when listing the interfaces begins to fail. The line is a warning if the options need the list. */
+function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): () => void {
+  const level = mdns || listen.some(isUnspecified) ? 'warn' : 'info'
+  let last: Error | undefined
+  let isFailing = false
+  return () => {
+    const failure = interfacesFailure()
+    if (failure !== last && !isFailing) {
+      const advice = 'if this lasts, put the IP address of this machine into listen or announce'
+      logger[level]('cannot list the network interfaces (%s); using the last known addresses, or loopback; %s', failure?.message, advice)
+    }
+    isFailing = failure !== last
+    last = failure
   }
 }
 

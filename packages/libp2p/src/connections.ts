@@ -1,11 +1,12 @@
 import { CloseReasons, createWatch, MosaikError } from '@mosaik/core'
 import type { Clock, CloseReason, Logger, NetworkId, PeerId, Prng, WatchSource } from '@mosaik/core'
-import type { Connection, Stream } from '@libp2p/interface'
+import type { Connection, Stream, StreamCloseEvent } from '@libp2p/interface'
 import { openControl, type ControlChannel } from './control/channel.ts'
 import { CONTROL_PROTOCOL, hex, INCARNATION_BYTES, WAYS_PROTOCOL, type Ack, type ControlFrame, type Hello } from './control/frames.ts'
 import { createGreeting, differentNetwork, refusedBy, type Greeting, type Refusal } from './control/greeting.ts'
 import { answerBeat, startHeartbeat } from './control/heartbeat.ts'
 import { watchMoves } from './control/moves.ts'
+import { guarded, logFailure } from './guard.ts'
 import { isIdle, NO_PAIR, pairStep, type Dialled, type PairEffect, type PairEvent, type PairState } from './logic/pairing.ts'
 import { Runs } from './logic/runs.ts'
 import type { NetworkMetrics } from './network-metrics.ts'
@@ -106,7 +107,8 @@ export class Connections {
     const session = new Session(connection, this.#init.clock)
     this.#sessions.set(session.key, session)
     this.#byConnection.set(connection, session)
-    connection.addEventListener('close', (event) => this.#onClosed(session, event.error))
+    const onClose = ({ error }: StreamCloseEvent): void => this.#onClosed(session, error)
+    connection.addEventListener('close', guarded(this.#init.logger, 'closing a connection', onClose))
     if (this.#closing !== undefined) return session.abort(this.#closing)
     session.cancelDeadline = this.#init.clock.after(HELLO_MS, () => this.#onSilence(session))
     if (connection.direction === 'outbound') {
@@ -190,7 +192,7 @@ export class Connections {
     if (session === undefined || session.state === 'closed') return
     switch (effect.type) {
       case 'greet':
-        void this.#greet(session, effect)
+        this.#greet(session, effect).catch(logFailure(this.#init.logger, 'sending a hello'))
         return
       case 'ack': {
         const { version, proof, incarnation } = this.#greeting.words(peer)

@@ -36,6 +36,7 @@ import { CONTROL_PROTOCOL, WAYS_PROTOCOL } from './control/frames.ts'
 import { Dialer } from './dialer.ts'
 import { lookUp } from './dnsaddr.ts'
 import { attachExtras, nodeParts } from './extras.ts'
+import { guarded, guardedClock } from './guard.ts'
 import { createAddressBook, type AddressBook } from './logic/address-book.ts'
 import { placesOf } from './logic/reach.ts'
 import { createNode, startNode, stopNode, type Node } from './node.ts'
@@ -89,6 +90,9 @@ class Libp2pEndpoint implements Endpoint {
   readonly warnings: () => readonly LoggedWarning[]
   readonly #options: ResolvedOptions
   readonly #node: Node
+  readonly #log: Logger
+  /** Clock for the endpoint's own timers. */
+  readonly #clock: Clock
   readonly #book: AddressBook = createAddressBook()
   readonly #connections: Connections
   readonly #streams: Streams
@@ -108,8 +112,9 @@ class Libp2pEndpoint implements Endpoint {
     this.#options = options
     this.#node = node
     this.#labels = { network: shortId(networkId) }
-    const { clock, prng, id } = this
-    const logger = componentLogger(options.logger, 'mosaik:network')
+    const { prng, id } = this
+    const logger = (this.#log = componentLogger(options.logger, 'mosaik:network'))
+    const clock = (this.#clock = guardedClock(this.clock, logger))
     const metrics = networkMetrics(options.metrics, this.#labels)
     this.#streams = new Streams({ clock, logger, metrics, onProgress: (session) => this.#connections.onStreamProgress(session) })
     const ways = new Ways({ clock, logger, node, book: this.#book })
@@ -139,12 +144,13 @@ class Libp2pEndpoint implements Endpoint {
 
   async start(): Promise<void> {
     const { libp2p, internals } = this.#node
-    libp2p.addEventListener('connection:open', (event) => this.#connections.opened(event.detail))
+    const onOpen = (event: CustomEvent<Connection>): void => this.#connections.opened(event.detail)
+    libp2p.addEventListener('connection:open', guarded(this.#log, 'accepting a connection', onOpen))
     const onControl = (stream: Stream, connection: Connection): void => this.#connections.onControlStream(stream, connection)
     for (const protocol of [CONTROL_PROTOCOL, WAYS_PROTOCOL]) await internals.registrar.handle(protocol, onControl, HANDLE)
     await removeStaleSockets(this.#options.listen)
     await startNode(this.#node)
-    this.#addresses = watchAddresses(this.#node, this.id, this.clock)
+    this.#addresses = watchAddresses(this.#node, this.#options, this.#clock, this.#log)
     this.#addresses.announce('option', this.#options.announce)
     this.#extras = await attachExtras(this.#host())
   }
@@ -299,7 +305,7 @@ class Libp2pEndpoint implements Endpoint {
       privateKey: this.#node.privateKey,
       libp2p: this.#node.libp2p,
       options: this.#options,
-      clock: this.clock,
+      clock: this.#clock,
       prng: this.prng,
       logger: this.logger,
       metrics: this.metrics,

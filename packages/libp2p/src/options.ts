@@ -12,7 +12,7 @@ import type { LoggedWarning, Logger, Metrics, PeerId, SecretKey } from '@mosaik/
 import { systemClock } from '@mosaik/core/system'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Memory, QUIC_V1, TCP, Unix } from '@multiformats/multiaddr-matcher'
-import { networkInterfaces } from 'node:os'
+import { hasIp6 } from './interfaces.ts'
 import { isUnspecified } from './logic/dial-order.ts'
 import { REACHES, waysOf } from './logic/reach.ts'
 import type { Ways, ZeroConfig } from './logic/reach.ts'
@@ -186,6 +186,5 @@ function relayOption(value: RelayOption | undefined): RelayOption {
 
 /** QUIC and TLS on all interfaces; without IPv6 on this machine, on those of IPv4. */
 function defaultListen(): string[] {
-  const hasIp6 = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ family }) => family === 'IPv6'))
-  return ['/ip4/0.0.0.0', ...(hasIp6 ? ['/ip6/::'] : [])].flatMap((host) => [`${host}/udp/0/quic-v1`, `${host}/tcp/0/tls`])
+  return ['/ip4/0.0.0.0', ...(hasIp6() ? ['/ip6/::'] : [])].flatMap((host) => [`${host}/udp/0/quic-v1`, `${host}/tcp/0/tls`])
 }

@@ -1,15 +1,18 @@
 /** Probes that a host answers however busy the peer's JavaScript is. They tell a broken path from a slow peer. */
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
+import { isOutOfResources } from './logic/system-error.ts'
 
 /** A first packet of QUIC with a reserved version, which every server answers with its own versions (RFC 9000, 6.1 and 15). */
 const VERSION_PROBE = Buffer.concat([Buffer.of(0xc0, 0x1a, 0x1a, 0x1a, 0x1a, 8), Buffer.from('mosaik..'), Buffer.of(0)], 1200)
 
-/** Whether the host's kernel accepts or refuses a TCP connection within `ms`. */
+/** Whether the host's kernel accepts or refuses a TCP connection within `ms`. Also true without a free socket: the path may be intact. */
 export function tcpAnswers(host: string, port: number, ms: number): Promise<boolean> {
   const socket = connect({ host, port }).unref()
   return within(ms, (answer) => {
-    socket.on('connect', () => answer(true)).on('error', ({ code }: NodeJS.ErrnoException) => answer(code === 'ECONNREFUSED'))
+    socket
+      .on('connect', () => answer(true))
+      .on('error', (error: NodeJS.ErrnoException) => answer(error.code === 'ECONNREFUSED' || isOutOfResources(error)))
   }).finally(() => socket.destroy())
 }
 

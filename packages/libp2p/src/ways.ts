@@ -4,6 +4,7 @@ import type { Connection } from '@libp2p/interface'
 import type { AddressBook } from './logic/address-book.ts'
 import { isNear, isTlsText } from './logic/dial-order.ts'
 import { MAX_WAYS } from './control/frames.ts'
+import { logFailure } from './guard.ts'
 import type { Node } from './node.ts'
 import { quicAnswers, tcpAnswers } from './probes.ts'
 import { placeOf } from './tls/address.ts'
@@ -31,7 +32,9 @@ export class Ways {
 
   constructor(init: WaysInit) {
     this.#init = init
-    init.node.onStalled.add((connection) => void this.#leaveIfBlocked(connection))
+    init.node.onStalled.add(
+      (connection) => void this.#leaveIfBlocked(connection).catch(logFailure(init.logger, 'probing a stalled connection')),
+    )
   }
 
   /** True for a direct connection to this machine or a private network that is not over TLS. */

@@ -113,12 +113,15 @@ test('every packet leaves by each interface, whatever the default route', async 
     },
     close: (done: () => void) => done(),
   })
-  const ip = (address: string): object[] => [
-    { family: 'IPv6', address: 'fe80::1' },
-    { family: 'IPv4', address },
+  const interfaceAddresses = (): object[] => [
+    { name: 'lo', family: 'IPv4', address: '127.0.0.1' },
+    { name: 'down', family: 'IPv4', address: '10.0.0.2' },
+    { name: 'lan', family: 'IPv6', address: 'fe80::1' },
+    { name: 'lan', family: 'IPv4', address: '10.0.0.3' },
+    { name: 'lan', family: 'IPv4', address: '10.0.0.4' },
+    { name: 'six', family: 'IPv6', address: 'fe80::2' },
   ]
-  const networkInterfaces = (): object => ({ lo: ip('127.0.0.1'), down: ip('10.0.0.2'), lan: ip('10.0.0.3'), six: ip('').slice(0, 1) })
-  const multicast = await openMulticast(() => {}, silentLogger, { createSocket: () => socket, networkInterfaces } as never)
+  const multicast = await openMulticast(() => {}, silentLogger, { createSocket: () => socket, interfaceAddresses } as never)
   for (const packet of [1, 2]) multicast.send(new Uint8Array([packet]))
   await expect.poll(() => sent).toHaveLength(4)
   expect(sent).toEqual([1, 2].flatMap((packet) => ['127.0.0.1', '10.0.0.3'].map((own) => `${packet} from ${own} to 224.0.0.251:5353`)))

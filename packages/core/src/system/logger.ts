@@ -12,6 +12,19 @@ export const systemLogger: Logger = namespaceLogger('mosaik')
 
 type Line = (...args: unknown[]) => void
 
+/** Writes one line to stderr. The line is lost when the pipe is closed or the disk is full, since there is no other place to report that. */
+function print(...args: unknown[]): void {
+  const { stderr } = process
+  stderr.write(`${format(...args)}\n`, (error) => {
+    // The stream emits the error next, which ends the process unless there is a listener.
+    if (error instanceof Error && stderr.listenerCount('error') === 0) stderr.once('error', () => {})
+  })
+}
+
+function debugLine(namespace: string): ReturnType<typeof weald> {
+  return Object.assign(weald(namespace), { log: print })
+}
+
 function namespaceLogger(namespace: string): Logger {
   return {
     debug: traceLine(`${namespace}:trace`),
@@ -23,7 +36,7 @@ function namespaceLogger(namespace: string): Logger {
 }
 
 function line(namespace: string): Line {
-  const write = weald(namespace)
+  const write = debugLine(namespace)
   return (...args) => {
     if (write.enabled) write(args[0], ...args.slice(1))
   }
@@ -31,12 +44,12 @@ function line(namespace: string): Line {
 
 /** For people who have selected nothing: without a time, a colour or a stack, since most of it is what they can mend. */
 function loudLine(namespace: string): Line {
-  const write = weald(namespace)
+  const write = debugLine(namespace)
   return (...args) => {
     if (write.enabled) return write(args[0], ...args.slice(1))
     if (weald.skips.some((skipped) => skipped.test(namespace))) return
     const [text, ...values] = args.map((arg) => (arg instanceof Error ? arg.message : arg))
-    process.stderr.write(`${namespace} ${singleLine(format(String(text).replaceAll('%o', '%s'), ...values))}\n`)
+    print('%s %s', namespace, singleLine(format(String(text).replaceAll('%o', '%s'), ...values)))
   }
 }
 

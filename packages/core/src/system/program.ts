@@ -23,13 +23,22 @@ export function systemProgram(): ProgramInfo {
 function describe(): ProgramInfo {
   const file = programFile()
   const manifest = file === undefined ? undefined : manifestOf(file)
-  const [host = ''] = hostname().split('.')
+  const [host = ''] = hostName().split('.')
   return Object.freeze({
     label: `${part(nameOf(file, manifest?.name))}@${part(host || 'localhost')}`,
     version: manifest?.version,
     mosaik: VERSION,
     platform: `${process.platform} ${process.arch}, node ${process.versions.node}`,
   })
+}
+
+/** Returns '' where a sandbox denies the system call. */
+function hostName(): string {
+  try {
+    return hostname()
+  } catch {
+    return ''
+  }
 }
 
 function nameOf(file: string | undefined, packageName: string | undefined): string {

@@ -31,6 +31,7 @@ export function openControl(duplex: Duplex, events: ControlEvents): ControlChann
       carry = carry.byteLength === 0 ? chunk : Buffer.concat([carry, chunk])
       try {
         parse()
+        carry = new Uint8Array(carry) // A view, even an empty one, would keep the whole chunk.
       } catch (error) {
         duplex.reset(error as Error)
       }

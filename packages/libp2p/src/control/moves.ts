@@ -1,5 +1,6 @@
 import { MosaikError } from '@mosaik/core'
-import { networkInterfaces } from 'node:os'
+import { logFailure } from '../guard.ts'
+import { interfaceAddresses } from '../interfaces.ts'
 import { toNextTick } from '../logic/grid.ts'
 import { sourceFor } from '../route.ts'
 import type { Session } from '../session.ts'
@@ -50,6 +51,7 @@ export function watchMoves(
     }
   }
   const look = (): void => {
+    cancel = clock.after(toNextTick(clock.monotonic(), LOOK_MS), look)
     const before = { hosts, offset }
     hosts = hostsAt(clock.monotonic())
     offset = clock.now() - clock.monotonic()
@@ -60,8 +62,7 @@ export function watchMoves(
       probingUntil = clock.monotonic() + PROBE_MS
     }
     // The new address and its route may come a moment after the old one went.
-    if (clock.monotonic() < probingUntil) for (const session of sessions()) void endIfMoved(session)
-    cancel = clock.after(toNextTick(clock.monotonic(), LOOK_MS), look)
+    if (clock.monotonic() < probingUntil) for (const session of sessions()) endIfMoved(session).catch(logFailure(logger, 'a route check'))
   }
   cancel = clock.after(toNextTick(clock.monotonic(), LOOK_MS), look)
   return () => cancel()
@@ -73,8 +74,7 @@ let latest: { readonly at: number; readonly hosts: ReadonlySet<string> } = { at:
 /** The addresses of this machine that others may use. */
 function outerHosts(now: number): ReadonlySet<string> {
   if (now - latest.at < LOOK_MS / 2) return latest.hosts
-  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-  const outer = all.filter(({ internal, address }) => !internal && !/^(?:fe80:|169\.254\.)/i.test(address))
+  const outer = interfaceAddresses().filter(({ internal, address }) => !internal && !/^(?:fe80:|169\.254\.)/i.test(address))
   latest = { at: now, hosts: new Set(outer.map(({ address }) => address)) }
   return latest.hosts
 }

@@ -2,6 +2,7 @@ import { componentLogger, createWatch, MAX_GOSSIP_BYTES, MosaikError } from '@mo
 import type { Counter, Gossip, GossipTopic, GossipVerdict, Logger, PeerId, WatchSource } from '@mosaik/core'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipSub, Message, TopicValidatorFn } from '@libp2p/gossipsub'
+import { logFailure } from '../guard.ts'
 import { componentsOf } from '../node-components.ts'
 import { toNextTick } from '../logic/grid.ts'
 import type { Host } from '../seam.ts'
@@ -135,15 +136,18 @@ class GossipOverRouter implements Gossip {
   #scheduleHeartbeat(interval: number): void {
     this.#cancelHeartbeat()
     this.#interval = interval
-    this.#cancelHeartbeat = this.#host.clock.after(toNextTick(this.#now(), interval), () => void this.#heartbeat())
+    this.#cancelHeartbeat = this.#host.clock.after(
+      toNextTick(this.#now(), interval),
+      () => void this.#heartbeat().catch(logFailure(this.#logger, 'a gossip heartbeat')),
+    )
   }
 
   async #heartbeat(): Promise<void> {
     await runHeartbeat(this.#router).catch((error: unknown) => this.#logger.warn('a heartbeat of the gossip router failed: %o', error))
     if (this.#closed) return
+    this.#scheduleHeartbeat(this.#pace.next(this.#now(), isWhole(this.#router)))
     this.#carrier.check(new Set(this.#router.getPeers().map(String)))
     this.#refreshAll()
-    this.#scheduleHeartbeat(this.#pace.next(this.#now(), isWhole(this.#router)))
   }
 
   #now(): number {

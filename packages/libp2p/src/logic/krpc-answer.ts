@@ -19,13 +19,18 @@ export function isAnswer(packet: string): boolean {
     const message = new Reader(packet).read(0)
     if (!(message instanceof Map)) return false
     const response: Value | undefined = message.get('r')
-    if (message.get('y') === 'e') return Array.isArray(message.get('e'))
-    if (message.get('y') !== 'r' || !(response instanceof Map)) return false
-    const isText = (name: string): boolean => ['string', 'undefined'].includes(typeof response.get(name))
-    return TEXTS.every(isText) && response.get('id')?.length === ID_BYTES && ['number', 'undefined'].includes(typeof response.get('seq'))
+    // Some nodes add `r` to an error, and the library reads it there, too.
+    if (message.get('y') === 'e') return Array.isArray(message.get('e')) && (response === undefined || isResponse(response))
+    return message.get('y') === 'r' && isResponse(response)
   } catch {
     return false
   }
+}
+
+function isResponse(response: Value | undefined): boolean {
+  if (!(response instanceof Map)) return false
+  const isText = (name: string): boolean => ['string', 'undefined'].includes(typeof response.get(name))
+  return TEXTS.every(isText) && response.get('id')?.length === ID_BYTES && Number.isSafeInteger(response.get('seq') ?? 0)
 }
 
 /** Reads bencode, strictly. Throws where it is none. */

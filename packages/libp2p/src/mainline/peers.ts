@@ -1,5 +1,6 @@
 import { backoff, componentLogger, sleep } from '@mosaik/core'
 import type { Logger, PeerId } from '@mosaik/core'
+import { logFailure } from '../guard.ts'
 import { distance } from '../logic/dial-order.ts'
 import { isCurrent, recordIn, slotFor, textOf } from '../logic/mainline-record.ts'
 import type { PeerRecord } from '../logic/mainline-record.ts'
@@ -38,7 +39,7 @@ interface Seen<P extends Place> {
  */
 export function createMainlinePeers(host: Host, isClosed = false): PeerSource {
   const peers = new MainlinePeers(host, isClosed)
-  void peers.run()
+  peers.run().catch(logFailure(host.logger, 'the search in the Mainline DHT'))
   return peers
 }
 
@@ -140,7 +141,7 @@ class MainlinePeers implements PeerSource {
   }
 
   #open(): Promise<Table> {
-    return (this.#table ??= openTable(this.#host.clock, this.#host.options.mainlineNodes, this.#closing.signal))
+    return (this.#table ??= openTable(this.#host.clock, this.#host.options.mainlineNodes, this.#closing.signal, this.#logger))
   }
 
   async #leave(): Promise<void> {

@@ -1,6 +1,7 @@
-import { createSocket } from 'node:dgram'
-import type { RemoteInfo } from 'node:dgram'
+import type { Logger } from '@mosaik/core'
+import type { RemoteInfo, Socket } from 'node:dgram'
 import { EventEmitter } from 'node:events'
+import { guarded } from '../guard.ts'
 import { isAnswer } from '../logic/krpc-answer.ts'
 
 /** Marks a query of a node that answers none (BEP 43). It belongs before the last 14 bytes of a query, `1:t2:…1:y1:qe`. */
@@ -9,14 +10,18 @@ const TAIL_BYTES = 14
 
 /** What `bittorrent-dht` needs of a UDP socket. It passes on well-formed answers only, so this node serves no queries. */
 export class AskingSocket extends EventEmitter {
-  readonly #socket = createSocket('udp4')
+  readonly #socket: Socket
   #isClosed = false
 
-  constructor() {
+  constructor(socket: Socket, logger: Logger) {
     super()
-    this.#socket.on('message', (packet: Buffer, from: RemoteInfo) => {
-      if (!this.#isClosed && isAnswer(packet.toString('latin1'))) this.emit('message', packet, from)
-    })
+    this.#socket = socket
+    const onPacket = (packet: Buffer, from: RemoteInfo): void => {
+      if (this.#isClosed) return
+      if (isAnswer(packet.toString('latin1'))) this.emit('message', packet, from)
+      else logger.debug('dropped a packet from %s: not a well-formed KRPC response', from.address)
+    }
+    this.#socket.on('message', guarded(logger, 'handling a KRPC response', onPacket))
     this.#socket.on('error', (error) => this.emit('error', error))
     this.#socket.on('close', () => this.emit('close'))
   }
@@ -25,7 +30,11 @@ export class AskingSocket extends EventEmitter {
   send(packet: Buffer, _offset: number, _length: number, port: number, host: string): void {
     if (this.#isClosed) return
     const parts = [packet.subarray(0, -TAIL_BYTES), READ_ONLY, packet.subarray(-TAIL_BYTES)]
-    this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
+    try {
+      this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
+    } catch (error) {
+      this.emit('error', error) // The library also sends from its timers.
+    }
   }
 
   close(): void {

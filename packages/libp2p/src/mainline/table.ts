@@ -1,7 +1,8 @@
-import { deadline, MosaikError, peerIdFromPublicKey, verify } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
+import { deadline, MosaikError, peerIdFromPublicKey, silentLogger, verify } from '@mosaik/core'
+import type { Clock, Logger } from '@mosaik/core'
 import DHT from 'bittorrent-dht'
 import { createHash } from 'node:crypto'
+import { createSocket, type Socket } from 'node:dgram'
 import { isIP } from 'node:net'
 import { askDns } from '../names.ts'
 import type { OwnPlace, Place } from './places.ts'
@@ -29,13 +30,22 @@ export interface Table {
 }
 
 /** @param nodes `host:port` of those to ask first. Rejects with `ERR_UNREACHABLE` when no name among them resolves, or with the signal's reason. */
-export async function openTable(clock: Clock, nodes: readonly string[], signal: AbortSignal): Promise<Table> {
+export async function openTable(
+  clock: Clock,
+  nodes: readonly string[],
+  signal: AbortSignal,
+  logger: Logger = silentLogger,
+  openSocket: () => Socket = () => createSocket('udp4'),
+): Promise<Table> {
   const bootstrap = await resolved(nodes, signal)
-  const dht = new DHT({ bootstrap, concurrency: CONCURRENCY, socket: new AskingSocket(), verify: isSigned })
+  const dht = new DHT({ bootstrap, concurrency: CONCURRENCY, socket: new AskingSocket(openSocket(), logger), verify: isSigned })
   const closed = new AbortController()
   let failure: Error | undefined
-  dht.on('error', (error: Error) => (failure = error))
-  dht.on('warning', (error: Error) => (failure = error))
+  const onFailure = (error: Error): void => {
+    failure = error
+    logger.debug('the Mainline DHT client reports: %s', error.message)
+  }
+  dht.on('error', onFailure).on('warning', onFailure)
 
   const query = async <T>(ask: (done: (error: Error | null, answer: T) => void) => void): Promise<T> => {
     const answer = (): Promise<T> => new Promise((resolve, reject) => ask((error, got) => (error === null ? resolve(got) : reject(error))))

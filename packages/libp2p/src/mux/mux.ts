@@ -97,7 +97,7 @@ export class Mux implements PipeSource, PipeHost, FrameHandler {
   }
 
   onFrame(type: number, stream: number, rest: Uint8Array): void {
-    if (type === FrameType.Mark) return this.control(FrameType.Echo, 0, rest)
+    if (type === FrameType.Mark) return this.control(FrameType.Echo, 0, new Uint8Array(rest)) // A view would keep its whole chunk.
     if (type === FrameType.Echo) return this.#sender.echoed()
     if (type > FrameType.Echo) return // a later version's
     const pipe = this.#pipes.get(stream)

@@ -251,7 +251,7 @@ export class MuxPipe implements Pipe, Source {
 
   #hold(piece: Uint8Array): void {
     // A small piece must not keep all of the memory alive that it came in.
-    this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? piece.slice() : piece)
+    this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? new Uint8Array(piece) : piece)
   }
 
   #deliver(sink: DuplexSink, piece: Uint8Array): void {

@@ -1,8 +1,8 @@
-import { networkInterfaces } from 'node:os'
 import { lookup } from 'node:dns/promises'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { multiaddr } from '@multiformats/multiaddr'
 import { raceSignal } from 'race-signal'
+import { boundHosts } from '../interfaces.ts'
 import { dnsAnswers } from '../names.ts'
 
 export interface UdpAddress {
@@ -29,11 +29,5 @@ export async function udpAddresses(address: Multiaddr, signal?: AbortSignal): Pr
 /** The addresses of a socket: one per interface where it listens on all of them. */
 export function listeningAddresses(socket: UdpAddress): Multiaddr[] {
   const { family, host, port } = socket
-  const hosts = host === '0.0.0.0' || host === '::' ? interfaceHosts(family) : [host]
-  return hosts.map((each) => multiaddr(`/ip${family}/${each}/udp/${port}/quic-v1`))
-}
-
-function interfaceHosts(family: 4 | 6): string[] {
-  const found = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-  return found.filter((each) => each.family === `IPv${family}` && !/^fe80:/i.test(each.address)).map((each) => each.address)
+  return boundHosts(host).map((each) => multiaddr(`/ip${family}/${each}/udp/${port}/quic-v1`))
 }

@@ -14,6 +14,8 @@ export interface DoorInit {
   readonly peer: string
   readonly enter: (native: NativeConnection) => QuicConnection
   readonly onClosed: () => void
+  /** Called when a handshake fails or its connection cannot be used. */
+  readonly onFailure: (error: unknown) => void
 }
 
 /** A UDP port on which one peer may connect, once. It closes with that connection. */
@@ -45,20 +47,19 @@ export class QuicDoor {
 
   #wait(): void {
     if (this.#state === 'closed' || this.#knocks++ >= MAX_KNOCKS) return
-    this.#init.server.inboundConnection().then(
-      (native) => {
-        this.#admit(native)
-        this.#wait()
-      },
-      () => this.#wait(),
-    )
+    void this.#init.server
+      .inboundConnection()
+      .then((native) => this.#admit(native))
+      .catch(this.#init.onFailure)
+      .then(() => this.#wait())
   }
 
   #admit(native: NativeConnection): void {
     if (this.#state !== 'waiting' || !native.remoteMultiaddr().endsWith(`/p2p/${this.#init.peer}`)) return native.abort()
+    const connection = this.#init.enter(native)
     this.#state = 'taken'
     this.#isTaken = true
     clearTimeout(this.#timer)
-    this.#init.enter(native).addEventListener('close', () => this.close(), { once: true })
+    connection.addEventListener('close', () => this.close(), { once: true })
   }
 }

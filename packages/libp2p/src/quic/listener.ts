@@ -96,8 +96,13 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
     server.inboundConnection().then(
       (native) => {
         answered()
-        this.#provide(server)
-        this.#upgrade(native)
+        try {
+          this.#provide(server)
+          this.#upgrade(native)
+        } catch (error) {
+          this.#log.error('could not accept a connection: %e', error)
+          native.abort()
+        }
       },
       (error: Error) => {
         answered()

@@ -119,7 +119,7 @@ export class QuicPipe implements Pipe {
     const size = this.#readSize
     this.#readSize = nextReadSize(size, chunk.byteLength)
     // The chunk stands on memory of the read's whole size: a small one must not keep all of it alive.
-    const kept = chunk.byteLength < size >> 2 ? chunk.slice() : chunk
+    const kept = chunk.byteLength < size >> 2 ? new Uint8Array(chunk) : chunk
     if (this.#sink === undefined || this.#paused || this.#held.length > 0) {
       this.#held.push(kept)
       return

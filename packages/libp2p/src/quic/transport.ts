@@ -99,7 +99,8 @@ class QuicTransport implements Transport, OwnQuic {
         .catch((error: Error) => connection.abort(error))
       return connection
     }
-    return new QuicDoor({ server, peer, enter, onClosed })
+    const onFailure = (error: unknown): void => logger.forComponent('libp2p:mosaik:quic').trace('a handshake failed: %e', error)
+    return new QuicDoor({ server, peer, enter, onClosed, onFailure })
   }
 
   async dial(address: Multiaddr, options: DialTransportOptions): Promise<Connection> {

@@ -3,6 +3,7 @@ import type { Gauge, Logger, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
+import { guarded } from '../guard.ts'
 import type { Paths } from '../logic/paths.ts'
 import type { UdpAddress } from '../quic/address.ts'
 import type { QuicDoor } from '../quic/door.ts'
@@ -106,7 +107,7 @@ export class Doors {
       socket.bind(0)
       await once(socket, 'listening')
       port = socket.address().port
-      forward(socket, way.relay)
+      forward(socket, way.relay, this.#logger)
       const signal = AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)])
       seen = await askAt(quic, { family, host: LOOPBACK[family], port }, way.id, signal)
       socket.setTTL(hops)
@@ -153,15 +154,16 @@ interface Way {
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
 /** Passes datagrams on between the relay and this process, for the length of one question. */
-function forward(socket: Socket, relay: UdpAddress): void {
+function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined
-  socket.on('error', () => undefined) // The question then has no answer.
-  socket.on('message', (data, sender) => {
+  const onMessage = (data: Buffer, sender: RemoteInfo): void => {
     if (sender.address === relay.host && sender.port === relay.port) {
       if (inner !== undefined) socket.send(data, inner.port, inner.address)
     } else if (sender.address === LOOPBACK[relay.family]) {
       inner ??= sender
       if (sender.port === inner.port) socket.send(data, relay.port, relay.host)
     }
-  })
+  }
+  socket.on('error', (error) => logger.debug('cannot forward a datagram: %s', error.message))
+  socket.on('message', guarded(logger, 'forwarding a datagram', onMessage))
 }

@@ -2,6 +2,7 @@ import { componentLogger, MosaikError, splitAddress } from '@mosaik/core'
 import type { CanonicalValue, Logger, PeerId } from '@mosaik/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
+import { logFailure } from '../guard.ts'
 import { distance } from '../logic/dial-order.ts'
 import { afterCheck, type Reached } from '../logic/reached.ts'
 import { componentsOf } from '../node-components.ts'
@@ -46,7 +47,7 @@ const NOWHERE: Reached = new Map()
 export async function createReach(host: Host): Promise<{ close(): Promise<void> }> {
   const reach = new Reach(host)
   const { registrar } = componentsOf(host.libp2p)
-  await registrar.handle(REACH_PROTOCOL, (stream, connection) => void reach.answer(stream, connection), { maxInboundStreams: 1 })
+  await registrar.handle(REACH_PROTOCOL, (stream, connection) => reach.answer(stream, connection), { maxInboundStreams: 1 })
   const remove = host.onVerified((_, connection) => reach.connected(connection))
   return {
     async close() {
@@ -93,7 +94,7 @@ class Reach {
     this.#cancel = clock.after(Math.max(0, time - clock.monotonic()), () => {
       this.#due = Number.POSITIVE_INFINITY
       this.#rest = clock.monotonic() + ASK_INTERVAL
-      this.#checks = this.#checks.then(() => this.#check())
+      this.#checks = this.#checks.then(() => this.#check()).catch(logFailure(this.#logger, 'an address check'))
     })
   }
 

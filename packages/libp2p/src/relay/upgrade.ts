@@ -1,6 +1,7 @@
 import { backoff, componentLogger, joinAddress, MosaikError, sleep } from '@mosaik/core'
 import type { Gauge, Logger, PeerId } from '@mosaik/core'
 import type { Connection, Stream } from '@libp2p/interface'
+import { logFailure } from '../guard.ts'
 import { MAX_OFFERED, offerFrame, readDoor, readOffer, type Offer } from '../logic/offer.ts'
 import { createPaths, type Paths } from '../logic/paths.ts'
 import { componentsOf } from '../node-components.ts'
@@ -92,8 +93,8 @@ class Upgrades {
   }
 
   #track(work: Promise<void>): void {
-    this.#running.add(work)
-    void work.finally(() => this.#running.delete(work))
+    const done: Promise<void> = work.catch(logFailure(this.#logger, 'an upgrade')).finally(() => this.#running.delete(done))
+    this.#running.add(done)
   }
 
   #consider(peer: PeerId, connection: Connection): void {

@@ -3,6 +3,7 @@ import type { Connection } from '@libp2p/interface'
 import { start, stop } from '@libp2p/interface'
 import { ping } from '@libp2p/ping'
 import type { Ping } from '@libp2p/ping'
+import { logFailure } from '../guard.ts'
 import { componentsOf } from '../node-components.ts'
 import type { Host } from '../seam.ts'
 
@@ -33,7 +34,8 @@ export function createIdentity(host: Host): Identity {
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)
     const onUpdate = (): void => {
       cancelPush()
-      if (!host.signal.aborted) cancelPush = host.clock.after(PUSH_MS, () => void pusher.push())
+      if (!host.signal.aborted)
+        cancelPush = host.clock.after(PUSH_MS, () => void pusher.push().catch(logFailure(host.logger, 'an identify push')))
     }
     host.libp2p.addEventListener('self:peer:update', onUpdate)
     const pinger = ping()(components)

@@ -1,4 +1,4 @@
-import { splitAddress } from '@mosaik/core'
+import { isAddress, splitAddress } from '@mosaik/core'
 import { AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet'
 import type { Answer, Packet } from 'dns-packet'
 
@@ -40,6 +40,7 @@ export function read(service: string, bytes: Uint8Array): Said | undefined {
     .map(String)
     .filter((text) => text.startsWith(PREFIX))
     .map((text) => text.slice(PREFIX.length))
+    .filter(isAddress)
   const id = splitAddress(addresses[0] ?? '').peerId
   if (id === undefined) return undefined
   return { type: 'peer', id, addresses: addresses.filter((address) => splitAddress(address).peerId === id).slice(0, MAX_ADDRESSES) }

@@ -2,12 +2,13 @@ import { MosaikError } from '@mosaik/core'
 import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isOutOfResources } from '../logic/system-error.ts'
 
 /** File systems date changes in steps of up to this, ms. */
 const TICK_MS = 1_000
 
 /**
- * The files by which processes of one user find each other: few, small and local, so no call is worth a thread. `changes` and `write` throw
+ * The files by which processes of one user find each other: few, small and local, so no call is worth a thread. `ifChanged` and `write` throw
  * `ERR_STORAGE` where others may write.
  */
 export class MachineDirectory {
@@ -21,17 +22,17 @@ export class MachineDirectory {
     this.#path = process.env['MOSAIK_MACHINE_DIR'] || (user === undefined ? join(tmpdir(), 'mosaik') : join('/tmp', `mosaik-${user}`))
   }
 
-  /** The names in it, none when it does not exist, or undefined when they are those of the last call. */
-  changes(): ReadonlySet<string> | undefined {
+  /** Calls `read` with the file names unless they are unchanged since the last call that succeeded. A missing directory counts as empty. */
+  ifChanged(read: (names: ReadonlySet<string>) => void): void {
     const readAt = Date.now()
     try {
       const changedAt = this.#inspect()
-      if (changedAt === this.#changedAt && this.#readAt > changedAt + TICK_MS) return undefined
+      if (changedAt === this.#changedAt && this.#readAt > changedAt + TICK_MS) return
+      read(new Set(readdirSync(this.#path)))
       this.#changedAt = changedAt
       this.#readAt = readAt
-      return new Set(readdirSync(this.#path))
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return new Set()
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return read(new Set())
       throw error
     }
   }
@@ -48,11 +49,12 @@ export class MachineDirectory {
     }
   }
 
-  /** Empty for a file that has just been removed. */
+  /** Returns '' for a file that has just been removed. Throws when the process is out of file descriptors or memory. */
   read(name: string): string {
     try {
       return readFileSync(join(this.#path, name), 'utf8')
-    } catch {
+    } catch (error) {
+      if (isOutOfResources(error)) throw error
       return ''
     }
   }

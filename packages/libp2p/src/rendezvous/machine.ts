@@ -1,6 +1,6 @@
 import { componentLogger, MosaikError } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'
-import { networkInterfaces } from 'node:os'
+import { interfaceAddresses } from '../interfaces.ts'
 import { addressesIn, entryOf, nameOf, networkTag, textOf } from '../logic/machine-entry.ts'
 import type { MachineEntry } from '../logic/machine-entry.ts'
 import type { Host } from '../seam.ts'
@@ -98,7 +98,7 @@ class MachinePeers implements PeerSource {
     try {
       this.#write()
     } finally {
-      this.#read()
+      this.#directory.ifChanged((names) => this.#read(names))
     }
   }
 
@@ -114,12 +114,10 @@ class MachinePeers implements PeerSource {
     if (before !== undefined) this.#directory.remove(before.name)
   }
 
-  #read(): void {
-    const names = this.#directory.changes()
-    if (names === undefined) return
+  #read(names: ReadonlySet<string>): void {
     if (this.#own !== undefined && !names.has(this.#own.name)) this.#own = undefined
     for (const name of this.#entries.keys()) if (!names.has(name)) this.#entries.delete(name)
-    const hosts = new Set(Object.values(networkInterfaces()).flatMap((each) => (each ?? []).map(({ address }) => address)))
+    const hosts = new Set(interfaceAddresses().map(({ address }) => address))
     for (const name of names) {
       if (this.#entries.size >= MAX_ENTRIES) return
       const entry = name === this.#own?.name || this.#entries.has(name) ? undefined : entryOf(name)

@@ -47,8 +47,8 @@ export async function createLocalPeers(host: Host, open: typeof openMulticast = 
     if (direct.length > 0) multicast?.send(answer(service, name, direct))
   }
   const ask = (): void => {
-    multicast?.send(question(service))
     cancel = host.clock.after(INTERVAL, ask)
+    multicast?.send(question(service))
   }
   try {
     multicast = await open(onPacket, logger)

@@ -1,7 +1,8 @@
 import type { Logger } from '@mosaik/core'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { networkInterfaces } from 'node:os'
+import { guarded } from '../guard.ts'
+import { interfaceAddresses, type InterfaceAddress } from '../interfaces.ts'
 
 /** Where multicast DNS is spoken (RFC 6762). */
 const GROUP = '224.0.0.251'
@@ -21,19 +22,19 @@ export interface Multicast {
 export async function openMulticast(
   onPacket: (packet: Uint8Array) => void,
   logger: Logger,
-  system: { createSocket: typeof createSocket; networkInterfaces: typeof networkInterfaces } = { createSocket, networkInterfaces },
+  system: { createSocket: typeof createSocket; interfaceAddresses: typeof interfaceAddresses } = { createSocket, interfaceAddresses },
 ): Promise<Multicast> {
   const socket = system.createSocket({ type: 'udp4', reuseAddr: true })
   try {
     socket.bind(PORT)
     await once(socket, 'listening')
+    socket.setMulticastTTL(TTL)
   } catch (error) {
     socket.close()
     throw error
   }
-  socket.setMulticastTTL(TTL)
   socket.on('error', (error) => logger.debug('multicast: %s', error.message))
-  socket.on('message', onPacket)
+  socket.on('message', guarded(logger, 'handling an mDNS packet', onPacket))
   let waiting = 0
   let last = Promise.resolve()
   let isClosed = false
@@ -56,7 +57,7 @@ export async function openMulticast(
     }
   }
   const sendFromAll = async (packet: Uint8Array): Promise<void> => {
-    for (const address of addressesOf(system.networkInterfaces())) await sendFrom(address, packet)
+    for (const address of addressesOf(system.interfaceAddresses())) await sendFrom(address, packet)
     waiting--
   }
 
@@ -74,7 +75,8 @@ export async function openMulticast(
   }
 }
 
-/** An IPv4 address of each interface. */
-function addressesOf(interfaces: ReturnType<typeof networkInterfaces>): string[] {
-  return Object.values(interfaces).flatMap((each) => each?.find(({ family }) => family === 'IPv4')?.address ?? [])
+/** Returns the first IPv4 address of each interface. */
+function addressesOf(all: readonly InterfaceAddress[]): string[] {
+  const ip4 = all.filter(({ family }) => family === 'IPv4')
+  return ip4.filter((each) => each === ip4.find(({ name }) => name === each.name)).map(({ address }) => address)
 }

@@ -14,6 +14,9 @@ export interface TlsAcceptorInit {
   readonly identity: () => Promise<Identity>
   readonly logger: ComponentLogger
   readonly options: CreateListenerOptions
+  /** Defaults: `HANDSHAKE_MS` and `MAX_HANDSHAKES`. */
+  readonly handshakeMs?: number
+  readonly maxHandshakes?: number
 }
 
 /** Makes connections of the TCP sockets that come in at a port. */
@@ -35,8 +38,13 @@ export class TlsAcceptor {
 
   /** Takes a socket over, with what it has received. */
   async accept(socket: Socket): Promise<void> {
-    const server = await this.server
-    server.emit('connection', socket)
+    try {
+      const server = await this.server
+      if (!socket.destroyed) server.emit('connection', socket)
+    } catch (error) {
+      this.#log.error('could not accept a connection: %e', error)
+      socket.destroy()
+    }
   }
 
   /** Ends all connections that came in here. */
@@ -51,7 +59,7 @@ export class TlsAcceptor {
       ...options,
       requestCert: true,
       rejectUnauthorized: false, // Certificates are their own issuers; `peerOf` judges them.
-      handshakeTimeout: HANDSHAKE_MS,
+      handshakeTimeout: this.#init.handshakeMs ?? HANDSHAKE_MS,
       ALPNProtocols: [MUX_PROTOCOL],
     })
     server.on('connection', (socket: Socket) => this.#onSocket(socket))
@@ -59,10 +67,12 @@ export class TlsAcceptor {
       this.#handshakes--
       void this.#onSecure(socket)
     })
-    server.on('tlsClientError', (error) => {
+    server.on('tlsClientError', (error, socket) => {
       this.#handshakes--
       this.#log.trace('a handshake failed: %s', error.message)
+      socket.destroy() // After a timeout, node:tls leaves the socket open.
     })
+    server.on('error', (error) => this.#log.error('the server socket failed: %e', error))
     return server
   }
 
@@ -70,8 +80,9 @@ export class TlsAcceptor {
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
     this.#handshakes++
-    if (this.#handshakes <= MAX_HANDSHAKES && !this.#closing.signal.aborted) return
-    this.#log.trace('refused a connection while %d handshakes are half open', MAX_HANDSHAKES)
+    const { maxHandshakes = MAX_HANDSHAKES } = this.#init
+    if (this.#handshakes <= maxHandshakes && !this.#closing.signal.aborted) return
+    this.#log.trace('refused a connection while %d handshakes are half open', maxHandshakes)
     socket.destroy()
   }
 

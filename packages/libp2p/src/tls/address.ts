@@ -10,7 +10,8 @@ import {
   multiaddr,
   type Multiaddr,
 } from '@multiformats/multiaddr'
-import { isIPv6 } from 'node:net'
+import { isIPv6, type AddressInfo } from 'node:net'
+import { boundHosts } from '../interfaces.ts'
 
 const HOSTS: readonly number[] = [CODE_IP4, CODE_IP6, CODE_DNS, CODE_DNS4, CODE_DNS6]
 
@@ -32,6 +33,12 @@ export function placeOf(address: Multiaddr): TcpPlace {
   const [host, tcp] = address.getComponents()
   const family = host?.code === CODE_IP4 || host?.code === CODE_DNS4 ? 4 : host?.code === CODE_IP6 || host?.code === CODE_DNS6 ? 6 : 0
   return { host: host?.value ?? '', port: Number(tcp?.value), family }
+}
+
+/** Returns the TCP addresses of a socket bound to all interfaces, without link-local ones. */
+export function wildcardAddresses({ address, port }: AddressInfo): Multiaddr[] {
+  const hosts = boundHosts(address).filter((host) => !host.startsWith('169.254.'))
+  return hosts.map((host) => multiaddr(`/${isIPv6(host) ? 'ip6' : 'ip4'}/${host}/tcp/${port}`))
 }
 
 export function tlsAddress(host: string, port: number): Multiaddr {

@@ -50,7 +50,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
       ask: () => this.#mux.mark(),
       onStalled: () => onStalled?.(this),
       onSilent: () => {
-        if (isDialer) void this.#probe(host, port)
+        if (isDialer) this.#probe(host, port).catch((error: unknown) => log.error('a probe failed: %e', error))
       },
     })
     this.#pulse = pulse

@@ -5,8 +5,9 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import type { Server } from 'node:tls'
+import { isWildcard } from '../interfaces.ts'
 import type { TlsAcceptor } from './acceptor.ts'
-import { placeOf } from './address.ts'
+import { placeOf, wildcardAddresses } from './address.ts'
 
 /** A TCP port that speaks TLS. */
 export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
@@ -33,7 +34,8 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   getAddrs(): Multiaddr[] {
     const bound = this.#server?.address() as AddressInfo | null | undefined
     if (this.#address === undefined || bound === undefined || bound === null) return []
-    return getThinWaistAddresses(this.#address, bound.port).map((each) => each.encapsulate('/tls'))
+    const addresses = isWildcard(bound.address) ? wildcardAddresses(bound) : getThinWaistAddresses(this.#address, bound.port)
+    return addresses.map((each) => each.encapsulate('/tls'))
   }
 
   updateAnnounceAddrs(): void {

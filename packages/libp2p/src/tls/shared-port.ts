@@ -1,7 +1,9 @@
 import type { Listener } from '@libp2p/interface'
 import { TCP } from '@multiformats/multiaddr-matcher'
 import type { Server, Socket } from 'node:net'
+import { isWildcard } from '../interfaces.ts'
 import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
+import { wildcardAddresses } from './address.ts'
 
 /** The first byte of a TLS handshake. What libp2p speaks over TCP begins with the length of a line. */
 const HANDSHAKE = 0x16
@@ -16,19 +18,21 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   const listener = given as TcpListener
   const { server } = listener
   const [plain] = server.listeners('connection') as ((socket: Socket) => void)[]
-  let waiting = 0
+  /** Sockets that have not sent their first byte. */
+  const waiting = new Set<Socket>()
   const onSocket = (socket: Socket): void => {
-    const gone = (): void => void waiting--
+    const gone = (): void => void waiting.delete(socket)
     const onBytes = (): void => {
       const bytes = socket.read() as Buffer | null
       if (bytes === null) return // It has ended.
       socket.off('readable', onBytes).off('close', gone).setTimeout(0)
-      waiting--
+      gone()
       socket.unshift(bytes)
       if (bytes[0] === HANDSHAKE) void acceptor.accept(socket)
-      else plain?.(socket)
+      else if (server.listening) plain?.(socket) // libp2p throws when its listener is closed.
+      else socket.destroy()
     }
-    if (++waiting > MAX_HANDSHAKES) socket.destroy()
+    if (waiting.add(socket).size > MAX_HANDSHAKES) socket.destroy()
     socket
       .on('error', () => undefined)
       .on('readable', onBytes)
@@ -40,10 +44,13 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   const close = listener.close.bind(listener)
   return Object.assign(listener, {
     getAddrs: () => {
-      const addresses = getAddrs()
+      const bound = server.address()
+      // libp2p would list the interfaces itself, also from a timer, and throw when that fails.
+      const addresses = typeof bound === 'object' && bound !== null && isWildcard(bound.address) ? wildcardAddresses(bound) : getAddrs()
       return [...addresses, ...addresses.filter((address) => TCP.exactMatch(address)).map((address) => address.encapsulate('/tls'))]
     },
     close: async () => {
+      for (const socket of waiting) socket.destroy()
       acceptor.close()
       await close()
     },
