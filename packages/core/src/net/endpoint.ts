@@ -112,6 +112,8 @@ export interface Endpoint extends AsyncDisposable {
   release(peer: PeerId): void
   /** Remembers where a peer may be found. Bounded; the newest addresses win. */
   learn(peer: PeerId, addresses: readonly string[]): void
+  /** Reports that a peer has left the network. The endpoint may forget its addresses unless the peer connects or `learn` is called again. */
+  departed?(peer: PeerId): void
 
   /** Serves a protocol from now on. Throws `ERR_ALREADY_EXISTS` while someone else does. */
   handle(protocol: string, accept: (stream: ByteStream) => void): void

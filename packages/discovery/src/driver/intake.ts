@@ -108,7 +108,8 @@ export class Intake {
 
   #take(head: Head, bytes: Uint8Array | null): Outcome {
     let details: EncodedDetails | undefined
-    const known = this.#keeper.store.get(head.peerId)?.statement.details
+    const before = this.#keeper.store.get(head.peerId)?.statement
+    const known = before?.details
     if (head.details !== undefined) {
       if (known?.id === head.details) details = known
       else if (bytes === null) return 'unfetched'
@@ -122,8 +123,9 @@ export class Intake {
     }
     const change = this.#keeper.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // A renewal has the addresses that the endpoint knows already.
-    if (details !== undefined && details !== known && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
+    // A renewal has the addresses that the endpoint knows already. After a restart of the peer the endpoint may have forgotten them.
+    const isRenewal = details === known && head.startedAt === before?.head.startedAt
+    if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#keeper.commit(change)
     this.onTaken(head, known?.id !== head.details)
     return 'taken'

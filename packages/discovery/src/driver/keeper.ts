@@ -5,13 +5,14 @@ import { aboutOf, shown } from '../logic/about.ts'
 import { OwnEntry } from '../logic/own.ts'
 import { RttTable } from '../logic/rtt.ts'
 import { Snapshot } from '../logic/snapshot.ts'
+import { forgetKey } from '../logic/statement.ts'
 import { Store } from '../logic/store.ts'
 import type { Change } from '../logic/store.ts'
 import type { EncodedDetails, Details, Statement } from '../logic/statement.ts'
 import type { About, Catalog, PeerEntry } from '../types.ts'
 import { checkLimits, encodeDetails } from '../wire/details.ts'
 import { MAX_ADDRESSES, MAX_CATALOG_BYTES, MAX_DEPARTED, MAX_PEERS } from '../wire/limits.ts'
-import { networkMark, signStatement } from '../wire/statement.ts'
+import { forgetStatements, networkMark, signStatement } from '../wire/statement.ts'
 import type { Meters } from './meters.ts'
 
 /** A round-trip time is unknown again after this many probe intervals without an answer. */
@@ -56,6 +57,10 @@ export class Keeper {
     this.#log = log
     this.mark = networkMark(networkId)
     this.store = new Store(peerId, networkId, { ...config, maxPeers: MAX_PEERS, maxDeparted: MAX_DEPARTED, maxBytes: MAX_CATALOG_BYTES })
+    this.store.onDropped = (dropped) => {
+      forgetStatements(dropped)
+      forgetKey(dropped)
+    }
     const initial = { addresses: endpoint.addresses.slice(0, MAX_ADDRESSES), tags: config.tags, about: aboutThis(endpoint, config) }
     const rules = { maxTimeDrift: config.maxTimeDrift, checkLimits, names: config.about?.names === true }
     this.own = new OwnEntry({ peerId, networkId }, initial, clock.now(), rules)
@@ -106,9 +111,12 @@ export class Keeper {
 
   /** Puts a change of the store before everyone. */
   commit(change: Change | undefined): void {
-    if (change === undefined) return
+    if (change === undefined) return this.#armPurge() // The departure of an unknown peer expires, too.
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
-    if (change.type === 'departed') this.rtts.forget(peerId)
+    if (change.type === 'departed') {
+      this.rtts.forget(peerId)
+      this.#endpoint.departed?.(peerId)
+    }
     this.#meters[change.type].add()
     this.#log.debug('%s %s', change.type, peerId)
     this.events.publish(change)

@@ -111,6 +111,12 @@ export class Lookout {
     this.#losses.forget(keyOf(peer))
   }
 
+  /** Removes state about peers that are gone. */
+  prune(): void {
+    this.#losses.prune(this.#now())
+    this.#messenger.prune()
+  }
+
   /** A peer that this node wanted to be connected to could not be dialled. Its neighbours may have been lost together with it. */
   undialable(peer: PeerId): void {
     const { endpoint, keeper } = this.#node

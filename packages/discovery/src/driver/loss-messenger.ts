@@ -68,6 +68,12 @@ export class LossMessenger {
     this.#taken.delete(peer)
   }
 
+  /** Forgets disconnected peers that `forget` was not called for, since they never were neighbours. */
+  prune(): void {
+    const connected = this.#node.endpoint.connections.value
+    for (const peer of [...this.#mute, ...this.#taken.keys()]) if (!connected.has(peer)) this.forget(peer)
+  }
+
   /** Serves one inbound stream: one message, which is answered with the end of the link. */
   accept(stream: ByteStream): void {
     const { clock } = this.#node.endpoint

@@ -136,6 +136,7 @@ export class DiscoveryNode {
       keeper.expire()
       this.intake.reclaim()
       reconciler.tick()
+      lookout.prune()
       connector.probe()
       connector.changed()
       connector.tidy((peer) => pinger.isProbed(peer))

@@ -13,6 +13,8 @@ const GREET_MS = 100
 const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
+/** Time for which a comparison is remembered, ms. Only `greet` asks, within twice `GREET_MS`. */
+const RECENT_MS = 1000
 /** Comparisons that wait for the end of a rush. Further ones are left out: those that wait bring the same. */
 const MAX_PUT_OFF = 8
 const SETTLING_IN = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
@@ -67,6 +69,8 @@ export class Reconciler {
 
   tick(): void {
     this.#greetings = 0
+    const now = this.#node.endpoint.clock.monotonic()
+    for (const [peer, at] of this.#compared) if (now - at > RECENT_MS) this.#compared.delete(peer)
     if (!this.#calm.tick()) return
     this.#after(Math.min(SETTLE_MS, this.#node.config.announceInterval / 4), () => this.#compareWithSome(1))
   }

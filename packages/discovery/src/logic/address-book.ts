@@ -51,6 +51,7 @@ export class AddressBook {
   /** The entry of this peer has expired. */
   lostSight(peer: PeerId, addresses: readonly string[]): void {
     if (addresses.length > 0) write(this.#met.has(peer) || this.#known.has(peer) ? this.#known : this.#heardOf, peer, addresses)
+    this.#met.delete(peer)
   }
 
   /** Somebody answered at this address. */
@@ -64,6 +65,7 @@ export class AddressBook {
   forget(peer: PeerId): void {
     this.#known.delete(peer)
     this.#heardOf.delete(peer)
+    this.#met.delete(peer)
   }
 
   /** Every address whose owner is unknown or `isMissing`. */

@@ -2,6 +2,8 @@
 export const OBJECTION_MS = 2000
 /** Losses that a node remembers, as many as entries. Above it those go first that came too early, then the oldest. */
 const MAX_LOSSES = 16_384
+/** Time for which a loss waits for the statement that it names, ms. */
+const EARLY_MS = 10 * 60_000
 
 /**
  * Somebody lost the connection to a peer and could not reach it again. It holds for as long as the peer has said nothing later than this
@@ -67,6 +69,11 @@ export class Losses {
 
   forget(key: string): void {
     this.#held.delete(key)
+  }
+
+  /** Removes losses whose statement has not arrived within `EARLY_MS`. */
+  prune(now: number): void {
+    for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
   }
 
   /** Those that nobody has objected to in time, once each. */

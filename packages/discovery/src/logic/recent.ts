@@ -1,22 +1,50 @@
+import type { PeerId } from '@mosaik/core'
+
+/** Results kept for one peer; with one more, its oldest is evicted. */
+const MAX_PER_PEER = 8
+
 /**
- * The results of a pure function that were made last, the oldest forgotten first. Nodes of one process share them: what one message says costs a process once,
- * however many of its nodes hear it, and takes memory once. Only for public data.
+ * A cache of the latest results of a pure function; the oldest is evicted first. The nodes of one process share it, so a message is decoded
+ * and stored once however many of them receive it. Only for public data.
  */
 export class Recent<V> {
   readonly #limit: number
-  readonly #results = new Map<string, V>()
+  readonly #results = new Map<string, { readonly value: V; readonly peer: PeerId | undefined }>()
+  /** Keys of each peer's results, the oldest first. */
+  readonly #byPeer = new Map<PeerId, string[]>()
 
   constructor(limit: number) {
     this.#limit = limit
   }
 
-  get(of: string): V | undefined {
-    return this.#results.get(of)
+  get(key: string): V | undefined {
+    return this.#results.get(key)?.value
   }
 
-  add(of: string, result: V): V {
-    if (this.#results.size >= this.#limit) this.#results.delete(this.#results.keys().next().value as string)
-    this.#results.set(of, result)
-    return result
+  /** `peer` is the peer that the result describes, if any. */
+  add(key: string, value: V, peer?: PeerId): V {
+    this.#delete(key)
+    if (this.#results.size >= this.#limit) this.#delete(this.#results.keys().next().value as string)
+    this.#results.set(key, { value, peer })
+    if (peer === undefined) return value
+    const keys = [...(this.#byPeer.get(peer) ?? []), key]
+    this.#byPeer.set(peer, keys)
+    if (keys.length > MAX_PER_PEER) this.#delete(keys[0] as string)
+    return value
+  }
+
+  /** Evicts all results that describe `peer`. */
+  forget(peer: PeerId): void {
+    for (const key of this.#byPeer.get(peer) ?? []) this.#results.delete(key)
+    this.#byPeer.delete(peer)
+  }
+
+  #delete(key: string): void {
+    const peer = this.#results.get(key)?.peer
+    this.#results.delete(key)
+    if (peer === undefined) return
+    const keys = this.#byPeer.get(peer)?.filter((other) => other !== key) ?? []
+    if (keys.length === 0) this.#byPeer.delete(peer)
+    else this.#byPeer.set(peer, keys)
   }
 }

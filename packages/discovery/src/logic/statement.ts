@@ -62,5 +62,10 @@ const keys = new Recent<string>(4096)
 
 /** Where a peer stands in digests and on the ring: the first 16 bytes, in hex, of the hash of its id's text. */
 export function keyOf(peerId: PeerId): string {
-  return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS))
+  return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS), peerId)
+}
+
+/** Evicts a peer from the cache of `keyOf`. */
+export function forgetKey(peerId: PeerId): void {
+  keys.forget(peerId)
 }

@@ -40,6 +40,8 @@ export class Store {
   nextExpiry: number = Number.POSITIVE_INFINITY
   /** Grows whenever a signed entry comes or goes. */
   census = 0
+  /** Called when the last statement of a peer has been removed. */
+  onDropped: (peerId: PeerId) => void = () => {}
   readonly #self: PeerId
   readonly #networkId: NetworkId
   readonly #rules: StoreRules
@@ -197,6 +199,7 @@ export class Store {
     this.#departed.delete(peerId)
     this.digest.delete(held.key)
     this.#bytes -= held.statement.details?.bytes.length ?? 0
+    this.onDropped(peerId)
   }
 
   /** The last moment at which a statement counts; departures outlive everything that they refuse. */

@@ -65,8 +65,19 @@ export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 /** Reads a head without checking its signature (`verifyHead` does). Throws `ERR_PROTOCOL`. */
 export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): DecodedHead {
   const text = toLatin1(bytes) + toLatin1(signature)
-  const { head, network } = heads.get(text) ?? heads.add(text, readHead(bytes, signature))
-  return { head, foreign: network !== mark }
+  let read = heads.get(text)
+  if (read === undefined) {
+    // The head is kept for long, and a view would keep the whole message.
+    read = readHead(new Uint8Array(bytes), new Uint8Array(signature))
+    heads.add(text, read, read.head.peerId)
+  }
+  return { head: read.head, foreign: read.network !== mark }
+}
+
+/** Evicts the statements of a peer from the caches of this process. */
+export function forgetStatements(peerId: PeerId): void {
+  heads.forget(peerId)
+  allDetails.forget(peerId)
 }
 
 function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
@@ -98,9 +109,9 @@ export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const name = head.peerId + head.details
   const known = allDetails.get(name)
   if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
-  const details = decodeDetails(bytes, head.peerId)
+  const details = decodeDetails(new Uint8Array(bytes), head.peerId)
   if (details.id !== head.details) throw malformed('details: not the ones that were signed')
-  return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details)
+  return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
 /** Whether a head names these bytes. */
