@@ -6,6 +6,7 @@ import { CONTROL_PROTOCOL, hex, INCARNATION_BYTES, WAYS_PROTOCOL, type Ack, type
 import { createGreeting, differentNetwork, refusedBy, type Greeting, type Refusal } from './control/greeting.ts'
 import { answerBeat, startHeartbeat } from './control/heartbeat.ts'
 import { watchMoves } from './control/moves.ts'
+import { Expiry } from './expiry.ts'
 import { guarded, logFailure } from './guard.ts'
 import { isIdle, NO_PAIR, pairStep, type Dialled, type PairEffect, type PairEvent, type PairState } from './logic/pairing.ts'
 import { Runs } from './logic/runs.ts'
@@ -23,6 +24,9 @@ const MAX_UNVERIFIED = 512
 /** How long a goodbye may take, ms: for what was sent to arrive, and for the peer to hang up. */
 export const GOODBYE_MS = 1500
 
+/** Time for which the incarnations of a disconnected peer are kept to detect twins, ms. */
+const RUNS_MS = 60_000
+
 const CLOSING: Refusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
 /** Two nodes use one secret key. Both are told by whoever they connect to. */
 const TWIN: CloseReason = { code: 409, name: 'SecretKeyInUse' }
@@ -36,6 +40,8 @@ export interface ConnectionsInit {
   readonly logger: Logger
   readonly metrics: NetworkMetrics
   readonly ways: Ways
+  /** Called when a peer says that it shuts down. */
+  readonly onShutdown: (peer: PeerId) => void
   /** A stream of a verified peer, for the protocol's handler. */
   readonly onStream: (session: Session, protocol: string, stream: Stream) => void
 }
@@ -59,6 +65,7 @@ export class Connections {
   /** Inbound, and without a hello so far; oldest first. */
   readonly #unverified = new Set<Session>()
   readonly #runs = new Runs()
+  readonly #departed: Expiry<PeerId>
   #isToldOfTwin = false
   readonly #stopWatching: () => void
   #closing: MosaikError | undefined
@@ -66,6 +73,9 @@ export class Connections {
   constructor(init: ConnectionsInit) {
     this.#init = init
     this.#greeting = createGreeting(init.networkId, init.id, hex(init.prng.bytes(INCARNATION_BYTES)))
+    this.#departed = new Expiry(init.clock, RUNS_MS, (peer) => {
+      if (this.current(peer) === undefined) this.#runs.forget(peer)
+    })
     const watched = { ...init, sessions: () => this.#sessions.values() }
     const stops = [startHeartbeat(watched), watchMoves(watched)]
     this.#stopWatching = () => stops.forEach((stop) => stop())
@@ -176,6 +186,7 @@ export class Connections {
     const goodbyes = [...this.#sessions.values()].map((session) => this.goodbye(session, CloseReasons.GracefulShutdown))
     await Promise.all(goodbyes)
     this.#stopWatching()
+    this.#departed.close()
     this.verified.close(reason)
   }
 
@@ -265,6 +276,7 @@ export class Connections {
         return this.#refuse(session, 'by-peer', refusedBy(session.peer, frame.code, frame.detail))
       case 'bye':
         this.#heedTwin(session.peer, frame.code)
+        if (frame.code === CloseReasons.GracefulShutdown.code && session.usable) this.#init.onShutdown(session.peer)
         return this.#onBye(session, frame.detail)
       case 'beat':
         return answerBeat(session, now)
@@ -372,6 +384,7 @@ export class Connections {
     if (session.usable) this.#init.logger.debug('connection to %s ended: %s', session.peer, why.message)
     this.#sessions.delete(session.key)
     this.#unverified.delete(session)
+    this.#departed.start(session.peer)
     if (session.state === 'verified' && !session.isParting) for (const listener of this.onBroken) listener(session.peer, session.connection)
     session.onClosed(MosaikError.is(why) ? why : new MosaikError('ERR_UNREACHABLE', why.message, { cause: why }))
     this.#step(session.peer, { type: 'gone', key: session.key })

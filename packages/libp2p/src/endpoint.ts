@@ -42,6 +42,7 @@ import { placesOf } from './logic/reach.ts'
 import { createNode, startNode, stopNode, type Node } from './node.ts'
 import { networkMetrics } from './network-metrics.ts'
 import { resolveOptions, type EndpointOptions, type ResolvedOptions } from './options.ts'
+import { PeerRecords } from './peer-records.ts'
 import type { Extras, Host } from './seam.ts'
 import type { Session } from './session.ts'
 import { removeStaleSockets } from './stale-sockets.ts'
@@ -94,6 +95,7 @@ class Libp2pEndpoint implements Endpoint {
   /** Clock for the endpoint's own timers. */
   readonly #clock: Clock
   readonly #book: AddressBook = createAddressBook()
+  readonly #records: PeerRecords
   readonly #connections: Connections
   readonly #streams: Streams
   readonly #dialer: Dialer
@@ -117,6 +119,7 @@ class Libp2pEndpoint implements Endpoint {
     const clock = (this.#clock = guardedClock(this.clock, logger))
     const metrics = networkMetrics(options.metrics, this.#labels)
     this.#streams = new Streams({ clock, logger, metrics, onProgress: (session) => this.#connections.onStreamProgress(session) })
+    this.#records = new PeerRecords(node.libp2p, clock, logger)
     const ways = new Ways({ clock, logger, node, book: this.#book })
     this.#connections = new Connections({
       id,
@@ -126,8 +129,10 @@ class Libp2pEndpoint implements Endpoint {
       logger,
       metrics,
       ways,
+      onShutdown: (peer) => this.#book.departed(peer),
       onStream: (session, protocol, stream) => this.#streams.inbound(session, protocol, stream),
     })
+    this.#connections.onVerified.add((peer) => this.#book.returned(peer))
     this.#dialer = new Dialer({
       id,
       clock,
@@ -231,6 +236,10 @@ class Libp2pEndpoint implements Endpoint {
     )
   }
 
+  departed(peer: PeerId): void {
+    if (this.#connections.current(peer) === undefined) this.#book.departed(peer)
+  }
+
   handle(protocol: string, accept: (stream: ByteStream) => void): void {
     if (this.#closing.signal.aborted) throw this.#closing.signal.reason
     if (this.#streams.handles(protocol)) throw new MosaikError('ERR_ALREADY_EXISTS', `${protocol} is served already; unhandle it first`)
@@ -264,6 +273,7 @@ class Libp2pEndpoint implements Endpoint {
     for (const session of this.#connections.sessions) for (const stream of session.streams) stream.end()
     await this.#connections.close(reason)
     this.#streams.close()
+    this.#records.close()
     this.#addresses?.close(reason)
     const late = (): MosaikError => new MosaikError('ERR_TIMEOUT', `the listeners take longer than ${STOP_MS} ms to stop`)
     await deadline(this.clock, STOP_MS, () => stopNode(this.#node), late).catch((error: Error) => {
@@ -319,6 +329,8 @@ class Libp2pEndpoint implements Endpoint {
       addresses: this.addressesWatch,
       announce: (source, addresses) => this.#addresses!.announce(source, addresses),
       learn: (peer, addresses) => this.learn(peer, addresses),
+      departed: (peer) => this.departed(peer),
+      retainRecords: (isRouted) => this.#records.retain(isRouted),
       known: (peer) => this.#book.get(peer),
       connect: (to, options) => this.connect(to, options),
       upgrade: (peer, addresses, options = {}) =>

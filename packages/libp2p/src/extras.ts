@@ -1,6 +1,5 @@
 import { createClosing } from '@mosaik/core'
 import { createGossip } from './gossip/gossip.ts'
-import { createPortMapping } from './nat.ts'
 import type { ResolvedOptions } from './options.ts'
 import { circuitTransport } from './relay/circuit.ts'
 import { createReach } from './relay/reach.ts'
@@ -11,6 +10,7 @@ import { serveSeen } from './relay/seen.ts'
 import { createUpgrades } from './relay/upgrade.ts'
 import { createRendezvous } from './rendezvous/rendezvous.ts'
 import type { Extras, Host, NodeParts } from './seam.ts'
+import { createPortMapping } from './upnp/port-mapping.ts'
 
 /** Whatever is still stopping after this time is left to end by itself, ms. */
 const CLOSE_TIMEOUT = 400

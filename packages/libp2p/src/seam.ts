@@ -1,5 +1,5 @@
 import type { Gossip, Logger, Metrics, PeerId, Prng, Clock, NetworkId, Labels, Rendezvous, WaitOptions, Watch } from '@mosaik/core'
-import type { Connection, PeerDiscovery, PrivateKey, Transport } from '@libp2p/interface'
+import type { Connection, PeerDiscovery, PeerId as Libp2pPeerId, PrivateKey, Transport } from '@libp2p/interface'
 import type { Libp2p, Libp2pOptions } from 'libp2p'
 import type { ResolvedOptions } from './options.ts'
 
@@ -54,6 +54,10 @@ export interface Host {
   announce(source: string, addresses: readonly string[]): void
   /** As `Endpoint.learn`. */
   learn(peer: PeerId, addresses: readonly string[]): void
+  /** As `Endpoint.departed`. */
+  departed(peer: PeerId): void
+  /** As `PeerRecords.retain`. */
+  retainRecords(isRouted: (peer: Libp2pPeerId) => Promise<boolean>): () => void
   /** What the address book holds for a peer. */
   known(peer: PeerId): readonly string[]
 

@@ -97,7 +97,10 @@ export class Ways {
   #close(address: string): void {
     this.#closed.delete(address)
     this.#closed.set(address, this.#init.clock.monotonic() + REST_MS)
-    if (this.#closed.size > MAX_CLOSED) this.#closed.delete(this.#closed.keys().next().value as string)
+    for (const oldest of this.#closed.keys()) {
+      if (this.#closed.size <= MAX_CLOSED && this.#isClosed(oldest)) break
+      this.#closed.delete(oldest)
+    }
   }
 
   #isClosed(address: string): boolean {

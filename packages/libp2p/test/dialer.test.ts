@@ -19,7 +19,17 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
   const id = peerIdOf(generateSecretKey())
   const metrics = networkMetrics(metricsOf(undefined), {})
   const ways = new Ways({ clock, logger: silentLogger, node: { onStalled: new Set() } as Node, book: createAddressBook() })
-  const connections = new Connections({ id, networkId: uniqueId('x'), clock, prng, logger: silentLogger, metrics, ways, onStream() {} })
+  const connections = new Connections({
+    id,
+    networkId: uniqueId('x'),
+    clock,
+    prng,
+    logger: silentLogger,
+    metrics,
+    ways,
+    onShutdown() {},
+    onStream() {},
+  })
   onTestFinished(() => connections.close(new MosaikError('ERR_CLOSED', 'over')))
   return {
     dialer: new Dialer({ id, clock, connections, book: createAddressBook(), metrics, places: [], ways, lookUp, ...init }),

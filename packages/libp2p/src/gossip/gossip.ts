@@ -2,6 +2,7 @@ import { componentLogger, createWatch, MAX_GOSSIP_BYTES, MosaikError } from '@mo
 import type { Counter, Gossip, GossipTopic, GossipVerdict, Logger, PeerId, WatchSource } from '@mosaik/core'
 import { TopicValidatorResult } from '@libp2p/gossipsub'
 import type { GossipSub, Message, TopicValidatorFn } from '@libp2p/gossipsub'
+import { Expiry } from '../expiry.ts'
 import { logFailure } from '../guard.ts'
 import { componentsOf } from '../node-components.ts'
 import { toNextTick } from '../logic/grid.ts'
@@ -16,6 +17,9 @@ const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
 const FLOOD_FAULT = 0.05
 /** Points of the router's score per fault. Below 0 a peer leaves the mesh, below -80 (8 faults) nothing of it is heard. */
 const POINTS_PER_FAULT = -10
+
+/** Time for which the standing of a disconnected peer is kept, ms. Its faults have faded to 1/64 by then. */
+const STANDING_MS = 60_000
 
 /** Events after which the router may have something to mend. */
 const CHANGES = ['subscription-change', 'gossipsub:graft', 'gossipsub:prune'] as const
@@ -48,6 +52,7 @@ class GossipOverRouter implements Gossip {
   readonly #carrier: Carrier
   readonly #router: GossipSub
   readonly #standing = createStanding(STANDING)
+  readonly #departed: Expiry<PeerId>
   readonly #pace: Pace
   #interval: number = BUSY_MS
   #cancelHeartbeat = (): void => {}
@@ -62,6 +67,7 @@ class GossipOverRouter implements Gossip {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:gossip')
     this.#counters = createCounters(host)
+    this.#departed = new Expiry(clock, STANDING_MS, (peer) => this.#standing.forget(peer))
     this.#pace = new Pace(clock.monotonic())
     this.#carrier = new Carrier({
       registrar: components.registrar,
@@ -88,10 +94,12 @@ class GossipOverRouter implements Gossip {
     this.#scheduleHeartbeat(BUSY_MS)
     this.#unsubscribe = [
       host.onVerified((peer, connection) => {
+        this.#departed.cancel(peer)
         this.#onChange()
         this.#carrier.use(peer, connection)
       }),
       host.onLost((peer) => {
+        this.#departed.start(peer)
         this.#onChange()
         this.#carrier.drop(peer)
         this.#refreshAll()
@@ -123,6 +131,7 @@ class GossipOverRouter implements Gossip {
     this.#closed = true
     for (const remove of this.#unsubscribe) remove()
     this.#cancelHeartbeat()
+    this.#departed.close()
     this.#carrier.close()
     await stopRouter(this.#router)
   }

@@ -24,6 +24,7 @@ export interface Standing {
   fault(peer: string, weight: number, now: number): void
   /** The faded sum of faults, 0 for whoever is not known. */
   faults(peer: string, now: number): number
+  forget(peer: string): void
   readonly size: number
 }
 
@@ -71,6 +72,7 @@ export function createStanding(limits: StandingLimits): Standing {
       const record = records.get(peer)
       return record === undefined ? 0 : refresh(record, now).faults
     },
+    forget: (peer) => void records.delete(peer),
     get size() {
       return records.size
     },

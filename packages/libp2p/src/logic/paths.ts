@@ -33,6 +33,8 @@ export interface Paths {
   rest(peer: PeerId, now: number): number
   /** True the first time for each reason. */
   isNews(peer: PeerId, why: string): boolean
+  has(peer: PeerId): boolean
+  forget(peer: PeerId): void
 }
 
 export function createPaths(): Paths {
@@ -59,6 +61,8 @@ export function createPaths(): Paths {
       path.brokeAt = now
     },
     rest: (peer, now) => Math.max(0, get(peer).restUntil - now),
+    has: (peer) => paths.has(peer),
+    forget: (peer) => void paths.delete(peer),
     isNews: (peer, why) => {
       const { told } = get(peer)
       return !told.has(why) && told.add(why).has(why)

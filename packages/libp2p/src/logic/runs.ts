@@ -34,6 +34,10 @@ export class Runs {
     return true
   }
 
+  forget(peer: PeerId): void {
+    this.#peers.delete(peer)
+  }
+
   /** True when two runs of the peer are alive. */
   areTwo(peer: PeerId): boolean {
     return (this.#peers.get(peer)?.returns ?? 0) > 1

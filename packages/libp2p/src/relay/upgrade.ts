@@ -1,9 +1,10 @@
 import { backoff, componentLogger, joinAddress, MosaikError, sleep } from '@mosaik/core'
 import type { Gauge, Logger, PeerId } from '@mosaik/core'
 import type { Connection, Stream } from '@libp2p/interface'
+import { Expiry } from '../expiry.ts'
 import { logFailure } from '../guard.ts'
 import { MAX_OFFERED, offerFrame, readDoor, readOffer, type Offer } from '../logic/offer.ts'
-import { createPaths, type Paths } from '../logic/paths.ts'
+import { createPaths, REST, type Paths } from '../logic/paths.ts'
 import { componentsOf } from '../node-components.ts'
 import type { Host } from '../seam.ts'
 import { Doors, type Door } from './door.ts'
@@ -48,6 +49,8 @@ class Upgrades {
   readonly #host: Host
   readonly #logger: Logger
   readonly #paths: Paths = createPaths()
+  /** Disconnected peers that were relayed. */
+  readonly #departed: Expiry<PeerId>
   readonly #doors: Doors
   readonly #closed = new AbortController()
   readonly #running = new Set<Promise<void>>()
@@ -61,6 +64,7 @@ class Upgrades {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:upgrade')
     this.#gauge = host.metrics.gauge('mosaik.network.connections.relayed', host.labels)
+    this.#departed = new Expiry(host.clock, REST, (peer) => this.#paths.forget(peer))
     this.#doors = new Doors(host, this.#logger, this.#paths)
   }
 
@@ -72,7 +76,10 @@ class Upgrades {
     for (const protocol of [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]) await registrar.handle(protocol, answer, limits)
     this.#removals = [
       host.onVerified((peer, connection) => this.#consider(peer, connection)),
-      host.onLost((peer) => this.#note(peer, false)),
+      host.onLost((peer) => {
+        this.#note(peer, false)
+        if (this.#paths.has(peer)) this.#departed.start(peer)
+      }),
       host.onBroken((peer, connection) => {
         if (this.#punched.has(connection)) this.#paths.broke(peer, host.clock.monotonic())
       }),
@@ -86,6 +93,7 @@ class Upgrades {
   async close(): Promise<void> {
     for (const remove of this.#removals) remove()
     this.#closed.abort(new MosaikError('ERR_CLOSED', 'the endpoint is closed'))
+    this.#departed.close()
     await Promise.all(this.#running)
     this.#doors.close()
     const { registrar } = componentsOf(this.#host.libp2p)
@@ -98,6 +106,7 @@ class Upgrades {
   }
 
   #consider(peer: PeerId, connection: Connection): void {
+    this.#departed.cancel(peer)
     this.#note(peer, isRelayed(connection))
     if (connection.direction === 'outbound' && isRelayed(connection)) this.#track(this.#improve(peer, connection))
   }

@@ -116,7 +116,7 @@ class MachinePeers implements PeerSource {
 
   #read(names: ReadonlySet<string>): void {
     if (this.#own !== undefined && !names.has(this.#own.name)) this.#own = undefined
-    for (const name of this.#entries.keys()) if (!names.has(name)) this.#entries.delete(name)
+    for (const name of this.#entries.keys()) if (!names.has(name)) this.#onRemoved(name)
     const hosts = new Set(interfaceAddresses().map(({ address }) => address))
     for (const name of names) {
       if (this.#entries.size >= MAX_ENTRIES) return
@@ -126,6 +126,14 @@ class MachinePeers implements PeerSource {
       else if (entry.network !== this.#me.network) this.#entries.set(name, [])
       else this.#meet(name, entry, addressesIn(this.#directory.read(name), entry.peer, hosts))
     }
+  }
+
+  #onRemoved(name: string): void {
+    this.#entries.delete(name)
+    const entry = entryOf(name)
+    if (entry?.network !== this.#me.network) return
+    // A node whose addresses change writes a new file before it removes the old one.
+    if (!this.#entries.keys().some((other) => other.startsWith(`${entry.network}.${entry.peer}.`))) this.#host.departed(entry.peer)
   }
 
   /** @param addresses undefined while the file is being written */

@@ -16,7 +16,6 @@ export interface RecordStoreLimits {
 }
 
 interface Entry {
-  readonly key: Key
   readonly provider: string
   readonly value: Uint8Array
   readonly expires: number
@@ -56,7 +55,8 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
     const names = byProvider.get(provider) ?? new Set<string>()
     if (names.size >= limits.perProvider) oldest(names)
     if (entries.size >= limits.records) oldest(entries.keys())
-    entries.set(name, { key, provider, value, expires: now() + limits.validity })
+    // The key and the value may be views of pooled buffers, so neither is kept.
+    entries.set(name, { provider, value: new Uint8Array(value), expires: now() + limits.validity })
     byProvider.set(provider, names.add(name))
     return key
   }
@@ -65,10 +65,10 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
     if (entry === undefined) throw new NotFoundError(`no record under ${key}`)
     return entry.value
   }
-  async function* query({ prefix = '' }: { prefix?: string }): AsyncGenerator<{ key: Key; value: Uint8Array }> {
+  async function* query({ prefix = '' }: { prefix?: string }): AsyncGenerator<{ key: string; value: Uint8Array }> {
     for (const name of [...entries.keys()]) {
       const entry = name.startsWith(prefix) ? live(name) : undefined
-      if (entry !== undefined) yield { key: entry.key, value: entry.value }
+      if (entry !== undefined) yield { key: name, value: entry.value } // kad-dht only calls `toString` on a key.
     }
   }
 

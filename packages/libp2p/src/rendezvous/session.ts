@@ -27,7 +27,7 @@ const STORE_LIMITS = { validity: RECORD_VALIDITY, records: 8_192, perProvider: 6
 
 /** What kad-dht's object has and its interface does not show. */
 interface KadInside extends EventTarget {
-  readonly routingTable: { readonly size: number }
+  readonly routingTable: { readonly size: number; find(peer: Libp2pPeerId): Promise<Libp2pPeerId | undefined> }
   readonly providers: { addProvider(cid: CID, provider: Libp2pPeerId): Promise<void>; getProviders(cid: CID): Promise<Libp2pPeerId[]> }
 }
 
@@ -97,6 +97,7 @@ class TableSession implements RendezvousSession {
   readonly #own: Publication
   /** A table is made up of whoever takes part in it, of whichever network. */
   readonly #intolerant: () => void
+  readonly #releaseRecords: () => void
   readonly #closing = createClosing()
 
   constructor(host: Host, identity: Identity, settings: TableSettings, own: Publication, kad: KadDHT) {
@@ -106,6 +107,7 @@ class TableSession implements RendezvousSession {
     this.#kad = kad
     this.#inside = insideOf(kad)
     this.#intolerant = host.tolerate(() => true)
+    this.#releaseRecords = host.retainRecords(async (peer) => (await this.#inside.routingTable.find(peer)) !== undefined)
     this.#bootstrap = settings.bootstrap.filter((address) => !address.toString().endsWith(`/p2p/${host.id}`))
     const { signal } = this.#closed
     const populated = (): boolean => this.#populated
@@ -178,6 +180,7 @@ class TableSession implements RendezvousSession {
   async #close(): Promise<void> {
     this.#closed.abort(this.#closedError('the session'))
     this.#intolerant()
+    this.#releaseRecords()
     await Promise.all(this.#background)
     await this.#kad.setMode('client')
     await stop(this.#kad)

@@ -89,6 +89,7 @@ export class TlsAcceptor {
   async #onSecure(socket: TLSSocket): Promise<void> {
     socket.on('error', (error) => this.#log.trace('a connection failed: %s', error.message))
     try {
+      if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error(`the peer did not offer ${MUX_PROTOCOL}`)
       const remotePeer = await peerOf(socket.getPeerX509Certificate())
       const connection = new TlsConnection({ socket, direction: 'inbound', remotePeer, log: this.#log })
       const { muxerFactory } = connection
@@ -97,7 +98,7 @@ export class TlsAcceptor {
         .upgradeInbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
         .catch((error: Error) => connection.abort(error))
     } catch (error) {
-      this.#log.trace('refused a certificate: %s', (error as Error).message)
+      this.#log.trace('refused a connection: %s', (error as Error).message)
       socket.destroy()
     }
   }

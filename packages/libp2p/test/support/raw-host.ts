@@ -108,6 +108,8 @@ export async function rawHost({ network = 'raw', listen, parts = {}, seed, metri
       refresh()
     },
     learn: () => {},
+    departed: () => {},
+    retainRecords: () => () => {},
     known: () => [],
     connect: async (to, wait) => (await libp2p.dial(multiaddr(to), wait)).remotePeer.toString() as PeerId,
     upgrade: async (_peer, texts, wait) => {

@@ -1,7 +1,9 @@
 import { componentLogger } from '@mosaik/core'
 import { start, stop } from '@libp2p/interface'
-import { componentsOf } from './node-components.ts'
-import type { Host } from './seam.ts'
+import { componentsOf } from '../node-components.ts'
+import type { Host } from '../seam.ts'
+import { replaceSearch, type GatewayClient } from './gateways.ts'
+import { searchGateways } from './search.ts'
 
 /** Ports that a router maps for us stay mapped for 12 min beyond the last renewal. */
 const MAPPING_TTL = 12 * 60_000
@@ -16,6 +18,8 @@ export async function createPortMapping(host: Host): Promise<{ close(): Promise<
   const mapper = uPnPNAT({ portMappingDescription: 'mosaik', portMappingTTL: MAPPING_TTL, autoConfirmAddress: true })(
     componentsOf(host.libp2p),
   )
+  const { portMappingClient } = mapper as unknown as { readonly portMappingClient: GatewayClient }
+  replaceSearch(portMappingClient, (signal) => searchGateways({ clock: host.clock, logger, signal }), logger)
   try {
     await start(mapper)
   } catch (error) {

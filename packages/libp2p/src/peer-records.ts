@@ -1,0 +1,63 @@
+import type { Clock, Logger } from '@mosaik/core'
+import type { PeerId } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
+import type { Libp2p } from 'libp2p'
+import { Expiry } from './expiry.ts'
+import { logFailure } from './guard.ts'
+import type { Datastore } from './rendezvous/record-store.ts'
+import { RECORD_VALIDITY } from './rendezvous/tables.ts'
+
+/** Time for which a record outlives the last connection, ms. libp2p still reads the record when it reports the disconnect. */
+const GRACE_MS = 1000
+
+/** Returns true for a peer in the routing table of a DHT. */
+export type IsRouted = (peer: PeerId) => Promise<boolean>
+
+/** Deletes the records of disconnected peers from libp2p's peer store, which would keep one for every peer that it has ever seen. */
+export class PeerRecords {
+  readonly #libp2p: Libp2p
+  readonly #tables = new Set<IsRouted>()
+  // The keys are text: libp2p's peer ids may be views of large buffers.
+  readonly #recent: Expiry<string>
+  readonly #retained: Expiry<string>
+
+  constructor(libp2p: Libp2p, clock: Clock, logger: Logger) {
+    this.#libp2p = libp2p
+    const drop = (id: string): void => void this.#drop(id).catch(logFailure(logger, 'deleting a peer record'))
+    this.#retained = new Expiry(clock, RECORD_VALIDITY, drop)
+    this.#recent = new Expiry(clock, GRACE_MS, (id) => (this.#tables.size > 0 ? this.#retained.start(id) : drop(id)))
+    const touch = (peer: PeerId): void => {
+      this.#retained.cancel(peer.toString())
+      if (libp2p.getConnections(peer).length === 0) this.#recent.start(peer.toString())
+    }
+    libp2p.addEventListener('peer:disconnect', ({ detail }) => touch(detail))
+    libp2p.addEventListener('peer:update', ({ detail }) => touch(detail.peer.id))
+
+    // An encoded record is a view of a pooled buffer and would keep all of it.
+    const { datastore } = (libp2p as unknown as { readonly components: { readonly datastore: Datastore } }).components
+    const put = datastore.put.bind(datastore)
+    datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
+  }
+
+  /**
+   * Keeps records for a DHT, which takes its addresses from the peer store: each for as long as a provider record is valid, and longer while
+   * `isRouted` returns true. Returns a function that ends this.
+   */
+  retain(isRouted: IsRouted): () => void {
+    this.#tables.add(isRouted)
+    return () => void this.#tables.delete(isRouted)
+  }
+
+  close(): void {
+    this.#recent.close()
+    this.#retained.close()
+  }
+
+  async #drop(id: string): Promise<void> {
+    const peer = peerIdFromString(id)
+    const routed = await Promise.all([...this.#tables].map((isRouted) => isRouted(peer)))
+    if (this.#libp2p.getConnections(peer).length > 0) return
+    if (routed.includes(true)) this.#retained.start(id)
+    else await this.#libp2p.peerStore.delete(peer)
+  }
+}

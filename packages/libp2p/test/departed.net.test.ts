@@ -1,0 +1,40 @@
+import { queryObjects } from 'node:v8'
+import { expect, it } from 'vitest'
+import { createEndpoint } from '../src/index.ts'
+import { createNode, startNode, stopNode } from '../src/node.ts'
+import { resolveOptions } from '../src/options.ts'
+import { PeerRecords } from '../src/peer-records.ts'
+import { Session } from '../src/session.ts'
+import { systemClock } from '@mosaik/core/system'
+import { silentLogger } from '@mosaik/core'
+
+const listen = ['/ip4/127.0.0.1/tcp/0/tls']
+const PATIENT = { timeout: 30_000, interval: 200 }
+
+it('keeps the record of a connected peer and deletes it after the disconnect', async () => {
+  await using peer = await createEndpoint('departed', { listen })
+  const node = await createNode(resolveOptions({ listen: [] }), {})
+  const records = new PeerRecords(node.libp2p, systemClock, silentLogger)
+  await startNode(node)
+  try {
+    const connection = await node.dial(peer.addresses[0]!, new AbortController().signal)
+    await connection.newStream('/mosaik/seen/1.0')
+    expect(await node.libp2p.peerStore.all()).toHaveLength(1)
+    connection.abort(new Error('leaving'))
+    await expect.poll(() => node.libp2p.peerStore.all(), PATIENT).toEqual([])
+  } finally {
+    records.close()
+    await stopNode(node)
+  }
+})
+
+it('holds no session of a client that has left', async () => {
+  await using server = await createEndpoint('departed', { listen })
+  const visit = async (): Promise<void> => {
+    await using client = await createEndpoint('departed', { listen: [] })
+    await client.connect(server.addresses[0]!)
+  }
+  for (let n = 0; n < 10; n++) await visit()
+  // The engine may still reference the latest ones.
+  await expect.poll(() => queryObjects(Session, { format: 'count' }), PATIENT).toBeLessThan(5)
+})
