@@ -36,6 +36,7 @@ it('@mosaik/core', async () => {
     createMailbox
     createMetrics
     createScope
+    createSlabAllocator
     createTicket
     createTicketCache
     createWatch

@@ -129,7 +129,7 @@ export class StreamProducer implements Producer<unknown> {
     const { signal } = options ?? {}
     const sent = this.#fanout.send(datum, signal)
     if (sent === TAKEN) return sent
-    if (!this.isOnline) this.#stopSearch ??= this.#context.whenLate(() => this.#lack())
+    if (!this.isOnline && this.#fanout.isWaiting) this.#stopSearch ??= this.#context.whenLate(() => this.#lack())
     const wait = signal === undefined ? sent : explained(sent, signal, () => `waited to send; ${this.#fanout.obstacle()}`)
     return traced(wait, this.send)
   }

@@ -29,6 +29,7 @@ export class ReportServer {
   readonly #allowances = new Map<PeerId, Allowance>()
   #latest: Promise<Uint8Array> | undefined
   #forget: () => void = () => {}
+  #isClosed = false
 
   constructor(discovery: Discovery, reporter: Reporter, validators: readonly TicketValidator[]) {
     this.#discovery = discovery
@@ -38,6 +39,7 @@ export class ReportServer {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#forget()
     this.#discovery.endpoint.unhandle(PROTOCOL)
     for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
@@ -84,7 +86,7 @@ export class ReportServer {
     const report = await this.#reporter.report()
     const began = clock.monotonic()
     const bytes = encodeReport(report)
-    this.#forget = clock.after(SAME_MS + SAME_SHARE * (clock.monotonic() - began), () => (this.#latest = undefined))
+    if (!this.#isClosed) this.#forget = clock.after(SAME_MS + SAME_SHARE * (clock.monotonic() - began), () => (this.#latest = undefined))
     return bytes
   }
 
@@ -93,7 +95,11 @@ export class ReportServer {
     const allowance = this.#allowances.get(peer) ?? createAllowance(PER_PEER.burst, PER_PEER.everyMs)
     this.#allowances.delete(peer)
     this.#allowances.set(peer, allowance)
-    if (this.#allowances.size > MAX_PEERS) this.#allowances.delete(this.#allowances.keys().next().value as PeerId)
+    for (const [oldest, each] of this.#allowances) {
+      const isRefilled = each.nextAt() + PER_PEER.burst * PER_PEER.everyMs <= now
+      if (oldest === peer || (!isRefilled && this.#allowances.size <= MAX_PEERS)) break
+      this.#allowances.delete(oldest)
+    }
     if (allowance.nextAt() > now) return false
     allowance.spend(now)
     return true

@@ -1,4 +1,4 @@
-import { closedError, MosaikError } from '@mosaik/core'
+import { closedError, createSlabAllocator, MosaikError } from '@mosaik/core'
 import type { Clock, Codec } from '@mosaik/core'
 import { mayTake } from '../logic/fanout.ts'
 import type { Lagging, Sent } from '../types.ts'
@@ -51,6 +51,7 @@ export class Fanout {
   /** Some of them do not want everything. */
   #selective = false
   readonly #waiting = new Set<Waiting>()
+  readonly #slabs = createSlabAllocator()
   #waitingBytes = 0
   #cancelStall: (() => void) | undefined
   #settling = false
@@ -168,7 +169,7 @@ export class Fanout {
       const stop = (): void => signal?.removeEventListener('abort', onAbort)
       const waiting: Waiting = {
         datum,
-        bytes,
+        bytes: this.#slabs.adopt(bytes),
         resolve: () => (stop(), resolve()),
         reject: (reason) => (stop(), reject(reason)),
       }

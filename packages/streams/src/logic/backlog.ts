@@ -1,12 +1,14 @@
+import { createSlabAllocator } from '@mosaik/core'
 import { Ring } from './ring.ts'
 
 /**
  * A subscription's items at its producer, in order: first those that were sent and are kept until the consumer node has confirmed
- * them, then those that wait to be sent. Holds references; nothing is copied.
+ * them, then those that wait to be sent. Small items are copied, because they share the encoder's blocks with other streams' items. Large items are shared between subscriptions.
  */
 export class Backlog {
   /** Items and their numbers. */
   readonly #ring = new Ring<Uint8Array>()
+  readonly #slabs = createSlabAllocator()
   #keeps: boolean
   #bytes = 0
   #sent = 0
@@ -48,7 +50,7 @@ export class Backlog {
 
   /** Adds an item that waits. */
   push(bytes: Uint8Array, number: number): void {
-    this.#ring.push(bytes, number)
+    this.#ring.push(this.#slabs.adopt(bytes), number)
     this.#bytes += bytes.length
   }
 

@@ -1,0 +1,47 @@
+/** Longer byte strings get a buffer of their own, so at most an eighth of a full-sized slab stays unused. */
+const MAX_SHARED_BYTES = 2048
+const MIN_SLAB_BYTES = 256
+const MAX_SLAB_BYTES = 16 * 1024
+
+/**
+ * Memory for the byte strings of one queue or log. A small view of a network chunk or of Node's buffer pool keeps that whole buffer alive. Copies
+ * made here share a slab only with their neighbours in the queue, which are released at about the same time.
+ */
+export interface SlabAllocator {
+  /** Returns a copy, which later changes to `bytes` do not affect. */
+  copy(bytes: Uint8Array): Uint8Array
+  /** Like `copy`, for bytes that nobody changes: a large byte string that fills its buffer is returned as it is. */
+  adopt(bytes: Uint8Array): Uint8Array
+}
+
+/** Allocates nothing until the first copy. Slabs then grow from 256 bytes to 16 KiB. */
+export function createSlabAllocator(): SlabAllocator {
+  return new Slabs()
+}
+
+const NO_BUFFER = new ArrayBuffer(0)
+const NO_BYTES = new Uint8Array(NO_BUFFER)
+
+class Slabs implements SlabAllocator {
+  #buffer = NO_BUFFER
+  #slab = NO_BYTES
+  #used = 0
+
+  copy(bytes: Uint8Array): Uint8Array {
+    const { length } = bytes
+    if (length > MAX_SHARED_BYTES) return new Uint8Array(bytes)
+    if (this.#used + length > this.#slab.length) {
+      this.#buffer = new ArrayBuffer(Math.min(MAX_SLAB_BYTES, Math.max(MIN_SLAB_BYTES, 2 * this.#slab.length, length)))
+      this.#slab = new Uint8Array(this.#buffer)
+      this.#used = 0
+    }
+    const at = this.#used
+    this.#slab.set(bytes, at)
+    this.#used = at + length
+    return new Uint8Array(this.#buffer, at, length)
+  }
+
+  adopt(bytes: Uint8Array): Uint8Array {
+    return bytes.length > MAX_SHARED_BYTES && bytes.length === bytes.buffer.byteLength ? bytes : this.copy(bytes)
+  }
+}
