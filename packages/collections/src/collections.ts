@@ -1,6 +1,6 @@
 import { check, createClosing, componentLogger, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import type { GroupId, Logger, StoreId } from '@mosaik/core'
-import type { Group, Groups, LogStore, Preference } from '@mosaik/raft'
+import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
 import { partsOf } from './definition.ts'
 import type { Definition, DefinitionParts } from './definition.ts'
 import { ReplicaMeters } from './driver/meters.ts'
@@ -19,6 +19,8 @@ export interface OpenOptions {
    * counts. Not part of the id.
    */
   readonly preference?: Preference
+  /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
+  readonly retention?: JoinOptions['retention']
 }
 
 /** A collection of this node as it is just now, for people to look at. */
@@ -50,7 +52,7 @@ export interface Collections extends AsyncDisposable {
   close(): Promise<void>
 }
 
-const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader', { storage: true, preference: true })
+const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader', { storage: true, preference: true, retention: true })
 const opened = new WeakSet<Groups>()
 
 /**
@@ -131,14 +133,15 @@ class NodeCollections implements Collections {
     const isWriter = role === 'writer'
     const usual: Preference = isWriter ? 'normal' : 'observer'
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
-    const { storage = parts.joining.storage, preference = usual } = check.options('options', options)
+    const { storage = parts.joining.storage, preference = usual, retention } = check.options('options', options)
     const { logger } = this.#groups.endpoint
     warnUnknownOptions(logger, TYPES, parts.named)
     warnUnknownOptions(logger, DEFINITION, parts.options)
     warnUnknownOptions(logger, OPEN, options)
     const machine = parts.machine({ id })
     const shown = { name: parts.options.secret === undefined && name, kind: machine.kind } // a secret hides the collection
-    const joining = { ...parts.joining, ...(storage !== undefined && { storage }), ...shown, preference, resubmit: true }
+    const local = { ...(storage !== undefined && { storage }), ...(retention !== undefined && { retention }) }
+    const joining = { ...parts.joining, ...local, ...shown, preference, resubmit: true }
     const group = this.#groups.join({ ...joining, machine })
     const shared = this.#share(name, parts, group) ?? this.#begin(definition, parts, machine, group)
     shared.handles++

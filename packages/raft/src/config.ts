@@ -30,6 +30,8 @@ export interface GroupSettings {
   readonly preference: Preference
   readonly validators: readonly TicketValidator[]
   readonly resubmit: boolean
+  /** Bytes of log that the store keeps for `resubmit`. */
+  readonly resubmitBytes: number
   readonly limits: Limits
 }
 
@@ -64,6 +66,8 @@ const GRACE_IN_BOND_TIMEOUTS = 3
 const MAX_VOTERS = 5
 const MAX_RELUCTANCE = 1_000
 const MAX_RETENTION = 2 ** 24
+/** About 250 000 small commands. */
+const RESUBMIT_BYTES = 64 * 1024 * 1024
 const MAX_FETCH_BATCH = 1_000_000
 const MIN_SYNC_TIME = '10ms'
 const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
@@ -109,6 +113,7 @@ export function groupSettings(options: JoinOptions, durable: boolean): GroupSett
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
     limits: limitsFor(options.retention),
+    resubmitBytes: check.integer('retention.resubmitBytes', options.retention?.resubmitBytes, { min: 0, default: RESUBMIT_BYTES }),
   }
 }
 

@@ -46,6 +46,8 @@ class NodeGroups implements Groups {
   readonly #turns: Turns
   readonly #ticker: Ticker
   readonly #joined = new Map<GroupId, Joined>()
+  /** Members that have ended and are still closing their stores. */
+  readonly #stopping = new Map<GroupId, Promise<void>>()
   readonly #active: Gauge
   /** What warnings call the groups. */
   readonly #labels = new Map<GroupId, string>()
@@ -101,7 +103,7 @@ class NodeGroups implements Groups {
     const known = this.#joined.get(groupId)
     const joined =
       known === undefined || known.closing !== undefined
-        ? this.#begin(groupId, options, machine ?? electionMachine(), known?.closing)
+        ? this.#begin(groupId, options, machine ?? electionMachine(), known?.closing ?? this.#stopping.get(groupId))
         : shareMember(known, options, machine)
     joined.handles++
     return new GroupHandle(joined.member, () => this.#release(joined)) as Group<unknown, unknown, unknown, unknown> as never
@@ -150,6 +152,7 @@ class NodeGroups implements Groups {
         if (this.#joined.get(groupId)?.member !== member) return
         this.#joined.delete(groupId)
         this.#labels.delete(groupId)
+        this.#awaitStop(groupId, member)
       },
     })
     const stopWatching = watchLeader(member, called, this.#discovery)
@@ -157,6 +160,13 @@ class NodeGroups implements Groups {
     this.#joined.set(groupId, joined)
     this.#active.add(1)
     return joined
+  }
+
+  #awaitStop(groupId: GroupId, member: GroupMember): void {
+    const stopped: Promise<void> = member.close().finally(() => {
+      if (this.#stopping.get(groupId) === stopped) this.#stopping.delete(groupId)
+    })
+    this.#stopping.set(groupId, stopped)
   }
 
   async #release(joined: Joined): Promise<void> {
@@ -167,7 +177,7 @@ class NodeGroups implements Groups {
 
   async #close(): Promise<void> {
     this.#steering.close()
-    await Promise.all([...this.#joined.values()].map(({ member }) => member.close()))
+    await Promise.all([...this.#stopping.values(), ...this.#joined.values().map(({ member }) => member.close())])
     await this.#bonds.close()
   }
 }

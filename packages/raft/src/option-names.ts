@@ -38,7 +38,7 @@ export const JOIN: OptionNames = optionNames<JoinOptions & { machine: unknown }>
   preference: optionNames<{ reluctant: number }>('preference', { reluctant: true }),
   requireTicket: true,
   sync: SYNC,
-  retention: optionNames<NonNullable<JoinOptions['retention']>>('retention', { entries: true, bytes: true }),
+  retention: optionNames<NonNullable<JoinOptions['retention']>>('retention', { entries: true, bytes: true, resubmitBytes: true }),
   resubmit: true,
   name: true,
   kind: true,

@@ -25,6 +25,7 @@ export function checkSecondHandle(options: JoinOptions, { store, settings: first
     ['resubmit', resubmit !== undefined && resubmit !== first.resubmit],
     ['retention.entries', retention?.entries !== undefined && own.limits.tailEntries !== first.limits.tailEntries],
     ['retention.bytes', retention?.bytes !== undefined && own.limits.tailBytes !== first.limits.tailBytes],
+    ['retention.resubmitBytes', retention?.resubmitBytes !== undefined && own.resubmitBytes !== first.resubmitBytes],
     ['consensus.forwardTimeout', consensus.forwardTimeout !== undefined && own.forwardTimeout !== first.forwardTimeout],
     ['consensus.queryTimeout', consensus.queryTimeout !== undefined && own.timing.queryTimeout !== first.timing.queryTimeout],
   ]

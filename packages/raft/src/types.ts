@@ -111,7 +111,15 @@ export interface JoinOptions {
    * What the log keeps behind a snapshot, so that a short absence costs a replay: at most `entries` entries (default 4 096, up to 2²⁴)
    * and bytes (default 8 MiB). A snapshot is taken when there is twice as much, later when the state is large. Not part of the id.
    */
-  retention?: { entries?: number; bytes?: number }
+  retention?: {
+    entries?: number
+    bytes?: number
+    /**
+     * With `resubmit`: bytes of log that the store keeps for it, each entry counted 128 bytes larger. Older commands are not proposed again. From 0,
+     * default 64 MiB.
+     */
+    resubmitBytes?: number
+  }
   /**
    * When this member's history ends because another one takes it in: propose its commands there, in order, each applied once, however many
    * members do. The `superseded` event comes first. Default false.

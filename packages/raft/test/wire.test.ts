@@ -27,7 +27,7 @@ describe('entries on the wire', () => {
         const bytes = encodeEntryData(one)
         expect(encodeEntryData(one)).toBe(bytes)
         expect(bare(decodeEntryData(bytes))).toEqual(bare(one))
-        expect(encodeEntryData(decodeEntryData(bytes))).toBe(bytes)
+        expect(encodeEntryData(decodeEntryData(bytes))).toEqual(bytes)
       }),
     )
   })
@@ -174,7 +174,7 @@ describe('what a later version may say', () => {
           const bytes = extendBody(encodeEntryData(one), extra)
           const decoded = decodeEntryData(bytes)
           expect(bare(decoded)).toEqual(bare(one))
-          expect(encodeEntryData(decoded)).toBe(bytes)
+          expect([...encodeEntryData(decoded)]).toEqual([...bytes])
         },
       ),
     )

@@ -57,7 +57,7 @@ function advice(kind: OptionNames, name: string): string {
   const homes = kinds.filter(({ names }) => names.has(name)).map(({ of }) => of)
   if (homes.length > 0) return `${name} is an option of ${homes.toReversed().join(', ')}`
   for (const { of, names } of kinds) for (const other of names.keys()) if (isSimilar(name, other)) return `did you mean ${other} of ${of}?`
-  return `it has ${known.join(', ')}`
+  return `it has ${known.length === 0 ? 'none' : known.join(', ')}`
 }
 
 /** Equal but for letter case and a few typos, or one with more words than the other: `onLagging` for `lagging`. */

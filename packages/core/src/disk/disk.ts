@@ -6,6 +6,8 @@
  * happened (`ENOENT`, `ENOSPC`, `EIO` …).
  */
 export interface Disk {
+  /** Returns a path that names the same place after the working directory changes. Optional: a disk may have no working directory. */
+  absolute?(path: string): string
   /** Makes a directory with its parents; durable when it resolves. Nothing happens when it exists. */
   makeDirectory(path: string): Promise<void>
   /** The names in a directory, sorted, those of directories too. */
@@ -55,5 +57,10 @@ export interface DiskFile {
 }
 
 export interface DiskLock {
+  /**
+   * Rejects when the lock was lost, or when its file, its directory or one of `paths` in that directory was deleted, moved or replaced since an
+   * earlier call. With no `paths` it checks only the directory. Optional: on a disk that nobody else can change, none of this happens.
+   */
+  verify?(paths: readonly string[]): Promise<void>
   unlock(): Promise<void>
 }

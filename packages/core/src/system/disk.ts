@@ -1,22 +1,21 @@
 import { constants, write } from 'node:fs'
-import { access, lstat, mkdir, open, readdir, readFile, rename, rm, rmdir, stat, statfs, writeFile } from 'node:fs/promises'
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import { hostname } from 'node:os'
-import { dirname } from 'node:path'
-import { MosaikError } from '../check/error.ts'
-import type { Disk, DiskFile, DiskLock } from '../disk/disk.ts'
+import { dirname, isAbsolute, resolve } from 'node:path'
+import type { Disk, DiskFile } from '../disk/disk.ts'
+import { lock } from './lock.ts'
 
 const FLAGS = {
   create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL,
   read: constants.O_RDONLY,
   write: constants.O_RDWR,
 } as const
-const SQLITE_BUSY = 5
 /** Where a write that is synced is as safe as a sync: not on macOS, whose disks keep it in their cache. */
 const HAS_SYNCED_WRITES = process.platform === 'linux'
 
 /** The files of this machine. Nothing of it blocks the event loop but `lock`, for as long as opening a file takes. */
 export const systemDisk: Disk = {
+  absolute,
   makeDirectory,
   list: async (directory) => (await readdir(directory)).toSorted(),
   open: async (path, mode) => systemFile(path, await open(path, FLAGS[mode], 0o600)),
@@ -70,12 +69,12 @@ function systemFile(path: string, handle: FileHandle): DiskFile {
 
 /** With callbacks: half of what a write of few bytes costs is the promises around it. */
 function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve, reject) => {
+  return new Promise((done, reject) => {
     const next = (written: number): void => {
       write(fd, bytes, written, bytes.length - written, offset + written, (error, count) => {
         if (error !== null) reject(error)
         else if (written + count < bytes.length) next(written + count)
-        else resolve()
+        else done()
       })
     }
     next(0)
@@ -115,31 +114,8 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/**
- * A lock that the kernel takes back when the process ends, however it ends: SQLite is the one part of Node that locks
- * files. Nothing is ever stored in the file. Who holds it is written beside it, for people.
- */
-async function lock(path: string): Promise<DiskLock> {
-  const { DatabaseSync } = await import('node:sqlite')
-  let database: InstanceType<typeof DatabaseSync> | undefined
-  const holderPath = `${path}.holder`
-  try {
-    database = new DatabaseSync(path, { timeout: 0 })
-    database.exec('PRAGMA journal_mode = OFF; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE')
-  } catch (cause) {
-    database?.close()
-    if ((cause as { errcode?: number }).errcode !== SQLITE_BUSY) {
-      await access(dirname(path), constants.W_OK) // says what SQLite does not: a read-only file system, a missing permission
-      throw cause
-    }
-    const holder = await readFile(holderPath, 'utf8').catch(() => 'another process')
-    throw new MosaikError('ERR_STORAGE', `${path} is locked by ${holder}`, { cause })
-  }
-  await writeFile(holderPath, `process ${process.pid} on ${hostname()}`).catch(() => {}) // the lock holds without it
-  return {
-    unlock: async () => {
-      await rm(holderPath, { force: true }).catch(() => {}) // the lock ends without it
-      database.close()
-    },
-  }
+/** A path with `..` is not normalised: behind a symbolic link, that would name another directory. */
+function absolute(path: string): string {
+  if (isAbsolute(path)) return path
+  return path.includes('..') && process.platform !== 'win32' ? `${process.cwd()}/${path}` : resolve(path)
 }

@@ -103,7 +103,7 @@ class PartyMembership implements Membership {
     if (status.length > MAX_STATUS_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `a status of ${status.length} bytes; ${MAX_STATUS_BYTES} are allowed`)
     }
-    this.#party.status = status.slice()
+    this.#party.status = new Uint8Array(status)
     for (const { peerId } of this.#party.bonds.value) this.#node.findPair(peerId)?.bond?.status(this.#party)
   }
 

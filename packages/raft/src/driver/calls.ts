@@ -5,6 +5,7 @@ import type { CommandsData } from '../logic/entry.ts'
 import type { Proposal } from '../logic/messages.ts'
 import type { Standpoint } from '../logic/standpoint.ts'
 import type { Index } from '../logic/types.ts'
+import { sealCommands } from '../wire/entry-codec.ts'
 import { OwnSession } from './own-session.ts'
 
 /** Calls that may wait for their fate on one member; one more is refused. */
@@ -114,7 +115,7 @@ export class Calls {
         signal.addEventListener('abort', onAbort, { once: true })
         done = () => signal.removeEventListener('abort', onAbort)
       }
-      const data: CommandsData = { kind: 'commands', session: this.#session.name, number, lowWater, payloads }
+      const data = sealCommands({ session: this.#session.name, number, lowWater, payloads })
       const call: Call = {
         data,
         bytes: sizeOf(data),
@@ -252,8 +253,8 @@ export class Calls {
     this.#low = 1
     for (const call of calls) {
       if (call.sent) continue
-      const { payloads } = call.data // and not what it was encoded as
-      call.data = { kind: 'commands', session: this.#session.name, number: this.#next, lowWater: 1, payloads }
+      const { payloads } = call.data
+      call.data = sealCommands({ session: this.#session.name, number: this.#next, lowWater: 1, payloads })
       this.#calls.set(this.#next, call)
       this.#next += payloads.length
     }

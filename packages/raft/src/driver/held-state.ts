@@ -19,12 +19,12 @@ export class HeldState {
   readonly root: string
   /** 32 bytes for each chunk: with it every chunk can be verified under the root alone. */
   readonly hashes: Uint8Array
-  readonly #init: HeldStateInit
+  readonly #init: Omit<HeldStateInit, 'hashes'>
 
-  constructor(init: HeldStateInit) {
+  constructor({ hashes, ...init }: HeldStateInit) {
     this.#init = init
-    this.hashes = init.hashes
-    this.root = rootOf(init.hashes)
+    this.hashes = new Uint8Array(hashes) // not a view of the shared pool
+    this.root = rootOf(hashes)
   }
 
   get count(): number {

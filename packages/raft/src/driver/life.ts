@@ -29,8 +29,6 @@ const IDLE_PACE = 15.9
 const WARY_PACE = 0.9
 /** Who has been heard so many heartbeat intervals ago is on time: an answer may come with the next but one. */
 const ON_TIME = 2.5
-/** Of the log, for handing it over when the history ends: some 250 000 small commands. */
-const KEPT_BYTES = 64 * 1024 * 1024
 /** How long a node waits for news of others that join a group at the same time, before it founds a history without further delay. */
 const NEWS_MS = 200
 /** Frames up to this size may overtake bulk. */
@@ -101,7 +99,7 @@ export class Life {
     this.writer = new LogWriter({
       store,
       incarnation,
-      keptBytes: settings.resubmit ? KEPT_BYTES : 0,
+      keptBytes: settings.resubmit ? settings.resubmitBytes : 0,
       onStored: (write) => this.runner.stored(write),
       onFailed: init.onFailed,
     })

@@ -22,7 +22,7 @@ class KeptReply {
   readonly bytes: Uint8Array
 
   constructor(bytes: Uint8Array) {
-    this.bytes = bytes
+    this.bytes = new Uint8Array(bytes) // a view would keep the encoder's whole block for as long as the session lasts
   }
 }
 
@@ -115,7 +115,7 @@ export class MachineHost {
     const machine = this.#machine
     const doing = 'taking a snapshot'
     return this.#guarded(doing, () =>
-      isKeyed(machine) ? this.#guardedSource(machine.source()) : singleItem(this.#snapshots.encode(machine.snapshot())),
+      isKeyed(machine) ? this.#guardedSource(machine.source()) : singleItem(new Uint8Array(this.#snapshots.encode(machine.snapshot()))),
     )
   }
 

@@ -28,6 +28,7 @@ import { Reads } from './reads.ts'
 import { Resubmission } from './resubmission.ts'
 import { SnapshotExchange } from './snapshot-exchange.ts'
 import { storeGroup } from './store-group.ts'
+import { StoreLease } from './store-lease.ts'
 import type { Ticking } from './ticker.ts'
 
 const INCARNATION_BYTES = 8
@@ -54,7 +55,9 @@ export class GroupMember {
   #sessions = 0
   #ended: Error | undefined
   readonly #departed = Promise.withResolvers<void>()
-  readonly #started: Promise<void>
+  readonly #lease: StoreLease
+  /** Resolves when the member has ended and its store is closed. */
+  #stopped: Promise<void> | undefined
   readonly #ticking: Ticking
   readonly #looking: Ticking
 
@@ -62,6 +65,7 @@ export class GroupMember {
     const { clock, settings, host, meters, groupId, networkId } = init
     this.init = init
     this.#preference = settings.preference
+    this.#lease = new StoreLease(init)
     this.outlook = new Outlook(clock)
     const missing = (): string => this.missing()
     const onBusy = (): void => this.#ticking.wake()
@@ -127,7 +131,7 @@ export class GroupMember {
     // Also while there is no life, between two of them or before the first: calls end in time.
     this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
     this.#looking = init.ticker.every(LOOK_MS, () => this.#lookAround())
-    this.#started = this.#start().catch((error: unknown) => this.fail(error as Error))
+    this.#start().catch((error: unknown) => this.fail(error as Error))
   }
 
   #makePassage(): Passage {
@@ -227,7 +231,7 @@ export class GroupMember {
 
   /** Hands over, asks to be removed, says goodbye. Bounded. */
   async close(): Promise<void> {
-    await this.#started
+    await this.init.after // a successor waits for this call, and must not overtake the predecessor
     if (this.#ended === undefined && this.#life !== undefined) {
       const farewell = this.calls.farewell()
       if (farewell !== undefined) this.#life.runner.propose([farewell])
@@ -249,7 +253,11 @@ export class GroupMember {
   }
 
   async #end(error: Error): Promise<void> {
-    if (this.#ended !== undefined) return
+    if (this.#ended === undefined) this.#stopped = this.#stop(error)
+    await this.#stopped
+  }
+
+  async #stop(error: Error): Promise<void> {
     this.#ended = error
     this.#ticking.cancel()
     this.#looking.cancel()
@@ -262,13 +270,14 @@ export class GroupMember {
     this.init.meters.close()
     this.init.onEnd()
     await this.#life?.stop()
-    await this.init.store.close().catch((cause: unknown) => this.init.logger.warn('closing the store failed: %o', cause))
+    await this.#lease.close()
   }
 
   async #start(): Promise<void> {
     const { store, me, key, host, logger } = this.init
     await this.init.after
-    const { cut } = await store.open({ owner: me, group: storeGroup(key, host.name) })
+    if (this.ended !== undefined) return
+    const { cut } = await this.#lease.open({ owner: me, group: storeGroup(key, host.name), logger })
     if (cut !== undefined)
       logger.warn('%d half-written bytes were cut from %s at %d; nothing of them was acknowledged', cut.bytes, cut.file, cut.offset)
     const stored = await restoreFrom(store)
@@ -341,7 +350,7 @@ export class GroupMember {
       this.#passage.isKeptIn(directory)
     }
     this.#applier.reset()
-    this.outlook.position.set({ term: 0, index: 0 })
+    if (this.outlook.position.value.index > 0) this.outlook.position.set({ term: 0, index: 0 })
     this.#begin(incarnation, undefined)
   }
 

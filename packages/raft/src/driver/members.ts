@@ -21,7 +21,10 @@ export function membersOf(state: Readonly<State>): Member[] {
 }
 
 export function sameMembers(a: readonly Member[], b: readonly Member[]): boolean {
-  return a.length === b.length && a.every((member, i) => member.incarnation === b[i]?.incarnation && member.standing === b[i].standing)
+  return (
+    a.length === b.length &&
+    a.every((member, i) => member.peerId === b[i]?.peerId && member.incarnation === b[i].incarnation && member.standing === b[i].standing)
+  )
 }
 
 /** Voters of the newest configuration, those that this node reaches, and how many make a majority. */

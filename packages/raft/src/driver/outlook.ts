@@ -43,7 +43,7 @@ export class Outlook {
   /** Members and bonds are derived: from the configuration, and from who is bonded. */
   look({ membership, core }: Life): void {
     const bonds = membership.bonds.value
-    if (bonds !== this.bonds.value) this.bonds.set(bonds)
+    if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
     const members = membersOf(core.state)
     if (sameMembers(members, this.members.value)) return
     this.members.set(members)
@@ -65,4 +65,8 @@ export class Outlook {
     for (const watch of [this.leader, this.role, this.committed, this.position, this.members, this.bonds]) watch.close(error)
     this.events.close()
   }
+}
+
+function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
+  return a === b || (a.length === b.length && a.every(({ peerId, since }, i) => peerId === b[i]?.peerId && since === b[i].since))
 }

@@ -2,6 +2,7 @@ import { CloseReasons, MosaikError } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
 import type { Entry } from '../logic/entry.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
+import { compactEntryData } from '../wire/entry-codec.ts'
 import type { Applier } from './applier.ts'
 import type { Calls } from './calls.ts'
 import { lineageEvent } from './histories.ts'
@@ -130,6 +131,7 @@ export class Performer {
     const began = clock.monotonic()
     applier.apply(entries)
     meters.appliedSince(began)
+    for (const { data } of entries) compactEntryData(data)
     outlook.position.set({ term: last.term, index: last.index })
     life()?.runner.submit({ type: 'applied', index: last.index })
   }

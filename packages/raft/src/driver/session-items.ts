@@ -73,7 +73,7 @@ export class SessionReceiver {
 
 function nameKey(name: string): Uint8Array {
   const text = Buffer.from(name, 'utf8')
-  return Buffer.concat([Buffer.of(text.length), text])
+  return Uint8Array.of(text.length, ...text) // kept with the snapshot, so not a view of the shared pool
 }
 
 function numberKey(name: Uint8Array, number: number): Uint8Array {

@@ -1,11 +1,13 @@
-import { check, MosaikError, type Disk } from '@mosaik/core'
+import { check, createSlabAllocator, MosaikError, optionNames, type Disk } from '@mosaik/core'
 import { systemDisk } from '@mosaik/core/system'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 import { checkNewSnapshot, checkNextHistory } from './check-snapshot.ts'
 import { checkPrune, checkWrite, type Extent } from './check-write.ts'
+import { copyWrite } from './copy-write.ts'
 import { endedLog, keptOf } from './ended.ts'
 import { MAX_OWNER_LENGTH } from './limits.ts'
-import { openStore, type OpenStore } from './open-store.ts'
+import { openStore, type OpenStore, type StoreOptions } from './open-store.ts'
+import { warnOfOptions } from './option-warnings.ts'
 import { readRange } from './read-entries.ts'
 import type { Mark } from './record.ts'
 import { historyEnded, notOpen, pruned, reasonOf, storageError } from './refusal.ts'
@@ -30,13 +32,16 @@ export interface FileLogOptions {
   readonly disk?: Disk
   /** A file of the log that has reached this size is followed by another one. 4 KiB to 256 MiB, default 16 MiB. */
   readonly segmentBytes?: number
-  /** Bytes of the newest entries that are kept in memory, too. Default 8 MiB. */
+  /** Bytes of the newest entries that are kept in memory, too, each entry counted 128 bytes larger. Default 8 MiB. */
   readonly cacheBytes?: number
 }
 
+const OPTIONS = optionNames<FileLogOptions>('fileLog', { disk: true, segmentBytes: true, cacheBytes: true })
+
 /**
  * A log in a directory of its own, made when it is not there. What is acknowledged has been synced; writes that come
- * while the disk is busy share the next sync. One process at a time: the kernel ends the lock with the process.
+ * while the disk is busy share the next sync. One process at a time: the kernel ends the lock with the process. A relative path is resolved
+ * at this call. Once the directory or a file in it is deleted, moved or replaced, writes are refused with `ERR_STORAGE`.
  *
  * `open` cuts what a crash has left half written and says so in `cut`. Everything else that cannot be read is refused
  * with `ERR_STORAGE`, naming the file and the byte. Beyond the entries in `cacheBytes` about 100 bytes of memory
@@ -50,14 +55,17 @@ export interface FileLogOptions {
  */
 export function fileLog(directory: string, options: FileLogOptions = {}): LogStore {
   check.text('directory', directory)
+  const disk = check.having('disk', check.options('options', options).disk, ['makeDirectory', 'open', 'lock']) ?? systemDisk
   const segmentBytes = check.integer('segmentBytes', options.segmentBytes, { min: 4096, max: 256 * MIB, default: 16 * MIB })
   const cacheBytes = check.integer('cacheBytes', options.cacheBytes, { min: 0, default: 8 * MIB })
-  return new FileLog({ directory, disk: options.disk ?? systemDisk, segmentBytes, cacheBytes })
+  return new FileLog({ directory: disk.absolute?.(directory) ?? directory, disk, segmentBytes, cacheBytes }, options)
 }
 
 class FileLog implements LogStore {
   readonly durable = true
-  readonly #options: Required<FileLogOptions> & { readonly directory: string }
+  readonly #options: StoreOptions
+  readonly #given: FileLogOptions
+  readonly #slabs = createSlabAllocator()
   #store: OpenStore | undefined
   #opening = false
   #closing: Promise<void> | undefined
@@ -67,11 +75,14 @@ class FileLog implements LogStore {
   /** What the log will be when all that was accepted is done. */
   #planned: Extent = { before: 0, last: 0 }
 
-  constructor(options: Required<FileLogOptions> & { readonly directory: string }) {
+  constructor(options: StoreOptions, given: FileLogOptions) {
+    this.#given = given
     this.#options = options
   }
 
-  async open({ owner, group }: OpenOptions = {}): Promise<Opened> {
+  async open(options: OpenOptions = {}): Promise<Opened> {
+    warnOfOptions(OPTIONS, this.#given, options)
+    const { owner, group } = options
     check.text('owner', owner, { max: MAX_OWNER_LENGTH, default: undefined })
     check.text('group', group, { max: MAX_OWNER_LENGTH, default: undefined })
     const { directory } = this.#options
@@ -110,7 +121,7 @@ class FileLog implements LogStore {
 
   write(write: LogWrite): Promise<void> {
     try {
-      return this.#submit(this.#needWritable(), write)
+      return this.#submit(this.#needWritable(), copyWrite(write, this.#slabs))
     } catch (error) {
       return Promise.reject(error as Error)
     }
@@ -155,11 +166,12 @@ class FileLog implements LogStore {
   }
 
   async saveSnapshot(snapshot: NewSnapshot, also: LogWrite = {}): Promise<SnapshotMark> {
+    const write = copyWrite(also, this.#slabs)
     return this.#save(snapshot, async (store, file) => {
       let done: Promise<void>
       try {
         this.#needOpen()
-        done = this.#submit(store, also, [{ type: 'snapshot', number: file.number }])
+        done = this.#submit(store, write, [{ type: 'snapshot', number: file.number }])
       } catch (error) {
         await store.snapshots.discard(file)
         throw error
@@ -172,10 +184,11 @@ class FileLog implements LogStore {
 
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     checkNextHistory(next)
+    const history = { name: next.name, hardState: new Uint8Array(next.hardState) }
     return this.#save(snapshot, async (store, file) => {
       this.#isEnding = true
       try {
-        const directory = await store.succeed(file, next)
+        const directory = await store.succeed(file, history)
         if (this.#store === store) this.#plan(store)
         return { directory }
       } finally {
@@ -225,7 +238,8 @@ class FileLog implements LogStore {
     if (store.journal.failure !== undefined) throw store.journal.failure
     this.#saving = true
     try {
-      return await use(store, await store.snapshots.write(snapshot))
+      const { at, meta = [], chunks } = snapshot
+      return await use(store, await store.snapshots.write({ at: { ...at }, meta: new Uint8Array(meta), chunks }))
     } finally {
       this.#saving = false
     }
@@ -255,7 +269,7 @@ class FileLog implements LogStore {
 
 function marksOf({ reset, truncateFrom, hardState }: LogWrite): Mark[] {
   const marks: Mark[] = []
-  if (reset !== undefined) marks.push({ type: 'reset', at: { ...reset } })
+  if (reset !== undefined) marks.push({ type: 'reset', at: reset })
   if (truncateFrom !== undefined) marks.push({ type: 'truncate', from: truncateFrom })
   if (hardState !== undefined) marks.push({ type: 'hardState', bytes: hardState })
   return marks

@@ -9,6 +9,7 @@ import { reasonOf, storageError } from './refusal.ts'
 import { inFile } from './sectors.ts'
 import { SEGMENT_FORMAT } from './segment-file.ts'
 import { newSegment, type Segment } from './segment.ts'
+import { snapshotName } from './snapshot-file.ts'
 
 /** Room is taken ahead of small frames: a file that does not grow is synced faster. Large frames would be written twice. */
 const AHEAD = Buffer.alloc(512 * 1024)
@@ -24,6 +25,8 @@ export interface JournalOptions {
   readonly state: LogState
   /** A segment that has reached this size is the last but one. */
   readonly segmentBytes: number
+  /** Rejects when the directory or one of these files was deleted, moved or replaced. */
+  readonly verify: ((paths: readonly string[]) => Promise<void>) | undefined
 }
 
 /** Parts that become durable together. */
@@ -67,6 +70,7 @@ export class Journal {
 
   /** Continues the last segment. After one of an earlier format another one begins with the next write. */
   async open({ segments, end, size, salt }: Recovered): Promise<void> {
+    await this.#verify()
     const segment = segments.at(-1)
     if (segment?.format !== SEGMENT_FORMAT) return
     this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write'), salt, end, size, isTight: false }
@@ -147,7 +151,7 @@ export class Journal {
     await this.idle()
     try {
       if (this.#segments.length === 0 || this.failure !== undefined) return
-      if (!this.#options.state.sealed) await this.#commit([{ marks: [{ type: 'sealed' }], entries: [] }])
+      if (!this.#options.state.sealed) await this.#commit([{ marks: [{ type: 'sealed' }], entries: [] }], false)
       if (this.#active === undefined) return
       const { file, end, size } = this.#active
       if (size === inFile(end)) return
@@ -176,7 +180,8 @@ export class Journal {
     this.#running = undefined
   }
 
-  async #commit(given: readonly FramePart[]): Promise<void> {
+  /** `isAcknowledged`: a caller relies on the frame, so the files must still be in place. */
+  async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
     const { state, segmentBytes, disk, directory } = this.#options
     const isNew = this.#active === undefined || this.#active.end >= segmentBytes
     const active = isNew ? await this.#roll() : (this.#active as Active)
@@ -185,7 +190,10 @@ export class Journal {
     const sequence = this.#sequence + 1
     const offsets: number[] = []
     const { block, salt, end } = encodeFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
+    const verified = isAcknowledged ? this.#verify() : undefined // runs beside the write, which takes longer
+    verified?.catch(() => {}) // awaited below, unless the write fails
     await this.#write(active, block)
+    if (verified !== undefined) await verified
     if (isNew) await disk.syncDirectory(directory)
     this.#sequence = sequence
     active.salt = salt
@@ -197,6 +205,14 @@ export class Journal {
         state.push({ term, length: bytes.length, segment: active.segment, offset: offsets[next++] as number, bytes })
       }
     }
+  }
+
+  /** Undefined on a disk that cannot verify. */
+  #verify(): Promise<void> | undefined {
+    const { verify, directory, state } = this.#options
+    if (verify === undefined) return undefined
+    const paths = this.#segments.map(({ path }) => path)
+    return verify(state.snapshot === 0 ? paths : [...paths, `${directory}/${snapshotName(state.snapshot)}`])
   }
 
   /** One frame is under way at a time, so all use the same memory. */
@@ -234,6 +250,7 @@ export class Journal {
 
   async #roll(): Promise<Active> {
     const { disk, directory } = this.#options
+    await this.#verify() // no file is made in a directory that has replaced this one
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
     const file = await disk.open(segment.path, 'create')

@@ -4,6 +4,9 @@ import type { Mark } from './record.ts'
 import type { EndedHistory, Start } from './start.ts'
 import type { Segment } from './segment.ts'
 
+/** Memory that a cached entry takes besides its bytes: the view of them. */
+const VIEW_BYTES = 128
+
 /** Where one entry is. */
 export interface Slot {
   readonly term: Term
@@ -92,7 +95,7 @@ export class LogState {
     this.bytes += slot.length
     slot.segment.live += 1
     if (slot.bytes === undefined) return
-    this.#cached += slot.length
+    this.#cached += slot.length + VIEW_BYTES
     this.#cachedFrom = Math.min(Math.max(this.#cachedFrom, this.window.before + 1), this.window.last)
     for (; this.#cached > this.#cacheBytes && this.#cachedFrom <= this.window.last; this.#cachedFrom++) {
       const oldest = this.window.get(this.#cachedFrom)
@@ -128,6 +131,6 @@ export class LogState {
   #uncache(slot: Slot): void {
     if (slot.bytes === undefined) return
     slot.bytes = undefined
-    this.#cached -= slot.length
+    this.#cached -= slot.length + VIEW_BYTES
   }
 }

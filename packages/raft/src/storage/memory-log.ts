@@ -1,34 +1,42 @@
-import { check, MosaikError } from '@mosaik/core'
+import { check, createSlabAllocator, MosaikError, optionNames } from '@mosaik/core'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 import { checkChunk, checkNewSnapshot } from './check-snapshot.ts'
 import { checkPrune, checkRange, checkWrite, type Extent } from './check-write.ts'
 import { whileOpen } from './chunks.ts'
+import { copyWrite } from './copy-write.ts'
 import { LogWindow } from './log-window.ts'
+import { warnOfOptions } from './option-warnings.ts'
 import { notOpen, storageError } from './refusal.ts'
 import type { LogEntry, LogStore, LogWrite, NewSnapshot, Opened, OpenOptions, SnapshotMark } from './types.ts'
 
 const START: Cursor = { term: 0, index: 0 }
+const OPTIONS = optionNames<object>('memoryLog', {})
 
-/**
- * A log that lives as long as it is open: `close` forgets everything. Nothing is copied, so bytes handed over must not
- * be changed afterwards.
- */
-export function memoryLog(): LogStore {
-  return new MemoryLog()
+/** A log that lives as long as it is open: `close` forgets everything. It takes no options. */
+export function memoryLog(): LogStore
+export function memoryLog(options?: unknown): LogStore {
+  return new MemoryLog(options)
 }
 
 class MemoryLog implements LogStore {
   readonly durable = false
   bytes = 0
   hardState: Uint8Array | undefined
+  readonly #given: unknown
   #window = new LogWindow<LogEntry>()
+  #slabs = createSlabAllocator()
   #boundary = START
   #snapshot: { readonly mark: SnapshotMark; readonly chunks: readonly Uint8Array[] } | undefined
   #open = false
   #closing = new AbortController()
   #saving = false
 
-  async open(_options?: OpenOptions): Promise<Opened> {
+  constructor(given: unknown) {
+    this.#given = given
+  }
+
+  async open(options: OpenOptions = {}): Promise<Opened> {
+    warnOfOptions(OPTIONS, this.#given, options)
     if (this.#open) throw storageError('this memory log is locked: it is open already')
     this.#open = true
     return { fresh: true, clean: true, cut: undefined }
@@ -49,7 +57,8 @@ class MemoryLog implements LogStore {
 
   async write(write: LogWrite): Promise<void> {
     this.#needOpen()
-    this.#apply(write, checkWrite(write, this.#extent))
+    const copy = copyWrite(write, this.#slabs)
+    this.#apply(copy, checkWrite(copy, this.#extent))
   }
 
   append(entries: readonly LogEntry[]): Promise<void> {
@@ -95,14 +104,17 @@ class MemoryLog implements LogStore {
     if (this.#saving) throw new MosaikError('ERR_ALREADY_EXISTS', 'another snapshot is being saved')
     this.#saving = true
     try {
+      const head = { at: { ...snapshot.at }, meta: new Uint8Array(snapshot.meta ?? []) }
+      const write = copyWrite(also, this.#slabs)
       const chunks: Uint8Array[] = []
-      for await (const chunk of whileOpen(snapshot.chunks, this.#closing.signal)) chunks.push(checkChunk(chunk, chunks.length))
+      for await (const chunk of whileOpen(snapshot.chunks, this.#closing.signal))
+        chunks.push(new Uint8Array(checkChunk(chunk, chunks.length)))
       this.#needOpen()
-      const extent = checkWrite(also, this.#extent)
+      const extent = checkWrite(write, this.#extent)
       const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
-      const mark = { at: { ...snapshot.at }, meta: snapshot.meta ?? new Uint8Array(), chunks: chunks.length, bytes }
+      const mark = { ...head, chunks: chunks.length, bytes }
       this.#snapshot = { mark, chunks }
-      this.#apply(also, extent)
+      this.#apply(write, extent)
       return mark
     } finally {
       this.#saving = false
@@ -120,6 +132,7 @@ class MemoryLog implements LogStore {
     this.#closing.abort(notOpen('this memory log'))
     this.#closing = new AbortController()
     this.#window = new LogWindow()
+    this.#slabs = createSlabAllocator()
     this.#boundary = START
     this.#snapshot = undefined
     this.hardState = undefined
@@ -136,7 +149,7 @@ class MemoryLog implements LogStore {
 
   #apply({ reset, truncateFrom, entries = [], hardState }: LogWrite, { before }: Extent): void {
     if (reset !== undefined) {
-      this.#boundary = { ...reset }
+      this.#boundary = reset
       this.#window.restart(before, this.#forget)
     }
     if (truncateFrom !== undefined) this.#window.cutFrom(truncateFrom, this.#forget)

@@ -38,11 +38,11 @@ export async function openStore(options: StoreOptions, whose: Whose): Promise<{ 
   return told(directory, 'opened', async () => {
     await disk.makeDirectory(directory)
     const lock = await disk.lock(`${directory}/lock`)
-    const snapshots = new Snapshots(disk, directory)
+    const snapshots = new Snapshots(disk, directory, lock)
     try {
       const read = await readLog(options, whose)
       await snapshots.open(read.state.snapshot)
-      const log = await openLog(options, read, whose)
+      const log = await openLog(options, read, whose, lock)
       const { found } = read
       const fresh = found.segments.length === 0
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
@@ -74,8 +74,9 @@ interface OpenLog {
   readonly journal: Journal
 }
 
-async function openLog({ directory, disk, segmentBytes }: StoreOptions, { state, found }: ReadLog, whose: Whose): Promise<OpenLog> {
-  const journal = new Journal({ disk, directory, state, segmentBytes }, found)
+async function openLog(options: StoreOptions, { state, found }: ReadLog, whose: Whose, lock: DiskLock): Promise<OpenLog> {
+  const { directory, disk, segmentBytes } = options
+  const journal = new Journal({ disk, directory, state, segmentBytes, verify: lock.verify?.bind(lock) }, found)
   try {
     await journal.open(found)
     const marks = newMarks(state, whose)
@@ -163,7 +164,7 @@ class DirectoryStore implements OpenStore {
     await journal.succeed({ segment: since, owner, group, ...log })
     try {
       const whose = { owner, group }
-      this.#log = await openLog(this.#options, await readLog(this.#options, whose), whose)
+      this.#log = await openLog(this.#options, await readLog(this.#options, whose), whose, this.#lock)
     } catch (cause) {
       throw journal.fail(cause)
     }

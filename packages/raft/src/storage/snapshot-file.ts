@@ -28,12 +28,15 @@ interface Work {
   readonly snapshot: NewSnapshot
   /** Stops waiting for chunks. */
   readonly signal: AbortSignal
+  /** Rejects when the directory was replaced: the snapshot would overwrite one of another store. */
+  readonly verify: () => Promise<void>
 }
 
 /** Writes a snapshot. Its name is durable when it resolves; nothing is left when it rejects, as far as the disk allows. */
 export async function writeSnapshot(disk: Disk, directory: string, number: number, work: Work): Promise<SnapshotFile> {
   const path = `${directory}/${snapshotName(number)}`
   const temporary = path + TEMPORARY
+  await work.verify().catch(failed)
   const file = await disk.open(temporary, 'create').catch(failed)
   try {
     const written = await writeRecords(file, work)

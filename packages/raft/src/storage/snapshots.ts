@@ -1,4 +1,4 @@
-import { MosaikError, type Disk } from '@mosaik/core'
+import { MosaikError, type Disk, type DiskLock } from '@mosaik/core'
 import { notOpen, reasonOf, storageError } from './refusal.ts'
 import { openSnapshot, readChunk, snapshotName, TEMPORARY, writeSnapshot, type SnapshotFile } from './snapshot-file.ts'
 import type { NewSnapshot } from './types.ts'
@@ -13,13 +13,15 @@ interface Held {
 export class Snapshots {
   readonly #disk: Disk
   readonly #directory: string
+  readonly #lock: DiskLock
   readonly #closing = new AbortController()
   #writing: Promise<unknown> | undefined
   readonly #held = new Map<SnapshotFile, Held>()
   #current: SnapshotFile | undefined
   #number = 0
 
-  constructor(disk: Disk, directory: string) {
+  constructor(disk: Disk, directory: string, lock: DiskLock) {
+    this.#lock = lock
     this.#disk = disk
     this.#directory = directory
   }
@@ -41,7 +43,8 @@ export class Snapshots {
 
   /** Writes a file that does not count yet. */
   async write(snapshot: NewSnapshot): Promise<SnapshotFile> {
-    const writing = writeSnapshot(this.#disk, this.#directory, ++this.#number, { snapshot, signal: this.#closing.signal })
+    const work = { snapshot, signal: this.#closing.signal, verify: async () => this.#lock.verify?.([]) }
+    const writing = writeSnapshot(this.#disk, this.#directory, ++this.#number, work)
     this.#writing = writing
     return this.#add(await writing)
   }

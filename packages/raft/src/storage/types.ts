@@ -1,4 +1,4 @@
-import type { DiskSpace } from '@mosaik/core'
+import type { DiskSpace, Logger } from '@mosaik/core'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 
 /** One entry of a group's log as a store sees it. */
@@ -50,6 +50,8 @@ export interface OpenOptions {
    * refused with `ERR_STORAGE`. Default: not checked.
    */
   readonly group?: string
+  /** Receives the store's warnings. Default: standard error. */
+  readonly logger?: Logger
 }
 
 /** What takes the place of a history that has ended. */
@@ -102,7 +104,7 @@ export interface CutTail {
  *
  * Writes take effect in the order of the calls and are durable, as far as the store is, when they resolve; what the
  * properties and reads show has been written that far. Several writes may be under way: those that wait share the next
- * turn of the disk. A call that was refused for what it asked changes nothing.
+ * turn of the disk. A call that was refused for what it asked changes nothing. `memoryLog` and `fileLog` copy the bytes that they are given.
  *
  * Codes: `ERR_INVALID_OPTION` (a gap, a position that is not there), `ERR_PRUNED` (below `first`), `ERR_TOO_LARGE`,
  * `ERR_CLOSED` (not open), `ERR_STORAGE` (locked, of another owner, corrupt, full, a disk that fails). After `ERR_STORAGE` from

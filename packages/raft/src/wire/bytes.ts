@@ -13,8 +13,9 @@ export class FrameWriter {
   #memory: Buffer
   #end = 0
 
-  constructor(kind: number, size: number = SMALLEST) {
-    this.#memory = Buffer.allocUnsafe(size)
+  /** A frame that is kept for long needs an `allocate` that does not use the shared pool, and its exact `size`. */
+  constructor(kind: number, size: number = SMALLEST, allocate: (size: number) => Buffer = Buffer.allocUnsafe) {
+    this.#memory = allocate(size)
     this.u8(kind)
   }
 

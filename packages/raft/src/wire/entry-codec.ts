@@ -18,6 +18,8 @@ export const MAX_COMMANDS: number = 1 << 20
 export const MAX_COMMAND_BYTES: number = 16 * 1024 * 1024
 /** The length in front of a command. */
 export const COMMAND_HEADER_BYTES = 4
+/** Batches of at least this many commands drop their views of the payloads once they are applied. */
+const LARGE_BATCH = 4
 const COMMANDS = 5
 /** The same, with what their caller named them in front. */
 const HANDED_OVER = 12
@@ -26,6 +28,8 @@ const COMMANDS_HEADER_BYTES = 1 + 1 + 8 + 8 + 4
 /** Length of the session, number, low water. */
 const CALLER_BYTES = 1 + 8 + 8
 const MAX_PROPOSED_BYTES = COMMANDS_HEADER_BYTES + MAX_SESSION_BYTES + COMMAND_HEADER_BYTES + MAX_COMMAND_BYTES
+
+const NOT_ENCODED = new Uint8Array(0)
 
 export const cursorShape: Shape<Cursor> = record<Cursor>({ term: count, index: count })
 export const memberShape: Shape<MemberId> = record<MemberId>({ peerId: peerIdShape, incarnation: life })
@@ -73,9 +77,33 @@ const KINDS: { readonly [K in Exclude<EntryData['kind'], 'commands'>]: { readonl
 const KIND_OF = new Map(Object.entries(KINDS).map(([kind, { number, shape }]) => [number, { kind, shape }]))
 const LAST_KIND = Math.max(HANDED_OVER, ...KIND_OF.keys())
 
-/** The bytes of what an entry says, the same on every member. Encoded once: the entry keeps them. */
+/** The bytes of what an entry says, the same on every member. Encoded once: the entry keeps them, in a buffer of their own. */
 export function encodeEntryData(data: EntryData): Uint8Array {
   return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data) : encodeRare(data))
+}
+
+/** Returns an encoded batch whose payloads are views of its encoding, so it keeps none of the buffers that they came in. */
+export function sealCommands({ session, number, lowWater, payloads }: Omit<CommandsData, 'kind' | 'caller'>): CommandsData {
+  const views = [...payloads]
+  const data: CommandsData & EntryData = { kind: 'commands', session, number, lowWater, payloads: views, encoded: NOT_ENCODED }
+  const encoded = encodeCommands(data)
+  for (let i = views.length - 1, end = encoded.length; i >= 0; i--) {
+    const start = end - (views[i] as Uint8Array).length
+    views[i] = new Uint8Array(encoded.buffer, start, end - start)
+    end = start - COMMAND_HEADER_BYTES
+  }
+  data.encoded = encoded
+  return data
+}
+
+/**
+ * Drops the views of an applied batch, which take about 100 bytes each and do not count towards the log's limits. `payloads` is then decoded
+ * again whenever it is read.
+ */
+export function compactEntryData(data: EntryData): void {
+  if (data.kind !== 'commands' || data.payloads.length < LARGE_BATCH) return
+  const encoded = encodeEntryData(data)
+  Object.defineProperty(data, 'payloads', { enumerable: true, get: () => decodeCommands(encoded).payloads })
 }
 
 /** Whether it is more than a member may propose: that fits into a frame and into a record of the log, whatever is put around it on its way. */
@@ -88,8 +116,10 @@ export function laterKind([kind = 0]: Uint8Array): number | undefined {
   return kind <= LAST_KIND ? undefined : kind
 }
 
-/** Throws `ERR_PROTOCOL`, as `Unknown` for a kind of a later version. Payloads share memory with the bytes. */
-export function decodeEntryData(bytes: Uint8Array): EntryData {
+/** Throws `ERR_PROTOCOL`, as `Unknown` for a kind of a later version. The entry keeps a copy of `source`, which is usually a view of a larger buffer. */
+export function decodeEntryData(source: Uint8Array): EntryData {
+  const bytes = Buffer.allocUnsafeSlow(source.length)
+  bytes.set(source)
   if (bytes[0] === COMMANDS || bytes[0] === HANDED_OVER) return decodeCommands(bytes)
   const found = KIND_OF.get(bytes[0] ?? 0)
   if (laterKind(bytes) !== undefined) throw new Unknown(`an entry of kind ${bytes[0]}`)
@@ -99,7 +129,8 @@ export function decodeEntryData(bytes: Uint8Array): EntryData {
 }
 
 function encodeRare({ kind, encoded: _, ...fields }: Exclude<EntryData, CommandsData>): Uint8Array {
-  return new FrameWriter(KINDS[kind as keyof typeof KINDS].number).bytes(canonical(plain(fields))).done()
+  const body = canonical(plain(fields))
+  return new FrameWriter(KINDS[kind as keyof typeof KINDS].number, 1 + body.length, Buffer.allocUnsafeSlow).bytes(body).done()
 }
 
 function encodeCommands({ session, number, lowWater, payloads, caller }: CommandsData): Uint8Array {
@@ -107,7 +138,7 @@ function encodeCommands({ session, number, lowWater, payloads, caller }: Command
   let size = COMMANDS_HEADER_BYTES + length
   for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
   if (caller !== undefined) size += CALLER_BYTES + Buffer.byteLength(caller.session)
-  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size)
+  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size, Buffer.allocUnsafeSlow)
   if (caller !== undefined) writeName(writer, caller)
   writeName(writer, { session, number, lowWater }, length).u32(payloads.length)
   for (const payload of payloads) writer.u32(payload.length).bytes(payload)
@@ -123,7 +154,7 @@ function readName(reader: FrameReader): Caller {
   return { session, number: count(reader.count(), 'commands: number'), lowWater: count(reader.count(), 'commands: lowWater') }
 }
 
-function decodeCommands(bytes: Uint8Array): EntryData {
+function decodeCommands(bytes: Uint8Array): CommandsData & EntryData {
   const reader = new FrameReader(bytes, 'commands')
   const caller = bytes[0] === HANDED_OVER ? readName(reader) : undefined
   const { session, number, lowWater } = readName(reader)

@@ -89,7 +89,7 @@ export function encodeFrequent(message: Message): Uint8Array | undefined {
   }
 }
 
-/** Throws `ERR_PROTOCOL`. Payloads share memory with the bytes. */
+/** Throws `ERR_PROTOCOL`. The message shares no memory with the frame. */
 export function decodeFrequent(frame: Uint8Array): Message {
   const type = TYPES[frame[0] ?? 0] as Frequent
   const from = new FrameReader(frame, type)

@@ -143,7 +143,7 @@ export class PeerBond implements HeartHost, OpeningHost {
   }
 
   onStatus(session: Session, status: Uint8Array): void {
-    const thrown = session.party.statusOf(this.peerId, status.slice())
+    const thrown = session.party.statusOf(this.peerId, new Uint8Array(status))
     if (thrown !== undefined) this.#fail(session, thrown)
   }
 
@@ -223,7 +223,7 @@ export class PeerBond implements HeartHost, OpeningHost {
     meters.shares.add(1)
     this.#heart.join(session)
     logger.debug('bonded with %s in group %s', this.peerId, party.groupId)
-    const thrown = party.up({ peerId: this.peerId, since: clock.now() }, hello.slice())
+    const thrown = party.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
     if (!this.#sessions.has(session)) return // the group has left
     if (thrown !== undefined) return this.#fail(session, thrown)
     this.#host.onGroupUp(party)

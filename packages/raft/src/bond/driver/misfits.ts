@@ -3,13 +3,13 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { Party } from './party.ts'
 
-/** Peers and groups of which it is remembered that they have been told of. */
+/** Peers for which a group remembers that it has warned of them. */
 const MAX_TOLD = 4096
 
 /** Notices neighbours that have the same key, and whose groups are others nevertheless: they are likely configured differently. */
 export class Misfits {
   readonly #context: BondContext
-  readonly #told = new Set<string>()
+  readonly #told = new WeakMap<Party, Set<PeerId>>()
 
   constructor(context: BondContext) {
     this.#context = context
@@ -23,11 +23,16 @@ export class Misfits {
     }
   }
 
+  /** The peer has left the network. */
+  forget(party: Party, peerId: PeerId): void {
+    this.#told.get(party)?.delete(peerId)
+  }
+
   #tell(party: Party, peerId: PeerId): void {
-    const what = `${party.groupId} ${peerId}`
-    if (this.#told.has(what)) return
-    if (this.#told.size >= MAX_TOLD) this.#told.delete(this.#told.values().next().value as string)
-    this.#told.add(what)
+    const told = this.#told.get(party) ?? new Set<PeerId>()
+    if (told.has(peerId)) return
+    if (told.size >= MAX_TOLD) told.delete(told.values().next().value as PeerId)
+    this.#told.set(party, told.add(peerId))
     this.#context.meters.misfits.add()
     const { labelOf, logger } = this.#context
     logger.warn(

@@ -119,6 +119,10 @@ export class BondNode implements PairHost, PeerFollower {
     for (const { party } of [...this.#parties.values()]) {
       const isNamed = entry?.groups.has(party.groupId) === true || party.configured.has(peerId)
       if (entry !== undefined) this.#misfits.look(party, entry, (group) => this.#parties.has(group as GroupId))
+      else {
+        this.#misfits.forget(party, peerId)
+        party.forget(peerId)
+      }
       if (isNamed) this.pairWith(peerId).consider(party, true)
       else if (before?.groups.has(party.groupId) === true || before === undefined) this.#pairs.get(peerId)?.consider(party, false)
     }

@@ -65,6 +65,11 @@ export class Party {
     return true
   }
 
+  /** The peer has left the network. */
+  forget(peer: PeerId): void {
+    this.#told.delete(peer)
+  }
+
   /** Undefined, or what the group threw. */
   up(bond: Bond, hello: Uint8Array): unknown {
     const at = this.bonds.value.findIndex(({ peerId }) => peerId > bond.peerId)

@@ -1,0 +1,54 @@
+import type { BigIntStats } from 'node:fs'
+import { stat } from 'node:fs/promises'
+
+/** Timestamps are coarse: a directory may change again within this time without getting another one. */
+const TIMESTAMP_MS = 50
+/** The files are checked at least this often, for file systems with even coarser timestamps. */
+const RECHECK_MS = 1_000
+
+/** Detects that a directory, or files in it, were deleted, moved or replaced. Writes to an open file succeed in all of these cases. */
+export class FileGuard {
+  readonly #directory: string
+  readonly #checkAlso: () => Promise<void>
+  /** Device and inode of each path when it was first seen. */
+  #identities = new Map<string, string>()
+  /** Change time of the directory at the last check of its files, and the time of that check. */
+  #checked: { readonly ctimeNs: bigint; readonly at: number } | undefined
+
+  /** `checkAlso` runs whenever the files are checked. */
+  constructor(directory: string, checkAlso: () => Promise<void>) {
+    this.#directory = directory
+    this.#checkAlso = checkAlso
+  }
+
+  /** Rejects unless the directory and `paths` are what they were at earlier calls. Costs one `stat` while the directory does not change, or without `paths`. */
+  async verify(paths: readonly string[]): Promise<void> {
+    const at = Date.now()
+    const directory = await this.#stat(this.#directory)
+    this.#identities.set(this.#directory, identityOf(directory))
+    if (paths.length === 0) return
+    const checked = this.#checked
+    if (checked?.ctimeNs === directory.ctimeNs && Math.abs(at - checked.at) < RECHECK_MS) return
+    const files = await Promise.all(paths.map(async (path) => [path, identityOf(await this.#stat(path))] as const))
+    await this.#checkAlso()
+    this.#identities = new Map([[this.#directory, identityOf(directory)], ...files])
+    this.#checked = Math.abs(at - Number(directory.ctimeMs)) > TIMESTAMP_MS ? { ctimeNs: directory.ctimeNs, at } : undefined
+  }
+
+  async #stat(path: string): Promise<BigIntStats> {
+    const found = await stat(path, { bigint: true }).catch((cause: NodeJS.ErrnoException) => {
+      throw cause.code === 'ENOENT' || cause.code === 'ENOTDIR' ? changed(path, 'deleted or moved', cause) : cause
+    })
+    const known = this.#identities.get(path)
+    if (known !== undefined && known !== identityOf(found)) throw changed(path, 'replaced')
+    return found
+  }
+}
+
+function identityOf({ dev, ino }: BigIntStats): string {
+  return `${dev} ${ino}`
+}
+
+function changed(path: string, how: string, cause?: unknown): Error {
+  return new Error(`${path} was ${how} while it was in use (stop a node before you change its files)`, { cause })
+}

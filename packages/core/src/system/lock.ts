@@ -1,0 +1,85 @@
+import { constants } from 'node:fs'
+import { access, readFile, rm, writeFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { dirname } from 'node:path'
+import { MosaikError } from '../check/error.ts'
+import type { DiskLock } from '../disk/disk.ts'
+import { FileGuard } from './file-guard.ts'
+import { takeKernelLock } from './kernel-lock.ts'
+
+const SQLITE_BUSY = 5
+/** Interval at which the record lock is taken again. */
+const RENEW_MS = 1_000
+
+/**
+ * Takes two locks, both of which the kernel releases when the process ends. The record lock on `path` excludes processes in other containers, on
+ * other hosts and of earlier releases, but POSIX drops it when this process closes any descriptor of that file, as a backup does. The lock of
+ * `takeKernelLock` covers the time until it is taken again. `path.holder` names the process for error messages.
+ */
+export async function lock(path: string): Promise<DiskLock> {
+  const holderPath = `${path}.holder`
+  const readHolder = (): Promise<string | undefined> => readFile(holderPath, 'utf8').catch(() => undefined)
+  await using failing = new AsyncDisposableStack()
+  if (failing.use(await takeKernelLock(path)) === undefined || failing.use(await takeRecordLock(path)) === undefined) {
+    throw new MosaikError('ERR_STORAGE', `${path} is locked by ${(await readHolder()) ?? 'another process'}`)
+  }
+  const holder = `process ${process.pid} on ${hostname()}`
+  const isNamed = await writeFile(holderPath, holder).then(
+    () => true,
+    () => false, // the lock holds without the name
+  )
+  const guard = new FileGuard(dirname(path), async () => {
+    const found = isNamed ? await readHolder() : undefined
+    if (found !== undefined && found !== holder) throw new Error(`${path} was taken over by ${found}; run one process for each directory`)
+  })
+  await guard.verify([path])
+  const locks = failing.move()
+  return {
+    verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
+    unlock: async () => {
+      // The name in a replaced directory is another process's. The lock ends whether or not the name can be removed.
+      await guard
+        .verify([path])
+        .then(() => rm(holderPath, { force: true }))
+        .catch(() => {})
+      await locks.disposeAsync()
+    },
+  }
+}
+
+/**
+ * Returns undefined when the lock is held. SQLite is the only part of Node that locks files; nothing is stored in the file. An unfinished query
+ * holds a shared lock, which excludes every exclusive transaction of others. An exclusive transaction of this connection proves that nobody else has
+ * a shared lock, and its end sets the shared lock in the kernel again without releasing it first.
+ */
+async function takeRecordLock(path: string): Promise<Disposable | undefined> {
+  const { DatabaseSync } = await import('node:sqlite')
+  let database: InstanceType<typeof DatabaseSync> | undefined
+  try {
+    const opened = (database = new DatabaseSync(path, { timeout: 0 }))
+    opened.exec('PRAGMA journal_mode = MEMORY')
+    const query = opened.prepare('SELECT count(*) FROM sqlite_schema').iterate()
+    query.next()
+    const take = (): void => opened.exec('BEGIN EXCLUSIVE; ROLLBACK')
+    take()
+    const renewal = setInterval(() => {
+      try {
+        take()
+      } catch {
+        // Another process is trying to take the lock, or the file is gone. `verify` reports a lock that is lost.
+      }
+    }, RENEW_MS).unref()
+    return {
+      [Symbol.dispose]: () => {
+        clearInterval(renewal)
+        query.return?.() // this reference also keeps the collector from ending the query
+        opened.close()
+      },
+    }
+  } catch (cause) {
+    database?.close()
+    if ((cause as { errcode?: number }).errcode === SQLITE_BUSY) return undefined
+    await access(dirname(path), constants.W_OK) // reports what SQLite does not: a read-only file system, a missing permission
+    throw cause
+  }
+}
