@@ -92,14 +92,7 @@ export class GroupMember {
       onBusy,
       onFailed: (error) => meters.failed('query', error),
     })
-    this.#resubmission = new Resubmission({
-      clock,
-      logger: init.logger,
-      tryTimeout: settings.forwardTimeout,
-      propose: (proposals) => this.#life?.runner.propose(proposals),
-      knowsCallers: () => this.#life !== undefined && noVoterLacks(this.#life.core.state as State, MERGES),
-      isCurrent: () => this.#life !== undefined && standpointOf(this.#life.core.state).isCurrent,
-    })
+    this.#resubmission = this.#makeResubmission()
     this.#applier = new Applier({ host, fates: fatesOf(this.calls, this.#resubmission), groupId, networkId })
     this.#exchange = new SnapshotExchange({
       clock,
@@ -132,6 +125,18 @@ export class GroupMember {
     this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
     this.#looking = init.ticker.every(LOOK_MS, () => this.#lookAround())
     this.#start().catch((error: unknown) => this.fail(error as Error))
+  }
+
+  #makeResubmission(): Resubmission {
+    const { clock, logger, settings } = this.init
+    return new Resubmission({
+      clock,
+      logger,
+      tryTimeout: settings.forwardTimeout,
+      propose: (proposals) => this.#life?.runner.propose(proposals),
+      knowsCallers: () => this.#life !== undefined && noVoterLacks(this.#life.core.state as State, MERGES),
+      isCurrent: () => this.#life !== undefined && standpointOf(this.#life.core.state).isCurrent,
+    })
   }
 
   #makePassage(): Passage {
