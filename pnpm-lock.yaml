@@ -270,6 +270,12 @@ importers:
       '@dagrejs/dagre':
         specifier: 'catalog:'
         version: 3.1.5
+      csv-parse:
+        specifier: 'catalog:'
+        version: 7.0.3
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
       preact:
         specifier: 'catalog:'
         version: 11.3.0
@@ -363,9 +369,13 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+    devDependencies:
       csv-parse:
         specifier: 'catalog:'
         version: 7.0.3
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/collections:
     dependencies:

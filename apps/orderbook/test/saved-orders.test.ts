@@ -161,7 +161,7 @@ describe('JSON', () => {
     ['an item that is cut off', array.slice(0, -5), /^:1: a bracket is not closed; the file may have been cut off; in \{/],
     ['a comma too many', JSON_LINES.replace('12}', '12,}'), /^:1: not valid JSON: Expected .* after .*"quantity":12,; in \{/],
     ['a value that JSON lacks', JSON_LINES.replace('731', 'NaN'), /^:1: not valid JSON: Unexpected token 'N', .*; in \{/],
-    ['values without names', '[["ann",1,"cancel",1]]', /^:1: .*; in "ann",1,"cancel",1\]\]/],
+    ['values without names', '[["ann",1,"cancel",1]]', /^:1: not a JSON object; in \["ann",1,"cancel",1\]$/],
   ])('is refused with the cause: %s', async (_how, content, cause) => {
     expect(await refusal(content, 'orders.json')).toMatch(cause)
   })

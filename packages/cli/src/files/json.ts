@@ -1,90 +1,120 @@
-import { linesOf } from './lines.ts'
-import { invalid } from './record.ts'
+import { invalid, undecodable } from './record.ts'
 import type { FileRecord } from './record.ts'
+import type { TextStream } from './text.ts'
 
 /** Characters before a mistake that a message quotes. */
 const SHOWN = 30
-/** What may stand between the items of an array. */
-const BETWEEN = /^[\s,[\]]*/
+const LINE_END = /\r\n?|\n/
 
-/** Lines with a value each. One that is not JSON makes no other invalid. */
-export async function* jsonLines(pieces: AsyncIterable<string>, max: number): AsyncGenerator<FileRecord, void, undefined> {
-  for await (const lines of linesOf(pieces, max))
-    for (const { number, text } of lines) yield { line: number, text, value: valueOf(text, max) }
+/** Yields one value per line. An invalid line does not affect the others. */
+export async function* jsonLines(stream: TextStream, max: number): AsyncGenerator<FileRecord, void, undefined> {
+  let line = 1
+  let text = ''
+  let isAfterReturn = false
+  for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {
+    const parts = (isAfterReturn && piece.startsWith('\n') ? piece.slice(1) : piece).split(LINE_END)
+    isAfterReturn = piece.endsWith('\r')
+    for (const [i, part] of parts.entries()) {
+      if (i > 0) {
+        if (text.length <= max && text.trim() !== '') yield { line, text, value: valueOf(text, max) }
+        line++
+        text = ''
+      }
+      if (text.length > max) continue // the rest of a line that has been reported
+      text += part
+      if (text.length > max) yield { line, text: text.slice(0, max + 1), value: valueOf(text, max) }
+    }
+  }
+  if (text.length <= max && text.trim() !== '') yield { line, text, value: valueOf(text, max) }
 }
 
-/** Objects as the items of an array, or one after the other, however many lines each has. */
-export async function* jsonItems(pieces: AsyncIterable<string>, max: number): AsyncGenerator<FileRecord, void, undefined> {
-  const scanner = new Scanner(max)
-  for await (const piece of pieces) yield* scanner.take(piece)
+/** Yields top-level values of any number of lines, and the items of top-level arrays unless `keepArrays`. */
+export async function* jsonValues(stream: TextStream, max: number, keepArrays: boolean): AsyncGenerator<FileRecord, void, undefined> {
+  const scanner = new Scanner(max, keepArrays)
+  for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) yield* scanner.take(piece)
   yield* scanner.end()
 }
 
-/** Finds where objects end, without reading them. */
+/** Finds where values begin and end, without parsing them. */
 class Scanner {
   readonly #max: number
-  /** What came after the last object, at most `max` characters and one more, and the line in which that begins. */
-  #text = ''
-  #begin = 1
+  readonly #keepArrays: boolean
   #line = 1
+  #isInArray = false
+  /** The current value: its first character (empty between values), its first line, and its text until that exceeds `max`. */
+  #first = ''
+  #firstLine = 1
+  #text = ''
+  /** Open brackets of the kind that the value begins with. The other kind is not counted, so its mistakes end with the value. */
   #depth = 0
   #isQuoted = false
-  /** The character before, or a space for one that was escaped. */
+  /** The previous character, or a space if that was escaped. */
   #last = ' '
-  #isOpen = false
 
-  constructor(max: number) {
+  constructor(max: number, keepArrays: boolean) {
     this.#max = max
+    this.#keepArrays = keepArrays
   }
 
-  #keep(text: string): void {
-    this.#text = (this.#text + text).slice(0, this.#max + 1)
-  }
-
-  /** The objects that this piece completes. */
+  /** Yields the values that this piece completes. */
   *take(piece: string): Generator<FileRecord, void, undefined> {
     let from = 0
     for (let i = 0; i < piece.length; i++) {
       const character = piece.charAt(i)
+      if (this.#first !== '' && this.#depth === 0 && !this.#isQuoted && ',]\r\n'.includes(character))
+        yield this.#value(piece.slice(from, i))
       if (character === '\r' || (character === '\n' && this.#last !== '\r')) this.#line++
-      const isEnd = this.#step(character)
-      this.#last = this.#last === '\\' ? ' ' : character
-      if (!isEnd) continue
-      this.#keep(piece.slice(from, i + 1))
-      from = i + 1
-      yield this.#item()
+      if (this.#first === '' && this.#begin(character)) from = i
+      const isEnd = this.#first !== '' && this.#step(character)
+      this.#last = this.#last === '\\' && character !== '\r' ? ' ' : character
+      if (isEnd) yield this.#value(piece.slice(from, i + 1))
     }
-    this.#keep(piece.slice(from))
+    if (this.#first !== '') this.#keep(piece.slice(from))
   }
 
   *end(): Generator<FileRecord, void, undefined> {
-    const { line, text, value } = this.#item()
-    if (this.#depth > 0 || this.#isOpen)
-      yield { line, text, value: invalid('a bracket is not closed; the file may have been cut off'), isFatal: true }
-    else if (text !== '') yield { line, text, value }
+    if (this.#depth > 0 || this.#isInArray) {
+      const value = invalid('a bracket is not closed; the file may have been cut off')
+      yield { line: this.#first === '' ? this.#line : this.#firstLine, text: this.#text, value, isFatal: true }
+    } else if (this.#first !== '') yield this.#value('')
   }
 
-  /** True for the end of an object that is in no other. */
+  /** Returns whether this character begins a value. */
+  #begin(character: string): boolean {
+    if (character === ',' || character.trim() === '') return false
+    if (!this.#keepArrays && (character === ']' || (character === '[' && !this.#isInArray))) {
+      this.#isInArray = character === '['
+      return false
+    }
+    this.#first = character
+    this.#firstLine = this.#line
+    return true
+  }
+
+  /** Returns whether this character closes the value's outermost bracket. */
   #step(character: string): boolean {
-    if (character === '"' && this.#last !== '\\') this.#isQuoted = this.#depth > 0 && !this.#isQuoted
-    if (this.#isQuoted) return false
-    if (character === '{') this.#depth++
-    else if (this.#depth === 0 && (character === '[' || character === ']')) this.#isOpen = character === '['
-    return character === '}' && this.#depth > 0 && --this.#depth === 0
+    if (character === '"' && this.#last !== '\\') this.#isQuoted = !this.#isQuoted
+    if (this.#isQuoted || (this.#first !== '{' && this.#first !== '[')) return false
+    if (character === this.#first) this.#depth++
+    return character === (this.#first === '{' ? '}' : ']') && --this.#depth === 0
   }
 
-  #item(): FileRecord {
-    const [between = ''] = BETWEEN.exec(this.#text) ?? []
-    const line = this.#begin + between.split(/\r\n?|\n/).length - 1
-    const text = this.#text.slice(between.length)
+  #keep(text: string): void {
+    if (this.#text.length <= this.#max) this.#text += text.slice(0, this.#max + 1 - this.#text.length)
+  }
+
+  #value(rest: string): FileRecord {
+    this.#keep(rest)
+    const text = this.#text
     this.#text = ''
-    this.#begin = this.#line
-    return { line, text, value: valueOf(text, this.#max) }
+    this.#first = ''
+    return { line: this.#firstLine, text, value: valueOf(text, this.#max) }
   }
 }
 
 function valueOf(text: string, max: number): unknown {
   if (text.length > max) return invalid(`a value has at most ${max} characters`)
+  if (!text.isWellFormed()) return undecodable()
   try {
     return JSON.parse(text) as unknown
   } catch (error) {
@@ -92,7 +122,7 @@ function valueOf(text: string, max: number): unknown {
   }
 }
 
-/** Shows the place. A position would count from the beginning of the value, not of the file. */
+/** Quotes the text before the mistake, because V8's position counts from the start of the value and not of the file. */
 function reasonOf({ message }: Error, text: string): string {
   return message
     .replace(/ is not valid JSON$/, '')

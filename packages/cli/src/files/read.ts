@@ -1,48 +1,73 @@
-import { jsonItems, jsonLines } from './json.ts'
-import { linesOf } from './lines.ts'
+import { jsonLines, jsonValues } from './json.ts'
 import { invalid, MAX_LINE } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import { tableRecords } from './table.ts'
-import { textOf } from './text.ts'
+import { TextStream } from './text.ts'
 
-/** Characters that are read before the format is known, where the first of them are blank. */
+/** Most characters that are read to decide the format. */
 const MAX_START = 65_536
 /** Workbooks, archives and compressed files have control characters among their first four. */
 const BINARY = /^[^]{0,3}(?!\t)\p{Cc}/u
-/** An array or what was cut out of one, or an object of several lines. */
-const ITEMS = /^(?:\[\s*(?:[[{\]]|$)|\{\s*$|\{.*\},\s*$)/
-const OBJECT = /^\{\s*"/
+const ARRAY = /^\[\s*(?:[[{\]"]|$|(?:-?\d[\d.eE+-]*|true|false|null)\s*(?:,|\]\s*$|$))/
+const OBJECT = /^\{\s*(?:["}]|$)/
+/** A first line that the next line continues. */
+const CONTINUED = /[,{[]\s*$/
+const JSON_LINES_NAME = /\.(?:jsonl|ndjson)$/i
+const JSON_NAME = /\.json$/i
 
 /**
- * What a file has, in its order, however large it is: JSON if its name or its first line says so, otherwise a table. A pipe is read as it is
- * written; `-` is the standard input. Throws what the file system throws, and `AbortError`.
+ * Yields the records of a file of any size, in order. The file is JSON if its name or its first line says so, and otherwise a table. A pipe is
+ * read as it is written; `-` is the standard input. Throws file system errors, `ERR_TOO_LARGE` above `maxBytes`, and `AbortError`.
  */
 export async function* readRecords(file: string, rules: RecordRules = {}): AsyncGenerator<FileRecord, void, undefined> {
-  const { maxLine = MAX_LINE, signal } = rules
-  await using pieces = textOf(file, signal)
-  const { start, all } = await startOf(pieces)
-  if (BINARY.test(start)) {
+  const { maxLine = MAX_LINE, keepArrays = false, onFormat } = rules
+  await using stream = new TextStream(file, rules)
+  const [first = ''] = await peekLines(stream, 1)
+  if (BINARY.test(first)) {
     yield { line: 1, text: '', value: invalid('this is not text; save a workbook as CSV, and unpack a compressed file'), isFatal: true }
-  } else if (ITEMS.test(start)) yield* jsonItems(all, maxLine)
-  else if (OBJECT.test(start) || /\.(?:jsonl|ndjson|json)$/i.test(file)) yield* jsonLines(all, maxLine)
-  else yield* tableRecords(linesOf(all, maxLine), { ...rules, maxLine })
-}
-
-/** The first line that is not blank, or much of it, and the whole text. */
-async function startOf(
-  pieces: AsyncGenerator<string, void, undefined>,
-): Promise<{ readonly start: string; readonly all: AsyncIterable<string> }> {
-  let read = ''
-  while (read.length < MAX_START && !/\S.*[\r\n]/.test(read)) {
-    const { value, done } = await pieces.next()
-    if (done === true) break
-    read += value
+  } else if (!ARRAY.test(first) && !OBJECT.test(first) && !JSON_NAME.test(file) && !JSON_LINES_NAME.test(file)) {
+    onFormat?.('table')
+    yield* tableRecords(stream, rules)
+  } else if (await hasValuePerLine(file, first, stream)) {
+    onFormat?.('json')
+    yield* jsonLines(stream, maxLine)
+  } else {
+    onFormat?.(first.startsWith('[') && !keepArrays ? 'json-array' : 'json')
+    yield* jsonValues(stream, maxLine, keepArrays)
   }
-  const text = read.replace(/^\uFEFF/, '')
-  return { start: text.trimStart().split(/[\r\n]/, 1)[0] ?? '', all: joined(text, pieces) }
 }
 
-async function* joined(first: string, rest: AsyncIterable<string>): AsyncGenerator<string, void, undefined> {
-  yield first
-  yield* rest
+async function hasValuePerLine(file: string, first: string, stream: TextStream): Promise<boolean> {
+  const isNamedSo = JSON_LINES_NAME.test(file)
+  const isCut = first.length >= MAX_START
+  if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
+  // Programs write one array of objects under any name, and paginated output has several.
+  const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
+  if (hasObjects && !isNamedSo) return false
+  if (isCut) return isNamedSo && !hasObjects
+  return isJson(first) && ((isNamedSo && !hasObjects) || (await peekLines(stream, 2)).length > 1)
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Returns up to `count` lines that are not blank, without consuming them. Removes a byte order mark. */
+async function peekLines(stream: TextStream, count: number): Promise<readonly string[]> {
+  let read = ''
+  let lines: string[] = []
+  // The last element is a line that has not ended yet.
+  while (lines.length <= count && read.length < 2 * MAX_START) {
+    const piece = await stream.read()
+    if (piece === undefined) break
+    read += piece
+    lines = read.trimStart().split(/[\r\n]\s*/, count + 1)
+  }
+  stream.unread([read.replace(/^\uFEFF/, '')])
+  return lines.filter((line) => line !== '').slice(0, count)
 }

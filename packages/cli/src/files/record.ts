@@ -1,26 +1,34 @@
 import { MosaikError } from '@mosaik/node'
 
-/** One thing that a file has, with the line in which it begins. */
+/** One row of a table, or one JSON value. */
 export interface FileRecord {
-  /** From 1. */
+  /** Line in which the record begins, from 1. */
   readonly line: number
-  /** As it stands in the file. */
+  /** The record as it is written in the file. */
   readonly text: string
-  /** Of a table the cells by the names of their columns, as text; of JSON the value. Or what is wrong with it. */
+  /** A row's cells as text, by column name; or the JSON value; or an `Error` that says why the record is invalid. */
   readonly value: unknown
-  /** Nothing after it can be read. */
+  /** True for an error after which the file cannot be read further. */
   readonly isFatal?: boolean
 }
 
 export interface RecordRules {
-  /** Columns that the header of a table must name, in any letter case. Without any, it is the first row with several cells, or the first of all. */
+  /** Columns that a table's header must name, in any letter case. Default: none; the header is then the first row that is not a title. */
   readonly required?: readonly string[]
-  /** Which place is which column. Default: every name as it is written. May throw. */
+  /** Maps the header's cells to column names and their positions. Default: every name as it is written. May throw. */
   readonly columns?: (names: readonly string[]) => ReadonlyMap<string, number>
-  /** What is wrong with a row, before its cells are counted. */
+  /** Returns the error of an invalid row. Called before the row's cells are counted. */
   readonly check?: (cells: Readonly<Record<string, string>>, separator: string) => Error | undefined
-  /** Characters of a line, or of an item of JSON. Default 4 096. */
+  /** Most characters of a row or a JSON value. Default 4 096. */
   readonly maxLine?: number
+  /** Most bytes of the file. Default: no limit. A larger file throws `ERR_TOO_LARGE`: a regular file at once, a pipe at the limit. */
+  readonly maxBytes?: number
+  /** Whether a top-level JSON array is one record, instead of one record per item. Default false. */
+  readonly keepArrays?: boolean
+  /** Called before the first record. `json-array`: the records are the items of an array. `json`: they are top-level values. */
+  readonly onFormat?: (format: 'table' | 'json' | 'json-array') => void
+  /** Called when the encoding is known, so never for ASCII. `windows-1252` is a guess: it stands for all 8-bit text that is not UTF-8. */
+  readonly onEncoding?: (encoding: 'utf-8' | 'utf-16' | 'windows-1252') => void
   readonly signal?: AbortSignal
 }
 
@@ -28,4 +36,9 @@ export const MAX_LINE = 4_096
 
 export function invalid(message: string): MosaikError {
   return new MosaikError('ERR_INVALID_RECORD', message)
+}
+
+/** The error for text with a lone surrogate, which is how the decoder marks bytes that it cannot decode. */
+export function undecodable(): MosaikError {
+  return invalid('the line has bytes that do not fit the encoding of the file; save the file as UTF-8')
 }

@@ -1,57 +1,52 @@
-import { isUtf8 } from 'node:buffer'
 import { constants, createReadStream, fstat, open } from 'node:fs'
 import { Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
+import type { Readable } from 'node:stream'
 import { promisify } from 'node:util'
+import { MosaikError } from '@mosaik/node'
+import { decoded } from './decode.ts'
+import type { RecordRules } from './record.ts'
 
-const WINDOWS = new TextDecoder('windows-1252')
+/** The text of a file as a stream of pieces. A reader can look ahead, and put back what it has read. */
+export class TextStream {
+  readonly #pieces: AsyncGenerator<string, void, undefined>
+  /** Pieces that were put back, the next one last. */
+  readonly #unread: string[] = []
 
-/** A file in pieces, or with `-` the standard input, as text in whatever encoding. Throws what the file system throws, and `AbortError`. */
-export async function* textOf(file: string, signal?: AbortSignal): AsyncGenerator<string, void, undefined> {
-  if (file === '-') {
-    if (signal !== undefined) addAbortSignal(signal, process.stdin)
-    return yield* decoded(process.stdin as AsyncIterable<Buffer>)
+  /** `-` is the standard input. */
+  constructor(file: string, rules: RecordRules) {
+    this.#pieces = decoded(bytesOf(file, rules), rules.onEncoding)
   }
-  // Whoever opens or reads a pipe as a file waits on a thread, which nothing can call back, not even the end of the process.
-  const fd = await promisify(open)(file, constants.O_RDONLY | constants.O_NONBLOCK)
-  const isPipe = (await promisify(fstat)(fd)).isFIFO()
-  const stream = isPipe ? new Socket({ fd, readable: true, writable: false }) : createReadStream('', { fd })
+
+  /** Returns the next piece, or undefined at the end. Throws file system errors, `ERR_TOO_LARGE` and `AbortError`. */
+  async read(): Promise<string | undefined> {
+    return this.#unread.pop() ?? (await this.#pieces.next()).value ?? undefined
+  }
+
+  /** Puts back pieces, which are given in the order of the file. */
+  unread(pieces: readonly string[]): void {
+    for (const piece of pieces.toReversed()) if (piece !== '') this.#unread.push(piece)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#pieces.return()
+  }
+}
+
+async function* bytesOf(file: string, { signal, maxBytes = Infinity }: RecordRules): AsyncGenerator<Buffer, void, undefined> {
+  const { stream, size } = file === '-' ? { stream: process.stdin, size: 0 } : await opened(file)
   if (signal !== undefined) addAbortSignal(signal, stream)
-  yield* decoded(stream as AsyncIterable<Buffer>)
-}
-
-/**
- * UTF-16 is recognized by its byte order mark or its first character, UTF-8 by its form. Anything else is read as Windows-1252: that is what
- * spreadsheets on Windows save, and every byte has a meaning in it.
- */
-async function* decoded(pieces: AsyncIterable<Buffer>): AsyncGenerator<string, void, undefined> {
-  let utf16: TextDecoder | undefined
-  let isBegun = false
-  let rest: Buffer = Buffer.alloc(0)
-  for await (const piece of pieces) {
-    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
-    if (!isBegun && bytes.length > 1) {
-      utf16 = utf16Of(bytes)
-      isBegun = true
-    }
-    const end = utf16 === undefined ? wholeCharacters(bytes) : bytes.length
-    rest = isBegun ? bytes.subarray(end) : bytes
-    if (isBegun) yield utf16?.decode(bytes, { stream: true }) ?? eightBit(bytes.subarray(0, end))
+  let count = 0
+  for await (const piece of stream as AsyncIterable<Buffer>) {
+    count += piece.length
+    if (Math.max(size, count) > maxBytes) throw new MosaikError('ERR_TOO_LARGE', `the file has more than ${maxBytes} bytes; split it`)
+    yield piece
   }
-  if (rest.length > 0) yield eightBit(rest)
 }
 
-function utf16Of([first, second]: Buffer): TextDecoder | undefined {
-  if ((first === 0xff && second === 0xfe) || second === 0) return new TextDecoder('utf-16le')
-  return (first === 0xfe && second === 0xff) || first === 0 ? new TextDecoder('utf-16be') : undefined
-}
-
-/** Bytes before a last character of UTF-8 that may go on in the next piece. */
-function wholeCharacters(bytes: Buffer): number {
-  const begins = bytes.findLastIndex((byte) => byte < 0x80 || byte >= 0xc0)
-  return begins >= bytes.length - 3 && (bytes[begins] ?? 0) >= 0xc0 ? begins : bytes.length
-}
-
-function eightBit(bytes: Buffer): string {
-  return isUtf8(bytes) ? bytes.toString('utf8') : WINDOWS.decode(bytes)
+async function opened(file: string): Promise<{ readonly stream: Readable; readonly size: number }> {
+  // A blocking open or read of a pipe holds a thread that even process exit cannot interrupt.
+  const fd = await promisify(open)(file, constants.O_RDONLY | constants.O_NONBLOCK)
+  const stats = await promisify(fstat)(fd)
+  return { stream: stats.isFIFO() ? new Socket({ fd, readable: true, writable: false }) : createReadStream('', { fd }), size: stats.size }
 }

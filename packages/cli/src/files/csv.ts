@@ -1,0 +1,165 @@
+import { invalid } from './record.ts'
+
+/** A row of a table. It spans several lines where a quoted cell contains line breaks. */
+export interface Row {
+  /** First line, from 1. */
+  readonly line: number
+  readonly text: string
+  /** Cells without their quotes, and without white space outside of quotes. */
+  readonly cells: readonly string[] | Error
+  /** False when the file ends within the row's last line. */
+  readonly isEnded: boolean
+}
+
+export interface Dialect {
+  readonly separator: string
+  /** Most characters of a row. */
+  readonly maxLine: number
+  /** Number of cells in the header. Undefined while the header is not known. */
+  readonly width?: number
+}
+
+/** Position in a cell. `quote`: after a quote that closes the cell unless another follows. `skip`: in a line that was reported as invalid. */
+type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
+
+const [LF, CR, QUOTE] = [10, 13, 34]
+const LINE_END = /\r\n?|\n/
+const UNCLOSED = 'a quote is not closed'
+const MISMATCHED = 'the quotes do not match; a cell in quotes has "" for each quote within it'
+
+/**
+ * Parses CSV (RFC 4180) as a stream, in linear time. Unlike csv-parse it returns a row as soon as its line ends, which a pipe needs, and it
+ * continues after an error: a quote that is never closed invalidates its own line, and the lines after it are parsed again.
+ */
+export class CsvParser {
+  readonly #dialect: Dialect
+  readonly #separator: number
+  /** Text that waits to be parsed, the next piece last. */
+  readonly #pending: string[] = []
+  #state: State = 'start'
+  #line = 1
+  /** The current row: its text in earlier pieces, the offsets of its separators, and its line breaks. */
+  #text = ''
+  #cuts: number[] = []
+  #breaks = 0
+  #isAfterReturn = false
+
+  constructor(dialect: Dialect) {
+    this.#dialect = dialect
+    this.#separator = dialect.separator.charCodeAt(0)
+  }
+
+  /** Yields the rows that this piece completes, except blank ones. `undefined` is the end of the file. */
+  *take(piece: string | undefined): Generator<Row, void, undefined> {
+    if (piece !== undefined) this.#pending.push(piece)
+    for (;;) {
+      const next = this.#pending.pop()
+      if (next === undefined && (piece !== undefined || this.#text === '')) return
+      const row = next === undefined ? this.#finish('') : this.#scan(next)
+      if (row !== undefined && (row.cells instanceof Error || row.cells.some((cell) => cell !== ''))) yield row
+    }
+  }
+
+  /** Reads up to the end of a row or an error, and leaves the rest of the piece pending. */
+  #scan(piece: string): Row | undefined {
+    const { maxLine, width = Infinity } = this.#dialect
+    for (let i = 0; i < piece.length; i++) {
+      const code = piece.charCodeAt(i)
+      const isSecondHalf = code === LF && this.#isAfterReturn
+      this.#isAfterReturn = code === CR
+      if (code === LF || code === CR) {
+        if (this.#state !== 'quoted') return this.#endLine(piece, i, isSecondHalf)
+        if (!isSecondHalf) this.#breaks++
+      }
+      if (this.#state === 'skip') continue
+      const offset = this.#text.length + i
+      const isMismatched = !this.#step(code, offset)
+      // The bound on cells limits how often a line can be parsed again.
+      if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
+      return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
+    }
+    if (this.#state !== 'skip') this.#text += piece
+    return undefined
+  }
+
+  /** Returns false for a character that must not follow a closing quote. */
+  #step(code: number, offset: number): boolean {
+    const state = this.#state
+    if (state === 'quoted') {
+      if (code === QUOTE) this.#state = 'quote'
+    } else if (code === this.#separator) {
+      this.#cuts.push(offset)
+      this.#state = 'start'
+    } else if (state === 'plain') return true
+    else if (code === QUOTE && state !== 'closed') this.#state = 'quoted'
+    else if (isSpace(code)) this.#state = state === 'start' ? 'start' : 'closed'
+    else if (state === 'start') this.#state = 'plain'
+    else return false
+    return true
+  }
+
+  #endLine(piece: string, at: number, isSecondHalf: boolean): Row | undefined {
+    this.#pending.push(piece.slice(at + 1))
+    if (isSecondHalf) return undefined
+    if (this.#state !== 'skip') this.#text += piece.slice(0, at)
+    return this.#finish(piece.charAt(at))
+  }
+
+  /** `ending` is the line end that has just been read, and empty at the end of the file. */
+  #finish(ending: string): Row {
+    if (this.#state === 'quoted' || (this.#breaks > 0 && this.#hasSwallowedRows())) return this.#unclosed(ending)
+    const [line, text] = [this.#line, this.#text]
+    const cells: string[] = []
+    let from = 0
+    for (const cut of [...this.#cuts, text.length]) {
+      const cell = text.slice(from, cut).trim()
+      cells.push(cell.charCodeAt(0) === QUOTE ? cell.slice(1, -1).replaceAll('""', '"') : cell)
+      from = cut + 1
+    }
+    this.#reset(this.#breaks + 1)
+    // A quote within an unquoted cell is text, as in 12" pipe, unless the row is also of the wrong width.
+    const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
+    return { line, text, cells: isStray ? invalid(UNCLOSED) : cells, isEnded: ending !== '' }
+  }
+
+  /** Whether the current row has the wrong width while one of its later lines looks like a row. */
+  #hasSwallowedRows(): boolean {
+    const { separator, width } = this.#dialect
+    if (width === undefined || this.#cuts.length + 1 === width) return false
+    return this.#text.split(LINE_END).some((line, i) => i > 0 && line.split(separator).length >= width)
+  }
+
+  #fail(piece: string, at: number, message: string): Row {
+    this.#pending.push(piece.slice(at + 1))
+    this.#text += piece.slice(0, at + 1)
+    if (this.#breaks > 0) return this.#unclosed('')
+    const row = { line: this.#line, text: this.#text, cells: invalid(message), isEnded: true }
+    this.#reset(0)
+    this.#state = 'skip'
+    return row
+  }
+
+  /** Reports the first line of the current row, and parses the others again. */
+  #unclosed(ending: string): Row {
+    const end = this.#text.search(LINE_END)
+    const row = { line: this.#line, text: end === -1 ? this.#text : this.#text.slice(0, end), cells: invalid(UNCLOSED), isEnded: true }
+    if (end !== -1) this.#pending.push(this.#text.slice(end) + ending)
+    this.#reset(0)
+    this.#state = 'skip'
+    this.#isAfterReturn = false
+    return row
+  }
+
+  #reset(lines: number): void {
+    this.#line += lines
+    this.#state = 'start'
+    this.#text = ''
+    this.#cuts = []
+    this.#breaks = 0
+  }
+}
+
+/** The characters that `trim` removes. */
+function isSpace(code: number): boolean {
+  return (code <= 32 || code >= 0xa0) && /\s/.test(String.fromCharCode(code))
+}

@@ -1,0 +1,140 @@
+import { CsvParser } from './csv.ts'
+import type { Row } from './csv.ts'
+import { invalid, MAX_LINE } from './record.ts'
+import type { FileRecord, RecordRules } from './record.ts'
+import type { TextStream } from './text.ts'
+
+const SEPARATORS = [',', ';', '\t', '|']
+const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
+/** A row that names this many required columns is an incomplete header, and one with this many filled cells is not a title. */
+const ENOUGH = 4
+const MAX_TITLES = 20
+/** Most characters, beside those of one row, that are read while looking for the header. */
+const MAX_LOOKAHEAD = 1024 * 1024
+
+export interface Header {
+  readonly separator: string
+  readonly line: number
+  readonly text: string
+  readonly cells: readonly string[]
+}
+
+/** A row as one separator splits it. A row that this separator cannot parse has no cells, and an error. */
+interface Reading extends Header {
+  readonly error?: Error
+}
+
+/** Returns the readings of the row with this index, one for each separator. Blank rows are not counted. */
+type Peek = (index: number) => Promise<readonly Reading[]>
+
+/** Finds the header and the separator without consuming the text. Returns a fatal record if there is none, and undefined for a blank file. */
+export async function findHeader(text: TextStream, rules: RecordRules): Promise<Header | FileRecord | undefined> {
+  const { required = [], maxLine = MAX_LINE } = rules
+  const pieces: string[] = []
+  let length = 0
+  const pieceAt = async (index: number): Promise<string | undefined> => {
+    const next = index < pieces.length || length > MAX_LOOKAHEAD + maxLine ? undefined : await text.read()
+    if (next !== undefined) pieces.push(next)
+    length += next?.length ?? 0
+    return pieces[index]
+  }
+  const peekWith = (separators: readonly string[], skipped: number): Peek => {
+    const readers = separators.map((separator) => readerOf(pieceAt, separator, maxLine))
+    return async (index) => {
+      const readings: (Reading | undefined)[] = []
+      for (const reader of readers) readings.push(await reader(skipped + index))
+      return readings.filter((reading) => reading !== undefined)
+    }
+  }
+  const [first] = await peekWith([','], 0)(0)
+  const declared = DECLARATION.exec(first?.text ?? '')?.[1]
+  const peek = declared === undefined ? peekWith(SEPARATORS, 0) : peekWith([...new Set([declared, ...SEPARATORS])], 1)
+  const found = await (required.length > 0 ? namingHeader(peek, required) : firstHeader(peek, declared))
+  text.unread(pieces)
+  if (first !== undefined || length <= MAX_LOOKAHEAD + maxLine) return found
+  return { line: 1, text: '', value: invalid(`the first ${MAX_LOOKAHEAD} characters are blank; remove them`), isFatal: true }
+}
+
+function readerOf(
+  pieceAt: (index: number) => Promise<string | undefined>,
+  separator: string,
+  maxLine: number,
+): (index: number) => Promise<Reading | undefined> {
+  async function* all(): AsyncGenerator<Row, void, undefined> {
+    const parser = new CsvParser({ separator, maxLine })
+    for (let i = 0, piece: string | undefined = ''; piece !== undefined; i++) yield* parser.take((piece = await pieceAt(i)))
+  }
+  const rows = all()
+  const readings: Reading[] = []
+  return async (index) => {
+    while (readings.length <= index) {
+      const { value } = await rows.next()
+      if (value === undefined) break
+      const { line, text, cells } = value
+      // A row of nothing but separators is blank for each of them.
+      if (/^[\s,;|"]*$/.test(text) && !(cells instanceof Error && text.length > maxLine)) continue
+      readings.push({ separator, line, text, ...(cells instanceof Error ? { cells: [], error: cells } : { cells }) })
+    }
+    return readings[index]
+  }
+}
+
+/** The first row that names all required columns. */
+async function namingHeader(peek: Peek, required: readonly string[]): Promise<Header | FileRecord | undefined> {
+  const missingIn = ({ cells }: Reading): string[] => {
+    const names = new Set(cells.map((cell) => cell.trim().toLowerCase()))
+    return required.filter((column) => !names.has(column.toLowerCase()))
+  }
+  for (let index = 0; index < MAX_TITLES; index++) {
+    const readings = await peek(index)
+    const [best] = readings.toSorted((a, b) => missingIn(a).length - missingIn(b).length)
+    if (best === undefined) break
+    const missing = missingIn(best)
+    if (missing.length === 0) return best
+    if (readings.every(({ error }) => error !== undefined) && index === 0) return fatal(best, best.error as Error)
+    if (required.length - missing.length >= ENOUGH) return fatal(best, headless(missing))
+    if (readings.some((reading) => filledIn(reading) >= ENOUGH)) return fatal(best, headless(required))
+  }
+  const [first] = await peek(0)
+  return first && fatal(first, headless(required))
+}
+
+/** The first row, or the one below the titles. The separator is the one that splits the header and the row below it alike. */
+async function firstHeader(peek: Peek, declared: string | undefined): Promise<Header | FileRecord | undefined> {
+  const index = await countTitles(peek)
+  const readings = await peek(index)
+  const splitting = readings.filter(({ cells, separator }) => (declared === undefined ? cells.length > 1 : separator === declared))
+  const below = splitting.length > 1 ? await peek(index + 1) : []
+  const alike = splitting.filter((one) => below.some((row) => row.separator === one.separator && row.cells.length === one.cells.length))
+  const [best = splitting[0] ?? readings[0]] = alike.toSorted((a, b) => b.cells.length - a.cells.length)
+  return best?.error === undefined ? best : fatal(best, best.error)
+}
+
+/** Titles have one filled cell each, and are set off from a wider table by a blank line or by empty cells. */
+async function countTitles(peek: Peek): Promise<number> {
+  let isSetOff = false
+  for (let index = 0; index < MAX_TITLES; index++) {
+    const readings = await peek(index)
+    const [first] = readings
+    if (first === undefined) return 0
+    if (readings.some((reading) => filledIn(reading) > 1)) return isSetOff ? index : 0
+    const [next] = await peek(index + 1)
+    isSetOff ||= readings.some(({ cells }) => cells.length > 1) || (next !== undefined && next.line > first.line + 1)
+    if (!isSetOff && index > 0) return 0 // a table of one column, whose pipe must not wait for more rows
+  }
+  return 0
+}
+
+function filledIn({ cells }: Reading): number {
+  return cells.filter((cell) => cell !== '').length
+}
+
+function fatal({ line, text }: Reading, error: Error): FileRecord {
+  return { line, text, value: error, isFatal: true }
+}
+
+function headless(missing: readonly string[]): Error {
+  return invalid(
+    `the first row must name the columns, with commas, semicolons or tabs between them; ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
+  )
+}

@@ -1,0 +1,152 @@
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { parse } from 'csv-parse/sync'
+import fc from 'fast-check'
+import { afterAll, describe, expect, it, vi } from 'vitest'
+import { CsvParser } from '../src/files/csv.ts'
+import type { Dialect, Row } from '../src/files/csv.ts'
+import { decoded } from '../src/files/decode.ts'
+import { readRecords } from '../src/files/index.ts'
+import type { RecordRules } from '../src/files/index.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'mosaik-files-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+/** Each record as its line and its value or error message. */
+async function read(content: string | Uint8Array, name = 'file', rules: RecordRules = {}): Promise<unknown[]> {
+  writeFileSync(join(directory, name), content)
+  const records = await Readable.from(readRecords(join(directory, name), rules)).toArray()
+  return records.map(({ line, value }) => [line, value instanceof Error ? value.message : value])
+}
+
+function rowsOf(text: string, size: number, dialect: Dialect): Row[] {
+  const parser = new CsvParser(dialect)
+  const rows: Row[] = []
+  for (let i = 0; i < text.length; i += size) rows.push(...parser.take(text.slice(i, i + size)))
+  return [...rows, ...parser.take(undefined)]
+}
+
+const textOf = (...units: string[]): fc.Arbitrary<string> => fc.string({ unit: fc.constantFrom(...units), maxLength: 8 })
+
+describe('the CSV parser', () => {
+  it('agrees with csv-parse on valid tables, wherever the pieces end', () => {
+    const quoted = textOf('a', ',', '"', '\n', '\r\n', ' ', 'é').map((text) => `"${text.replaceAll('"', '""')}"`)
+    const cell = fc.tuple(textOf(' '), fc.oneof(quoted, textOf('a', ' ', ';')), textOf(' ')).map((parts) => parts.join(''))
+    const row = fc.tuple(cell, cell, fc.constantFrom('\n', '\r\n', '\r')).map(([a, b, end]) => `k,${a},${b}${end}`)
+    fc.assert(
+      fc.property(fc.array(row), fc.integer({ min: 1, max: 20 }), (rows, size) => {
+        const found = rowsOf(rows.join(''), size, { separator: ',', maxLine: 4_096, width: 3 })
+        expect(found.map(({ cells }) => cells)).toEqual(parse(rows.join(''), { trim: true, record_delimiter: ['\r\n', '\n', '\r'] }))
+        expect(found.map(({ line }) => line)).toEqual(
+          rows.map(
+            (_, i) =>
+              rows
+                .slice(0, i)
+                .join('')
+                .split(/\r\n?|\n/).length,
+          ),
+        )
+      }),
+      { numRuns: 300 },
+    )
+  })
+
+  it('reads any text alike in pieces of any size, and begins each row at its line', () => {
+    const text = fc.string({ unit: fc.constantFrom('a', ',', '"', '\n', '\r', ' '), maxLength: 60, size: 'max' })
+    const dialect = { separator: ',', maxLine: 12, width: 2 }
+    fc.assert(
+      fc.property(text, fc.integer({ min: 1, max: 5 }), (given, size) => {
+        const rows = rowsOf(given, size, dialect)
+        expect(rows).toEqual(rowsOf(given, 100, dialect))
+        for (const { line, text: row } of rows) expect(given.split(/\r\n?|\n/)[line - 1]?.startsWith(row.split(/[\r\n]/)[0]!)).toBe(true)
+      }),
+      { numRuns: 500 },
+    )
+  })
+
+  it.each([
+    ['one open quote', `k,"open\n${'a,b\n'.repeat(1_000)}`],
+    ['a quote that each line closes and opens', 'a","b\n'.repeat(1_000)],
+    ['one long line', 'x'.repeat(10_000)],
+  ])('looks at each character a bounded number of times: %s', (_, text) => {
+    const looks = vi.spyOn(String.prototype, 'charCodeAt')
+    rowsOf(text, 64, { separator: ',', maxLine: 5_000, width: 2 })
+    const count = looks.mock.calls.length
+    looks.mockRestore()
+    expect(count).toBeLessThan(6 * text.length)
+  })
+
+  it('reports a row above the limit before the row ends', () => {
+    const parser = new CsvParser({ separator: ',', maxLine: 5 })
+    expect([...parser.take('abcdefgh')]).toMatchObject([{ line: 1, cells: { message: 'the row has more than 5 characters' } }])
+    expect([...parser.take('ijk\na,b\n')]).toMatchObject([{ line: 2, cells: ['a', 'b'] }])
+  })
+})
+
+describe('a table', () => {
+  it.each<[string, string, unknown[]]>([
+    ['blank lines and separators in a cell', 'a,b\r\n1,"x\r\n\r\ny, z, w"\r\n2,\r\n', [[2, { a: '1', b: 'x\r\n\r\ny, z, w' }], [5, { a: '2', b: '' }]]],
+    ['a line break in the header', 'a;"b\nc"\n1;2\n', [[3, { a: '1', 'b\nc': '2' }]]],
+    ['spaces outside and inside of quotes', 'a, b\n x , " y "\n', [[2, { a: 'x', b: ' y ' }]]],
+    ['a quote within a cell', 'a\tb\n12" pipe\t1\n', [[2, { a: '12" pipe', b: '1' }]]],
+    ['a comma in a name', 'a;b, net\nx;5\n', [[2, { a: 'x', 'b, net': '5' }]]],
+    ['a title', 'Stock\n\na;b\n1;2\n', [[4, { a: '1', b: '2' }]]],
+    ['a title as wide as the table', 'Stock,\n,\na,b\n1,2\n', [[4, { a: '1', b: '2' }]]],
+    ['one quoted column', '"a"\n"x;y"\n', [[2, { a: 'x;y' }]]],
+    ['a declared separator', 'sep=;\na,b\n1,2\n', [[3, { 'a,b': '1,2' }]]],
+    ['names in brackets', '[a],[b]\n1,2\n', [[2, { '[a]': '1', '[b]': '2' }]]],
+    ['a column __proto__', 'a,__proto__\n1,2\n', [[2, JSON.parse('{"a":"1","__proto__":"2"}')]]],
+  ])('may have %s', async (_, text, records) => {
+    expect(await read(text)).toEqual(records)
+  }) // prettier-ignore
+})
+
+describe('JSON', () => {
+  it.each<[name: string, text: string, records: unknown[]]>([
+    ['file', '[1, "a,]", null,\n [2], {"b": []}]', [[1, 1], [1, 'a,]'], [1, null], [2, [2]], [2, { b: [] }]]],
+    ['file', '[1,2]\n[3]\n', [[1, [1, 2]], [2, [3]]]],
+    ['a.jsonl', '[1,2]\n', [[1, [1, 2]]]],
+    ['a.jsonl', '[{"a":1}]\n[]\n', [[1, [{ a: 1 }]], [2, []]]],
+    ['a.json', '[1,2]\n', [[1, 1], [1, 2]]],
+    ['file', '{"a": 1,\r\n "b": "\\\\"}\r\n{}', [[1, { a: 1, b: '\\' }], [3, {}]]],
+    ['a.json', '[12 500]', [[1, expect.stringContaining('not valid JSON')]]],
+  ])('in %s: %j', async (name, text, records) => {
+    expect(await read(text, name)).toEqual(records)
+  }) // prettier-ignore
+
+  it('keeps an array whole on request', async () => {
+    expect(await read('[\n1,\n2]', 'file', { keepArrays: true })).toEqual([[1, [1, 2]]])
+  })
+})
+
+describe('the encoding', () => {
+  const text = 'aé;€\n😀;ü'
+  it.each<[string, Buffer, string]>([
+    ['UTF-8', Buffer.from(text), text],
+    ['UTF-16', Buffer.from(text, 'utf16le'), text],
+    ['big-endian UTF-16', Buffer.from(text, 'utf16le').swap16(), text],
+    ['Windows-1252', Buffer.from('a\xe9;\x80\n\xdf\x93;\xfc', 'latin1'), 'aé;€\nß“;ü'],
+  ])('%s does not depend on where the pieces end', async (_, bytes, wanted) => {
+    for (let size = 1; size <= bytes.length; size++) {
+      const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (__, i) => bytes.subarray(i * size, (i + 1) * size))
+      expect((await Readable.from(decoded(Readable.from(pieces), undefined)).toArray()).join('')).toBe(wanted)
+    }
+  })
+
+  it.each([
+    ['UTF-8', Buffer.concat([Buffer.from('a\né\n'), Buffer.from('é\n', 'latin1')])],
+    ['Windows-1252', Buffer.concat([Buffer.from('a\né\n', 'latin1'), Buffer.from('é\n')])],
+    ['UTF-16', Buffer.from('a\né\n\ud800\n', 'utf16le')],
+  ])('%s with foreign bytes invalidates their line alone', async (_, bytes) => {
+    expect(await read(bytes)).toEqual([[2, { a: 'é' }], [3, expect.stringContaining('save the file as UTF-8')]]) // prettier-ignore
+  })
+})
+
+it('refuses a file above maxBytes before its first record', async () => {
+  const file = join(directory, 'large.csv')
+  writeFileSync(file, 'a\n1\n')
+  truncateSync(file, 1_000_001)
+  await expect(readRecords(file, { maxBytes: 1_000_000 }).next()).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
+})
