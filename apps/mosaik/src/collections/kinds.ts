@@ -23,7 +23,7 @@ export interface Handling<Handle> {
   set(handle: Handle, words: readonly string[]): Written
   /** Returns how many there were. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
-  /** All of them in one write. */
+  /** Adds the entries in one write. A single entry may be as deep and as large as with `set`; a list of them takes two more levels. */
   add(handle: Handle, entries: readonly Entry[]): Written
 }
 
@@ -36,7 +36,10 @@ const map: Handling<MapWriter<unknown, unknown>> = {
   get: (handle, [word = '']) => found(handle.get(keyIn(handle, word))),
   set: (handle, [key = '', value = '']) => handle.insert(keyIn(handle, key), valueOf(value, handle.values())),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
-  add: (handle, entries) => handle.extend(entries.map(({ key, value }) => [key, value])),
+  add: (handle, entries) =>
+    entries.length === 1
+      ? handle.insert(entries[0]?.['key'], onlyOne(entries))
+      : handle.extend(entries.map(({ key, value }) => [key, value])),
 }
 
 const vec: Handling<VecWriter<unknown>> = {
@@ -62,7 +65,7 @@ const vec: Handling<VecWriter<unknown>> = {
     await handle.remove(index < 0 ? handle.length + index : index)
     return 1
   },
-  add: (handle, entries) => handle.extend(entries.map(({ value }) => value)),
+  add: (handle, entries) => (entries.length === 1 ? handle.pushBack(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
 }
 
 const set: Handling<SetWriter<unknown>> = {
@@ -77,7 +80,7 @@ const set: Handling<SetWriter<unknown>> = {
   },
   set: (handle, [word = '']) => handle.insert(keyIn(handle, word)),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
-  add: (handle, entries) => handle.extend(entries.map(({ value }) => value)),
+  add: (handle, entries) => (entries.length === 1 ? handle.insert(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
 }
 
 const cell: Handling<CellWriter<unknown>> = {
@@ -114,8 +117,11 @@ const queue: Handling<Queue> = {
   set: (handle, [priority = '', key = '', value = '']) =>
     handle.insert(valueOf(priority, partOf(handle, 0)) as number, keyIn(keysOf(handle), key), valueOf(value, partOf(handle, 2))),
   delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(keysOf(handle), word)))),
-  add: (handle, entries) =>
-    handle.extend(entries.map(({ priority, key, value }): PriorityEntry<number, unknown, unknown> => [priority as number, key, value])),
+  add: (handle, entries) => {
+    const all = entries.map(({ priority, key, value }): PriorityEntry<number, unknown, unknown> => [priority as number, key, value])
+    const [first] = all
+    return first !== undefined && all.length === 1 ? handle.insert(...first) : handle.extend(all)
+  },
 }
 
 /** What the verbs do with a collection, by its kind. */

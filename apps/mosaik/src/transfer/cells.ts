@@ -1,54 +1,32 @@
-import { MosaikError } from '@mosaik/node'
-import { parseJson } from '../values/json.ts'
+import { printable } from '@mosaik/cli'
 
-/** Digits as a program writes them: no zeros before them, which would be lost. */
-const NUMBER = /^-?(?:0|[1-9]\d{0,15})(?:\.\d+)?$/
-const WITH_COMMA = /^-?(?:0|[1-9]\d{0,15})(?:,\d+)?$/
-/** May be 1234 or 1.234. */
-const AMBIGUOUS = /^-?[1-9]\d{0,2},\d{3}$/
-const JSON_TEXT = /^\s*[[{"]/
+/** No leading zeros, which would be lost. An exponent needs its sign, because 1E5 is more often a code than a number. */
+export const NUMBER: RegExp = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]\d+)?$/i
+export const BOOLEAN: RegExp = /^(?:true|false)$/i
+export const JSON_START: RegExp = /^[[{"]/
 
-/** What all cells of a column are read as. */
-export type ColumnType = 'number' | 'number with a comma' | 'boolean' | 'text'
+const FORMULA = '[=+\\-@＝＋－＠]'
+const FORMULA_START = new RegExp(`^${FORMULA}`)
+/** Where the list separator is a semicolon, a spreadsheet begins a cell after each, even within the quotes of a later column. */
+const INNER_FORMULA = new RegExp(`;(?=[\\s"\\\\]*${FORMULA})`, 'g')
 
-export interface CellOf {
-  readonly line: number
-  readonly text: string
+/** Whether this text can be a cell as it is: an import reads it as the same text, and neither a spreadsheet nor a terminal executes it. */
+export function isPlainText(text: string): boolean {
+  if (text === '' || text === 'null' || text.trim() !== text || text.includes('\t') || printable(text) !== text) return false
+  if (JSON_START.test(text) || BOOLEAN.test(text) || NUMBER.test(text.replace(',', '.'))) return false
+  return !FORMULA_START.test(text) && text.search(INNER_FORMULA) === -1
 }
 
-/**
- * A column is numbers only if every cell in it is one, so that 007 and 1E5 stay what they are. Empty cells do not count. Throws
- * `ERR_BAD_LINE` for numbers that may mean two things.
- */
-export function typeOf(column: string, cells: readonly CellOf[]): ColumnType {
-  const filled = cells.filter(({ text }) => text.trim() !== '' && !JSON_TEXT.test(text))
-  const all = (form: RegExp): boolean => filled.length > 0 && filled.every(({ text }) => form.test(text.trim()))
-  if (all(NUMBER)) return 'number'
-  if (all(/^(?:true|false)$/i)) return 'boolean'
-  if (!all(WITH_COMMA)) return 'text'
-  const unclear = filled.find(({ text }) => AMBIGUOUS.test(text.trim()))
-  if (unclear === undefined || filled.some(({ text }) => /,(?:\d{1,2}|\d{4,})$/.test(text.trim()))) return 'number with a comma'
-  const { line, text } = unclear
-  throw new MosaikError(
-    'ERR_BAD_LINE',
-    `line ${line}: ${column} is ${text.trim()}, which may mean ${text.trim().replace(',', '')} or ${text.trim().replace(',', '.')}; write it with a dot or without a separator`,
-  )
+/** JSON with the same meaning that has no character that a terminal obeys. */
+export function safeJson(json: string): string {
+  return json.replaceAll(/[^ -~]/gu, (character) => (printable(character) === character ? character : escaped(character)))
 }
 
-/** Undefined for an empty cell. JSON in a cell is what `export` writes for what no other text says. */
-export function cellValue(text: string, type: ColumnType): unknown {
-  const trimmed = text.trim()
-  if (trimmed === '') return undefined
-  if (JSON_TEXT.test(trimmed)) return jsonOr(text)
-  if (type === 'number') return Number(trimmed)
-  if (type === 'number with a comma') return Number(trimmed.replace(',', '.'))
-  return type === 'boolean' ? trimmed.toLowerCase() === 'true' : text
+/** The same for a cell, which also must not contain a formula. */
+export function safeJsonCell(json: string): string {
+  return safeJson(json).replaceAll(INNER_FORMULA, escaped)
 }
 
-function jsonOr(text: string): unknown {
-  try {
-    return parseJson(text)
-  } catch {
-    return text // it only begins like JSON
-  }
+function escaped(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

@@ -1,21 +1,16 @@
 import { MosaikError } from '@mosaik/node'
 import type { Collection } from '@mosaik/node'
-import type { Entry, Handling } from '../collections/kinds.ts'
-import { toJson } from '../values/json.ts'
-import type { ReadEntries } from './read.ts'
+import type { Handling } from '../collections/kinds.ts'
+import type { Checked } from './check.ts'
 
-/** As JSON. Up to here all entries are one write, so all of them come or none. */
+/** Encoded bytes up to which all entries are one write, and so are stored together or not at all. */
 const ONE_WRITE = 4 * 1024 * 1024
-/** Of larger files, what one write has. */
+/** Limits of one write of a larger file. */
 const BATCH = { bytes: 1024 * 1024, entries: 10_000 }
-/** So many of the entries that are there tell what the others should be. */
-const SAMPLE = 100
 
-/** What one write takes, as [from, to) of the entries. */
-export function batchesOf(entries: readonly Entry[]): readonly (readonly [from: number, to: number])[] {
-  const sizes = entries.map((entry) => JSON.stringify(toJson(entry)).length)
-  const total = sizes.reduce((a, b) => a + b, 0)
-  if (total <= ONE_WRITE) return entries.length === 0 ? [] : [[0, entries.length]]
+/** Divides entries of these sizes into writes, each as the range [from, to). */
+export function batchesOf(sizes: readonly number[]): readonly (readonly [from: number, to: number])[] {
+  if (sizes.reduce((a, b) => a + b, 0) <= ONE_WRITE) return sizes.length === 0 ? [] : [[0, sizes.length]]
   const batches: [number, number][] = []
   let size = 0
   for (const [i, bytes] of sizes.entries()) {
@@ -32,20 +27,19 @@ export function batchesOf(entries: readonly Entry[]): readonly (readonly [from: 
 }
 
 /**
- * Writes all entries in their order. When it fails on the way, or is interrupted, the error says which are there and how to go on. `progress` is
- * told how many are.
+ * Writes the entries after the first `skip`, in order, and reports the number written to `progress`. After a failure or an abort, the error says
+ * which entries are stored and how to continue.
  */
 export async function importEntries<Handle extends Collection<unknown>>(
   handle: Handle,
   { add, fields }: Handling<Handle>,
-  entries: readonly Entry[],
+  { entries, sizes }: Pick<Checked, 'entries' | 'sizes'>,
   { skip, signal, progress }: { readonly skip: number; readonly signal: AbortSignal; readonly progress: (written: number) => void },
 ): Promise<void> {
-  const left = entries.slice(skip)
-  for (const [from, to] of batchesOf(left)) {
+  for (const [from, to] of batchesOf(sizes.slice(skip))) {
     try {
       signal.throwIfAborted()
-      await add(handle, left.slice(from, to))
+      await add(handle, entries.slice(skip + from, skip + to))
     } catch (cause) {
       if (from === 0 && skip === 0 && !MosaikError.is(cause, 'ERR_UNKNOWN')) throw cause
       throw interrupted(skip + from, skip + to, fields.includes('index'), cause)
@@ -60,34 +54,4 @@ function interrupted(written: number, under: number, isList: boolean, cause: unk
   const state = `${written} entries are written${isUnknown ? `, those up to ${under} may be` : ''}, the others are not`
   const next = isUnknown && isList ? 'see how long the list is, then go on with --skip' : `go on with --skip ${written}`
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
-}
-
-/**
- * A table does not say whether 7 is a number or text. Where all entries that are there agree, others are refused. Throws `ERR_BAD_LINE`.
- */
-export function checkTypes({ entries, types }: ReadEntries, known: Iterable<Entry>, fields: readonly string[]): void {
-  if (types.size === 0) return
-  const sample = [...take(known, SAMPLE)]
-  for (const field of fields) {
-    const kinds = new Set(sample.map((entry) => typeof entry[field]))
-    const [kind] = kinds
-    if (kinds.size !== 1 || field === 'index') continue
-    const other = entries.findIndex((entry) => typeof entry[field] !== kind)
-    if (other === -1) continue
-    const name = (type: string | undefined): string => (type === 'string' ? 'text' : `a ${type}`)
-    const found = entries[other]?.[field]
-    const help = kind === 'string' ? '; --text reads all cells as text' : ''
-    throw new MosaikError(
-      'ERR_BAD_LINE',
-      `entry ${other + 1}: ${field} is ${JSON.stringify(toJson(found))}, ${name(typeof found)}, and those that are there are ${name(kind)}${help}`,
-    )
-  }
-}
-
-function* take<T>(items: Iterable<T>, count: number): Generator<T> {
-  let left = count
-  for (const item of items) {
-    if (left-- === 0) return
-    yield item
-  }
 }

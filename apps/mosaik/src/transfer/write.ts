@@ -1,36 +1,44 @@
 import { createWriteStream } from 'node:fs'
-import { rename, rm } from 'node:fs/promises'
+import { realpath, rename, rm, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 import type { Entry } from '../collections/kinds.ts'
-import { textOf, toJson } from '../values/json.ts'
-import { cellValue, typeOf } from './cells.ts'
+import { toJson } from '../values/json.ts'
+import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
 
 export const FORMATS = ['csv', 'jsonl'] as const
 export type Format = (typeof FORMATS)[number]
 
-const CHUNK = 1_000
+/** Characters from which on lines are written. */
+const CHUNK = 65_536
 
-/** Lines of a file that `readEntries` makes the same entries of. */
-export function* linesOf(entries: Iterable<Entry>, fields: readonly string[], format: Format): Generator<string> {
-  if (format === 'csv') yield `${fields.join(',')}\n`
-  for (const entry of entries) {
-    if (format === 'csv') yield `${fields.map((field) => quoted(cellText(entry[field]))).join(',')}\n`
-    else yield `${JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])])))}\n`
+/** Yields the lines of a file from which `readEntries` reads the same entries. */
+export function* linesOf(entries: readonly Entry[], fields: readonly string[], format: Format): Generator<string> {
+  if (format === 'jsonl') {
+    for (const entry of entries)
+      yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
+    return
   }
+  // Beside plain text, 7 and true are read as text. A column with such values therefore has all its text as JSON.
+  const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
+  yield `${fields.join(',')}\n`
+  for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`
 }
 
-/** To a file, which appears as a whole or not at all, or to the standard output, as fast as that is read. */
+/** Writes to a file, which is replaced as a whole or not at all, or to the standard output, as fast as that is read. */
 export async function writeLines(lines: Iterable<string>, file: string | undefined, signal: AbortSignal): Promise<void> {
   const chunks = inChunks(lines)
-  if (file === undefined) {
+  if (file === undefined || file === '/dev/stdout') {
     return pipeline(chunks, process.stdout, { signal, end: false }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EPIPE') throw error // whoever reads it has enough, as `head` does
+      if (error.code !== 'EPIPE') throw error // the reader has enough, as with `head`
     })
   }
-  const part = `${file}.part`
+  const old = await stat(file).catch(() => undefined)
+  if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal }) // a device or a pipe must not be replaced
+  const target = old === undefined ? file : await realpath(file)
+  const part = `${target}.part`
   try {
-    await pipeline(chunks, createWriteStream(part), { signal })
-    await rename(part, file)
+    await pipeline(chunks, createWriteStream(part, { mode: old?.mode ?? 0o666 }), { signal })
+    await rename(part, target)
   } catch (error) {
     await rm(part, { force: true })
     throw error
@@ -38,24 +46,27 @@ export async function writeLines(lines: Iterable<string>, file: string | undefin
 }
 
 function* inChunks(lines: Iterable<string>): Generator<string> {
-  let chunk: string[] = []
+  let chunk = ''
   for (const line of lines) {
-    chunk.push(line)
+    chunk += line
     if (chunk.length < CHUNK) continue
-    yield chunk.join('')
-    chunk = []
+    yield chunk
+    chunk = ''
   }
-  yield chunk.join('')
+  yield chunk
 }
 
-/** Text as it is where reading it gives the same text, whatever else is in its column; everything else as JSON, which keeps an entry in one line. */
-function cellText(value: unknown): string {
-  if (typeof value !== 'string') return textOf(value)
-  const isPlain = value !== '' && value.trim() === value && !/[\r\n]/.test(value)
-  const isText = typeOf('', [{ line: 0, text: value.replace(',', '.') }]) === 'text' && cellValue(value, 'text') === value
-  return isPlain && isText ? value : JSON.stringify(value)
+function isLiteral(value: unknown): boolean {
+  return value === null || typeof value === 'boolean' || typeof value === 'number'
+}
+
+function cellText(value: unknown, hasLiterals: boolean): string {
+  if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
+  // An import reads a longer row of digits as an id, which is text.
+  if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential()
+  return safeJsonCell(JSON.stringify(toJson(value)))
 }
 
 function quoted(text: string): string {
-  return /[",;\t|\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+  return /[",;|]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }

@@ -7,6 +7,7 @@ const ARRAYS = {
 type ArrayName = keyof typeof ARRAYS
 
 const INTEGER = /^-?\d+$/
+const ISO_DAY = /^(?:\d{4}|[+-]\d{6})-\d\d-(\d\d)(?=$|[T ])/
 
 /**
  * Any value of a stream or collection as JSON that says the same. What JSON does not have is an object with one field: `{"$bigint": "7"}`,
@@ -82,23 +83,47 @@ function specialFrom(name: string, inner: unknown): { readonly value: unknown } 
   if (typeof inner === 'string') return specialText(name, inner)
   if (!Array.isArray(inner)) return undefined
   const items: unknown[] = inner.map(fromJson)
-  if (name === 'set') return { value: new Set(items) }
+  if (name === 'set') return { value: distinct(new Set(items), items) }
   if (name === 'map' && items.every((item) => Array.isArray(item) && item.length === 2))
-    return { value: new Map(items as [unknown, unknown][]) }
+    return { value: distinct(new Map(items as [unknown, unknown][]), items) }
   if (!Object.hasOwn(ARRAYS, name)) return undefined
-  const TypedArray = ARRAYS[name as ArrayName] as new (from: readonly unknown[]) => unknown
-  return { value: new TypedArray(items) }
+  const TypedArray = ARRAYS[name as ArrayName] as new (from: readonly unknown[]) => ArrayLike<unknown>
+  const value = new TypedArray(items)
+  const fits = (item: unknown, i: number): boolean => (name.startsWith('Float') ? typeof item === 'number' : item === value[i])
+  const misfit = items.findIndex((item, i) => !fits(item, i))
+  if (misfit !== -1) throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(inner[misfit])} does not fit into $${name}`)
+  return { value }
+}
+
+function distinct<T extends { readonly size: number }>(made: T, items: readonly unknown[]): T {
+  if (made.size === items.length) return made
+  throw new MosaikError('ERR_INVALID_DATUM', 'a $set or $map has the same key twice; remove one')
 }
 
 function specialText(name: string, text: string): { readonly value: unknown } | undefined {
   if (name === 'bigint' && INTEGER.test(text)) return { value: BigInt(text) }
-  if (name === 'number') return { value: Number(text) }
-  return name === 'bytes' ? { value: new Uint8Array(Buffer.from(text, 'base64')) } : undefined
+  if (name === 'number') return { value: numberFrom(text) }
+  return name === 'bytes' ? { value: bytesFrom(text) } : undefined
+}
+
+function numberFrom(text: string): number {
+  if (text === 'NaN' || (text.trim() !== '' && !Number.isNaN(Number(text)))) return Number(text)
+  throw new MosaikError('ERR_INVALID_DATUM', `$number is ${JSON.stringify(text)}; it must be a number, NaN, Infinity or -Infinity`)
+}
+
+function bytesFrom(text: string): Uint8Array {
+  const bytes = Buffer.from(text, 'base64')
+  const digits = text.replaceAll(/[\s=]/g, '').length
+  // Node skips what is not base64, and stops at the first padding.
+  if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
+  throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
 }
 
 function dateFrom(text: string | null): Date {
   const date = new Date(text ?? Number.NaN)
-  if (text !== null && Number.isNaN(date.getTime()))
+  // `Date` also takes 30 February, and guesses the month of 01/02/2026.
+  const [day = '', dayOfMonth] = ISO_DAY.exec(text ?? '') ?? []
+  if (text !== null && (Number.isNaN(date.getTime()) || new Date(day).getUTCDate() !== Number(dayOfMonth)))
     throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(text)} is not a time like 2026-01-31T12:00:00Z`)
   return date
 }

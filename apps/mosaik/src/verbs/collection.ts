@@ -71,7 +71,7 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
     async main(run) {
       const { name, action, words, collectionSecret: secret, group } = run.options
       checkWords(kind, action, words)
-      const read = action === 'import' ? await readFor(run, HANDLING[kind].fields) : undefined
+      const read = action === 'import' ? await readFor(run, kind) : undefined
       using seen = await visit(run, 'acting')
       const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>

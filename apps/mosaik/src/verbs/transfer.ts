@@ -1,12 +1,13 @@
 import type { Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import type { Collection } from '@mosaik/node'
-import type { Handling } from '../collections/kinds.ts'
+import type { Handling, Kind } from '../collections/kinds.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { progressLine } from '../terminal/progress.ts'
 import { shown } from '../terminal/text.ts'
 import { count, plural } from '../terminal/units.ts'
-import { checkTypes, importEntries } from '../transfer/import.ts'
+import { checkCapacity, checkTypes } from '../transfer/fit.ts'
+import { importEntries } from '../transfer/import.ts'
 import { readEntries } from '../transfer/read.ts'
 import type { ReadEntries } from '../transfer/read.ts'
 import { linesOf, writeLines } from '../transfer/write.ts'
@@ -26,16 +27,21 @@ export async function exportTo({ options, output, signal }: Run<TransferFlags>, 
   const [file] = options.words
   const format = options.format ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
   const entries = [...handling.entries(handle)]
-  await writeLines(linesOf(entries, handling.fields, format), file === '-' ? undefined : file, signal)
+  try {
+    await writeLines(linesOf(entries, handling.fields, format), file === '-' ? undefined : file, signal)
+  } catch (cause) {
+    signal.throwIfAborted()
+    throw new MosaikError('ERR_INVALID_OPTION', `${file ?? 'the output'} cannot be written: ${(cause as Error).message}`, { cause })
+  }
   const screen = createScreen(output, options)
   if (file !== undefined && file !== '-') screen.note(`${plural(entries.length, 'entry', 'entries')} written to ${shown(file)}`)
 }
 
-/** Before anything is connected: a file that cannot be used costs nobody's time. */
-export async function readFor({ options, signal }: Run<TransferFlags>, fields: readonly string[]): Promise<ReadEntries> {
+/** Reads and checks the file of an import. This needs no connection, so a mistake is reported at once. */
+export async function readFor({ options, signal }: Run<TransferFlags>, kind: Kind): Promise<ReadEntries> {
   const [file = '-'] = options.words
   try {
-    return await readEntries(file, { fields, key: options.key, isText: options.text === true, signal })
+    return await readEntries(file, { kind, key: options.key, isText: options.text === true, signal })
   } catch (cause) {
     signal.throwIfAborted()
     if (MosaikError.is(cause)) throw cause
@@ -45,15 +51,29 @@ export async function readFor({ options, signal }: Run<TransferFlags>, fields: r
 
 export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, { handle, handling }: Opened): Promise<void> {
   const { options, output, signal } = run
-  const { entries, types } = read
+  const { entries, types, repeated, isWindows1252 } = read
+  if (options.skip > entries.length)
+    throw new MosaikError('ERR_INVALID_OPTION', `--skip is ${options.skip}, and the file has ${plural(entries.length, 'entry', 'entries')}`)
   checkTypes(read, handling.entries(handle), handling.fields)
+  checkCapacity(read, handle, options.skip)
   const screen = createScreen(output, options)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
   const progress = (written: number): void => line.show(`${count(written)} of ${plural(entries.length, 'entry', 'entries')}`)
-  await importEntries(handle, handling, entries, { skip: options.skip, signal, progress })
+  await importEntries(handle, handling, read, { skip: options.skip, signal, progress })
   line[Symbol.dispose]()
-  const written = entries.length - Math.min(options.skip, entries.length)
-  output.value({ written, types: Object.fromEntries(types) })
-  const readAs = Array.from(types, ([name, type]) => `${shown(name)} as ${type}`).join(', ')
-  screen.line(`${plural(written, 'entry', 'entries')} written${readAs === '' ? '' : `; read ${readAs}`}`)
+  const written = entries.length - options.skip
+  output.value({
+    written,
+    types: Object.fromEntries(types),
+    ...(repeated > 0 && { repeated }),
+    ...(isWindows1252 && { encoding: 'windows-1252' }),
+  })
+  const readAs = Array.from(types, ([name, type]) => `${shown(name)} as ${type}`)
+  if (isWindows1252) readAs.unshift('the file as Windows-1252')
+  const notes = [
+    `${plural(written, 'entry', 'entries')} written`,
+    ...(repeated > 0 ? [`${plural(repeated, 'repeated value', 'repeated values')} left out`] : []),
+    ...(readAs.length > 0 ? [`read ${readAs.join(', ')}`] : []),
+  ]
+  screen.line(notes.join('; '))
 }
