@@ -3,7 +3,7 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../../orderbook/src/demo/child.ts'
 import type { Stage } from '../../orderbook/src/demo/stage.ts'
 import { createStage } from '../../orderbook/test/stages.ts'
@@ -82,7 +82,7 @@ describe('beside a market, the command shows what its processes say of themselve
     const enough = new AbortController()
     const onValue = (item: Value): void => void items.push(item as (typeof items)[number])
     const seen = typed(['sub', 'orderbook.fills'], { me, network: name, signal: enough.signal, onValue }).catch((error: unknown) => error)
-    const soon = { timeout: 10_000 * TIME_FACTOR }
+    const soon = { timeout: 15_000 * TIME_FACTOR }
     await expect.poll(() => items.length, soon).toBeGreaterThan(0)
     await run('pub', 'orderbook.fills.again', '{"from":1}')
     await expect.poll(() => items.some((item) => item.fills.at(-1)?.number === fills), soon).toBe(true)
@@ -128,14 +128,14 @@ async function pageOf(): Promise<Page | undefined> {
 }
 
 it(
-  'a matcher is killed: the command and the page say within 10 s who is missing, and that no other may fail',
+  'a matcher is killed: the command and the page say who is missing, and that no other may fail',
   async () => {
     const page = await pageOf()
     const running = stage.children.filter(({ state }) => state === 'running').length
     await page?.getByText(`${running} nodes up`).waitFor()
     const lost = leader()
     const help = `Start ${named(lost)} again (missing for `
-    const soon = { timeout: 10_000 * TIME_FACTOR, interval: 200 }
+    const soon = { timeout: 40_000 * TIME_FACTOR, interval: 200 }
     const commandSays = async (): Promise<void> => {
       const advice = [expect.stringContaining(help), expect.any(String)]
       await expect.poll(() => run('group', 'orderbook'), soon).toMatchObject([{ mayLose: 0, advice }])
@@ -145,7 +145,9 @@ it(
       if (page !== undefined) await expect.poll(() => page.locator('.page').textContent(), soon).toMatch(new RegExp(wanted))
     }
     await lost.kill()
+    const killedAt = performance.now()
     await Promise.all([commandSays(), pageSays()])
+    latencyBound(performance.now() - killedAt, 10_000)
   },
   90_000 * TIME_FACTOR,
 )

@@ -39,7 +39,7 @@ afterAll(async () => {
 })
 
 it(
-  'says within 10 s who has been killed and how many more may fail, and ends on Ctrl+C',
+  'says who has been killed and how many more may fail, and ends on Ctrl+C',
   async () => {
     const top = start('../src/main.ts', 'top', '--json')
     const lines = createInterface({ input: top.stdout! })[Symbol.asyncIterator]()
@@ -59,7 +59,7 @@ it(
     latencyBound(Date.now() - killedAt, 10_000)
     const missing = members.filter(({ isReachable }) => !isReachable)
     expect(missing).toMatchObject([{ name: 'eve', missingSince: expect.any(Number) }])
-    expect(missing[0]?.missingSince).toBeGreaterThan(killedAt - 1_000)
+    latencyBound(killedAt - Number(missing[0]?.missingSince), 1_000)
     top.kill('SIGINT')
     expect(await once(top, 'exit')).toEqual([0, null])
   },

@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { defineStream } from '@mosaik/node'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { withContext } from '../src/contexts/environment.ts'
-import { readContexts, writeContexts } from '../src/contexts/store.ts'
+import { contextsFile, readContexts, writeContexts } from '../src/contexts/store.ts'
 import { similar } from '../src/similar.ts'
 import { versionsOf } from '../src/streams/find.ts'
 import { whereFlag } from '../src/streams/where.ts'
@@ -144,5 +144,25 @@ describe('contexts', () => {
     expect(networkOf(['ls'], { MOSAIK_CONTEXT: 'test' })).toBe('test')
     expect(networkOf(['ls', '-n', 'other'])).toBeUndefined()
     expect(() => networkOf(['ls', '--context=tset'])).toThrow('did you mean "test"?')
+    expect(() => networkOf(['ls', '--context=constructor'])).toThrow('no context is called')
+  })
+
+  it('that cannot be read stop only a command that names one', () => {
+    const warnings: string[] = []
+    const read = (): never => {
+      throw new Error('permission denied')
+    }
+    const source = { read, warn: (message: string) => void warnings.push(message) }
+    for (const argv of [[], ['--version'], ['ls', '--help'], ['ls', '-n', 'shop']]) expect(withContext(source, argv, {})).toEqual({})
+    expect(warnings).toEqual([])
+    expect([withContext(source, ['dht', 'shop'], {}), warnings]).toEqual([{}, ['permission denied']])
+    expect(() => withContext(source, ['ls', '--context', 'prod'], {})).toThrow('permission denied')
+  })
+
+  it('are in the configuration directory of each platform', () => {
+    expect(contextsFile({}, 'linux')).toBe(join(homedir(), '.config/mosaik/contexts.json'))
+    expect(contextsFile({ XDG_CONFIG_HOME: '/etc' }, 'linux')).toBe(join('/etc/mosaik/contexts.json'))
+    expect(contextsFile({}, 'darwin')).toBe(join(homedir(), 'Library/Preferences/mosaik/contexts.json'))
+    expect(contextsFile({ APPDATA: '/roaming' }, 'win32')).toBe(join('/roaming/mosaik/Config/contexts.json'))
   })
 })

@@ -1,5 +1,5 @@
 import { createOutput, parseProgram } from '@mosaik/cli'
-import type { ProgramCommand } from '@mosaik/cli'
+import type { ProgramCommand, Run } from '@mosaik/cli'
 import { silentLogger } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
@@ -8,8 +8,8 @@ import { program } from '../src/verbs/index.ts'
 export type Value = Readonly<Record<string, unknown>>
 
 export interface TypedOptions {
-  /** The node that all verbs of a test share: that one starts and ends is for the test of the program. */
-  readonly me: Network
+  /** The node that the verb uses, or a function that starts it. The caller closes it. */
+  readonly me: Network | ((...overrides: Parameters<Run['connect']>) => Promise<Network>)
   readonly network: string
   readonly signal?: AbortSignal
   readonly logger?: Logger
@@ -36,7 +36,10 @@ export async function run(
   { me, network, signal, logger = silentLogger }: TypedOptions,
 ): Promise<void> {
   const { line, options } = parseProgram(program, [...argv, '--network-id', network], {}, (command) => command.exitOverride())
-  const connect = async (): Promise<{ network: Network; metricsUrl: undefined }> => ({ network: me, metricsUrl: undefined })
+  const connect: Run['connect'] = async (overrides) => ({
+    network: typeof me === 'function' ? await me(overrides) : me,
+    metricsUrl: undefined,
+  })
   const run = { options, signal: signal ?? new AbortController().signal, output, logger, connect }
   await (line as ProgramCommand).main(run)
 }

@@ -12,6 +12,8 @@ import { fill, openShop, Ticks } from './definitions.ts'
 import { typed } from './typed.ts'
 import type { Value } from './typed.ts'
 
+/** Only catches hangs. */
+const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
 const name = randomId()
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-verbs-'))
 const path = (file: string): string => join(directory, file)
@@ -78,15 +80,15 @@ describe('collections', () => {
   it('are read and written with the options of their owners', async () => {
     expect(await run('map', 'prices', 'get', 'ETH')).toEqual([3_200])
     await run('map', 'prices', 'set', 'ETH', '3300')
-    await expect.poll(() => shops[1]!.prices.get('ETH')).toBe(3_300)
+    await expect.poll(() => shops[1]!.prices.get('ETH'), EVENTUALLY).toBe(3_300)
     expect(await run('map', 'prices', 'delete', 'USD')).toEqual([{ deleted: 1 }])
-    await expect.poll(() => shops[1]!.prices.has('USD')).toBe(false)
+    await expect.poll(() => shops[1]!.prices.has('USD'), EVENTUALLY).toBe(false)
     expect(await run('map', 'hidden', 'get', 'door', '--collection-secret', 'sesame')).toEqual(['open'])
     expect(await run('set', 'tags', 'ls')).toEqual(Array.from(shops[0]!.tags, (value) => ({ value })))
     expect(await run('cell', 'limits', 'get')).toEqual([{ perDay: 5, since: { $date: '1970-01-01T00:00:00.000Z' } }])
     expect(await run('vec', 'log', 'get', '-1')).toEqual(['configured'])
     await run('queue', 'jobs', 'set', '9', 'job-3', 'wash')
-    await expect.poll(() => shops[1]!.jobs.max()).toEqual([9, 'job-3', 'wash'])
+    await expect.poll(() => shops[1]!.jobs.max(), EVENTUALLY).toEqual([9, 'job-3', 'wash'])
   })
 
   it('and their names and keys are answered with the nearest ones', async () => {
@@ -137,7 +139,7 @@ describe('streams', () => {
   it('are missed aloud when their producer goes, and received again when one comes', async () => {
     const warnings: string[] = []
     const logger = { ...silentLogger, warn: (...words: unknown[]) => void warnings.push(format(...words)) }
-    const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), { timeout: 15_000 * TIME_FACTOR }).toBe(text)
+    const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), EVENTUALLY).toBe(text)
     const first = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
     const received = typed(['sub', 'ticks', '--count', '2'], { me, network: name, logger })
     await first.send({ symbol: 'ETH', n: 1 })

@@ -173,6 +173,13 @@ describe('roles', () => {
 })
 
 describe('networkOptionsOf', () => {
+  it('accepts options without the fields that later releases added', () => {
+    const output = { quiet: false, verbose: 0, json: false }
+    const unset = { networkId: undefined, secret: undefined, metrics: undefined }
+    const options = networkOptionsOf({ ...output, ...unset, peers: [], relays: [], tags: ['a'], listen: [] })
+    expect(options).toEqual({ discovery: { bootstrap: [], tags: ['a'] } })
+  })
+
   it('finds others on this machine, and leaves the other defaults of the library what they are', () => {
     const options = networkOptionsOf(parseProgram(market, ['buyer'], {}).options)
     expect(options).toEqual({ zeroConfig: 'machine', discovery: { bootstrap: [], tags: [] } })

@@ -11,6 +11,7 @@ const WAYS = [
   'ignores',
   'hangs',
   'hangs-telling',
+  'hangs-asked-twice',
   'floods',
   'is-told-again',
   'lingers',
@@ -35,6 +36,8 @@ await runProgram<{ way: (typeof WAYS)[number] }>({
       setInterval(() => output.event('told'), 50).unref()
       signal.addEventListener('abort', () => logger.warn('it is asked to end'))
     }
+    // A second signal from the test could come after the program has given up on its body.
+    if (way === 'hangs-asked-twice') signal.addEventListener('abort', () => process.kill(process.pid, 'SIGTERM'))
     if (way === 'floods') {
       setInterval(() => output.event('told', { text: 'x'.repeat(2 ** 20) }), 10).unref()
       await delay(2 ** 30, undefined, { signal })

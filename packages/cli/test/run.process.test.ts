@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('program.ts', import.meta.url))
@@ -55,7 +55,7 @@ it('exits 0 when its work is done, with its network closed', async () => {
 it.each(['SIGHUP', 'SIGINT', 'SIGTERM'] as const)('exits 0 when %s asks it to end', async (signal) => {
   const { code, events, stderr, took } = await run(['--way', 'waits', '--json'], signal)
   expect([code, events.at(-1), stderr]).toMatchObject([0, { event: 'leaving', reason: signal }, ''])
-  expect(took).toBeLessThan(5_000 * TIME_FACTOR)
+  latencyBound(took, 5_000)
 })
 
 it('goes on, and ends well, when nobody takes its log any more', async () => {
@@ -85,19 +85,19 @@ it('closes the network under a body that does not end by itself', async () => {
   const { code, stderr, took } = await run(['--way', 'ignores', '--json'], 'SIGTERM')
   // Its events have ended, and what it does then is a failure of its own.
   expect([code, stderr]).toEqual([1, 'mosaik-test: as it was told\n'])
-  expect(took).toBeLessThan(5_000 * TIME_FACTOR)
+  latencyBound(took, 5_000)
 })
 
-it('ends within 5 s whatever its body does', async () => {
+it('ends whatever its body does', async () => {
   const { code, stderr, took } = await run(['--way', 'hangs', '--json'], 'SIGTERM')
   expect([code, stderr]).toEqual([1, 'mosaik-test: it did not end in time\n'])
-  expect(took).toBeLessThan(5_000 * TIME_FACTOR)
+  latencyBound(took, 5_000)
 })
 
 it('ends at once, with 1, when it is asked twice', async () => {
-  const { code, stderr, took } = await run(['--way', 'hangs', '--json'], 'SIGINT', 'SIGTERM')
+  const { code, stderr, took } = await run(['--way', 'hangs-asked-twice', '--json'], 'SIGINT')
   expect([code, stderr]).toEqual([1, ''])
-  expect(took).toBeLessThan(1_000 * TIME_FACTOR)
+  latencyBound(took, 1_000)
 })
 
 it('is asked once by a signal that comes again at once', async () => {

@@ -8,6 +8,8 @@ import { Prices, Ticks } from '../definitions.ts'
 import { typed } from '../typed.ts'
 import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
 
+/** Only catches hangs. */
+const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
 const name = randomId()
 /** What markup would do, if it were any. */
 const MARKUP = '<img src=x onerror="document.title=1">'
@@ -70,7 +72,7 @@ describe.skipIf(browserPath === undefined)('the page in a browser', () => {
   it('is used by keyboard', async () => {
     await page.keyboard.press('/')
     await page.keyboard.type('pric')
-    await expect.poll(() => page.locator('#groups a.row').allTextContents()).toEqual(['prices'])
+    await expect.poll(() => page.locator('#groups a.row').allTextContents(), EVENTUALLY).toEqual(['prices'])
     await page.locator('#groups a.row').focus()
     await page.keyboard.press('Enter')
     await page.locator('.sheet', { hasText: '1 more' }).waitFor()
@@ -89,11 +91,11 @@ describe.skipIf(browserPath === undefined)('the page in a browser', () => {
     await prices.insert('BTC', 61_000)
     await row('BTC').waitFor()
     await page.getByPlaceholder('Find, several at once').fill('eth btc')
-    await expect.poll(() => page.locator('.entries tbody tr').count()).toBe(2)
+    await expect.poll(() => page.locator('.entries tbody tr').count(), EVENTUALLY).toBe(2)
     await page.getByRole('button', { name: 'ETH' }).click()
     await page.locator('textarea').fill('3300')
     await page.getByRole('button', { name: 'Save' }).click()
-    await expect.poll(() => prices.get('ETH')).toBe(3_300)
+    await expect.poll(() => prices.get('ETH'), EVENTUALLY).toBe(3_300)
   })
 
   it('does not overwrite what somebody else has changed meanwhile', async () => {
@@ -105,17 +107,27 @@ describe.skipIf(browserPath === undefined)('the page in a browser', () => {
     expect(prices.get('BTC')).toBe(62_000)
   })
 
+  it('does not remove an entry that has changed since it was ticked', async () => {
+    await page.getByRole('button', { name: 'Cancel' }).click()
+    for (const key of ['BTC', 'ETH']) await page.getByLabel(`Choose ${key}`).check()
+    await prices.insert('ETH', 3_400)
+    await row('3400').waitFor()
+    await page.getByRole('button', { name: 'Remove 2' }).click()
+    await page.getByText('somebody has changed it meanwhile').waitFor()
+    expect([prices.get('BTC'), prices.get('ETH')]).toEqual([62_000, 3_400])
+  })
+
   it('looks at ten items of a stream', async () => {
     await using ticks = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
     await open('stream', 'ticks')
     await page.getByRole('button', { name: 'Look at ten items' }).click()
     await ticks.when.online()
     for (let n = 0; n < 11; n++) await ticks.send({ symbol: MARKUP, n })
-    await expect.poll(() => page.locator('.peek li').count()).toBe(10)
+    await expect.poll(() => page.locator('.peek li').count(), EVENTUALLY).toBe(10)
   })
 
   it('has broken none of its own rules', () => {
-    // The browser itself logs each refusal: here that of the edit that came too late.
-    expect(complaints).toEqual([expect.stringContaining('400 (Bad Request)')])
+    // The browser itself logs each refusal: here those of the two edits that came too late.
+    expect(complaints).toEqual(Array(2).fill(expect.stringContaining('400 (Bad Request)')))
   })
 })

@@ -227,12 +227,13 @@ it('refuses more windows than it has room for', () =>
 it('asks for the next event only when a browser has room for it', async () => {
   let isFull = true
   const sent: string[] = []
-  const browser = Object.assign(new EventEmitter(), {
+  const browser: EventEmitter = Object.assign(new EventEmitter(), {
     writeHead: () => {},
     flushHeaders: () => {},
     end: () => {},
     write: (data: string) => {
       sent.push(data)
+      setImmediate(() => browser.emit('written'))
       return !isFull
     },
   })
@@ -240,8 +241,8 @@ it('asks for the next event only when a browser has room for it', async () => {
   const done = sendEvents(browser as unknown as ServerResponse, async function* () {
     for (; asked < 3; asked++) yield { name: 'n', json: String(asked) }
   })
-  await expect.poll(() => sent.length).toBe(1)
-  expect(asked).toBe(0)
+  await once(browser, 'written')
+  expect([asked, sent.length]).toEqual([0, 1])
   isFull = false
   browser.emit('drain')
   await done

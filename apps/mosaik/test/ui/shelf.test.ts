@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import type { Clock } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { createShelf } from '../../src/ui/shelf.ts'
@@ -39,7 +40,8 @@ it('opens a collection once for all who look, and closes it some time after the 
   expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
   again[Symbol.dispose]()
   goOff()
-  await expect.poll(() => counts).toEqual({ opened: 1, closed: 1 })
+  await setImmediate()
+  expect(counts).toEqual({ opened: 1, closed: 1 })
 })
 
 it('has a limit, makes room by closing what nobody looks at, and leaves no timer behind', async () => {
@@ -48,7 +50,8 @@ it('has a limit, makes room by closing what nobody looks at, and leaves no timer
   await expect(shelf.lend('one more')).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
   first?.[Symbol.dispose]()
   await shelf.lend('one more')
-  await expect.poll(() => counts).toEqual({ opened: 9, closed: 1 })
+  await setImmediate()
+  expect(counts).toEqual({ opened: 9, closed: 1 })
   await shelf[Symbol.asyncDispose]()
   second?.[Symbol.dispose]()
   expect([counts.closed, timers.size]).toEqual([9, 0])
