@@ -30,6 +30,7 @@ interface Options {
   readonly packages?: string
   readonly repository: readonly string[]
   readonly repositoryKey: readonly string[]
+  readonly snapshot?: string
   readonly lock?: string
   readonly out?: string
 }
@@ -62,6 +63,7 @@ export const image: ProgramCommand<Options> = {
     new Option('--repository-key <file>', 'build: public key (PEM) that signs repositories, repeatable')
       .argParser(list)
       .default([], "the distribution's"),
+    new Option('--snapshot <time>', "build: snapshot of Ubuntu's archive, like 20260301T030000Z").default(undefined, 'the last full hour'),
     new Option('--lock <file>', 'build: pins the packages').default(undefined, 'image.lock.json in the directory'),
     new Option('--out <directory>', 'build: directory to write to'),
   ],
@@ -91,6 +93,7 @@ async function build(options: Options, signal: AbortSignal, logger: Logger): Pro
     packages: options.packages,
     repositories: repository.length === 0 ? undefined : repository,
     repositoryKeys: repositoryKey.length === 0 ? undefined : await Promise.all(repositoryKey.map(textOf)),
+    snapshot: options.snapshot,
     lock: options.lock,
     output: options.out,
     commandLine: options.append,

@@ -40,6 +40,13 @@ it.each<[string, RequestListener, string]>([
   })
 })
 
+it('follows a redirect if it is asked to', async () => {
+  const url = await serve((request, response) =>
+    request.url === '/moved' ? response.end('here') : response.writeHead(302, { location: '/moved' }).end(),
+  )
+  expect(Buffer.from((await systemHttp.get(url, { followRedirects: true })).body).toString()).toBe('here')
+})
+
 it('rejects when nobody is there, and with the reason of its signal', async () => {
   const url = await serve(() => {})
   const controller = new AbortController()

@@ -2,7 +2,7 @@ import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { check, componentLogger, MosaikError, silentLogger } from '@mosaik/core'
 import type { Logger, WaitOptions } from '@mosaik/core'
-import { systemHttp } from '@mosaik/core/system'
+import { systemClock, systemHttp } from '@mosaik/core/system'
 import { readDistribution } from './driver/distribution.ts'
 import type { Base } from './driver/distribution.ts'
 import { readProgram } from './driver/program.ts'
@@ -12,6 +12,7 @@ import { distributions } from './logic/distributions.ts'
 import type { Distribution } from './logic/distributions.ts'
 import { DHCP_SCRIPT, dhcpScript, initScript } from './logic/init.ts'
 import { launcherScript } from './logic/launcher.ts'
+import { atSnapshot, checkSnapshot, latestSnapshot } from './logic/snapshot.ts'
 import { addDirectories, put, putUnlessThere } from './logic/tree.ts'
 import type { Tree } from './logic/tree.ts'
 import { measureBoot, measureFirmware } from './measure.ts'
@@ -47,6 +48,11 @@ export interface ImageOptions extends WaitOptions {
   repositories?: readonly string[]
   /** Public keys (RSA, PEM) that sign the repositories' lists. Default: the distribution's. */
   repositoryKeys?: readonly string[]
+  /**
+   * For Ubuntu: the time of the archive's snapshot, like `20260301T030000Z`. It also replaces Ubuntu's current archive in `repositories` and in a lock
+   * file. Default: the last full hour, for the distribution's own repositories.
+   */
+  snapshot?: string
   /** File that pins the packages; written when it is not there. Default `image.lock.json` in `output`. */
   lock?: string
   /** Default `console=ttyS0`. */
@@ -85,6 +91,7 @@ const OPTIONS: readonly string[] = [
   'packages',
   'repositories',
   'repositoryKeys',
+  'snapshot',
   'lock',
   'commandLine',
   'cpus',
@@ -140,6 +147,10 @@ function profileOf({ base, profile, memory }: ImageOptions): Required<MachinePro
 
 async function readBase(options: ImageOptions, output: string): Promise<Base> {
   const { base, modules = [], sshKeys = [], signal } = options
+  const now = systemClock.now()
+  const snapshot = checkSnapshot(options.snapshot, now)
+  if (snapshot !== undefined && base !== 'ubuntu')
+    throw new MosaikError('ERR_INVALID_OPTION', "snapshot applies only to the base 'ubuntu'; remove the option")
   if (typeof base !== 'string')
     return { files: await readRootfs(check.text('base.rootfs', base?.rootfs)), kernel: undefined, firmware: undefined, modules }
   const { repositories, keys } = distributionOf(base)
@@ -150,7 +161,8 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
     lock: check.text('lock', options.lock, { default: join(output, 'image.lock.json') }),
     given: check.text('packages', options.packages, { default: undefined }),
     kept: join(output, 'packages'),
-    repositories: options.repositories ?? repositories,
+    repositories: options.repositories ?? repositories.map((line) => atSnapshot(line, snapshot ?? latestSnapshot(now))),
+    snapshot,
     archive: { http: systemHttp, keys: readKeys(options.repositoryKeys, keys), ...(signal !== undefined && { signal }) },
     logger: componentLogger(options.logger ?? silentLogger, 'mosaik:tee-image'),
   })

@@ -33,6 +33,12 @@ describe('a boot', () => {
     expect(measureBoot(boot, { separator: false }).rtmr1).toBe(registerOf(kernelDigest, CALLING, LEAVING, LEFT))
   })
 
+  it.each(['as-is', 'patched'] as const)('leaves the Buffer of a kernel unchanged that is measured %s', (mode) => {
+    const given = Buffer.from(kernel)
+    measureBoot({ ...boot, kernel: given }, { kernel: mode })
+    expect(given.equals(kernel)).toBe(true)
+  })
+
   it('does not depend on checksum and signatures of the kernel, but on everything else', () => {
     const digestOf = (at: number): string => measureBoot({ ...boot, kernel: Buffer.from(kernel).fill(1, at, at + 1) }).kernelDigest
     const { kernelDigest } = measureBoot(boot)

@@ -15,6 +15,8 @@ export interface HttpOptions extends WaitOptions {
   timeout?: Duration
   /** Default 1 MiB. */
   maxBytes?: number
+  /** Default false: a redirect is an error. */
+  followRedirects?: boolean
 }
 
 export interface HttpAnswer {

@@ -7,13 +7,14 @@ import { systemClock } from './clock.ts'
 const MAX_BYTES = 2 ** 20
 const TIMEOUT = '10s'
 
-/** The web as this machine reaches it. Redirects are not followed. */
+/** The web as this machine reaches it. Redirects are followed only with `followRedirects`. */
 export const systemHttp: Http = {
   get: async (url, options = {}) => {
     const maxBytes = check.integer('maxBytes', options.maxBytes, { min: 0, default: MAX_BYTES })
     const timeout = check.duration('timeout', options.timeout, { default: TIMEOUT })
+    const redirect = check.boolean('followRedirects', options.followRedirects, { default: false }) ? 'follow' : 'manual'
     const late = (): Error => new MosaikError('ERR_UNREACHABLE', `${url} did not answer within ${timeout} ms`)
-    return deadline(systemClock, timeout, (signal) => ask(url, maxBytes, signal), late, waitOf(options))
+    return deadline(systemClock, timeout, (signal) => ask(url, maxBytes, { redirect, signal }), late, waitOf(options))
   },
 }
 
@@ -21,12 +22,16 @@ function waitOf({ signal }: HttpOptions): { signal?: AbortSignal } {
   return signal === undefined ? {} : { signal }
 }
 
-async function ask(url: string, maxBytes: number, signal: AbortSignal): ReturnType<Http['get']> {
+async function ask(
+  url: string,
+  maxBytes: number,
+  request: { redirect: 'follow' | 'manual'; signal: AbortSignal },
+): ReturnType<Http['get']> {
   let response: Response
   try {
-    response = await fetch(url, { redirect: 'manual', signal })
+    response = await fetch(url, request)
   } catch (cause) {
-    signal.throwIfAborted()
+    request.signal.throwIfAborted()
     const { message, cause: reason } = cause as Error
     throw new MosaikError('ERR_UNREACHABLE', `${url} cannot be reached: ${reason instanceof Error ? reason.message : message}`, { cause })
   }

@@ -6,6 +6,7 @@ import { checkLock, readLock, writeLock } from '../logic/lock.ts'
 import type { Lock, Locked } from '../logic/lock.ts'
 import { choosePackages } from '../logic/packages.ts'
 import type { Listed } from '../logic/packages.ts'
+import { atSnapshot } from '../logic/snapshot.ts'
 import { download, isListed, readRepository, refusePackage, sha256 } from './repository.ts'
 import type { Archive } from './repository.ts'
 import { unpackPackage } from './unpack.ts'
@@ -22,6 +23,8 @@ export interface PackageOptions {
   readonly kept: string
   readonly names: readonly string[]
   readonly repositories: readonly string[]
+  /** Snapshot that replaces Ubuntu's current archive in `repositories` and in the lock. */
+  readonly snapshot: string | undefined
   readonly archive: Archive
   readonly logger: Logger
 }
@@ -81,16 +84,16 @@ async function downloadAll(lock: Lock | undefined, options: PackageOptions): Pro
   return files
 }
 
-async function chooseAnew({ names, repositories, archive, logger }: PackageOptions): Promise<readonly Wanted[]> {
+async function chooseAnew({ names, repositories, snapshot, archive, logger }: PackageOptions): Promise<readonly Wanted[]> {
   const listed: Listed[] = []
-  for (const line of repositories) {
+  for (const line of repositories.map((given) => atSnapshot(given, snapshot))) {
     logger.info('reading the packages of %s', line)
     listed.push(...(await readRepository(line, archive)))
   }
   return choosePackages(names, listed).map((one) => ({ url: one.url, isIn: (bytes) => isListed(one, bytes) }))
 }
 
-function lockedFiles({ packages }: Lock, { names, lock: path }: PackageOptions): readonly Wanted[] {
+function lockedFiles({ packages }: Lock, { names, snapshot, lock: path }: PackageOptions): readonly Wanted[] {
   const missing = names.find((name) => !packages.some((one) => one.name === name))
   if (missing !== undefined)
     throw new MosaikError(
@@ -98,7 +101,7 @@ function lockedFiles({ packages }: Lock, { names, lock: path }: PackageOptions):
       `${path} has no package ${missing}, which the image needs; delete it to choose packages anew`,
     )
   return packages.map(({ name, url, sha256: checksum }) => {
-    if (url !== undefined) return { url, isIn: (bytes) => sha256(bytes) === checksum }
+    if (url !== undefined) return { url: atSnapshot(url, snapshot), isIn: (bytes) => sha256(bytes) === checksum }
     throw new MosaikError('ERR_INVALID_OPTION', `${path} does not say where ${name} comes from; set packages to the directory that has it`)
   })
 }

@@ -4,6 +4,7 @@ import { check, MosaikError } from '@mosaik/core'
 import type { Http, HttpOptions, WaitOptions } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import type { Listed } from '../logic/packages.ts'
+import { isInArchive, SNAPSHOT_SERVICE } from '../logic/snapshot.ts'
 import { readApkIndex } from '../wire/apk-index.ts'
 import { findPackagesFile, flawOf, readPackagesFile } from '../wire/apt-index.ts'
 import { verifiedText } from '../wire/clearsigned.ts'
@@ -41,10 +42,13 @@ export async function readRepository(line: string, archive: Archive): Promise<re
 
 /** Throws `ERR_UNREACHABLE` unless the file is there. */
 export async function download(url: string, { http, signal }: Archive): Promise<Uint8Array> {
-  const options: HttpOptions = { maxBytes: MAX_BYTES, timeout: TIMEOUT, ...(signal !== undefined && { signal }) }
+  // A snapshot may refer to another store for its files. Signatures and checksums cover whatever arrives.
+  const followRedirects = url.startsWith(SNAPSHOT_SERVICE)
+  const options: HttpOptions = { maxBytes: MAX_BYTES, timeout: TIMEOUT, followRedirects, ...(signal !== undefined && { signal }) }
   const { status, body } = await http.get(url, options)
   if (status === 200) return body
-  throw new MosaikError('ERR_UNREACHABLE', `${url} answers with status ${status}`)
+  const advice = status === 404 && isInArchive(url) ? '; Ubuntu removes old packages, so set snapshot to the time of the first build' : ''
+  throw new MosaikError('ERR_UNREACHABLE', `${url} answers with status ${status}${advice}`)
 }
 
 /** Whether a file is the one that the index means. */

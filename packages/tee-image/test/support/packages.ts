@@ -42,7 +42,7 @@ export function aptRepository(
   packages: Readonly<Record<string, Buffer>>,
   fields: Readonly<Record<string, string>>,
   key: KeyObject,
-  validUntil = 'Fri, 31 Dec 9999 00:00:00 UTC',
+  { suite = 'stable', components = ['main'], validUntil = '' } = {},
 ): Map<string, Buffer> {
   const entries = Object.entries(packages).map(([name, bytes]) => {
     const [, version = ''] = /_(.*)_/.exec(name) ?? []
@@ -55,10 +55,12 @@ export function aptRepository(
     return [...lines, fields[name] ?? ''].filter((line) => line !== '').join('\n')
   })
   const list = gzipSync(entries.join('\n\n'))
-  const release = `Suite: stable\nValid-Until: ${validUntil}\nSHA256:\n ${hashOf('sha256', list)} ${list.length} main/binary-amd64/Packages.gz\n`
+  const paths = components.map((component) => `${component}/binary-amd64/Packages.gz`)
+  const checksums = paths.map((path) => ` ${hashOf('sha256', list)} ${list.length} ${path}\n`).join('')
+  const release = `Suite: ${suite}\n${validUntil === '' ? '' : `Valid-Until: ${validUntil}\n`}SHA256:\n${checksums}`
   return new Map([
-    ['/apt/dists/stable/InRelease', Buffer.from(clearsigned(release, key))],
-    ['/apt/dists/stable/main/binary-amd64/Packages.gz', list],
+    [`/apt/dists/${suite}/InRelease`, Buffer.from(clearsigned(release, key))],
+    ...paths.map((path) => [`/apt/dists/${suite}/${path}`, list] as const),
     ...Object.entries(packages).map(([name, bytes]) => [`/apt/pool/${name}`, bytes] as const),
   ])
 }

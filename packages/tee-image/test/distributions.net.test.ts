@@ -58,7 +58,8 @@ beforeEach(async () => {
     'linux-image-6.12_6.12_amd64.deb': 'Depends: kmod, linux-base',
   }
   served.clear()
-  for (const [path, bytes] of aptRepository(apt, fields, signer.privateKey)) served.set(path, bytes)
+  for (const [path, bytes] of aptRepository(apt, fields, signer.privateKey, { validUntil: 'Fri, 31 Dec 9999 00:00:00 UTC' }))
+    served.set(path, bytes)
   options = {
     base: 'debian',
     entry: join(room, 'program'),
@@ -211,7 +212,7 @@ it('repositories are believed only by their signatures, and packages only by the
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'another checksum'))
   served.set('/apt/dists/stable/main/binary-amd64/Packages.gz', gzipSync(''))
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'another checksum than its release says'))
-  const old = aptRepository(apt, {}, signer.privateKey, 'Tue, 01 Dec 2020 00:00:00 UTC')
+  const old = aptRepository(apt, {}, signer.privateKey, { validUntil: 'Tue, 01 Dec 2020 00:00:00 UTC' })
   served.set(release, old.get(release) as Buffer)
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'it was valid until Tue, 01 Dec 2020'))
   await expect(build({ base: 'fedora' as 'debian' })).rejects.toMatchObject(refused('ERR_INVALID_OPTION', 'base is "fedora"'))

@@ -1,0 +1,42 @@
+import { check, MosaikError } from '@mosaik/core'
+
+/** Ubuntu's archive as it was at any time since March 2023. The archive itself removes a package soon after it is superseded. */
+export const SNAPSHOT_SERVICE = 'https://snapshot.ubuntu.com/ubuntu/'
+
+const ARCHIVE = /^\s*https?:\/\/(?:archive|security)\.ubuntu\.com\/ubuntu(?=[/\s])/
+const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
+const HOUR = 3_600_000
+// This module converts given times, and never reads the clock.
+// oxlint-disable-next-line no-restricted-globals
+const Moment = Date
+
+/** Id of the snapshot at the last full hour, like `20260301T030000Z`. */
+export function latestSnapshot(now: number): string {
+  return idOf(now - (now % HOUR))
+}
+
+/** Throws `ERR_INVALID_OPTION` for anything but the id of a time in the past: a future snapshot still changes. */
+export function checkSnapshot(value: string | undefined, now: number): string | undefined {
+  const id = check.text('snapshot', value, { default: undefined })
+  if (id === undefined) return undefined
+  const time = Moment.parse(id.replace(ID, '$1-$2-$3T$4:$5:$6Z'))
+  if (time <= now && idOf(time) === id) return id
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `snapshot is ${JSON.stringify(id)}; it must be a past time in UTC, like ${latestSnapshot(now)}`,
+  )
+}
+
+/** Whether a URL or a repository line names Ubuntu's current archive. */
+export function isInArchive(address: string): boolean {
+  return ARCHIVE.test(address)
+}
+
+/** Moves a URL or a repository line from Ubuntu's current archive to a snapshot. Other addresses stay as they are. */
+export function atSnapshot(address: string, snapshot: string | undefined): string {
+  return snapshot === undefined ? address : address.replace(ARCHIVE, `${SNAPSHOT_SERVICE}${snapshot}`)
+}
+
+function idOf(time: number): string {
+  return new Moment(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+}
