@@ -1,6 +1,6 @@
 import { createNetwork, defineMap, defineStream } from 'mosaik'
 import type { Network } from 'mosaik'
-import { attest, createCollateralStore, inspectEvidence, intelPcs, teeValidator, tsmProvider } from 'mosaik/tee'
+import { attest, createCollateralStore, intelPcs, ownPolicy, teeValidator, tsmProvider } from 'mosaik/tee'
 import { createMockTee } from 'mosaik/tee/testing'
 
 // A TDX guest makes its own evidence. Anywhere else a mock does, which is trusted only because its root is named below.
@@ -10,12 +10,11 @@ const provider = hardware?.platform === 'tdx' ? hardware : mock.provider
 const isMock = provider === mock.provider
 console.log(isMock ? 'no TDX here: a mock takes its place' : 'this machine is a TDX guest')
 
-// Whoever runs what runs here is trusted.
-const { measurements } = inspectEvidence((await provider.quote(new Uint8Array(64))).report)
-const { mrtd, rtmr1, rtmr2 } = measurements as { mrtd: string; rtmr1: string; rtmr2: string }
+// The policy accepts peers that run the same program as this guest.
+const sameProgram = await ownPolicy(provider, isMock ? { roots: mock.roots } : {})
 await using fetched = await createCollateralStore({ sources: isMock ? [] : [intelPcs()] })
 const onlyOurs = teeValidator({
-  tdx: { measurements: { mrtd, rtmr1, rtmr2 }, ...(isMock && { roots: mock.roots }) },
+  ...sameProgram,
   collateral: isMock ? mock.collateral : fetched,
   recheck: '1s', // so that a revocation shows soon; the default is an hour
 })

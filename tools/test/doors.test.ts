@@ -206,6 +206,7 @@ it('@mosaik/tee', async () => {
     createTeeTicket
     inspectEvidence
     intelPcs
+    ownPolicy
     readTeeTicket
     replayEventLog
     reportDataOf

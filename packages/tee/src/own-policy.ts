@@ -1,0 +1,50 @@
+import { check, MosaikError } from '@mosaik/core'
+import type { WaitOptions } from '@mosaik/core'
+import type { QuoteProvider } from './attest.ts'
+import { inspectEvidence } from './inspect.ts'
+import { checkTexts } from './logic/options.ts'
+import type { CcaMeasurements, CcaPolicy, Platform, SnpMeasurements, SnpPolicy, TdxMeasurements, TdxPolicy } from './types.ts'
+
+/** The registers to compare, and any other fields of a policy for this guest's platform. CCA requires `keys`. */
+export type OwnPolicyOptions = WaitOptions &
+  (
+    | (Omit<TdxPolicy, 'measurements'> & { readonly registers?: readonly (keyof TdxMeasurements)[] })
+    | (Omit<SnpPolicy, 'measurements'> & { readonly registers?: readonly (keyof SnpMeasurements)[] })
+    | (Omit<CcaPolicy, 'measurements'> & { readonly registers?: readonly (keyof CcaMeasurements)[] })
+  )
+
+/** Options for `teeValidator`, with a policy for one platform. */
+export interface OwnPolicy {
+  readonly tdx?: TdxPolicy
+  readonly snp?: SnpPolicy
+  readonly cca?: CcaPolicy
+}
+
+/** Registers that identify a program, and do not depend on the machine's size or on values that the host sets. */
+const PROGRAM_REGISTERS: Readonly<Record<Platform, readonly string[]>> = {
+  tdx: ['mrtd', 'rtmr1', 'rtmr2'],
+  snp: ['measurement'],
+  cca: ['rim', 'rem1', 'rem2'],
+}
+
+/**
+ * Creates a policy that accepts peers that run the same program as this guest: `teeValidator({ ...(await ownPolicy(provider)), collateral })`.
+ *
+ * `registers` defaults to `mrtd`, `rtmr1` and `rtmr2` for TDX, `measurement` for SNP, and `rim`, `rem1` and `rem2` for CCA. `vmpl` defaults to this
+ * guest's. Nothing else is inherited: a guest in debug mode accepts its equals only with `allow: ['debug']`.
+ *
+ * Rejects as `provider.quote` does, and with `ERR_INVALID_OPTION` for unknown registers. `teeValidator` checks the other fields.
+ */
+export async function ownPolicy(provider: QuoteProvider, options: OwnPolicyOptions = {}): Promise<OwnPolicy> {
+  if (check.having('provider', provider, ['quote']) === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', 'provider is missing; use tsmProvider(), or a mock')
+  const { registers, signal, ...policy } = check.options('options', options)
+  if ('measurements' in policy)
+    throw new MosaikError('ERR_INVALID_OPTION', 'ownPolicy has no option "measurements"; name the registers to compare in registers')
+  const { report } = await provider.quote(new Uint8Array(64), signal === undefined ? {} : { signal })
+  const own = inspectEvidence(report)
+  const names = checkTexts('registers', registers ?? PROGRAM_REGISTERS[own.platform], Object.keys(own.measurements))
+  if (names.size === 0) throw new MosaikError('ERR_INVALID_OPTION', 'registers is empty; name at least one, or omit the option')
+  const measurements = Object.fromEntries(Object.entries(own.measurements).filter(([name]) => names.has(name)))
+  return { [own.platform]: { ...(own.platform === 'snp' && { vmpl: own.vmpl }), ...policy, measurements } }
+}
