@@ -5,6 +5,7 @@ import type { CollateralStore } from './collateral.ts'
 import { keepRenewed, makeTicket } from './driver/keeper.ts'
 import { checkNames } from './logic/options.ts'
 import type { Evidence, Platform } from './types.ts'
+import { copyOfEvidence } from './wire/copies.ts'
 
 /** Produces evidence about the guest that this program runs in. */
 export interface QuoteProvider {
@@ -57,6 +58,7 @@ const OPTIONS = [
  * the previous ticket.
  *
  * Rejects if the first evidence cannot be produced (`ERR_TEE_UNAVAILABLE`). Later failures are logged, counted, and retried with increasing delays.
+ * If the ticket's collateral is missing or expires before the ticket, it is fetched again with increasing delays, and the ticket is replaced.
  */
 export async function attest(board: TicketBoard, options: AttestOptions): Promise<Attestation> {
   checkNames('options', options, OPTIONS)
@@ -76,7 +78,7 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   const [ticket, scope] = [createWatch(first.ticket), createScope()]
   let { evidence } = first
   scope.spawn((signal) =>
-    keepRenewed(maker, signal, (next) => {
+    keepRenewed(maker, first, signal, (next) => {
       board.replaceTicket(next.ticket)
       evidence = next.evidence
       ticket.set(next.ticket)
@@ -90,7 +92,7 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   return {
     ticket,
     get evidence() {
-      return evidence
+      return copyOfEvidence(evidence)
     },
     close,
     [Symbol.asyncDispose]: close,

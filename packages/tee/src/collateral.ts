@@ -21,7 +21,10 @@ export interface CollateralSource {
 export interface CollateralStore extends CollateralLookup, AsyncDisposable {
   /** If nothing is known and a source exists, starts a fetch in the background and returns undefined. */
   find(evidence: Evidence): Collateral | undefined
-  /** Returns the entry in memory while it is valid, otherwise fetches it. Rejects with `ERR_UNREACHABLE`, naming the service and the cause. */
+  /**
+   * Returns the entry in memory, after fetching it if it is missing or due for a refresh. If all sources fail and no valid entry exists, rejects with
+   * `ERR_UNREACHABLE`, naming the service and the cause.
+   */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
   /** All entries as one file, for the `bundle` option on a machine without a network. */
   export(): Uint8Array
@@ -30,7 +33,7 @@ export interface CollateralStore extends CollateralLookup, AsyncDisposable {
 }
 
 export interface CollateralStoreOptions {
-  /** Tried in this order. Default: none, so the store makes no requests. */
+  /** Tried in this order, until one returns collateral that is valid and newer than the store's. Default: none, so the store makes no requests. */
   readonly sources?: readonly CollateralSource[]
   /** Output of another store's `export()`. */
   readonly bundle?: Uint8Array

@@ -36,7 +36,7 @@ const REGISTERS = 4
 export function replayEventLog(log: Uint8Array): ReplayedLog {
   const events = readEventLog(log)
     .filter(({ type }) => type !== NO_ACTION)
-    .map(({ index, ...event }) => ({ register: index - 1, ...event }))
+    .map(({ index, data, ...event }) => ({ register: index - 1, ...event, data: new Uint8Array(data) }))
   const registers = Array.from({ length: REGISTERS }, (): Uint8Array => new Uint8Array(48))
   for (const { register, digest } of events) {
     const value =

@@ -53,9 +53,6 @@ it('guests in other processes take part if they run the expected program, until 
     await expect.poll(whereRefused, { timeout: 30_000 * TIME_FACTOR }).toEqual({ stream: true, group: true, map: true })
   }
 
-  // The strangers stay: a renewal that is fetched from a killed neighbour is late by more than these short tickets allow.
-  await guest.next(/^ticket /m)
-  await guest.next(/^ticket /m)
   await producer.send(2)
   await guest.next(/^item 2$/m)
   expect([producer.consumers, group.members.value.length]).toEqual([[channel], 2])

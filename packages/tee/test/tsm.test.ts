@@ -14,6 +14,11 @@ it('gets evidence from the kernel, and leaves nothing behind', async () => {
   expect(entries.size).toBe(0)
 })
 
+it.each([0, 1, 3])('requests an SNP report at the lowest VMPL that the guest may use: %d', async (floor) => {
+  const provider = await tsmProvider({ files: fakeKernel({ provider: 'sev_guest', floor }).files })
+  expect((await provider.quote(REPORT_DATA)).report).toEqual(REPORT_DATA)
+})
+
 it('takes 64 bytes and nothing else', async () => {
   const provider = await tsmProvider({ files: fakeKernel().files })
   await expect(provider.quote(new Uint8Array(32))).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })

@@ -3,8 +3,10 @@ import type { Clock, Logger, Metrics, Ticket, WaitOptions } from '@mosaik/core'
 import { systemPrng } from '@mosaik/core/system'
 import type { QuoteProvider, TicketBoard } from '../attest.ts'
 import type { CollateralStore } from '../collateral.ts'
+import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'
-import type { Collateral, Evidence } from '../types.ts'
+import type { Collateral, Evidence, TeeClaims } from '../types.ts'
+import { copyOfEvidence } from '../wire/copies.ts'
 
 /** Settings for creating tickets. */
 export interface TicketMaker {
@@ -20,12 +22,18 @@ export interface TicketMaker {
 
 export interface Made {
   readonly ticket: Ticket
+  readonly claims: TeeClaims
   readonly evidence: Evidence
+  /** Expiry of the ticket's collateral: 0 if the fetch has failed, infinite if the ticket is not meant to contain any. */
+  readonly collateralEnds: number
 }
 
 /** First and longest delay between attempts, as parts of the lifetime. At least eight attempts fit into the second half. */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
+/** Upper bounds of these delays for collateral, without which peers refuse the current ticket. */
+const FIRST_FETCH_RETRY_MS = 10_000
+const LONGEST_FETCH_RETRY_MS = 300_000
 
 export async function makeTicket(maker: TicketMaker, { signal }: WaitOptions): Promise<Made> {
   const { board, provider, lifetime, clock } = maker
@@ -33,43 +41,82 @@ export async function makeTicket(maker: TicketMaker, { signal }: WaitOptions): P
   const { peerId, networkId } = board.me
   const quotedAt = clock.now()
   const claims = { peerId, networkId, quotedAt, expiresAt: quotedAt + Math.round(lifetime) }
-  const evidence = await provider.quote(reportDataOf(claims), options)
-  const collateral = evidence.platform === 'cca' ? undefined : await collateralFor(evidence, maker, options)
-  return { ticket: createTeeTicket(claims, evidence, collateral), evidence }
+  const evidence = copyOfEvidence(await provider.quote(reportDataOf(claims), options))
+  return withCollateral(maker, claims, evidence, options)
+}
+
+async function withCollateral(maker: TicketMaker, claims: TeeClaims, evidence: Evidence, options: WaitOptions): Promise<Made> {
+  const { collateral, ends } = await collateralFor(evidence, maker, options)
+  return { ticket: createTeeTicket(claims, evidence, collateral), claims, evidence, collateralEnds: ends }
 }
 
 /** A failure does not prevent the ticket: verifiers may have their own collateral. */
 async function collateralFor(
   evidence: Evidence,
-  { collateral, logger }: TicketMaker,
+  { collateral: store, logger }: TicketMaker,
   options: WaitOptions,
-): Promise<Collateral | undefined> {
+): Promise<{ readonly collateral?: Collateral; readonly ends: number }> {
+  if (store === undefined || evidence.platform === 'cca') return { ends: Infinity }
   try {
-    return await collateral?.fetch(evidence, options)
+    const collateral = await store.fetch(evidence, options)
+    return { collateral, ends: lifetimeOf(collateral).ends }
   } catch (error) {
     options.signal?.throwIfAborted()
     logger.warn('the attestation ticket contains no collateral; only verifiers with their own accept it: %s', String(error))
-    return undefined
+    return { ends: 0 }
   }
 }
 
 /** Creates a new ticket after half of the lifetime of the current one, until the signal aborts or the network closes. */
-export async function keepRenewed(maker: TicketMaker, signal: AbortSignal, renewed: (made: Made) => void): Promise<void> {
+export async function keepRenewed(maker: TicketMaker, first: Made, signal: AbortSignal, show: (made: Made) => void): Promise<void> {
+  try {
+    for (let made = first; ; made = await renew(maker, signal, show)) await awaitRenewal(maker, made, signal, show)
+  } catch (error) {
+    if (!signal.aborted && !MosaikError.is(error, 'ERR_CLOSED')) throw error
+  }
+}
+
+/** Waits for half of the lifetime. While the ticket's collateral is missing or expires before the ticket, asks the store for newer collateral. */
+async function awaitRenewal(maker: TicketMaker, made: Made, signal: AbortSignal, show: (made: Made) => void): Promise<void> {
+  const { clock, lifetime, logger } = maker
+  const { claims, evidence } = made
+  const initial = Math.min(lifetime * FIRST_RETRY, FIRST_FETCH_RETRY_MS)
+  const max = Math.min(lifetime * LONGEST_RETRY, LONGEST_FETCH_RETRY_MS)
+  let ends = made.collateralEnds
+  let left = lifetime / 2
+  for (const delay of backoff({ initial, factor: 2, max, jitter: 0.2 }, systemPrng)) {
+    if (ends >= claims.expiresAt || delay >= left) break
+    await sleep(clock, delay, { signal })
+    const start = clock.now()
+    try {
+      const next = await withCollateral(maker, claims, evidence, { signal })
+      if (next.collateralEnds > ends) show(next)
+      ends = Math.max(ends, next.collateralEnds)
+    } catch (error) {
+      if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
+      logger.warn('cannot add collateral to the attestation ticket: %s', String(error))
+    }
+    left -= delay + Math.max(0, clock.now() - start)
+  }
+  await sleep(clock, Math.max(0, left), { signal })
+}
+
+/** Retries until it has shown a new ticket. Rejects only when the signal aborts or the network has closed. */
+async function renew(maker: TicketMaker, signal: AbortSignal, show: (made: Made) => void): Promise<Made> {
   const { clock, lifetime, logger, metrics } = maker
+  const delays = backoff({ initial: lifetime * FIRST_RETRY, factor: 2, max: lifetime * LONGEST_RETRY, jitter: 0.2 }, systemPrng)
   for (;;) {
-    await sleep(clock, lifetime / 2, { signal })
-    const delays = backoff({ initial: lifetime * FIRST_RETRY, factor: 2, max: lifetime * LONGEST_RETRY, jitter: 0.2 }, systemPrng)
-    for (const delay of delays) {
-      try {
-        renewed(await makeTicket(maker, { signal }))
-        metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
-        break
-      } catch (error) {
-        if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) return
-        metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
-        logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', Math.round(delay), String(error))
-        await sleep(clock, delay, { signal })
-      }
+    try {
+      const made = await makeTicket(maker, { signal })
+      show(made)
+      metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
+      return made
+    } catch (error) {
+      if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
+      const delay = delays.next().value
+      metrics.counter('mosaik.tee.renewals', { result: 'failed' }).add()
+      logger.warn('cannot renew the attestation ticket; retrying in %d ms: %s', Math.round(delay), String(error))
+      await sleep(clock, delay, { signal })
     }
   }
 }

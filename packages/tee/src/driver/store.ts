@@ -2,30 +2,34 @@ import { abortable, componentLogger, createScope, MosaikError, noMetrics, silent
 import type { Clock, Logger, Metrics, Scope, WaitOptions } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import type { CollateralSource, CollateralStore, CollateralStoreOptions } from '../collateral.ts'
-import { collateralKey, lifetimeOf } from '../pki/collateral-key.ts'
+import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
 import type { Collateral, Evidence } from '../types.ts'
 import { readBundle, writeBundle } from '../wire/bundle.ts'
+import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts'
 import { readKept, writeKept } from './kept.ts'
 
 interface Entry {
+  /** The store's own copy. */
   readonly collateral: Collateral
-  readonly issued: number
+  /** The object that callers get, as long as they leave it unchanged: verification caches its work by this object. */
+  shared: Collateral
   readonly ends: number
-  /** Time from which `find` starts a refresh. */
-  readonly refreshAt: number
+  /** Time from which `find` and `fetch` start a refresh. */
+  refreshAt: number
 }
 
 /** Maximum number of entries; the oldest are removed first. */
 const MAX_ENTRIES = 1024
 /** Maximum number of background fetches at a time. Further ones start with a later `find`. */
 const MAX_FETCHING = 4
-/** Delay after a failed fetch. */
+/** Minimum time between two refreshes of an entry. */
 const RETRY_AFTER_MS = 60_000
 
 export async function openStore(
   options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] },
 ): Promise<CollateralStore> {
   const store = new Store(options)
+  const bundle = options.bundle === undefined ? undefined : readBundle(options.bundle)
   if (options.directory !== undefined) {
     const kept = await readKept(options.directory, store.logger)
     try {
@@ -34,7 +38,7 @@ export async function openStore(
       store.logger.warn('ignoring invalid collateral in %s: %s', options.directory, String(error))
     }
   }
-  if (options.bundle !== undefined) store.take(readBundle(options.bundle))
+  if (bundle !== undefined) store.take(bundle)
   return store
 }
 
@@ -46,7 +50,7 @@ class Store implements CollateralStore {
   readonly #metrics: Metrics
   readonly #scope: Scope = createScope()
   readonly #entries = new Map<string, Entry>()
-  readonly #fetching = new Map<string, Promise<Collateral>>()
+  readonly #fetching = new Map<string, Promise<Entry>>()
   readonly #retryAt = new Map<string, number>()
   /** Completes when the last write to the directory has. */
   #kept: Promise<void> = Promise.resolve()
@@ -59,11 +63,11 @@ class Store implements CollateralStore {
     this.#metrics = options.metrics ?? noMetrics
   }
 
-  /** Adds entries; for a known machine type the newer one is kept. Throws `ERR_INVALID_OPTION` for invalid collateral. */
+  /** Adds entries; for a known machine type the newer parts are kept. Throws `ERR_INVALID_OPTION` for invalid collateral. */
   take(bundle: ReadonlyMap<string, Collateral>): void {
     for (const [key, collateral] of bundle) {
       try {
-        this.#remember(key, collateral, 0)
+        this.#add(key, collateral)
       } catch (cause) {
         throw new MosaikError('ERR_INVALID_OPTION', `bundle contains invalid collateral for ${key}: ${(cause as Error).message}`, { cause })
       }
@@ -74,17 +78,25 @@ class Store implements CollateralStore {
     if (evidence.platform === 'cca') return undefined
     const key = collateralKey(evidence)
     const entry = this.#entries.get(key)
-    const now = this.#clock.now()
-    if (now >= (entry?.refreshAt ?? 0) && now >= (this.#retryAt.get(key) ?? 0)) this.#fetchBehind(key, evidence)
-    return entry?.collateral
+    if (this.#isDue(key)) this.#fetchBehind(key, evidence)
+    return entry && share(entry)
   }
 
   async fetch(evidence: Evidence, { signal }: WaitOptions = {}): Promise<Collateral> {
     const key = collateralKey(evidence)
-    const entry = this.#entries.get(key)
-    if (entry !== undefined && this.#clock.now() < entry.ends) return entry.collateral
-    const fetched = this.#fetch(key, evidence)
-    return signal === undefined ? fetched : abortable(fetched, signal)
+    const valid = (): Entry | undefined => {
+      const entry = this.#entries.get(key)
+      return entry !== undefined && this.#clock.now() < entry.ends ? entry : undefined
+    }
+    const entry = valid()
+    if (entry !== undefined && (!this.#isDue(key) || !this.#hasSource(evidence))) return share(entry)
+    const fetched = this.#fetch(key, evidence).catch((error: unknown) => {
+      const current = valid()
+      if (current === undefined) throw error
+      this.#warn(key, error)
+      return current
+    })
+    return share(await abortable(fetched, signal))
   }
 
   export(): Uint8Array {
@@ -100,69 +112,95 @@ class Store implements CollateralStore {
     return this.close()
   }
 
+  #isDue(key: string): boolean {
+    return this.#clock.now() >= Math.max(this.#entries.get(key)?.refreshAt ?? 0, this.#retryAt.get(key) ?? 0)
+  }
+
+  #hasSource(evidence: Evidence): boolean {
+    return this.#sources.some(({ platform }) => platform === evidence.platform)
+  }
+
   #fetchBehind(key: string, evidence: Evidence): void {
-    if (
-      this.#fetching.has(key) ||
-      this.#fetching.size >= MAX_FETCHING ||
-      !this.#sources.some(({ platform }) => platform === evidence.platform)
-    )
-      return
-    this.#scope.spawn(() =>
-      this.#fetch(key, evidence).catch((error: unknown) => {
-        if (this.#scope.signal.aborted) return
-        this.#retryAt.delete(key)
-        this.#retryAt.set(key, this.#clock.now() + RETRY_AFTER_MS)
-        if (this.#retryAt.size > MAX_ENTRIES) this.#retryAt.delete(this.#retryAt.keys().next().value as string)
-        this.logger.warn('cannot fetch collateral for %s; retrying in %d ms at the earliest: %s', key, RETRY_AFTER_MS, String(error))
-      }),
-    )
+    if (this.#fetching.has(key) || this.#fetching.size >= MAX_FETCHING || !this.#hasSource(evidence)) return
+    this.#scope.spawn(() => this.#fetch(key, evidence).catch((error: unknown) => this.#warn(key, error)))
+  }
+
+  #warn(key: string, error: unknown): void {
+    if (this.#scope.signal.aborted) return
+    this.logger.warn('cannot fetch collateral for %s; retrying in %d ms at the earliest: %s', key, RETRY_AFTER_MS, String(error))
   }
 
   /** Concurrent callers share one request. */
-  #fetch(key: string, evidence: Evidence): Promise<Collateral> {
+  #fetch(key: string, evidence: Evidence): Promise<Entry> {
     const known = this.#fetching.get(key)
     if (known !== undefined) return known
-    const fetching = this.#ask(key, evidence).finally(() => this.#fetching.delete(key))
+    const fetching = this.#ask(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key))
     this.#fetching.set(key, fetching)
     return fetching
   }
 
-  async #ask(key: string, evidence: Evidence): Promise<Collateral> {
+  /** Asks one source after the other, until one returns collateral that is valid and lasts longer than the store's. A cache may return neither. */
+  async #ask(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()
-    const sources = this.#sources.filter(({ platform }) => platform === evidence.platform)
     const failures: unknown[] = []
-    for (const source of sources) {
+    let entry: Entry | undefined
+    for (const source of this.#sources.filter(({ platform }) => platform === evidence.platform)) {
       try {
         const collateral = await source.fetch(evidence, { signal: this.#scope.signal })
-        this.#remember(key, collateral, RETRY_AFTER_MS)
-        this.#metrics.counter('mosaik.tee.collateral.fetches', { result: 'fetched' }).add()
-        this.#keep()
-        this.logger.info('fetched collateral for %s', key)
-        return collateral
+        const toExceed = Math.max(this.#clock.now(), this.#entries.get(key)?.ends ?? 0)
+        entry = this.#add(key, collateral)
+        this.#count(entry.ends > toExceed ? 'fetched' : 'stale')
+        if (entry.ends > toExceed) break
       } catch (error) {
         this.#scope.signal.throwIfAborted()
-        this.#metrics.counter('mosaik.tee.collateral.fetches', { result: 'failed' }).add()
+        this.#count('failed')
         failures.push(error)
       }
     }
-    const why =
-      failures.length === 0 ? `no source is for ${evidence.platform}` : failures.map((error) => (error as Error).message).join('; ')
-    throw new MosaikError('ERR_UNREACHABLE', `no collateral for ${key}: ${why}`, { cause: failures[0] })
+    const now = this.#clock.now()
+    if (entry === undefined) throw this.#failure(key, evidence, failures)
+    // A vendor may return the same collateral until shortly before it expires.
+    entry.refreshAt = now + Math.max(RETRY_AFTER_MS, (entry.ends - now) / 2)
+    this.#keep()
+    for (const error of failures) this.logger.warn('a source of collateral for %s has failed: %s', key, String(error))
+    if (now < entry.ends) this.logger.info('fetched collateral for %s', key)
+    else this.logger.warn('the newest collateral for %s expired %d ms ago; check the sources and the clock', key, now - entry.ends)
+    return entry
   }
 
-  /** @param pause least time until the next refresh, in ms: a vendor may return the same collateral again */
-  #remember(key: string, collateral: Collateral, pause: number): void {
-    const { issued, ends } = lifetimeOf(collateral)
+  /** Delays the next refresh, and returns the error for the callers. */
+  #failure(key: string, { platform }: Evidence, failures: readonly unknown[]): MosaikError {
+    this.#retryAt.delete(key)
+    this.#retryAt.set(key, this.#clock.now() + RETRY_AFTER_MS)
+    if (this.#retryAt.size > MAX_ENTRIES) this.#retryAt.delete(this.#retryAt.keys().next().value as string)
+    const why = failures.length === 0 ? `no source is for ${platform}` : failures.map((error) => (error as Error).message).join('; ')
+    return new MosaikError('ERR_UNREACHABLE', `no collateral for ${key}: ${why}`, { cause: failures[0] })
+  }
+
+  #count(result: 'fetched' | 'stale' | 'failed'): void {
+    this.#metrics.counter('mosaik.tee.collateral.fetches', { result }).add()
+  }
+
+  /** Returns the entry with the newest parts. Throws for collateral that cannot be read. */
+  #add(key: string, given: Collateral): Entry {
     const known = this.#entries.get(key)
-    if (known !== undefined && known.issued > issued) return
-    const now = this.#clock.now()
+    const newest = known === undefined ? given : newerOf(share(known), given)
+    if (newest === known?.shared) return known
+    const { issued, ends } = lifetimeOf(newest)
+    const entry = { collateral: copyOfCollateral(newest), shared: newest, ends, refreshAt: (issued + ends) / 2 }
     this.#entries.delete(key)
-    this.#entries.set(key, { collateral, issued, ends, refreshAt: now + Math.max(pause, (ends - now) / 2) })
+    this.#entries.set(key, entry)
     if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value as string)
+    return entry
   }
 
   #keep(): void {
     const directory = this.#directory
     if (directory !== undefined) this.#kept = this.#kept.then(() => writeKept(directory, this.export(), this.logger))
   }
+}
+
+function share(entry: Entry): Collateral {
+  if (!isUnchanged(entry.shared, entry.collateral)) entry.shared = copyOfCollateral(entry.collateral)
+  return entry.shared
 }

@@ -30,7 +30,8 @@ const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_gu
 /** A larger answer may be CBOR, whose lists and maps begin with a high bit. */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'the kernel interface is missing; mount configfs and load the platform module, for example tdx_guest',
+  ENOENT:
+    'the kernel interface is missing; mount configfs and load the platform module, for example tdx_guest. Guests on Azure get reports through a vTPM instead, and need a QuoteProvider of their own',
   ENXIO: 'this is not a confidential guest',
   EACCES: 'permission denied; run as root',
   EPERM: 'permission denied; run as root',
@@ -51,8 +52,9 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
       if (!(reportData instanceof Uint8Array) || reportData.length !== REPORT_DATA_BYTES) {
         throw new MosaikError('ERR_INVALID_OPTION', `reportData must be ${REPORT_DATA_BYTES} bytes`)
       }
+      const input = new Uint8Array(reportData)
       // The kernel waits for the host and cannot cancel the request; the entry is removed when the host has responded.
-      const evidence = withEntry(directory, files, async (entry) => readEvidence(platform, entry, files, reportData))
+      const evidence = withEntry(directory, files, async (entry) => readEvidence(platform, entry, files, input))
       return signal === undefined ? evidence : abortable(evidence, signal)
     },
   }
@@ -69,7 +71,7 @@ async function withEntry<T>(directory: string, files: TsmFiles, work: (entry: st
       await files.rmdir(entry)
     }
   } catch (cause) {
-    if (cause instanceof MosaikError) throw cause
+    if (MosaikError.is(cause)) throw cause
     const { code = '', message } = cause as NodeJS.ErrnoException
     throw new MosaikError('ERR_TEE_UNAVAILABLE', `no attestation report: ${REASONS[code] ?? 'the platform failed'} (${message})`, {
       cause,
@@ -89,6 +91,7 @@ async function platformOf(entry: string, files: TsmFiles): Promise<Platform> {
 
 async function readEvidence(platform: Platform, entry: string, files: TsmFiles, reportData: Uint8Array): Promise<Evidence> {
   const generation = async (): Promise<number> => Number(text(await files.readFile(`${entry}/generation`)))
+  if (platform === 'snp') await setPrivilegeLevel(entry, files)
   const before = await generation()
   await files.writeFile(`${entry}/inblob`, reportData)
   const report = Uint8Array.from(await files.readFile(`${entry}/outblob`))
@@ -103,6 +106,13 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   }
   const certificates = platform === 'snp' ? readCertificateTable(await files.readFile(`${entry}/auxblob`)) : []
   return certificates.length === 0 ? { platform, report } : { platform, report, certificates }
+}
+
+/** A new entry requests VMPL 0, which the firmware refuses for a guest that runs at a higher VMPL, as under an SVSM. */
+async function setPrivilegeLevel(entry: string, files: TsmFiles): Promise<void> {
+  // Without a readable floor the default applies; if that is wrong, reading the report fails.
+  const floor = await files.readFile(`${entry}/privlevel_floor`).then(text, () => '0')
+  if (Number(floor) > 0) await files.writeFile(`${entry}/privlevel`, Buffer.from(floor))
 }
 
 function text(bytes: Uint8Array): string {

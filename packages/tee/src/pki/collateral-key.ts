@@ -64,6 +64,31 @@ export function lifetimeOf(collateral: Collateral): { readonly issued: number; r
   return { issued: list?.thisUpdate ?? key.notBefore, ends: Math.min(key.notAfter, list?.nextUpdate ?? Infinity) }
 }
 
+/** Combines the newer parts of both. Returns `known` itself if no part of `fetched` is newer, and `fetched` itself if no part is older. */
+export function newerOf(known: Collateral, fetched: Collateral): Collateral {
+  if (!isTdxCollateral(known) || !isTdxCollateral(fetched)) {
+    const [old, next] = [lifetimeOf(known), lifetimeOf(fetched)]
+    return (next.issued - old.issued || next.ends - old.ends) > 0 ? fetched : known
+  }
+  const [before, after] = [partsOf(known), partsOf(fetched)]
+  const gains = after.map(({ issued }, i) => issued - (before[i]?.issued ?? 0))
+  if (gains.every((gain) => gain <= 0)) return known
+  if (gains.every((gain) => gain >= 0)) return fetched
+  return Object.assign({}, known, ...after.filter((_, i) => (gains[i] ?? 0) > 0).map(({ fields }) => fields)) as TdxCollateral
+}
+
+/** The documents that Intel issues separately. */
+function partsOf(collateral: TdxCollateral): readonly { readonly issued: number; readonly fields: Partial<TdxCollateral> }[] {
+  const { tcbInfo, tcbInfoChain, qeIdentity, qeIdentityChain, pckCrl, pckCrlChain, rootCrl } = collateral
+  const read = newestTdxCollateral([collateral])
+  return [
+    { issued: read.tcbInfo.value.issued, fields: { tcbInfo, tcbInfoChain } },
+    { issued: read.enclaveIdentity.value.issued, fields: { qeIdentity, qeIdentityChain } },
+    { issued: read.pckCrl.thisUpdate, fields: { pckCrl, pckCrlChain } },
+    { issued: read.rootCrl.thisUpdate, fields: { rootCrl } },
+  ]
+}
+
 export function isTdxCollateral(collateral: Collateral): collateral is TdxCollateral {
   return 'tcbInfo' in collateral
 }

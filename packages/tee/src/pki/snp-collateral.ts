@@ -14,7 +14,8 @@ export interface ReadSnpCollateral {
 
 const MAX_CRL_BYTES = 2 ** 20
 const REPORT_KEY = /^SEV-V[CL]EK$/
-const remembered = new WeakMap<Uint8Array, RevocationList>()
+/** Cache. The copy shows whether the caller has changed the bytes since. */
+const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
  * Combines all certificates with the newest revocation list. Collateral may be for another chip, so of several report keys the one that `signs` accepts is used.
@@ -40,11 +41,11 @@ export function readSnpCollateral(
 
 function listOf(der: Uint8Array): RevocationList {
   const known = remembered.get(der)
-  if (known !== undefined) return known
+  if (known !== undefined && Buffer.compare(der, known.copy) === 0) return known.list
   try {
     if (der.length > MAX_CRL_BYTES) throw new Error(`it has ${der.length} bytes; at most ${MAX_CRL_BYTES} are read`)
     const list = readRevocationList(der)
-    remembered.set(der, list)
+    remembered.set(der, { copy: new Uint8Array(der), list })
     return list
   } catch (error) {
     return refuseSnp('bad-crl', `crl cannot be read: ${(error as Error).message}`)

@@ -1,5 +1,6 @@
 import { refuseTdx } from '../logic/refusal.ts'
 import type { TdxCollateral, TeeRefusalReason } from '../types.ts'
+import { copyOfCollateral, isUnchanged } from '../wire/copies.ts'
 import { readEnclaveIdentity, readTcbInfo } from '../wire/signed-json.ts'
 import type { EnclaveIdentity, SignedJson, TcbInfo } from '../wire/signed-json.ts'
 import { readCertificates } from './certificate.ts'
@@ -23,8 +24,8 @@ export interface ReadTdxCollateral {
 const PARTS = ['tcbInfo', 'tcbInfoChain', 'qeIdentity', 'qeIdentityChain', 'pckCrl', 'rootCrl'] as const satisfies (keyof TdxCollateral)[]
 const MAX_CHARACTERS = 2 ** 20
 
-/** Cache: parsing collateral takes longer than verifying a quote. */
-const remembered = new WeakMap<TdxCollateral, ReadTdxCollateral>()
+/** Cache: parsing collateral takes longer than verifying a quote. The copy shows whether the caller has changed the object since. */
+const remembered = new WeakMap<TdxCollateral, { readonly copy: TdxCollateral; readonly read: ReadTdxCollateral }>()
 
 /**
  * Combines the newest parts, so that old collateral cannot hide a revocation. Refuses if there is none (`no-collateral`) or one cannot be read
@@ -47,7 +48,7 @@ function newest(a: ReadTdxCollateral, b: ReadTdxCollateral): ReadTdxCollateral {
 
 function readTdxCollateral(collateral: TdxCollateral): ReadTdxCollateral {
   const known = remembered.get(collateral)
-  if (known !== undefined) return known
+  if (known !== undefined && isUnchanged(collateral, known.copy)) return known.read
   for (const part of PARTS) {
     const length = collateral[part]?.length ?? 0
     if (length === 0) refuseTdx('no-collateral', `${part} is missing`)
@@ -65,7 +66,7 @@ function readTdxCollateral(collateral: TdxCollateral): ReadTdxCollateral {
     pckCrl: orRefuse('bad-crl', 'pckCrl', () => readRevocationList(collateral.pckCrl)),
     rootCrl: orRefuse('bad-crl', 'rootCrl', () => readRevocationList(collateral.rootCrl)),
   }
-  remembered.set(collateral, read)
+  remembered.set(collateral, { copy: copyOfCollateral(collateral), read })
   return read
 }
 

@@ -62,7 +62,7 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
       },
     },
     collateral: { find: () => (collateral ??= machine.collateral(issued)) },
-    roots: [machine.root],
+    roots: [new Uint8Array(machine.root)],
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()

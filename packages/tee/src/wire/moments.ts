@@ -10,7 +10,13 @@ export function momentOf(text: string): number | undefined {
   return Number.isNaN(time) ? undefined : time
 }
 
-/** The same the other way round, in whole seconds. */
+/** Ms since the epoch of a time like `Sat, 31 Jan 2026 12:00:00 GMT`; undefined for other text. */
+export function momentOfHttpDate(text: string): number | undefined {
+  const time = text.endsWith(' GMT') ? Moment.parse(text) : Number.NaN
+  return Number.isNaN(time) ? undefined : time
+}
+
+/** The inverse of `momentOf`, in whole seconds. */
 export function momentText(time: number): string {
   return `${new Moment(time).toISOString().slice(0, 19)}Z`
 }

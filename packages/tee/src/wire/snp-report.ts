@@ -75,5 +75,5 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
 /** Written least significant byte first. */
 function numberAt(bytes: Uint8Array): Uint8Array {
   if (!isZero(bytes.subarray(USED_BYTES))) refuseSnp('malformed', 'its signature is larger than the curve')
-  return bytes.slice(0, USED_BYTES).reverse()
+  return bytes.subarray(0, USED_BYTES).toReversed()
 }

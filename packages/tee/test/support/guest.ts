@@ -2,7 +2,6 @@
 import { createNetwork } from '@mosaik/node'
 import { createTeeTicket, reportDataOf } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { IMAGE, joinAll, OTHER_IMAGE, show } from './definitions.ts'
 
 const [address = '', shows = '', vendor = ''] = process.argv.slice(2)
@@ -19,10 +18,7 @@ if (shows === 'expired-ticket') {
   const claims = { peerId: network.local.id, networkId: network.id, quotedAt: expiresAt - 1000, expiresAt }
   network.discovery.addTicket(createTeeTicket(claims, await tee.provider.quote(reportDataOf(claims))))
 } else if (shows !== 'no-ticket') {
-  const { ticket } = await show(network, tee, 4_000 * TIME_FACTOR)
-  void (async () => {
-    for await (const { id } of ticket) console.log(`ticket ${id}`)
-  })()
+  await show(network, tee, '60m')
 }
 
 const { stream, group, map } = joinAll(network, createMockTee({ platform: 'snp', vendor: Buffer.from(vendor, 'hex') }))
