@@ -29,6 +29,8 @@ export interface Script<Run extends MemberRun> {
   /** Writes something as this client within so many ms, where members write at all; it is among the calls then. */
   readonly writeFresh: (client: number, run: Run, timeout: number) => Promise<void>
   readonly makeStale?: StaleLeader<Run>
+  /** Makes further faults beside those of the nemesis, until the safety phase ends. */
+  readonly disturb?: () => Promise<void>
   /** What must hold with one leader, beside what every group promises. */
   readonly goals: readonly Goal[]
   /** What is worth counting, beside what is counted anyway. */
@@ -82,7 +84,8 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
 }
 
 /** Answers how long the healing took. */
-async function play<Run extends MemberRun>(sim: MembersSim<Run>, { ask, goals, makeStale, writeFresh }: Script<Run>): Promise<number> {
+async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<number> {
+  const { ask, disturb, goals, makeStale, writeFresh } = script
   const nemesis = new Nemesis(sim, makeStale)
   let isOver = false
   for (const machine of sim.machines) {
@@ -90,6 +93,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, { ask, goals, m
     else void pass(sim, machine.plan.joinAtMs).then(() => (machine.life === undefined ? start(sim, machine) : undefined))
   }
   const clients = Array.from({ length: sim.plan.clients }, (_, i) => runClient(sim, i, () => isOver, ask))
+  const disturbed = disturb?.()
   await nemesis.rage(sim.now + sim.plan.safetyMs)
   sim.phase = 'healing'
   const healedAt = sim.now
@@ -99,7 +103,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, { ask, goals, m
   isOver = true
   await freshWrites(sim, writeFresh)
   const took = sim.now - healedAt
-  await Promise.all(clients)
+  await Promise.all([...clients, disturbed])
   await reach(sim, [oneHistory, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
   sim.tell((probe) => probe.end?.())
   if (sim.draw.chance(0.3)) await farewell(sim)

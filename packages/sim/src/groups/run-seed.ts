@@ -3,6 +3,7 @@ import { ask, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
+import { disturbElections } from './world/elections.ts'
 import { GroupsSim } from './world/groups-sim.ts'
 import type { Invariant } from './world/register-probe.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
@@ -26,6 +27,7 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
       return change(sim, { client, run, kind: 'execute', changes, limits: { timeout, signal: undefined } })
     },
     makeStale: (old, of, cut) => makeStaleLeader(sim, old, of, cut),
+    disturb: () => disturbElections(sim),
     goals: [],
     counts: () => ({ readings: sim.readings.length }),
   })

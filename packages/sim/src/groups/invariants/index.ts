@@ -12,14 +12,16 @@ import { nothingLost } from './nothing-lost.ts'
 import { onAQuorum } from './on-a-quorum.ts'
 import { oneLeader } from './one-leader.ts'
 import { ownTerm } from './own-term.ts'
+import { pruning } from './pruning.ts'
 import { reads } from './reads.ts'
 import { recovery } from './recovery.ts'
 import { sameState } from './same-state.ts'
 import { snapshots } from './snapshots.ts'
 import { surprises } from './surprises.ts'
+import { yielding } from './yielding.ts'
 
 /** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
 export const GROUP_INVARIANTS: readonly Invariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
-  sameState, snapshots, exactlyOnce, reads, linearizable, nothingLost, recovery, bounded, surprises,
+  sameState, snapshots, pruning, exactlyOnce, reads, linearizable, nothingLost, recovery, yielding, bounded, surprises,
 ] // prettier-ignore

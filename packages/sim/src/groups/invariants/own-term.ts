@@ -4,7 +4,7 @@ import type { MemberInvariant } from '../world/probe.ts'
 /** Figure 8 of the Raft paper. */
 export const ownTerm: MemberInvariant = {
   name: 'own-term-commits',
-  rule: 'a leader commits what earlier terms have left behind only together with an entry of its own term (docs/protocol/groups.md, rules)',
+  rule: 'a term begins with a no-op, and a leader commits what earlier terms have left behind only together with an entry of its own term (docs/protocol/groups.md, rules)',
   watch: (_sim, fail) => {
     /** What was committed when it began to lead. */
     const before = new WeakMap<MemberRun, { readonly term: number; readonly index: number }>()
@@ -12,6 +12,10 @@ export const ownTerm: MemberInvariant = {
       onEvent: (run, event) => {
         if (event.type === 'leader' && event.leader === run.life.peerId)
           before.set(run, { term: event.term, index: run.group.committed.value })
+      },
+      onAppend: (run, { data, index, term, previousTerm }) => {
+        if (previousTerm !== undefined && previousTerm < term && data.kind !== 'no-op' && data.kind !== 'founding')
+          fail(`term ${term} begins with ${data.kind} at ${index} on ${run.name}, not with a no-op`)
       },
       onCommitted: (run, index) => {
         const { isLeader, term } = run.group

@@ -54,6 +54,7 @@ export abstract class MemberRun {
       saving: (snapshot, also) => this.#onSaving(snapshot, also),
       pruning: (upTo) => {
         this.#markCommitted(upTo) // only what has been applied is pruned
+        sim.tell((probe) => probe.onPrune?.(this, upTo))
         return this.#change((holding) => holding.log.prune(upTo))
       },
     })

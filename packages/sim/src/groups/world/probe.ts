@@ -16,6 +16,8 @@ export interface MemberProbe {
   /** An entry of this position and term was seen before; `raw` is what it is here. */
   onSame?(run: MemberRun, entry: SeenEntry, raw: LogEntry, previousTerm: Term | undefined): void
   onTruncate?(run: MemberRun, dropped: readonly SeenEntry[]): void
+  /** A store was asked to drop its entries up to this index. */
+  onPrune?(run: MemberRun, upTo: number): void
   onState?(run: MemberRun, before: StoredState | undefined, after: StoredState): void
   /** It comes back as another member, without what its log had. */
   onAnew?(run: MemberRun, dropped: readonly SeenEntry[]): void

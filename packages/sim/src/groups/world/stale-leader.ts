@@ -44,7 +44,7 @@ async function first<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | 
   return undefined
 }
 
-function write(sim: GroupsSim, run: RegisterRun, key: number): Promise<void> {
+export function write(sim: GroupsSim, run: RegisterRun, key: number): Promise<void> {
   const id = sim.moment()
   const limits = { timeout: CALL_MS, signal: undefined }
   return change(sim, { client: CLIENT, run, kind: 'execute', changes: [{ id, key, what: 'write', value: id }], limits })

@@ -1,0 +1,13 @@
+import type { MemberInvariant } from '../world/probe.ts'
+
+/** A crash between an early prune and the end of the save would leave a store that cannot be restored. */
+export const pruning: MemberInvariant = {
+  name: 'pruned-behind-a-snapshot',
+  rule: 'a log is pruned only up to a snapshot that its store has confirmed (docs/protocol/groups.md, snapshots)',
+  watch: (_sim, fail) => ({
+    onPrune: (run, upTo) => {
+      const confirmed = run.durable.snapshot?.index ?? 0
+      if (upTo > confirmed) fail(`${run.name} prunes up to ${upTo}, and its confirmed snapshot is at ${confirmed}`)
+    },
+  }),
+}
