@@ -106,17 +106,15 @@ export const COMMANDS: readonly Command[] = [
   { command: 'npx -y pnpm@12 sim --world network --seeds 200', smaller: [['200', '2']], prints: /^2 seeds, 0 failed/m, ends: true },
   { command: 'npx -y pnpm@12 sim --seed 41 --verbose', prints: /^seed 41: /m, ends: true },
   {
+    command: 'npx -y pnpm@12 sim:mutations',
+    smaller: [['sim:mutations', 'sim:mutations --only once-overwritten']],
+    prints: /^1 of 1 mutations caught/m,
+    ends: true,
+  },
+  {
     command: 'npx -y pnpm@12 campaign',
-    smaller: [
-      ['--seeds 20000', '--seeds 1'],
-      ['--seeds 5000', '--seeds 1'],
-      ['--seeds 2000', '--seeds 1'],
-      ['--states 300000', '--states 300'],
-      // The kills are commands of pages of their own.
-      [' && node --conditions=@mosaik/source packages/raft/test/process/campaign.ts', ''],
-      [' && node --conditions=@mosaik/source packages/collections/test/process/campaign.ts', ''],
-    ],
-    prints: /(?:^1 seeds, 0 failed[^]*){3}/m,
+    smaller: [['pnpm@12 campaign', 'pnpm@12 campaign --only groups --minutes 0.1 --seed 1']],
+    prints: /^passed +groups .*: \d+ seeds, 1 to \d+$/m,
     ends: true,
   },
   {

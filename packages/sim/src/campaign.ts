@@ -10,7 +10,9 @@ export interface Question {
 
 export interface CampaignOptions {
   readonly world: WorldName
-  readonly seeds: readonly string[]
+  /** The first seed, and the number of consecutive seeds, which may be infinite. */
+  readonly from: number
+  readonly seeds: number
   readonly nodes: number | undefined
   readonly jobs: number
   /** Every outcome, in no particular order. False: enough, no further seed is begun. */
@@ -21,28 +23,27 @@ export interface CampaignOptions {
 const SEEDS_OF_A_WORKER = 250
 
 /** Plays seeds on several threads. Which thread plays a seed makes no difference to it. */
-export async function runCampaign({ world, seeds, nodes, jobs, onOutcome }: CampaignOptions): Promise<void> {
-  const left = [...seeds].toReversed()
+export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }: CampaignOptions): Promise<void> {
+  let next = from
+  let end = from + seeds
   const playSome = async (): Promise<void> => {
     const worker = new Worker(new URL('./worker.ts', import.meta.url))
     try {
-      for (let played = 0; played < SEEDS_OF_A_WORKER; played++) {
-        const seed = left.pop()
-        if (seed === undefined) return
-        const outcome = await ask(worker, { world, seed, nodes })
-        if (!onOutcome(outcome)) left.length = 0
+      for (let played = 0; played < SEEDS_OF_A_WORKER && next < end; played++) {
+        const outcome = await ask(worker, { world, seed: String(next++), nodes })
+        if (!onOutcome(outcome)) end = next
       }
     } finally {
       await worker.terminate()
     }
   }
   const play = async (): Promise<void> => {
-    while (left.length > 0) await playSome()
+    while (next < end) await playSome()
   }
-  await Promise.all(Array.from({ length: Math.min(jobs, seeds.length) }, play))
+  await Promise.all(Array.from({ length: Math.min(jobs, seeds) }, play))
 }
 
-function ask(worker: Worker, question: Question): Promise<Outcome> {
+export function ask(worker: Worker, question: Question): Promise<Outcome> {
   return new Promise((resolve, reject) => {
     worker.once('message', (outcome: Outcome) => {
       worker.off('error', reject)

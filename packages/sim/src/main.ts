@@ -1,5 +1,6 @@
 /**
- * `pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--nodes n] [--jobs j] [--keep-going]` plays the seeds S to S + N − 1;
+ * `pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going]` plays the seeds S to S + N − 1,
+ * and starts none after T seconds. N is 100 by default, or unlimited with `--seconds`.
  * `pnpm sim [--world …] --seed X [--nodes n] [--verbose]` plays one, and with `--verbose` tells what is done.
  *
  * Exit codes: 0 nothing was violated; 1 something was (it is named, with the command that replays it); 2 bad arguments.
@@ -9,16 +10,19 @@ import { parseArgs } from 'node:util'
 import { runCampaign } from './campaign.ts'
 import { failureReport, oneLine, Totals } from './report.ts'
 import type { WorldName } from './outcome.ts'
+import { whole } from './whole.ts'
 import { WORLDS } from './worlds.ts'
 
 const HELP =
-  'pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--nodes n] [--jobs j] [--keep-going] | --seed X [--nodes n] [--verbose]'
+  'pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going] | --seed X [--nodes n] [--verbose]'
 const LINE_EVERY = 50
 
 interface Wanted {
   readonly world: WorldName
   readonly seed: string | undefined
-  readonly seeds: readonly string[]
+  readonly from: number
+  readonly seeds: number
+  readonly seconds: number
   readonly nodes: number | undefined
   readonly jobs: number
   readonly verbose: boolean
@@ -29,7 +33,8 @@ function readArguments(): Wanted {
   const { values } = parseArgs({
     options: {
       world: { type: 'string', default: 'groups' },
-      seeds: { type: 'string', default: '100' },
+      seeds: { type: 'string' },
+      seconds: { type: 'string' },
       from: { type: 'string', default: '1' },
       seed: { type: 'string' },
       nodes: { type: 'string' },
@@ -44,7 +49,9 @@ function readArguments(): Wanted {
   return {
     world,
     seed: values.seed,
-    seeds: Array.from({ length: whole('seeds', values.seeds, 1) }, (_, i) => String(from + i)),
+    from,
+    seeds: values.seeds === undefined && values.seconds !== undefined ? Infinity : whole('seeds', values.seeds ?? '100', 1),
+    seconds: values.seconds === undefined ? Infinity : whole('seconds', values.seconds, 1),
     nodes: values.nodes === undefined ? undefined : whole('nodes', values.nodes, 2),
     jobs: whole('jobs', values.jobs, 1),
     verbose: values.verbose,
@@ -54,12 +61,6 @@ function readArguments(): Wanted {
 
 function isWorld(name: string): name is WorldName {
   return Object.hasOwn(WORLDS, name)
-}
-
-function whole(name: string, text: string, min: number): number {
-  const value = Number(text)
-  if (Number.isSafeInteger(value) && value >= min) return value
-  throw new TypeError(`--${name} is ${text}; it must be a whole number from ${min}`)
 }
 
 async function one(seed: string, { world, nodes, verbose }: Wanted): Promise<number> {
@@ -73,35 +74,37 @@ async function one(seed: string, { world, nodes, verbose }: Wanted): Promise<num
   return 1
 }
 
-async function many({ world, seeds, nodes, jobs, keepGoing }: Wanted): Promise<number> {
+async function many({ world, from, seeds, seconds, nodes, jobs, keepGoing }: Wanted): Promise<number> {
   const totals = new Totals()
   const started = process.hrtime.bigint()
-  const seconds = (): string => (Number(process.hrtime.bigint() - started) / 1e9).toFixed(1)
+  const elapsed = (): number => Number(process.hrtime.bigint() - started) / 1e9
   await runCampaign({
     world,
+    from,
     seeds,
     nodes,
     jobs,
     onOutcome: (outcome) => {
       totals.add(outcome)
       if (outcome.violation !== undefined) console.error(failureReport(outcome, nodes))
-      if (totals.seeds % LINE_EVERY === 0) console.log(`${totals.seeds} of ${seeds.length} seeds, ${seconds()} s`)
-      return keepGoing || totals.failed === 0
+      if (totals.seeds % LINE_EVERY === 0) console.log(`${totals.seeds} seeds after ${elapsed().toFixed(1)} s`)
+      return (keepGoing || totals.failed === 0) && elapsed() < seconds
     },
   })
-  console.log(`${totals.text()}, in ${seconds()} s`)
+  console.log(`${totals.text()}, in ${elapsed().toFixed(1)} s`)
+  console.log(`played ${totals.seeds} seeds, ${from} to ${from + totals.seeds - 1}`)
   return totals.failed === 0 ? 0 : 1
 }
 
 async function main(): Promise<number> {
+  let wanted: Wanted
   try {
-    const wanted = readArguments()
-    return await (wanted.seed === undefined ? many(wanted) : one(wanted.seed, wanted))
+    wanted = readArguments()
   } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    console.error(`${error.message}\n${HELP}`)
+    console.error(`${(error as Error).message}\n${HELP}`)
     return 2
   }
+  return wanted.seed === undefined ? many(wanted) : one(wanted.seed, wanted)
 }
 
 process.exitCode = await main()

@@ -45,6 +45,7 @@ function print({ harm, kinds, seconds, processes, lineages }: KillsResult): void
   }
   const sizes = processes.map(({ name, rss, syncs }) => `${name} ${Math.round(rss / MIB)} MiB (${syncs})`)
   console.log(`\nmemory at the end, and states taken in as a whole: ${sizes.join(', ')}`)
+  console.log(`survived ${harm.kills} kills and ${harm.stops} stops in ${Math.round(seconds)} s`)
 }
 
 const since = performance.now()

@@ -27,6 +27,8 @@ export interface Limits {
   readonly faults: number
   readonly states: number
   readonly seed: string
+  /** Ends the exploration early, as `states` does, once it returns true. */
+  readonly isLate?: () => boolean
 }
 
 export interface Finding {
@@ -84,16 +86,20 @@ export class Explorer {
       this.#waiting = []
       this.#dropped = 0
       for (const branch of shuffled(branches, this.#prng)) {
-        if (this.#seen.size >= this.#limits.states) break
+        if (this.#isExhausted) break
         finding = this.#follow(branch, faults === this.#limits.faults)
         if (finding !== undefined) break
       }
-      if (finding !== undefined || this.#seen.size >= this.#limits.states) break
+      if (finding !== undefined || this.#isExhausted) break
       if (isWhole) complete = faults
       branches = this.#waiting
     }
     const { automata } = this.physics
     return { states: this.#seen.size, lines: this.#lines, locals: automata.size, ...automata.counts, complete, finding }
+  }
+
+  get #isExhausted(): boolean {
+    return this.#seen.size >= this.#limits.states || this.#limits.isLate?.() === true
   }
 
   #begin(): World {

@@ -21,6 +21,8 @@ const { values } = parseArgs({
   },
 })
 
+const survived: string[] = []
+
 function timesOf(times: readonly number[]): string {
   if (times.length === 0) return 'none'
   const at = (share: number): string => ((times[Math.floor(share * (times.length - 1))] as number) / 1_000).toFixed(2)
@@ -45,7 +47,9 @@ async function play(victims: KillsOptions['victims']): Promise<boolean> {
     retention: 512,
   }
   try {
-    console.log(row(victims, await playKills({ ...options, ...(values.verbose && { onKill: (line: string) => console.log(line) }) })))
+    const result = await playKills({ ...options, ...(values.verbose && { onKill: (line: string) => console.log(line) }) })
+    console.log(row(victims, result))
+    survived.push(`${result.kills} kills of ${victims === 'any' ? 'any members' : 'the leader'}`)
     return true
   } catch (error) {
     console.error((error as Error).message)
@@ -73,6 +77,7 @@ async function restart(): Promise<boolean> {
     const { rounds, acknowledged, unknown, refused, times, seconds } = await playRestarts(options)
     console.log('\n| seed | rounds | acknowledged | unknown | refused | until both have everything | seconds |')
     console.log(`| ${[values.seed, rounds, acknowledged, unknown, refused, timesOf(times), Math.round(seconds)].join(' | ')} |`)
+    survived.push(`${rounds} restarts`)
     return true
   } catch (error) {
     console.error((error as Error).message)
@@ -80,3 +85,4 @@ async function restart(): Promise<boolean> {
   }
 }
 if (isWanted('restarts') && !(await restart())) process.exitCode = 1
+if (survived.length > 0) console.log(`\nsurvived ${survived.join(', ')}`)

@@ -1,0 +1,29 @@
+import type { Violation } from '../outcome.ts'
+import type { Mutation } from './mutation.ts'
+
+/** Plays a seed and returns its first violation. Rejects if the code does not load, crashes or hangs. */
+export type Play = (seed: number) => Promise<Violation | undefined>
+
+export type Verdict =
+  | { readonly type: 'caught'; readonly seed: number; readonly violation: Violation }
+  | { readonly type: 'survived' }
+  | { readonly type: 'invalid'; readonly reason: string }
+
+/** Messages of a replacement that no longer fits its surroundings. The simulator reports these as violations, but they prove nothing. */
+const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
+
+/** Plays the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */
+export async function judge(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
+  const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + 1)])
+  try {
+    for (const seed of seeds) {
+      const violation = await mutated(seed)
+      if (violation === undefined) continue
+      if (MISTAKE.test(violation.what)) return { type: 'invalid', reason: `seed ${seed}: ${violation.what}` }
+      if ((await original(seed)) === undefined) return { type: 'caught', seed, violation }
+    }
+    return { type: 'survived' }
+  } catch (error) {
+    return { type: 'invalid', reason: String(error) }
+  }
+}

@@ -1,0 +1,97 @@
+import type { Need } from './plan.ts'
+
+export interface Command {
+  readonly program: 'node' | 'vitest'
+  readonly args: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+}
+
+export interface Part extends Need {
+  readonly name: string
+  command(seconds: number, seed: number): Command
+  /** Finds the description of what was covered in the command's output, as the first group. */
+  readonly covered: RegExp
+}
+
+/** One more kill costs about this in the three runs of the raft program together, and their starts and ends cost `RAFT_OVERHEAD_S`. */
+const RAFT_KILL_S = 12
+const RAFT_OVERHEAD_S = 36
+/** Start and final comparison of the collections program. */
+const COLLECTIONS_OVERHEAD_S = 15
+const TESTS = /^\s*Tests\s+(.+)$/m
+
+function node(file: string, flags: Readonly<Record<string, string | number>> = {}): Command {
+  const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)])
+  return { program: 'node', args: ['--conditions=@mosaik/source', file, ...args] }
+}
+
+function vitest(project: string): Command {
+  return { program: 'vitest', args: ['run', '--config', 'vitest.workspace.ts', '--project', project] }
+}
+
+function world(name: string, weight: number): Part {
+  return {
+    name,
+    least: 5,
+    weight,
+    command: (seconds, from) => node('packages/sim/src/main.ts', { world: name, from, seconds }),
+    covered: /^played (.+)$/m,
+  }
+}
+
+/** In the order in which they are admitted when time is short. With these weights an hour gives the soak its 20 minutes. */
+export const PARTS: readonly Part[] = [
+  world('groups', 16),
+  world('collections', 8),
+  world('network', 8),
+  {
+    name: 'explorer',
+    least: 20,
+    weight: 8,
+    command: (seconds, seed) => node('packages/raft/test/explorer/main.ts', { faults: 2, states: 300_000, seed, seconds }),
+    covered: /^explored (.+)$/m,
+  },
+  {
+    name: 'raft-kills',
+    least: RAFT_OVERHEAD_S + 2 * RAFT_KILL_S,
+    weight: 10,
+    command: (seconds, seed) =>
+      node('packages/raft/test/process/campaign.ts', { kills: Math.floor((seconds - RAFT_OVERHEAD_S) / RAFT_KILL_S), seed }),
+    covered: /^survived (.+)$/m,
+  },
+  {
+    name: 'collection-kills',
+    least: COLLECTIONS_OVERHEAD_S + 20,
+    weight: 7,
+    command: (seconds, seed) => node('packages/collections/test/process/campaign.ts', { seconds: seconds - COLLECTIONS_OVERHEAD_S, seed }),
+    covered: /^survived (.+)$/m,
+  },
+  {
+    name: 'soak',
+    least: 300,
+    weight: 43,
+    command: (seconds) => node('packages/node/test/soak/main.ts', { minutes: Math.floor(seconds / 60) }),
+    covered: /(.*\S)\s*$/,
+  },
+  {
+    name: 'mutations',
+    least: 180,
+    weight: 0,
+    command: () => node('packages/sim/src/mutations/main.ts'),
+    covered: /^(\d+ of \d+ mutations caught)$/m,
+  },
+  { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
+  {
+    name: 'properties',
+    least: 240,
+    weight: 0,
+    command: (_, seed) => ({ ...vitest('deterministic'), env: { FC_SEED: String(seed) } }),
+    covered: TESTS,
+  },
+]
+
+/** The command as a user types it in the repository's root. */
+export function textOf({ program, args, env = {} }: Command): string {
+  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
+  return [...variables, program === 'node' ? 'node' : 'pnpm exec vitest', ...args].join(' ')
+}
