@@ -71,7 +71,7 @@ export const PARTS: readonly Part[] = [
     least: 300,
     weight: 43,
     command: (seconds) => node('packages/node/test/soak/main.ts', { minutes: Math.floor(seconds / 60) }),
-    covered: /(.*\S)\s*$/,
+    covered: /^(\d+ minutes: .+)$/m,
   },
   {
     name: 'mutations',

@@ -48,7 +48,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'pop(state.trees.highest())',
     replacement: 'pop([...state.trees.byOrder.values()].find(({ priority }) => priority === state.trees.highest().priority))',
     invariant: 'as-a-plain-one',
-    seed: 2,
+    seed: 19,
   },
   {
     name: 'full-queue-evicts-highest',
@@ -64,7 +64,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'toInclusive ? afterPriority(to) : priorityText(to)',
     replacement: 'afterPriority(to)',
     invariant: 'as-a-plain-one',
-    seed: 2,
+    seed: 34,
   },
   {
     name: 'removed-entry-keeps-priority',
@@ -104,7 +104,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'insert(index, value)\n      return true',
     replacement: 'insert(Math.min(index + 1, state.length), value)\n      return true',
     invariant: 'as-a-plain-one',
-    seed: 2,
+    seed: 20,
   },
   {
     name: 'keys-in-descending-order',
@@ -168,7 +168,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: "return Buffer.from(text, 'utf8').toString('latin1')",
     replacement: 'return text',
     invariant: 'nobody-fails',
-    seed: 2,
+    seed: 9,
   },
   {
     name: 'version-is-commit-index',
@@ -250,7 +250,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'this.#shared(wanted.lineage, here.lineage)',
     replacement: 'Infinity',
     invariant: 'versions-are-reached',
-    seed: 2,
+    seed: 36,
   },
   {
     name: 'online-before-caught-up',

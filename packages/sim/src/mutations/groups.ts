@@ -16,7 +16,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/election.ts',
     find: "appendOwn(s, { kind: 'no-op' })",
     replacement: '',
-    invariant: 'one-leader-again',
+    invariant: 'own-term-commits',
     seed: 33,
   },
   {
@@ -33,7 +33,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '? s.stored : 0',
     replacement: '? s.log.lastIndex : 0',
     invariant: 'committed-by-a-majority',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'strong-read-without-quorum',
@@ -41,7 +41,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'if (confirmed < majorityOf(s.log.configuration)) return',
     replacement: '',
     invariant: 'linearizable',
-    seed: 59,
+    seed: 16,
   },
   {
     name: 'read-before-term-commits',
@@ -49,7 +49,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'if (s.commit < s.leading.start) return',
     replacement: '',
     invariant: 'linearizable',
-    seed: 51,
+    seed: 42,
   },
   {
     name: 'read-before-apply',
@@ -57,7 +57,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'read.index <= s.applied',
     replacement: 'true',
     invariant: 'linearizable',
-    seed: 5,
+    seed: 9,
   },
   {
     name: 'commit-quorum-of-connected-voters',
@@ -65,15 +65,15 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '  return matches\n',
     replacement: '  return matches.filter((_, i) => voters[i].peerId === s.options.me.peerId || s.peers.has(voters[i].peerId))\n',
     invariant: 'committed-by-a-majority',
-    seed: 8,
+    seed: 4,
   },
   {
     name: 'election-quorum-of-connected-voters',
     file: 'raft/src/logic/election.ts',
     find: 'poll(s.log.configuration.voters.length,',
     replacement: 'poll(s.log.configuration.voters.filter(({ peerId }) => peerId === s.options.me.peerId || s.peers.has(peerId)).length,',
-    invariant: 'leaders-have-it-all',
-    seed: 1,
+    invariant: 'one-leader-a-term',
+    seed: 2,
   },
   {
     name: 'retry-applied-twice',
@@ -81,7 +81,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'outcome === undefined && number >= found.lowWater',
     replacement: 'true',
     invariant: 'exactly-once',
-    seed: 2,
+    seed: 4,
   },
   {
     name: 'configuration-changes-overlap',
@@ -105,7 +105,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' && s.log.termAt(index) === s.term',
     replacement: '',
     invariant: 'own-term-commits',
-    seed: 29,
+    seed: 41,
   },
   {
     name: 'conflicting-entries-kept',
@@ -130,7 +130,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    handOver(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 3,
+    seed: 1,
   },
   {
     name: 'snapshot-without-sessions',
@@ -146,7 +146,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined)',
     replacement: 'true',
     invariant: 'one-leader-a-term',
-    seed: 7,
+    seed: 11,
   },
   {
     name: 'vote-for-outdated-log',
@@ -154,15 +154,15 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: "if (!isUpToDate(m.last, s.log.last)) return 'denied'",
     replacement: '',
     invariant: 'leaders-have-it-all',
-    seed: 2,
+    seed: 43,
   },
   {
     name: 'lineage-yields-on-current-counts',
     file: 'raft/src/logic/meeting.ts',
     find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else speak(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
-    invariant: 'one-leader-again',
-    seed: 49,
+    invariant: 'yields-to-a-bound-lineage',
+    seed: 7,
   },
   {
     name: 'call-resolves-on-append',
@@ -177,7 +177,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/log-writer.ts',
     find: 'this.#saved.then(\n      () => (upTo < store.first || upTo > (store.snapshot?.at.index ?? 0) ?',
     replacement: 'Promise.resolve().then(\n      () => (upTo < store.first ?',
-    invariant: 'nobody-fails',
+    invariant: 'pruned-behind-a-snapshot',
     seed: 9,
   },
   {
@@ -210,15 +210,15 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '.concat(proposals)',
     replacement: '',
     invariant: 'no-silent-loss',
-    seed: 10,
+    seed: 45,
   },
   {
     name: 'hard-state-written-once',
     file: 'raft/src/logic/outbox.ts',
     find: 'hardState: this.#isHardStateDirty ?',
     replacement: 'hardState: this.#isHardStateDirty && this.#write === 1 ?',
-    invariant: 'writes-succeed-again',
-    seed: 1,
+    invariant: 'one-leader-a-term',
+    seed: 2,
   },
   {
     name: 'restored-state-without-position',
@@ -226,7 +226,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'this.outlook.position.set({ term, index })',
     replacement: '',
     invariant: 'reads-tell-a-state-that-was',
-    seed: 8,
+    seed: 5,
   },
   {
     name: 'recovery-ignores-durable-voters',
@@ -242,6 +242,6 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '!hasQuorum(s, leading)',
     replacement: 'false',
     invariant: 'writes-succeed-again',
-    seed: 3,
+    seed: 17,
   },
 ]

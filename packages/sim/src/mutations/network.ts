@@ -183,7 +183,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     file: 'streams/src/logic/fanout.ts',
     find: "lagging === 'wait'",
     replacement: 'false',
-    invariant: 'queues-are-bounded',
+    invariant: 'gaps-are-counted',
     seed: 1,
   },
   {

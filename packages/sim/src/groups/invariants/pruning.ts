@@ -3,7 +3,7 @@ import type { MemberInvariant } from '../world/probe.ts'
 /** A crash between an early prune and the end of the save would leave a store that cannot be restored. */
 export const pruning: MemberInvariant = {
   name: 'pruned-behind-a-snapshot',
-  rule: 'a log is pruned only up to a snapshot that its store has confirmed (docs/protocol/groups.md, snapshots)',
+  rule: 'a log is pruned only up to a snapshot that its store has confirmed (docs/consistency.md, members)',
   watch: (_sim, fail) => ({
     onPrune: (run, upTo) => {
       const confirmed = run.durable.snapshot?.index ?? 0

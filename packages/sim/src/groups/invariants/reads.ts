@@ -10,6 +10,12 @@ export const reads: Invariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, { readonly member: string; readonly index: number }>()
     return {
+      // A weak query would return this position with this state, and few queries come right after a restart.
+      onEvent: (run) => {
+        const { index } = run.group.position.value
+        if (run.isOpen && !run.mayFail && index < run.applied.index)
+          fail(`${run.name} is at position ${index} with a state of ${run.applied.index}`)
+      },
       onRead: ({ run, index, seen, member, lineage }) => {
         // Between two of its lives a member still shows what the one before had.
         if (lineage === undefined) return

@@ -33,8 +33,6 @@ export interface MemberProbe {
   /** A call has been answered, one way or another. */
   onCalled?(call: Call): void
   onCrash?(life: Life): void
-  /** A few times a second. */
-  tick?(): void
   /** What was acknowledged and has not arrived yet, once everything has healed. */
   lacking?(): string | undefined
   /** Everything has healed, and everyone has the same. */
