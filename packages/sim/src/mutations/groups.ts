@@ -97,7 +97,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'commit >= leading.start && ',
     replacement: '',
     invariant: 'one-voter-at-a-time',
-    seed: 9,
+    seed: 18,
   },
   {
     name: 'earlier-term-committed-by-count',
@@ -201,8 +201,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/driver/member.ts',
     find: 'stored?.incarnation ?? this.#newIncarnation()',
     replacement: "stored?.incarnation ?? '0'.repeat(16)",
-    invariant: 'one-leader-again',
-    seed: 66,
+    invariant: 'leaders-have-it-all',
+    seed: 33,
   },
   {
     name: 'nothing-resubmitted',
@@ -234,7 +234,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'voter.durable && areDisksAwaited',
     replacement: 'false',
     invariant: 'data-on-disks-is-waited-for',
-    seed: 18,
+    seed: 82,
   },
   {
     name: 'leader-stays-without-quorum',
