@@ -1,44 +1,58 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { filesWithLatencyBounds, PROJECTS } from './tools/test/tiers.ts'
+import { TIME_FACTOR } from './tools/test/time.ts'
 
-// Used with `--config`: one run over every package, from its sources.
-const conditions = ['@mosaik/source']
-/** Labs of NATs, and installs: a dozen processes at once. */
-const LAST = ['packages/*/test/*.nat.test.ts', 'tools/test/install.process.test.ts']
-/** Limits of real time are for a file alone on an idle machine; here three share its cores, with all the processes that they start. */
-const factor = Number(process.env['TIME_FACTOR'] ?? 2)
+// Node loads the tests and the sources itself, as it does for programs. That is faster than Vite's module runner.
+const shared = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ['--conditions=@mosaik/source'],
+  setupFiles: ['tools/test/setup.ts'],
+  testTimeout: 30_000 * TIME_FACTOR,
+  hookTimeout: 30_000 * TIME_FACTOR,
+  expect: { poll: { timeout: 10_000 * TIME_FACTOR } },
+}
+
+const env = {
+  // Tests start hundreds of processes, and compiling the same modules is half of the cost of each start.
+  NODE_COMPILE_CACHE: fileURLToPath(new URL('node_modules/.cache/compiled', import.meta.url)),
+  NODE_OPTIONS: '--conditions=@mosaik/bundled',
+  // No test or program looks for peers beyond this machine, whatever its options say.
+  MOSAIK_ZERO_CONFIG: 'machine',
+}
+
+/** A project that runs one file at a time, after the projects with a lower `groupOrder`. */
+function serial(name: string, include: string[], groupOrder: number, variables: Record<string, string> = {}) {
+  return { test: { ...shared, name, include, env: { ...env, ...variables }, maxWorkers: 1, sequence: { groupOrder } } }
+}
 
 export default defineConfig({
-  resolve: { conditions },
-  ssr: { resolve: { conditions } },
   test: {
     globalSetup: ['tools/test/bundle.ts'],
     projects: [
       {
-        extends: true,
         test: {
-          name: 'tests',
-          include: ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'examples/*.test.ts', 'tools/test/*.test.ts'],
-          exclude: [...LAST, '**/node_modules/**'],
+          ...shared,
+          name: 'deterministic',
+          include: PROJECTS.deterministic,
+          env,
+          setupFiles: [...shared.setupFiles, 'tools/test/setup-shared.ts'],
+          isolate: false,
+          maxWorkers: '100%',
         },
       },
-      // They come last, two files at a time, since they and others measure time.
-      { extends: true, test: { name: 'last', include: LAST, sequence: { groupOrder: 1 }, maxWorkers: 2 } },
+      // These files need fresh modules. Only Vite's module runner can replace a module and load its importers again.
+      {
+        ssr: { resolve: { conditions: ['@mosaik/source'] } },
+        test: { ...shared, name: 'isolated', include: PROJECTS.isolated, experimental: {}, maxWorkers: '100%' },
+      },
+      serial('smoke', PROJECTS.smoke, 1),
+      serial('demo', PROJECTS.demo, 2),
+      serial('system', PROJECTS.system, 3),
+      // This project repeats files of the others, so it exists only when it is asked for.
+      ...(process.argv.some((word) => /^(?:--project=)?latency$/.test(word))
+        ? [serial('latency', filesWithLatencyBounds(), 4, { LATENCY_BOUNDS: '1' })]
+        : []),
     ],
-    env: {
-      TIME_FACTOR: String(factor),
-      // Tests start hundreds of processes, and half of what a start costs is the compiling of the same modules.
-      NODE_COMPILE_CACHE: fileURLToPath(new URL('node_modules/.cache/compiled', import.meta.url)),
-      NODE_OPTIONS: '--conditions=@mosaik/bundled',
-      // Whatever a test or a program asks for: nothing is looked for beyond this machine.
-      MOSAIK_ZERO_CONFIG: 'machine',
-    },
-    setupFiles: ['tools/test/setup.ts'],
-    testTimeout: 20_000 * factor,
-    hookTimeout: 20_000 * factor,
-    // Tests of processes and connections mostly wait, so a few files side by side keep even two cores busy.
-    maxWorkers: 3,
-    retry: 0,
-    passWithNoTests: false,
   },
 })

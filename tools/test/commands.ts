@@ -25,7 +25,7 @@ export const COMMANDS: readonly Command[] = [
     command: 'npx --allow-git=root --package=git+<URL of this repository> mosaik-orderbook demo',
     elsewhere: 'tools/check-install.ts',
   },
-  { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.process.test.ts' },
+  { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.smoke.test.ts' },
   { command: 'npx -y pnpm@12 test', elsewhere: 'it runs this' },
   { command: 'npx -y pnpm@12 start examples/ticks.ts', prints: / says \d+/ },
   { command: 'npx -y pnpm@12 bootstrap --network-id my-app', prints: /^address +\/ip4\//m },

@@ -3,7 +3,11 @@ import { rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { format } from 'node:util'
+import fc from 'fast-check'
 import { afterAll, afterEach } from 'vitest'
+
+// Every run checks the same cases of each property. The campaign sets `FC_SEED` to check others.
+fc.configureGlobal({ seed: Number(process.env['FC_SEED'] ?? 1) })
 
 // What a file of tests starts is found by the names of networks there, and by nothing else on this machine. Made when it is needed.
 const directory = join(tmpdir(), `mosaik-test-${randomUUID()}`)

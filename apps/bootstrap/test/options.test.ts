@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { parseOptions } from '../src/options.ts'
 
 /** Parses without leaving the process; gives what would have been printed on stderr. */
@@ -105,7 +105,9 @@ describe('environment', () => {
   })
 
   it('does not share what is the program’s own', () => {
+    using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     expect(parseOptions([], { MOSAIK_TAGS: 'x', MOSAIK_QUIET: '1' })).toMatchObject({ tags: ['bootstrap'], quiet: false })
+    expect(stderr).toHaveBeenCalledWith(expect.stringContaining('did you mean MOSAIK_BOOTSTRAP_TAGS?'))
   })
 
   it('names the variable that cannot be used', () => {

@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { randomId } from '@mosaik/node'
 import { afterEach, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { CHECKS_LATENCY, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { GONE_AFTER_MS } from '../src/presence.ts'
 
 vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
@@ -73,7 +73,7 @@ async function leavesByHimself(name: string, one: Person, others: readonly Perso
   const leftAt = performance.now()
   const { exit, at } = await ended
   expect(exit).toEqual([0, null])
-  expect(leftAt - at).toBeLessThan(GONE_AFTER_MS)
+  if (CHECKS_LATENCY) expect(leftAt - at).toBeLessThan(GONE_AFTER_MS)
 }
 
 const addressesOf = async ({ told }: ReturnType<typeof person>): Promise<readonly string[]> =>

@@ -1,5 +1,4 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../src/demo/child.ts'
 import type { Stage } from '../src/demo/stage.ts'
 import { number } from '../src/demo/summary.ts'
@@ -10,7 +9,7 @@ import { createStage, sameState, WITHIN } from './stages.ts'
 import { sameFills } from './twin.ts'
 
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
-const [SEED, COUNT, RATE] = ['fill by fill', 5_000, Math.ceil(1_000 / TIME_FACTOR)] as const
+const [SEED, COUNT, RATE] = ['fill by fill', 5_000, 1_000] as const
 
 let stage: Stage
 

@@ -2,6 +2,7 @@ import { canonical, cbor, compareBytes, MosaikError } from '@mosaik/core'
 import { Encoder } from 'cbor-x'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { caught } from './support/caught.ts'
 
 const codec = cbor<unknown>()
@@ -16,7 +17,7 @@ const refused = (bytes: Uint8Array): MosaikError => {
 
 describe('round trip', () => {
   test.each([
-    [null], [true], [0], [-1], [1.5], [2 ** 53], [-(2 ** 40)], [Date.now()], [1n], [-5n], [2n ** 64n], [2n ** 511n], ['hé'], [''], ['𐅑'.repeat(100)], [new Uint8Array([1, 2])],
+    [null], [true], [0], [-1], [1.5], [2 ** 53], [-(2 ** 40)], [1_800_000_000_000], [1n], [-5n], [2n ** 64n], [2n ** 511n], ['hé'], [''], ['𐅑'.repeat(100)], [new Uint8Array([1, 2])],
     [[1, [2, { a: null }]]], [{ a: { b: [] } }], [new Map<unknown, unknown>([[1, { b: 2 }], ['x', []]])], [new Set(['x', 1])], [new Date(1_700_000_000_123)], [new Float64Array([1.5, -2])],
     [{ constructor: 1, toString: 2 }], [NaN], [Infinity], [{ u: undefined }],
   ])('example %#', (value) => expect(codec.decode(codec.encode(value))).toEqual(value)) // prettier-ignore
@@ -135,8 +136,8 @@ describe('hostile bytes', () => {
     const bytes = new Uint8Array(200_006).fill(255)
     bytes.set([0xc2, 0x5a, 0, 3, 0x0d, 0x40])
     const started = performance.now()
-    refused(bytes)
-    expect(performance.now() - started).toBeLessThan(100)
+    expect(refused(bytes).message).toContain('big integer')
+    latencyBound(performance.now() - started, 50)
   })
 
   test('depth is judged without recursion', () => {

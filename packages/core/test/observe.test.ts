@@ -1,5 +1,3 @@
-import { spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { componentLogger, createMetrics, noMetrics, silentLogger } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
@@ -133,27 +131,5 @@ describe('logger', () => {
     const plain: Logger = { debug() {}, info() {}, warn() {}, error() {} }
     expect(componentLogger(plain, 'x')).toBe(plain)
     silentLogger.error('nothing')
-  })
-
-  const run = (debug: string | undefined): string[] => {
-    const program = fileURLToPath(new URL('support/log-all.ts', import.meta.url))
-    const { DEBUG: _inherited, ...env } = process.env
-    const result = spawnSync(process.execPath, ['--conditions=@mosaik/source', program], {
-      env: { ...env, ...(debug === undefined ? {} : { DEBUG: debug }) },
-      encoding: 'utf8',
-    })
-    expect([result.status, result.stdout]).toEqual([0, ''])
-    return result.stderr.split('\n').filter(Boolean)
-  }
-  const namespaces = (debug: string): string[] => run(debug).map((line) => /mosaik\S*/.exec(line)?.[0] ?? line)
-
-  test('systemLogger writes warnings and errors in one line each, and what DEBUG selects', { timeout: 60_000 }, () => {
-    const loud = ['mosaik:warn a warning', 'mosaik:error an error', 'mosaik:part:warn a warning', 'mosaik:part:error an error']
-    expect(run(undefined)).toEqual(loud)
-    expect(run('other:*')).toEqual(loud)
-    expect(run('-mosaik:*')).toEqual([])
-    expect(namespaces('mosaik:*')).toEqual(['mosaik:warn', 'mosaik:error', 'mosaik:part', 'mosaik:part:warn', 'mosaik:part:error'])
-    expect(namespaces('mosaik:part,mosaik:part:trace')).toEqual(['mosaik:warn', 'mosaik:error', 'mosaik:part:trace', 'mosaik:part', 'mosaik:part:warn', 'mosaik:part:error']) // prettier-ignore
-    expect(namespaces('mosaik*,mosaik*:trace')).toHaveLength(8)
   })
 })

@@ -176,6 +176,10 @@ describe('systemClock', () => {
       expect(now).toBeGreaterThanOrEqual(before)
       before = now
     }
-    expect(Math.abs(systemClock.now() - Date.now())).toBeLessThan(1000)
+  })
+
+  test('now is the time of the system', () => {
+    const times = [Date.now(), systemClock.now(), Date.now()]
+    expect(times).toEqual(times.toSorted((a, b) => a - b))
   })
 })

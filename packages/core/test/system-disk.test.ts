@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -65,21 +64,4 @@ it('a lock ends also when the name of its holder cannot be removed', async () =>
   await lock.unlock()
   const again = await systemDisk.lock(path)
   await again.unlock()
-})
-
-// Mounts are made in a namespace of their own, which ends with the program.
-const namespaces = ['--user', '--map-root-user', '--mount']
-const canMount = spawnSync('unshare', [...namespaces, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0
-
-it.skipIf(!canMount)('a read-only file system is named as the cause', () => {
-  const program = `
-    import { systemDisk } from '@mosaik/core/system'
-    for (const work of [() => systemDisk.makeDirectory('/mnt/a/b'), () => systemDisk.makeDirectory('/mnt'), () => systemDisk.lock('/mnt/lock')])
-      console.log(await work().then(() => 'done', (error) => error.code))`
-  const script = 'mount -t tmpfs -o ro tmpfs /mnt && exec "$0" --conditions=@mosaik/source --input-type=module --eval "$1"'
-  const { stdout, stderr } = spawnSync('unshare', [...namespaces, 'sh', '-c', script, process.execPath, program], {
-    cwd: import.meta.dirname,
-    encoding: 'utf8',
-  })
-  expect(stdout, stderr).toBe('EROFS\ndone\nEROFS\n')
 })

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { abortable, componentLogger, createWatch, mapWatch, MosaikError, silentLogger } from '@mosaik/core'
 import type { Watch } from '@mosaik/core'
-import { describe, expect, expectTypeOf, test, vi } from 'vitest'
+import { describe, expect, expectTypeOf, test } from 'vitest'
 
 /** 'open' while a promise has not settled a full turn later. */
 const settled = async (promise: Promise<unknown>): Promise<unknown> => {
@@ -78,17 +78,6 @@ describe('what a listener throws', () => {
       ...Array.from({ length: 4 }, () => ['%s threw: %o', 'a listener of a watch', fault]),
       ['%s threw: %o', 'the function of a mapped watch', fault],
     ])
-  })
-
-  test('is written to stderr while no logger is in use', async () => {
-    vi.resetModules()
-    const core = await import('@mosaik/core')
-    const written = vi.spyOn(console, 'error').mockImplementation(() => {})
-    const watch = core.createWatch(0)
-    watch.listen(fail)
-    watch.set(1)
-    expect(written.mock.calls).toEqual([['mosaik: a listener of a watch threw:', fault]])
-    written.mockRestore()
   })
 })
 

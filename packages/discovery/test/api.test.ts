@@ -8,7 +8,7 @@ import { closeAll, converged, simNetwork, simNode } from './helpers.ts'
 import type { Node } from './helpers.ts'
 
 test('the front door exports what nodes and the protocols above need', () => {
-  expect(Object.keys(front)).toEqual(['createDiscovery', 'PeerContext', 'createPeerRoster'])
+  expect(Object.keys(front).toSorted()).toEqual(['PeerContext', 'createDiscovery', 'createPeerRoster'])
 })
 
 test.each([

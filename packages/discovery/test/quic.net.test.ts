@@ -1,6 +1,7 @@
 import { createTicket, randomId } from '@mosaik/core'
 import { createEndpoint } from '@mosaik/libp2p'
 import { afterEach, expect, test } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import type { Discovery, DiscoveryOptions } from '../src/index.ts'
 
@@ -53,7 +54,7 @@ test('nodes find each other over QUIC, see changes and departures', async () => 
   await Promise.all([arrived(first), arrived(second)])
 
   expect(await first.measureRtt(second.endpoint.id)).toBeGreaterThan(0)
-  expect(first.rtt(second.endpoint.id)).toBeLessThan(1000)
+  latencyBound(first.rtt(second.endpoint.id) as number, 500)
 
   started.splice(started.indexOf(third), 1)
   await stop(third)

@@ -6,11 +6,11 @@ import { randomId } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import { createEndpoint } from '@mosaik/libp2p'
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import { createDiscovery } from '../src/index.ts'
 import type { Discovery } from '../src/index.ts'
 
-const SHOWN_MS = 10_000 * TIME_FACTOR
+const SHOWN_MS = 10_000
 const NODES = 8
 
 test('a process that is killed or stopped is unreachable for everyone within 10 s', { timeout: 60_000 * TIME_FACTOR }, async (t) => {
@@ -38,7 +38,7 @@ test('a process that is killed or stopped is unreachable for everyone within 10 
   const [killed, stopped] = await Promise.all([startProcess(), startProcess()])
   const shown = async (peer: PeerId, isUnreachable: boolean): Promise<number> => {
     const began = performance.now()
-    const signal = AbortSignal.timeout(2 * SHOWN_MS)
+    const signal = AbortSignal.timeout(2 * SHOWN_MS * TIME_FACTOR)
     const isShown = ({ catalog }: Discovery): Promise<unknown> =>
       catalog.until((now) => now.has(peer) && (now.get(peer)?.unreachableSince !== undefined) === isUnreachable, { signal })
     await Promise.all(nodes.map(isShown))
@@ -49,8 +49,8 @@ test('a process that is killed or stopped is unreachable for everyone within 10 
   killed.child.kill('SIGKILL')
   stopped.child.kill('SIGSTOP')
   const times = await Promise.all([shown(killed.id, true), shown(stopped.id, true)])
-  expect(Math.max(...times)).toBeLessThan(SHOWN_MS)
+  latencyBound(Math.max(...times), SHOWN_MS)
   stopped.child.kill('SIGCONT')
-  expect(await shown(stopped.id, false)).toBeLessThan(SHOWN_MS)
+  latencyBound(await shown(stopped.id, false), SHOWN_MS)
   expect(nodes.every(({ catalog }) => catalog.value.get(killed.id)?.unreachableSince !== undefined)).toBe(true)
 })

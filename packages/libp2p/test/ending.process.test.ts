@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound } from '../../../tools/test/time.ts'
 
 /** Prints how long the process lives on after its endpoint, ms. Nobody answers at the address that it looks at. */
 const PROGRAM = `
@@ -22,5 +22,5 @@ it('a process ends at once after its endpoint, whatever that was looking for', a
       env: { ...process.env, MOSAIK_ZERO_CONFIG: 'internet' },
     },
   )
-  expect(Number(stdout)).toBeLessThan(500 * TIME_FACTOR)
+  latencyBound(Number(stdout), 500)
 })

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { MAX_FLIGHT_BYTES, MIN_FLIGHT_BYTES, afterEcho, NO_FLIGHT, type Flight } from '../src/logic/flight.ts'
 import { FrameType, HEADER_BYTES, writeHeader } from '../src/mux/frames.ts'
 import { MAX_STREAMS } from '../src/mux/mux.ts'
@@ -10,7 +11,7 @@ const KIB = 1024
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 async function until(condition: () => boolean): Promise<void> {
-  const end = performance.now() + 5000
+  const end = performance.now() + 15_000 * TIME_FACTOR
   while (!condition()) {
     if (performance.now() > end) throw new Error(`in vain: ${condition}`)
     await turn()
@@ -122,6 +123,7 @@ describe('streams over one connection', () => {
     const before = sent
     hear(acceptor.opened[0]!)
     await until(() => sent > before + 2 * MAX_WINDOW_BYTES)
+    slow.reset(new Error('the test is over'))
   })
 
   it('a writer hears that nobody reads any more', async () => {

@@ -1,22 +1,22 @@
-import type * as DnsPromises from 'node:dns/promises'
+import dns from 'node:dns/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { generateSecretKey, peerIdOf, silentLogger } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { lookUp } from '../src/dnsaddr.ts'
 import { createEndpoint } from '../src/index.ts'
 
 // `node.test` has two addresses. Nobody listens at the first one.
-vi.mock('node:dns/promises', async (original) => ({
-  ...(await original<typeof DnsPromises>()),
-  lookup: async (_: string, { all }: { all?: boolean }) => {
-    const found = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }))
-    return all === true ? found : found[0]
-  },
+const found = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }))
+Object.assign(dns, {
+  lookup: async (_: string, { all }: { all?: boolean }) => (all === true ? found : found[0]),
   Resolver: class {
-    resolve4 = async () => ['127.0.0.2', '127.0.0.1']
+    resolve4 = async () => found.map(({ address }) => address)
     resolveTxt = async (name: string) => records[name] ?? Promise.reject(new Error(`queryTxt ENOTFOUND ${name}`))
   },
-}))
+})
+syncBuiltinESMExports()
+
 const records: Record<string, string[][]> = {}
 const open: Endpoint[] = []
 afterEach(async () => {

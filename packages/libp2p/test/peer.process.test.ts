@@ -67,7 +67,7 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     const endpoint = await startEndpoint(t, 'quic')
     const conversations = await Promise.all(Array.from({ length: 10 }, () => converse(endpoint, peer.address)))
     peer.child.kill('SIGKILL')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * TIME_FACTOR)
+    latencyBound(await lost(endpoint, peer.id), NOTICED_MS)
     for (const { closed } of conversations) expect(await closed).toBeInstanceOf(Error)
   })
 
@@ -77,7 +77,7 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     const conversations = await Promise.all(Array.from({ length: 10 }, () => converse(endpoint, peer.address)))
     const ends = Promise.all(conversations.map(({ closed }) => closed))
     peer.child.kill('SIGKILL')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(AT_ONCE_MS * TIME_FACTOR)
+    latencyBound(await lost(endpoint, peer.id), AT_ONCE_MS)
     for (const error of await ends) expect(error).toBeInstanceOf(Error)
   })
 
@@ -86,7 +86,7 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     const endpoint = await startEndpoint(t, 'quic')
     const { closed } = await converse(endpoint, peer.address)
     peer.child.kill('SIGSTOP')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(NOTICED_MS * TIME_FACTOR)
+    latencyBound(await lost(endpoint, peer.id), NOTICED_MS)
     expect(await closed).toBeInstanceOf(Error)
   })
 
@@ -96,7 +96,7 @@ describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
     const endpoint = await startEndpoint(t, 'tcp', metrics)
     const { closed } = await converse(endpoint, peer.address)
     peer.child.kill('SIGSTOP')
-    expect(await lost(endpoint, peer.id)).toBeLessThan(18_000 * TIME_FACTOR)
+    latencyBound(await lost(endpoint, peer.id), 18_000)
     expect(await closed).toBeInstanceOf(Error)
     expect(metrics.text()).toMatch(/mosaik_network_connections_suspect\{[^}]*\} 1/)
   })

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
+import { CHECKS_LATENCY, latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from './nat/in-lab.ts'
 import { makeLab, type Lab } from './nat/lab.ts'
 import { startPeer, type Peer } from './nat/peers.ts'
@@ -43,7 +43,7 @@ describeInLab('two machines of one network', () => {
       const far = await startPeer(lab, 'far', { listen })
       const { at, ms } = await connect(near, far, given)
       expect([dropped, at]).toEqual([dropped, expected])
-      expect(ms).toBeLessThan(1000 * TIME_FACTOR)
+      latencyBound(ms, 1000)
       const reasons = near.lines.filter((line) => line.startsWith(`${far.id} stays on ${QUIC}`) && line.includes('no answer over TCP'))
       expect(reasons).toHaveLength(dropped === 'tcp' ? 1 : 0)
       await near.echo(far.id)
@@ -80,7 +80,8 @@ describeInLab('a busy connection over TLS', () => {
     drop(lab, 'numgen inc mod 37 == 0', 'near')
     const times = await roundTrips(near, 6)
     // About 30 packets are lost, and TCP alone waits 200 ms for each.
-    expect(times.filter((ms) => ms >= 200).length).toBeLessThan(10)
+    expect(times.length).toBeGreaterThan(0)
+    if (CHECKS_LATENCY) expect(times.filter((ms) => ms >= 200).length).toBeLessThan(10)
   }, 60_000)
 
   test('outlasts a stopped peer and a short outage, and moves to QUIC within a second when TCP is blocked', async () => {
@@ -99,7 +100,7 @@ describeInLab('a busy connection over TLS', () => {
     drop(lab, 'meta l4proto tcp')
     const moved = `${far.id} moves to ${QUIC}, since TCP no longer gets through to ${TLS}`
     const [times] = await Promise.all([roundTrips(near, 8), near.until('the move', ({ lines }) => lines.includes(moved))])
-    expect(Math.max(...times)).toBeLessThan(1000 * TIME_FACTOR)
+    latencyBound(Math.max(...times), 1000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
   }, 60_000)
 })

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { generateSecretKey, peerIdOf } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from '../../libp2p/test/nat/in-lab.ts'
 import { makeLab } from '../../libp2p/test/nat/lab.ts'
 
@@ -16,7 +16,7 @@ describeInLab('where no DNS server answers', () => {
     for (const address of ['/dns/node.test/udp/1/quic-v1', '/dns4/node.test/tcp/1', '/dnsaddr/node.test']) {
       const [command, ...args] = [...lab.on('cut'), process.execPath, '--conditions=@mosaik/source', PROGRAM, `${address}/p2p/${peer}`]
       const ms = Number(execFileSync(command!, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }))
-      expect(ms, address).toBeLessThan(500 * TIME_FACTOR)
+      latencyBound(ms, 500)
     }
   }, 60_000)
 })

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { expect, it, onTestFinished } from 'vitest'
-import { TIME_FACTOR } from '../../../tools/test/time.ts'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { createNetwork, peerIdOf, secretKey } from '../src/index.ts'
 
 const entries = (): string[] => readdirSync(process.env['MOSAIK_MACHINE_DIR']!)
@@ -40,5 +40,5 @@ it('finds a process by the name alone, and again when it was killed and runs ane
   await network.discovery.catalog.until((catalog) => (catalog.get(id)?.startedAt ?? 0) > startedAt)
   expect(entries()).toHaveLength(2) // what the killed one left is gone
   // An idle machine takes a tenth of it.
-  for (const { tookMs } of [first, second]) expect(tookMs).toBeLessThan(2_000 * TIME_FACTOR)
+  for (const { tookMs } of [first, second]) latencyBound(tookMs, 2_000)
 })

@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('collections', 1, 75)
+campaign('collections', 1, 150)

@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('groups', 1, 75)
+campaign('groups', 1, 150)

@@ -1,3 +1,3 @@
 import { campaign } from './campaign.ts'
 
-campaign('network', 1, 20)
+campaign('network', 1, 30)

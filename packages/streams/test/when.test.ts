@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { defineStream } from '../src/index.ts'
 import { isPending, range, scenario } from './support/world.ts'
 
@@ -124,13 +125,13 @@ describe('when', () => {
       const consumers = defs.map((def) => b.streams.consume(def))
       await Promise.all([...producers, ...consumers].map((end) => end.when.subscribed()))
       const waits = [...producers, ...consumers].map((end) => end.when.subscribed({ minimumOf: 2 }))
-      for (const wait of waits) wait.catch(() => {})
       await world.pass('60s')
       const before = process.cpuUsage()
-      const entries = world.sim.trace.hash
+      const isSettled = vi.fn<() => void>()
+      for (const wait of waits) wait.then(isSettled, isSettled)
       await world.pass('10m')
       const { user } = process.cpuUsage(before)
-      expect(entries).toBeDefined()
-      expect(user / 1e6).toBeLessThan(600 * 0.01) // ten minutes at under 1 % of a core, the simulation included
+      expect(isSettled).not.toHaveBeenCalled()
+      latencyBound(user / 1_000, 3_000) // ten minutes at under 1 % of a core, the simulation included
     }))
 })

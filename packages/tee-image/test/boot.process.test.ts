@@ -8,12 +8,13 @@ import { fileURLToPath } from 'node:url'
 import { buildImage } from '@mosaik/tee-image'
 import type { Image } from '@mosaik/tee-image'
 import { expect, it } from 'vitest'
+import { canRun } from '../../../tools/test/prerequisite.ts'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { readEventLog } from '../../tee/src/wire/event-log.ts'
 import type { TcgEvent } from '../../tee/src/wire/event-log.ts'
 
 // An image of Debian's own packages boots in software emulation, with Debian's firmware and a TPM. Where a TDX guest has registers of its own, the firmware logs
-// the same events for the TPM. `tools/boot-packages.sh` downloads the packages.
+// the same events for the TPM. `tools/system-packages.sh` downloads the packages.
 
 const PACKAGES = fileURLToPath(new URL('../../../node_modules/.cache/boot', import.meta.url))
 const TIMEOUT = 300_000 * TIME_FACTOR
@@ -26,10 +27,9 @@ dmesg -n 1
 echo "log: $(base64 /sys/kernel/security/tpm0/binary_bios_measurements | tr -d '\\n') end"
 `
 
-const missing = whatIsMissing()
-if (missing !== undefined) process.stderr.write(`skipped "an image boots with the registers that were computed": ${missing}\n`)
+const TITLE = 'an image boots with the registers that were computed'
 
-it.skipIf(missing !== undefined)('an image boots with the registers that were computed', { timeout: TIMEOUT }, async () => {
+it.runIf(canRun(TITLE, whatIsMissing()))(TITLE, { timeout: TIMEOUT }, async () => {
   const room = await mkdtemp(join(tmpdir(), 'mosaik-boot-'))
   try {
     const entry = join(room, 'program')
@@ -89,7 +89,7 @@ function whatIsMissing(): string | undefined {
   const program = ['qemu-system-x86_64', 'swtpm'].find((name) => versionOf(name) === undefined)
   if (program !== undefined) return `${program} is not installed`
   const packages = existsSync(PACKAGES) ? readdirSync(PACKAGES) : []
-  return packages.some((name) => name.endsWith('.deb')) ? undefined : 'tools/boot-packages.sh has downloaded no packages'
+  return packages.some((name) => name.endsWith('.deb')) ? undefined : 'tools/system-packages.sh has downloaded no packages'
 }
 
 /** Major version; undefined for what is not installed. */

@@ -2,6 +2,7 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { canRun } from '../../../../tools/test/prerequisite.ts'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { VISITOR } from '../../src/overview/index.ts'
 import { Prices, Ticks } from '../definitions.ts'
@@ -14,9 +15,9 @@ const name = randomId()
 /** What markup would do, if it were any. */
 const MARKUP = '<img src=x onerror="document.title=1">'
 
-if (browserPath === undefined) process.stderr.write(`skipped "the page in a browser": ${NO_BROWSER}\n`)
+const TITLE = 'the page in a browser'
 
-describe.skipIf(browserPath === undefined)('the page in a browser', () => {
+describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined))(TITLE, () => {
   const over = new AbortController()
   const nodes: Network[] = []
   const complaints: string[] = []

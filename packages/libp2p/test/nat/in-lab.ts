@@ -1,10 +1,10 @@
 import { describe } from 'vitest'
+import { canRun } from '../../../../tools/test/prerequisite.ts'
 import { labMissing } from './lab.ts'
 
-/** Tests that need the lab. Where it cannot be made they are skipped, and the output says why. */
+/** Declares tests that need the lab. */
 export function describeInLab(title: string, tests: () => void): void {
-  if (labMissing !== undefined) process.stderr.write(`skipped "${title}": a lab of NATs ${labMissing}\n`)
-  describe.skipIf(labMissing !== undefined)(title, () => {
+  describe.runIf(canRun(title, labMissing && `a lab of NATs ${labMissing}`))(title, () => {
     tests()
   })
 }

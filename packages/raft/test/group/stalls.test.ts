@@ -1,5 +1,6 @@
 import { systemClock } from '@mosaik/core/system'
 import { expect, it } from 'vitest'
+import { CHECKS_LATENCY } from '../../../../tools/test/time.ts'
 import { holdState } from '../../src/driver/held-state.ts'
 import { Intake } from '../../src/driver/snapshot-intake.ts'
 import { Turns } from '../../src/driver/turns.ts'
@@ -35,6 +36,7 @@ class MeteredTurns extends Turns {
 /** A hundred chunks are a hundredth each. How long that takes is the machine's matter, and the garbage collector may take one of them. */
 function expectSmall({ count, usual, largest }: ReturnType<MeteredTurns['shares']>): void {
   expect(count).toBeGreaterThanOrEqual(ITEMS / 2_000)
+  if (!CHECKS_LATENCY) return
   expect(usual).toBeLessThan(0.04)
   expect(largest).toBeLessThan(0.3)
 }

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { latencyBound, TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { ProcessGroup } from './processes.ts'
 
 /** The recovery timeout of the fast preset, an election, and a process that has to start. */
-const BACK_MS = 15_000 * TIME_FACTOR
+const BACK_MS = 15_000
 
 it(
   'the only writer is killed and comes back with nothing, while two readers live: it has what they have, and goes on',
@@ -19,7 +19,7 @@ it(
     const again = await group.launch(0)
     const since = performance.now()
     expect(await again.execute('c')).toBe('done')
-    expect(performance.now() - since).toBeLessThan(BACK_MS)
+    latencyBound(performance.now() - since, BACK_MS)
     for (const member of [again, ...readers]) expect((await member.state()).lines).toEqual(['a', 'b', 'c'])
     expect((await again.state()).leader).toBe(again.id)
   },

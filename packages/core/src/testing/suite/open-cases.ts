@@ -117,9 +117,7 @@ export const openCases: readonly EndpointCase[] = [
       const [a, b] = await served(rig)
       const { address } = { address: (await deadAddress(rig)).split('/p2p/')[0] as string }
       a.learn(b.id, [joinAddress(address, b.id), addressOf(b)])
-      const began = rig.clock.monotonic()
-      await assertEcho(rig, a, b.id, 'at once')
-      assert.ok(rig.clock.monotonic() - began < 2000, `took ${rig.clock.monotonic() - began} ms`)
+      await rig.wait(assertEcho(rig, a, b.id, 'at once'), 'the echo through the good address', 2000)
     },
   },
   {
@@ -156,9 +154,7 @@ export const openCases: readonly EndpointCase[] = [
   {
     name: 'an endpoint starts at once while nobody is reachable',
     run: async (rig) => {
-      const began = rig.clock.monotonic()
       const a = await rig.wait(rig.create(), 'the endpoint', 2000)
-      assert.ok(rig.clock.monotonic() - began < 2000)
       assert.equal(a.online.value, false)
       assert.equal(a.connections.value.size, 0)
     },

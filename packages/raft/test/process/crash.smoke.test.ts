@@ -1,4 +1,3 @@
-import { setTimeout as pass } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { assertHeld } from './held.ts'
@@ -33,26 +32,4 @@ it('the leader is killed right after execute has returned; then all at once, in 
   expect([...fates.values()].filter((fate) => fate === 'done').length).toBeGreaterThan(3)
   const states = await Promise.all(group.members.map(async (member) => (await member.state()).lines ?? []))
   assertHeld(states, fates)
-})
-
-it('a follower is stopped for ten seconds and goes on: the same leader, nothing lost', async () => {
-  // A busy machine must not pass for a dead leader.
-  await using group = new ProcessGroup({ consensus: { electionTimeout: '3s' } })
-  const members = await group.start(3)
-  const leader = await group.leaderOf(members)
-  const { term } = await leader.state()
-  const sleeper = members.find((member) => member !== leader) as MemberProcess
-  sleeper.child.kill('SIGSTOP')
-  try {
-    for (let i = 0; i < 10; i++) {
-      expect(await leader.execute(`line ${i}`)).toBe('done')
-      await pass(1_000) // the time itself is what is tested
-    }
-  } finally {
-    sleeper.child.kill('SIGCONT')
-  }
-  const { lines, term: termAfter } = await sleeper.state()
-  expect(lines).toEqual(Array.from({ length: 10 }, (_, i) => `line ${i}`))
-  expect(termAfter).toBe(term)
-  expect(await group.leaderOf(members)).toBe(leader)
 })

@@ -1,0 +1,26 @@
+import { silentLogger } from '@mosaik/core'
+import { systemClock } from '@mosaik/core/system'
+import { endpointSuite } from '@mosaik/core/testing'
+import { describe, it } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import { createEndpoint, type EndpointOptions } from '../../src/index.ts'
+
+interface Exceptions {
+  /** Cases that the transport does not pass. They are left out. */
+  readonly knownFailures?: readonly string[]
+  /** Cases that run with no others beside them. */
+  readonly alone?: readonly string[]
+}
+
+/** Registers the endpoint suite for one transport. Its cases run concurrently, since each has its own endpoints and mostly waits. */
+export function conformance(name: string, options: () => EndpointOptions, { knownFailures = [], alone = [] }: Exceptions = {}): void {
+  endpointSuite(
+    name,
+    () => ({
+      clock: systemClock,
+      create: (network, suite) => createEndpoint(network, { logger: silentLogger, ...options(), ...suite }),
+    }),
+    { describe, it: (title, body, timeout) => (alone.includes(title) ? it : it.concurrent)(title, body, timeout) },
+    { timeFactor: TIME_FACTOR, knownFailures },
+  )
+}

@@ -1,0 +1,14 @@
+#!/bin/sh
+# Provides what `pnpm test:system` needs on Debian. As root, it installs the tools for NATs, an emulator, a TPM and a browser.
+# It also downloads the shell, kernel and firmware from which the boot test builds its image.
+set -eu
+if [ "$(id -u)" = 0 ]; then
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables qemu-system-x86 swtpm chromium >/dev/null
+fi
+directory=$(dirname "$0")/../node_modules/.cache/boot
+mkdir -p "$directory"
+cd "$directory"
+kernel=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -n 1)
+rm -f ./*.deb
+apt-get download -qq busybox-static ovmf "$kernel"

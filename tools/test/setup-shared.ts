@@ -1,0 +1,13 @@
+import { setImmediate } from 'node:timers/promises'
+import { afterAll, vi } from 'vitest'
+
+// Deterministic test files share a process, so each must leave it as it found it.
+afterAll(async () => {
+  vi.useRealTimers()
+  vi.restoreAllMocks()
+  vi.unstubAllEnvs()
+  for (let left = 10_000; process.getActiveResourcesInfo().includes('Immediate'); left--) {
+    if (left === 0) throw new Error('a test of this file left a loop running, which would slow down the files after it')
+    await setImmediate()
+  }
+})

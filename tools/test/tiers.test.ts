@@ -1,0 +1,50 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import config from '../../vitest.workspace.ts'
+import { files, manifest, read } from './workspace.ts'
+
+const scripts = manifest('.').scripts ?? {}
+const projects = (config.test?.projects ?? []) as { test: { name: string; include: string[] } }[]
+
+/** The files that a script of package.json runs. A file that two of its projects include is listed twice. */
+function filesOf(script: string): string[] {
+  const names = Array.from(scripts[script]?.matchAll(/--project (\S+)/g) ?? [], ([, name]) => name)
+  return projects.filter(({ test }) => names.includes(test.name)).flatMap(({ test }) => test.include)
+}
+
+const matching = (paths: readonly string[], pattern: RegExp) => paths.filter((path) => pattern.test(read(path)))
+const others = (paths: readonly string[]) => paths.filter((path) => path !== 'tools/test/tiers.test.ts')
+
+describe('the tiers', () => {
+  const tests = files('**/*.{test,spec}.{ts,tsx,mts,js,mjs}')
+
+  it('run every test file exactly once', () => {
+    expect([...filesOf('test'), ...filesOf('test:system')].toSorted()).toEqual(tests)
+  })
+
+  it('keep sockets and processes out of the deterministic tests', () => {
+    const deterministic = others(filesOf('test').filter((path) => !path.endsWith('.smoke.test.ts')))
+    const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|\/terminal\.ts'/m
+    expect(matching(deterministic, sockets), 'name these files *.net.test.ts or *.process.test.ts').toEqual([])
+  })
+
+  it('leave upper bounds on real time to the campaign', () => {
+    const bound = /(?<!CHECKS_LATENCY\) )expect\(.*(?:(?:performance|Date)\.now\(\) -|cpuUsage).*toBeLessThan|toBeLessThan.*TIME_FACTOR/
+    expect(matching(others(tests), bound), 'use latencyBound()').toEqual([])
+  })
+
+  it('skip a test only through canRun(), which fails in CI', () => {
+    const sources = others(files('**/test/**/*.ts', 'examples/*.test.ts'))
+    expect(matching(sources, /\b(?:it|test|describe)\.(?:skipIf|fails|runIf\((?!\s*canRun))/)).toEqual([])
+  })
+
+  it('seed their property tests', () => {
+    expect(fc.sample(fc.string(), 20)).toEqual(fc.sample(fc.string(), 20))
+  })
+
+  it('are both run by CI, after the static checks', () => {
+    const steps = Array.from(read('.ci/run').matchAll(/^step \d+ npx -y pnpm@12 (\S+)$/gm), ([, script]) => script)
+    expect(steps).toEqual(['format:check', 'lint', 'typecheck', 'test', 'test:system'])
+    expect(Object.keys(scripts)).toEqual(expect.arrayContaining(steps))
+  })
+})

@@ -1,0 +1,18 @@
+import { files, read } from './workspace.ts'
+
+const tests = files('{packages,apps}/*/test/**/*.test.ts', 'examples/*.test.ts', 'tools/**/*.test.ts')
+const named = (pattern: RegExp): string[] => tests.filter((path) => pattern.test(path))
+
+/** Test files by Vitest project. The suffix of a file decides; CONTRIBUTING.md describes the tiers. */
+export const PROJECTS: Readonly<Record<'deterministic' | 'isolated' | 'smoke' | 'demo' | 'system', string[]>> = {
+  deterministic: named(/\/[^./]+\.test\.ts$/),
+  isolated: named(/\.isolated\.test\.ts$/),
+  smoke: named(/(?<!\/demo)\.smoke\.test\.ts$/),
+  demo: named(/\/demo\.smoke\.test\.ts$/),
+  system: named(/\.(?:net|process|nat)\.test\.ts$/),
+}
+
+/** Files of the other projects that hold bounds on real time. The campaign runs them again, with the bounds checked. */
+export function filesWithLatencyBounds(): string[] {
+  return tests.filter((path) => /^import .*\b(?:latencyBound|CHECKS_LATENCY)\b/m.test(read(path)))
+}
