@@ -7,7 +7,7 @@ import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 const SHOWN_ISSUES = 5
 
 /**
- * The codec of a payload type. Without one: CBOR, unchecked. A codec: itself, with its errors made uniform and its output copied. A schema: CBOR,
+ * The codec of a payload type. Without one: CBOR, unchecked. A codec: itself, with its errors made uniform and its input and output copied. A schema: CBOR,
  * validated in both directions; `encode` sends the value given, `decode` answers what the schema makes of it.
  *
  * `general` is used instead of `cbor()`, also where that was given.
@@ -81,7 +81,8 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
       if (isBytes(bytes)) return blockCopy(bytes) // the codec may return the caller's bytes, or reuse its buffer
       throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
     },
-    decode: (bytes) => guard(bytes, () => codec.decode(bytes)),
+    // The codec may return a view of its input, which would keep a network chunk alive, or let the application change a log entry.
+    decode: (bytes) => guard(bytes, () => codec.decode(new Uint8Array(bytes))),
   }
 }
 
