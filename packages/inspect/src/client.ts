@@ -45,7 +45,7 @@ export async function inspect(network: Inspectable, node: string, options: Inspe
       try {
         const first = await ask.report()
         if (measure === undefined) return first
-        await sleep(endpoint.clock, measure, { signal: inner })
+        await pause(network, measure, inner)
         return withRates(first, await ask.report())
       } finally {
         ask.end()
@@ -54,6 +54,17 @@ export async function inspect(network: Inspectable, node: string, options: Inspe
     late,
     signal === undefined ? {} : { signal },
   )
+}
+
+/** Waits for `ms`. Rejects with `ERR_CLOSED` when the node closes meanwhile. */
+async function pause({ discovery: { catalog, endpoint } }: Inspectable, ms: number, outer: AbortSignal): Promise<void> {
+  const over = new AbortController()
+  const signal = AbortSignal.any([outer, over.signal])
+  try {
+    await Promise.race([sleep(endpoint.clock, ms, { signal }), catalog.until(() => false, { signal })])
+  } finally {
+    over.abort()
+  }
 }
 
 interface Asking {

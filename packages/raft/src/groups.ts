@@ -177,7 +177,10 @@ class NodeGroups implements Groups {
 
   async #close(): Promise<void> {
     this.#steering.close()
-    await Promise.all([...this.#stopping.values(), ...this.#joined.values().map(({ member }) => member.close())])
+    const members = [...this.#joined.values()].map(({ member }) => member)
+    // A node that closes within a timeout closes its discovery without waiting for this.
+    this.#discovery.catalog.until(() => false).catch(() => members.forEach((member) => member.cutOff()))
+    await Promise.all([...this.#stopping.values(), ...members.map((member) => member.close())])
     await this.#bonds.close()
   }
 }

@@ -149,6 +149,11 @@ export class StreamProducer implements Producer<unknown> {
     return this.close()
   }
 
+  /** Ends all subscriptions without waiting for their queues, which can no longer be delivered. */
+  cutOff(): void {
+    for (const outlet of this.#fanout.outlets) void outlet.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
+  }
+
   /** Does it keep a subscription by this name? Also while it closes. */
   keeps(id: UniqueId): boolean {
     return this.#fanout.outlets.some((outlet) => outlet.isKeptAs(id))

@@ -158,6 +158,8 @@ class NodeStreams implements Streams, PeerFollower {
     // Consumers first: what this node consumes from itself need not be delivered.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
+    // A node that closes within a timeout closes its discovery without waiting for this.
+    this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
     this.#context.endpoint.unhandle(PROTOCOL) // until now consumer nodes may come back for what was sent
   }

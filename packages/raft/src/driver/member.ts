@@ -249,6 +249,11 @@ export class GroupMember {
     await this.#end(new MosaikError('ERR_CLOSED', 'the group was closed'))
   }
 
+  /** Makes `close` stop waiting for the group's answer, which can no longer arrive. */
+  cutOff(): void {
+    this.#departed.resolve()
+  }
+
   /** It cannot go on here; nobody else is disturbed. */
   fail(error: Error): void {
     if (this.#ended !== undefined) return
