@@ -67,7 +67,7 @@ describe.each(FORMATS)('an export as %s', (format) => {
         const cells = [...parse(file).flat(), ...file.split('\n').flatMap((line) => line.split(';').slice(1))]
         expect(cells.filter((cell) => /^\s*[=+\-@＝]/.test(cell) && !/^-\d[\d.e+-]*$/.test(cell))).toEqual([])
       }),
-      { numRuns: format === 'csv' ? 150 : 30 },
+      { numRuns: format === 'csv' ? 100 : 25 },
     )
   })
 })
@@ -80,6 +80,8 @@ it('an export has plain cells where they are unambiguous', () => {
 it.each<[string, unknown[]]>([
   ['a,plain\nb,"""7"""\nc,""""""\nd,"""x\\ny"""\ne,=1+1\nf,"{""$bigint"":""7""}"\ng,[open\nh,""" x"""\n', ['plain', '7', '', 'x\ny', '=1+1', 7n, '[open', ' x']],
   ['a,1\nb,"""7"""\nc,"[1,2]"\nd,9007199254740992\ne,1e-7\n', [1, '7', [1, 2], 2 ** 53, 1e-7]],
+  ['a,100000000000000000000\n', ['100000000000000000000']],
+  ['a,x\nb,[12345678901234567890]\n', ['x', '[12345678901234567890]']],
   ['a,"""true"""\nb,"""1,5"""\nc,"""\\""q\\"""""\n', ['true', '1,5', '"q"']],
 ])('a CSV export of version 0.1 is imported: %j', async (rows, values) => {
   expect((await read(`key,value\n${rows}`)).entries.map((entry) => entry['value'])).toEqual(values)

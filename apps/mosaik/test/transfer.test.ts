@@ -103,6 +103,7 @@ describe('an import refuses, with the line,', () => {
     ['no header', 'a,1\nb,2\n', /:1: the first row must name the columns.*key is missing/],
     ['numbers as the header', '1\n2\n', /:1: the first row must name the columns/, { kind: 'vec' }],
     ['too many cells', 'key,value\na,1,5\n', /:2: the row has 3 cells and the header 2/],
+    ['a row with another separator', 'key,a,b\nx,1,2\ny;3;4\n', /:3: the row has 1 cell and the header 3/],
     ['a cell without a column', 'key,value,\na,1,\nb,2,5\n', /:3: cell 3 is filled, and its column has no name/],
     ['a column __proto__', 'key,a,__proto__\nx,1,2\n', /:2: .*__proto__/],
     ['a repeated key', 'key,value\na,1\nb,2\na,3\n', /:4: the key "a" is there twice, first in line 2/],

@@ -94,6 +94,7 @@ describe('a table', () => {
     ['a comma in a name', 'a;b, net\nx;5\n', [[2, { a: 'x', 'b, net': '5' }]]],
     ['a title', 'Stock\n\na;b\n1;2\n', [[4, { a: '1', b: '2' }]]],
     ['a title as wide as the table', 'Stock,\n,\na,b\n1,2\n', [[4, { a: '1', b: '2' }]]],
+    ['one column and blank lines', 'a\n\nx;y\n\nz\n', [[3, { a: 'x;y' }], [5, { a: 'z' }]]],
     ['one quoted column', '"a"\n"x;y"\n', [[2, { a: 'x;y' }]]],
     ['a declared separator', 'sep=;\na,b\n1,2\n', [[3, { 'a,b': '1,2' }]]],
     ['names in brackets', '[a],[b]\n1,2\n', [[2, { '[a]': '1', '[b]': '2' }]]],
@@ -101,6 +102,10 @@ describe('a table', () => {
   ])('may have %s', async (_, text, records) => {
     expect(await read(text)).toEqual(records)
   }) // prettier-ignore
+})
+
+it('takes a title that is not valid CSV for a title', async () => {
+  expect(await read('"Stock" of today\na,b\n1,2\n', 'file', { required: ['a'] })).toEqual([[3, { a: '1', b: '2' }]])
 })
 
 describe('JSON', () => {

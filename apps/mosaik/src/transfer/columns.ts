@@ -33,7 +33,7 @@ export function typeOf(column: Column, rows: readonly Row[]): ColumnType {
     if (first === undefined || !marked.every((row) => /^-?[1-9]\d{0,2}[.,]\d{3}$/.test(textOf(row)))) return
     const [whole, fraction] = [textOf(first).replace(mark, ''), textOf(first).replace(mark, '.')]
     const help = `write ${whole} or ${fraction}0, or keep the cells as text with --text`
-    throw new Refusal(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${fraction}; ${help}`)
+    throw new Refusal(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${Number(fraction)}; ${help}`)
   }
   if (filled.length === 0) return 'text'
   if (all((text) => isNumber(text, column))) {
@@ -65,8 +65,8 @@ export function cellValue(row: Row, column: Column, type: ColumnType): unknown {
 function isNumber(text: string, { isKey, isExport }: Column): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // Whether a long id is exact is chance, so ids are text. Version 0.1 exported large numbers in this form, too.
-  if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey
+  // Whether a long id is exact is chance, so ids are text. Version 0.1 exported ids of 16 digits in quotes, and only numbers without.
+  if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
 
@@ -74,8 +74,12 @@ function isNumber(text: string, { isKey, isExport }: Column): boolean {
 function exportedValue(row: Row, cell: string): unknown {
   const json = jsonOf(cell)
   if (json === undefined || (typeof json === 'string' && isPlainText(json))) return cell
-  checkJson(cell, row.line)
-  return valueAt(row, json)
+  try {
+    checkJson(cell, row.line)
+    return valueAt(row, json)
+  } catch {
+    return cell // no export writes a value this way
+  }
 }
 
 /** The object, array or string that this text is as JSON, or undefined. */

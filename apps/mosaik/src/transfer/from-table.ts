@@ -46,6 +46,9 @@ export function fromTable(
   const rest = columns.filter((column) => !own.some((part) => part.column === column))
   function* found(): Generator<Found> {
     for (const row of rows) {
+      // A row may lack its last cells, but one without any separator is a footer, a comment, or a row with another separator.
+      if (names.length > 1 && row.text?.includes(separator) === false)
+        throw new Refusal(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
       for (const { field, column } of own) {
         const isEmpty = column === undefined || (row.cells[column.place] === '' && !(isText && field === 'value'))

@@ -91,12 +91,11 @@ async function namingHeader(peek: Peek, required: readonly string[]): Promise<He
     if (best === undefined) break
     const missing = missingIn(best)
     if (missing.length === 0) return best
-    if (readings.every(({ error }) => error !== undefined) && index === 0) return fatal(best, best.error as Error)
     if (required.length - missing.length >= ENOUGH) return fatal(best, headless(missing))
     if (readings.some((reading) => filledIn(reading) >= ENOUGH)) return fatal(best, headless(required))
   }
   const [first] = await peek(0)
-  return first && fatal(first, headless(required))
+  return first && fatal(first, first.error ?? headless(required))
 }
 
 /** The first row, or the one below the titles. The separator is the one that splits the header and the row below it alike. */
@@ -110,17 +109,16 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
   return best?.error === undefined ? best : fatal(best, best.error)
 }
 
-/** Titles have one filled cell each, and are set off from a wider table by a blank line or by empty cells. */
+/** Titles have one filled cell each. A blank line or empty cells set the last one off from two rows of a wider table. */
 async function countTitles(peek: Peek): Promise<number> {
-  let isSetOff = false
-  for (let index = 0; index < MAX_TITLES; index++) {
+  const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)
+  for (let index = 0; index < MAX_TITLES && !(await isWide(index)); index++) {
     const readings = await peek(index)
-    const [first] = readings
-    if (first === undefined) return 0
-    if (readings.some((reading) => filledIn(reading) > 1)) return isSetOff ? index : 0
-    const [next] = await peek(index + 1)
-    isSetOff ||= readings.some(({ cells }) => cells.length > 1) || (next !== undefined && next.line > first.line + 1)
-    if (!isSetOff && index > 0) return 0 // a table of one column, whose pipe must not wait for more rows
+    const [[row], [next]] = [readings, await peek(index + 1)]
+    if (row === undefined || next === undefined) break
+    const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
+    if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
+    if (!isSetOff && index > 0) break // a table of one column, whose pipe must not wait for more rows
   }
   return 0
 }
