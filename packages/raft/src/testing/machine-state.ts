@@ -27,8 +27,8 @@ export function differenceOf(one: readonly SnapshotItem[], other: readonly Snaps
     if (!isSame(key, otherKey)) return `item ${i} has the key ${hex(key)} instead of ${hex(otherKey)}`
     const where = one.length === 1 ? 'the state' : `item ${i} (key ${hex(key)})`
     if (value.length !== otherValue.length) return `${where} has ${value.length} bytes instead of ${otherValue.length}`
-    const at = value.findIndex((byte, j) => byte !== otherValue[j])
-    if (at >= 0) return `${where}, of ${value.length} bytes, differs from byte ${at} on`
+    if (isSame(value, otherValue)) continue
+    return `${where}, of ${value.length} bytes, differs from byte ${value.findIndex((byte, j) => byte !== otherValue[j])} on`
   }
   return one.length === other.length ? undefined : `${one.length} items instead of ${other.length}`
 }
