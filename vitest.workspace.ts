@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { SlowestFirst } from './tools/test/sequencer.ts'
 import { filesWithLatencyBounds, PROJECTS } from './tools/test/tiers.ts'
 import { TIME_FACTOR } from './tools/test/time.ts'
 
@@ -29,6 +30,7 @@ function serial(name: string, include: string[], groupOrder: number, variables: 
 export default defineConfig({
   test: {
     globalSetup: ['tools/test/bundle.ts'],
+    sequence: { sequencer: SlowestFirst },
     projects: [
       {
         test: {
