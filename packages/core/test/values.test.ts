@@ -40,6 +40,7 @@ describe.each(codecs)('%s', (_, there) => {
   test.each<[string, unknown, unknown]>([
     ['an object of a class is its own properties', new Trade(), { symbol: 'ETH', lots: [1, 2] }],
     ['a subclass is what it extends', [new Prices([['ETH', 5]]), List.of(1, 2)], [new Map([['ETH', 5]]), [1, 2]]],
+    ['a sequence is an array', { keys: new Map([['a', 1]]).keys(), range: new Range() }, { keys: ['a'], range: [2] }],
     ['whole characters stay', { '😀': ['\ufffd', 'ü😀'.repeat(9)] }, { '😀': ['\ufffd', 'ü😀'.repeat(9)] }],
     ['bytes are a Uint8Array', [Buffer.from('a'), new ArrayBuffer(1), new Date(5)], [Uint8Array.of(97), Uint8Array.of(0), new Date(5)]],
   ])('%s', (__, value, expected) => {
@@ -83,11 +84,9 @@ describe.each(codecs)('%s', (_, there) => {
     ['half floats', new Float16Array(1), 'value is a Float16Array'],
     ['a name that would not arrive', { input: JSON.parse('{"__proto__": 1}') }, 'value.input has a property __proto__'],
     ['a promise of another realm', { total: runInNewContext('Promise.resolve(5)') }, 'value.total is a Promise'],
-    ['headers', { request: { headers: new Headers({ a: 'b' }) } }, 'value.request.headers is a Headers; convert it to an array'],
+    ['headers', { request: { headers: new Headers({ a: 'b' }) } }, 'value.request.headers is a Headers; convert it to a Map'],
     ['search parameters', [new URLSearchParams('a=b')], 'value[0] is a URLSearchParams'],
     ['a form', new Map([['form', new FormData()]]), 'value.get("form") is a FormData'],
-    ['an iterator', { keys: new Map([['a', 1]]).keys() }, 'value.keys is an Iterator'],
-    ['an iterable with properties', { range: new Range() }, 'value.range is a Range'],
     ['a short text that was cut', { name: '😀'.slice(1) }, 'value.name has half a surrogate pair'],
     ['a long text that was cut', [1, `${'a'.repeat(300)}😀`.slice(0, -1)], 'value[1] has half a surrogate pair'],
     ['a property name that was cut', { by: { 'a\ud83d': 1 } }, 'value.by has the property "a\\ud83d", whose name has half'],
@@ -117,9 +116,9 @@ describe.each(codecs)('%s', (_, there) => {
   })
 })
 
-test('the compatible codec, which encodes the snapshots of machines, still takes iterables and lone surrogates', () => {
+test('the compatible codec, which encodes the snapshots of machines, still takes URLSearchParams and lone surrogates', () => {
   const { encode, decode } = cbor<unknown>({ compatible: true })
-  expect([decode(encode(['\ud83d'])), decode(encode(new Set([1]).values()))]).toEqual([['\ufffd'], [1]])
+  expect([decode(encode(['\ud83d'])), decode(encode(new URLSearchParams('a=b')))]).toEqual([['\ufffd'], [['a', 'b']]])
 })
 
 test('an error of another realm is known by its code', () => {

@@ -12,7 +12,7 @@ import { scanCbor } from './scan.ts'
 export interface CborOptions {
   /**
    * Reads and writes exactly as the first release did: for bytes that a program has stored with it, and for states that members of both versions compare.
-   * Whole numbers from 2³² to 2⁵³ with 64 bits are then bigints, and values that change in transit (iterables, lone surrogates, objects whose content is lost) are not refused. Default: false.
+   * Whole numbers from 2³² to 2⁵³ with 64 bits are then bigints, and values that change in transit (`Headers`, lone surrogates, objects whose content is lost) are not refused. Default: false.
    */
   readonly compatible?: boolean
 }
@@ -23,10 +23,10 @@ const LIMITS = { depth: 64 }
  * The default codec: CBOR of plain data, with `Uint8Array`, `bigint`, `Date`, `Map`, `Set` and typed arrays. Unchecked: the
  * reader gets whatever the writer sent, so give a schema (`Datum`) where the writer is not trusted.
  *
- * Objects of classes arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`.
+ * Objects of classes arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`, iterators and other sequences as arrays.
  *
  * Both directions throw `ERR_INVALID_DATUM` (`error.datum` is the value or the bytes) for what is not data (functions, Promises,
- * regular expressions, cycles, iterables other than arrays, Maps and Sets, text with a lone surrogate), nested deeper than 64, a bigint of more than 64 bytes, and anything malformed. `encode` gives the path:
+ * regular expressions, cycles, keyed collections such as `Headers` and `URLSearchParams`, text with a lone surrogate), nested deeper than 64, a bigint of more than 64 bytes, and anything malformed. `encode` gives the path:
  * `cannot be sent: value.total is a Promise`.
  *
  * `encode` answers a plain `Uint8Array` that nobody changes. As with `Buffer.from`, small ones share blocks of 8 KiB: keep

@@ -6,6 +6,9 @@ import { typedArrayCopy } from './typed-arrays.ts'
 /** Why a value is not data, said of the value itself: `is a Promise`. */
 export class NotData extends Error {}
 
+/** Elements of an iterable at most: each takes a byte, and nothing larger than 16 MiB is sent. */
+const MAX_ELEMENTS = 2 ** 24
+
 const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
 
 /** Throws `NotData` for text with a lone surrogate, which UTF-8 cannot represent. */
@@ -20,8 +23,8 @@ export function checkName(name: string): void {
 
 /**
  * The one place that decides what an object is sent as, whatever class or realm it is of: an array, a Map, a Set, a Date, bytes, a typed array or a
- * plain object, all of this realm. What is in it stays as it is. Objects of classes are their own enumerable properties.
- * Throws `NotData` for objects whose content would be lost, and for other iterables, such as `Headers` and generators.
+ * plain object, all of this realm. What is in it stays as it is. Other iterables are arrays of their elements, and objects of classes are their own
+ * enumerable properties. Throws `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
  */
 export function dataForm(value: object): object {
   if (isPlain(value)) return { ...value } // first: most are
@@ -33,7 +36,8 @@ export function dataForm(value: object): object {
   if (ArrayBuffer.isView(value)) return isBytes(value) ? new Uint8Array(value) : (typedArrayCopy(value) ?? refuse(value))
   if (types.isNativeError(value) || types.isBoxedPrimitive(value) || typeof (value as { then?: unknown }).then === 'function')
     return refuse(value)
-  if (Symbol.iterator in value) return refuse(value, '; convert it to an array, a Map or a plain object')
+  if (Symbol.iterator in value)
+    return isKeyed(value) ? refuse(value, '; convert it to a Map, a plain object or an array') : elementsOf(value as Iterable<unknown>)
   return Object.keys(value).length > 0 ? { ...value } : refuse(value)
 }
 
@@ -41,6 +45,19 @@ export function dataForm(value: object): object {
 export function isPlain(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === null || prototype === Object.prototype || Object.getPrototypeOf(prototype) === null
+}
+
+/** Whether iterating yields the collection's `[key, value]` entries, as it does for `Headers`, `URLSearchParams` and `FormData`. */
+function isKeyed(value: { readonly [Symbol.iterator]: unknown; readonly entries?: unknown }): boolean {
+  return value[Symbol.iterator] === value.entries
+}
+
+function elementsOf(iterable: Iterable<unknown>): unknown[] {
+  const elements: unknown[] = []
+  for (const element of iterable) {
+    if (elements.push(element) > MAX_ELEMENTS) throw new NotData(`has more than ${MAX_ELEMENTS} elements`)
+  }
+  return elements
 }
 
 function refuse(value: object, advice: string = ''): never {
