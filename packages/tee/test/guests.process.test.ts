@@ -53,6 +53,7 @@ it('guests in other processes take part if they run the expected program, until 
     await expect.poll(whereRefused, { timeout: 30_000 * TIME_FACTOR }).toEqual({ stream: true, group: true, map: true })
   }
 
+  await group.members.until((members) => members.length > 1)
   await producer.send(2)
   await guest.next(/^item 2$/m)
   expect([producer.consumers, group.members.value.length]).toEqual([[channel], 2])
