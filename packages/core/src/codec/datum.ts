@@ -1,8 +1,8 @@
 import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
-import { blockCopy } from './block-copy.ts'
 import { cbor } from './cbor.ts'
 import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
+import { createSlabAllocator } from './slab.ts'
 
 const SHOWN_ISSUES = 5
 
@@ -75,10 +75,11 @@ function rethrow(cause: unknown): never {
 }
 
 function guardedCodec<T>(codec: Codec<T>): Codec<T> {
+  const slabs = createSlabAllocator()
   return {
     encode: (value) => {
       const bytes = guard(value, () => codec.encode(value))
-      if (isBytes(bytes)) return blockCopy(bytes) // the codec may return the caller's bytes, or reuse its buffer
+      if (isBytes(bytes)) return slabs.copy(bytes) // the codec may return the caller's bytes, or reuse its buffer
       throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
     },
     // The codec may return a view of its input, which would keep a network chunk alive, or let the application change a log entry.
