@@ -6,6 +6,7 @@ import { CONTROL_PROTOCOL, hex, INCARNATION_BYTES, WAYS_PROTOCOL, type Ack, type
 import { createGreeting, differentNetwork, refusedBy, type Greeting, type Refusal } from './control/greeting.ts'
 import { answerBeat, startHeartbeat } from './control/heartbeat.ts'
 import { watchMoves } from './control/moves.ts'
+import { CLOSING, TWIN, TWIN_REFUSAL } from './control/refusals.ts'
 import { Expiry } from './expiry.ts'
 import { guarded, logFailure } from './guard.ts'
 import { isIdle, NO_PAIR, pairStep, type Dialled, type PairEffect, type PairEvent, type PairState } from './logic/pairing.ts'
@@ -26,11 +27,6 @@ export const GOODBYE_MS = 1500
 
 /** Time for which the incarnations of a disconnected peer are kept to detect twins, ms. */
 const RUNS_MS = 60_000
-
-const CLOSING: Refusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
-/** Two nodes use one secret key. Both are told by whoever they connect to. */
-const TWIN: CloseReason = { code: 409, name: 'SecretKeyInUse' }
-const TWIN_REFUSAL: Refusal = { reason: TWIN, label: 'twin', detail: 'another node uses the same secret key' }
 
 export interface ConnectionsInit {
   readonly id: PeerId
