@@ -70,7 +70,7 @@ it('what is read later is verified again: a file that rots under an open store i
 })
 
 it('the newest entries are read from memory, the others from disk', async () => {
-  const { disk, store } = await filled(1000)
+  const { disk, store } = await filled(1000 + 5 * 128)
   const before = disk.calls
   expect(await store.entries(36, 40)).toHaveLength(5)
   expect(disk.calls).toBe(before)
