@@ -106,6 +106,7 @@ it('@mosaik/core/system', async () => {
   expect(await names(import('@mosaik/core/system'))).toMatchInlineSnapshot(`
     "systemClock
     systemDisk
+    systemHostName
     systemHttp
     systemLogger
     systemPrng

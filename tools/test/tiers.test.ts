@@ -24,7 +24,7 @@ describe('the tiers', () => {
 
   it('keep sockets and processes out of the deterministic tests', () => {
     const deterministic = others(filesOf('test').filter((path) => !path.endsWith('.smoke.test.ts')))
-    const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|\/terminal\.ts'/m
+    const sockets = /^import (?!type).* from 'node:(?:child_process|dgram|https?|net|worker_threads)'|test\/terminal\.ts'/m
     expect(matching(deterministic, sockets), 'name these files *.net.test.ts or *.process.test.ts').toEqual([])
   })
 
@@ -35,7 +35,7 @@ describe('the tiers', () => {
 
   it('skip a test only through canRun(), which fails in CI', () => {
     const sources = others(files('**/test/**/*.ts', 'examples/*.test.ts'))
-    expect(matching(sources, /\b(?:it|test|describe)\.(?:skipIf|fails|runIf\((?!\s*canRun))/)).toEqual([])
+    expect(matching(sources, /\b(?:it|test|describe)\.(?:skipIf\(|fails\(|runIf\((?!\s*canRun))/)).toEqual([])
   })
 
   it('seed their property tests', () => {

@@ -1,4 +1,4 @@
-import { hostname } from 'node:os'
+import { systemHostName } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
 import type { Logger, Network, NetworkOptions } from '@mosaik/node'
 import { CommanderError } from 'commander'
@@ -107,7 +107,7 @@ async function play(name: string, { line, options }: Parsed<ProgramCommand<never
 
 /** The library names a node after its program, which does not tell roles apart. */
 function roleLabel(program: string, { name }: CommandLine): Pick<ConnectionOptions, 'nodeLabel'> {
-  return name === program ? {} : { nodeLabel: `${name}@${hostname().split('.', 1)[0]}` }
+  return name === program ? {} : { nodeLabel: `${name}@${systemHostName().split('.', 1)[0]}` }
 }
 
 function factsOf({ network, metricsUrl }: Connection): EventFields {

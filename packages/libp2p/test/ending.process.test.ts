@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { expect, it } from 'vitest'
+import { it } from 'vitest'
 import { latencyBound } from '../../../tools/test/time.ts'
 
 /** Prints how long the process lives on after its endpoint, ms. Nobody answers at the address that it looks at. */

@@ -4,6 +4,7 @@ import { createTeeTicket, inspectEvidence, readTeeTicket, verifyCcaToken, verify
 import type { TdxCollateral } from '@mosaik/tee'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { latencyBound } from '../../../tools/test/time.ts'
 import { der } from '../src/testing/der.ts'
 import { readCertificateTable } from '../src/wire/certificate-table.ts'
 import { refusalOf, tdxCollateral, vector } from './vectors.ts'
@@ -113,5 +114,5 @@ it.each<[string, Uint8Array]>([
 ])('a value for a revocation list that costs more to read than to send: %s', (_, pckCrl) => {
   const before = process.cpuUsage()
   expect(refusalOf(() => verifyTdxQuote(quote, { collateral: { ...collateral, pckCrl }, now: NOW }))).toMatchObject({ reason: 'bad-crl' })
-  expect(process.cpuUsage(before).user).toBeLessThan(1_000_000) // µs of CPU time: others may keep the machine busy
+  latencyBound(process.cpuUsage(before).user / 1_000, 500)
 })

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto'
 import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { hostname } from 'node:os'
 import { createWatch } from '@mosaik/core'
 import type { Watch } from '@mosaik/core'
+import { systemHostName } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
 import { handlerOf } from './answer.ts'
 import type { Answers } from './answer.ts'
@@ -42,7 +42,7 @@ export async function serveUi({ host, port, canWrite, script, answers }: UiOptio
   server.maxConnections = MAX_CONNECTIONS
   const bound = await listen(server, host, port)
   const token = LOOPBACK.test(host) ? undefined : randomBytes(24).toString('base64url')
-  const name = ANYWHERE.has(host) ? hostname() : host
+  const name = ANYWHERE.has(host) ? systemHostName() : host
   const handle = handlerOf({ rules: { token, cookie: `mosaik-${bound}`, canWrite }, script, answers, viewers })
   server.on('request', (request, response) => void handle(request, response))
   return {

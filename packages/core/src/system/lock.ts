@@ -1,11 +1,11 @@
 import { constants } from 'node:fs'
 import { access, readFile, rm, writeFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
 import { dirname } from 'node:path'
 import { MosaikError } from '../check/error.ts'
 import type { DiskLock } from '../disk/disk.ts'
 import { FileGuard } from './file-guard.ts'
 import { takeKernelLock } from './kernel-lock.ts'
+import { systemHostName } from './program.ts'
 
 const SQLITE_BUSY = 5
 /** Interval at which the record lock is taken again. */
@@ -23,7 +23,7 @@ export async function lock(path: string): Promise<DiskLock> {
   if (failing.use(await takeKernelLock(path)) === undefined || failing.use(await takeRecordLock(path)) === undefined) {
     throw new MosaikError('ERR_STORAGE', `${path} is locked by ${(await readHolder()) ?? 'another process'}`)
   }
-  const holder = `process ${process.pid} on ${hostname()}`
+  const holder = `process ${process.pid} on ${systemHostName()}`
   const isNamed = await writeFile(holderPath, holder).then(
     () => true,
     () => false, // the lock holds without the name

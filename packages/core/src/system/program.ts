@@ -23,21 +23,21 @@ export function systemProgram(): ProgramInfo {
 function describe(): ProgramInfo {
   const file = programFile()
   const manifest = file === undefined ? undefined : manifestOf(file)
-  const [host = ''] = hostName().split('.')
+  const [host = ''] = systemHostName().split('.')
   return Object.freeze({
-    label: `${part(nameOf(file, manifest?.name))}@${part(host || 'localhost')}`,
+    label: `${part(nameOf(file, manifest?.name))}@${part(host)}`,
     version: manifest?.version,
     mosaik: VERSION,
     platform: `${process.platform} ${process.arch}, node ${process.versions.node}`,
   })
 }
 
-/** Returns '' where a sandbox denies the system call. */
-function hostName(): string {
+/** Returns the name of this machine, or `localhost` where a sandbox denies the system call. */
+export function systemHostName(): string {
   try {
-    return hostname()
+    return hostname() || 'localhost'
   } catch {
-    return ''
+    return 'localhost'
   }
 }
 
