@@ -186,7 +186,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: ' || s.log.termAt(entry.index) === entry.term) continue\n    if (entry.index <= s.log.lastIndex) {\n      if (entry.index <= s.commit) return breach(s, entry.index)',
     replacement: ') continue\n    if (entry.index <= s.log.lastIndex) {',
     invariant: 'committed-stays',
-    seed: 52,
+    seed: 33,
   },
   {
     name: 'previous-entry-not-compared',
@@ -194,7 +194,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'const known = s.log.termAt(previous.index)',
     replacement: 'const known = s.log.termAt(previous.index) === undefined ? undefined : previous.term',
     invariant: 'logs-match',
-    seed: 113,
+    seed: 5,
   },
   {
     name: 'incarnation-outlives-disk',

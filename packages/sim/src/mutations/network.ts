@@ -32,7 +32,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'if (this.#hasLeft && this.#signed !== undefined) return this.#signed',
     replacement: 'if (this.#hasLeft) return this.#sign(this.#encoded)',
     invariant: 'departed-stay-away',
-    seed: 3,
+    seed: 6,
   },
   {
     name: 'digest-of-count-only',
@@ -104,7 +104,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     find: 'void old?.end(SUPERSEDED)',
     replacement: '',
     invariant: 'queues-are-bounded',
-    seed: 85,
+    seed: 18,
   },
   {
     name: 'former-subscriber-gets-items',
@@ -223,8 +223,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
     file: 'streams/src/driver/outlet.ts',
     find: 'this.#write(this.#backlog.shift(), number)',
     replacement: 'this.#write(this.#backlog.next(), number)\n      if (this.#window.items > 0) this.#backlog.shift()',
-    invariant: 'sends-wait-for-room-only',
-    seed: 22,
+    invariant: 'same-reason-at-both-ends',
+    seed: 6,
   },
   {
     name: 'offline-producer-takes-items',

@@ -3,17 +3,19 @@ import { read } from '../actors/client.ts'
 import type { GroupsSim } from './groups-sim.ts'
 import type { RegisterRun } from './register-run.ts'
 import { pass } from './sim.ts'
-import { write } from './stale-leader.ts'
+import { first, write } from './stale-leader.ts'
 
 const LOOK_MS = 2
 const PAUSE_MS = 700
+/** One way; the round trip spans several heartbeats. */
+const SLOW_MS = 150
 
 type Disturbance = (sim: GroupsSim, leader: RegisterRun, draw: Draw) => Promise<void>
 
-/** In three of eight seeds, disturbs the elections of the first group until the faults end. Random faults rarely hit these few milliseconds. */
+/** In five of eight seeds, disturbs the elections of the first group until the faults end. Random faults rarely hit these few milliseconds. */
 export async function disturbElections(sim: GroupsSim): Promise<void> {
   const draw = sim.draw.under('elections')
-  const disturb = [startRivals, cutAfterWrite, cutNextLeader][draw.int(0, 7)]
+  const disturb = [startRivals, cutAfterWrite, cutNextLeader, returnOldLeader, slowProbe][draw.int(0, 7)]
   if (disturb === undefined) return
   for (await pass(sim, draw.around(PAUSE_MS)); isOn(sim); await pass(sim, draw.around(PAUSE_MS))) {
     const leader = running(sim).find(({ group }) => group.isLeader)
@@ -39,13 +41,47 @@ const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
 }
 
 /** Cuts off each new leader before the first entry of its term is committed, mostly for less than an election timeout. */
-const cutNextLeader: Disturbance = async (sim, first, draw) => {
-  for (let known = first.group.term; isOn(sim); await pass(sim, LOOK_MS)) {
+const cutNextLeader: Disturbance = async (sim, present, draw) => {
+  for (let known = present.group.term; isOn(sim); await pass(sim, LOOK_MS)) {
     const leader = running(sim).find(({ group }) => group.isLeader && group.term > known)
     if (leader === undefined) continue
     known = leader.group.term
     cut(sim, leader, draw.int(100, 500))
   }
+}
+
+/** Figure 8 of the Raft paper: two leaders each keep an entry of their own at one index, and the first one is elected again. */
+const returnOldLeader: Disturbance = async (sim, old, draw) => {
+  const { term } = old.group
+  const rejoin = cut(sim, old, 1_500)
+  const written = write(sim, old, 0)
+  await pass(sim, 300)
+  const inNextTerm = (): RegisterRun[] => others(sim, old).filter(({ group }) => group.term > term)
+  const candidate = await first(sim, () => inNextTerm()[0])
+  const isAsking = await first(sim, () => inNextTerm()[1])
+  if (candidate !== undefined && isAsking !== undefined && isOn(sim)) {
+    sim.log(`cut the way from the candidate ${candidate.name}, and let ${old.name} return`)
+    void pass(sim, draw.int(1_000, 1_500)).then(sim.world.partition(candidate.life.endpoint, undefined, { oneWay: true }))
+    await first(sim, () => candidate.group.isLeader || undefined)
+  }
+  rejoin()
+  await written
+}
+
+/** A new leader probes a lagging follower over a slow path. It repeats the probe, so the follower receives committed entries twice. */
+const slowProbe: Disturbance = async (sim, old, draw) => {
+  const voters = old.group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
+  const following = others(sim, old).filter(({ group, life }) => group.leader === old.life.peerId && voters.includes(life.peerId))
+  const [heir, follower] = draw.some(following, 2)
+  if (heir === undefined || follower === undefined) return
+  const { min, max } = sim.plan.world.latency
+  sim.log(`slow ${heir.name} – ${follower.name}, cut ${old.name} – ${follower.name}, and transfer leadership to ${heir.name}`)
+  sim.world.shapePath(heir.life.endpoint, follower.life.endpoint, { latency: SLOW_MS })
+  void pass(sim, 1_000).then(sim.world.partition(old.life.endpoint, follower.life.endpoint))
+  await write(sim, old, 0)
+  if (old.isOpen && isOn(sim)) old.group.transferLeadership(heir.life.peerId).catch(() => undefined)
+  await pass(sim, 1_000)
+  sim.world.shapePath(heir.life.endpoint, follower.life.endpoint, { latency: (min + max) / 2 })
 }
 
 function isOn(sim: GroupsSim): boolean {
@@ -60,7 +96,10 @@ function others(sim: GroupsSim, run: RegisterRun): RegisterRun[] {
   return running(sim).filter((other) => other !== run)
 }
 
-function cut(sim: GroupsSim, run: RegisterRun, ms: number): void {
+/** Returns a function that ends the cut early. */
+function cut(sim: GroupsSim, run: RegisterRun, ms: number): () => void {
   sim.log(`cut the leader ${run.name} for ${ms} ms`)
-  void pass(sim, ms).then(sim.world.partition(run.life.endpoint))
+  const rejoin = sim.world.partition(run.life.endpoint)
+  void pass(sim, ms).then(rejoin)
+  return rejoin
 }

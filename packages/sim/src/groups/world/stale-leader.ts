@@ -36,7 +36,7 @@ export async function makeStaleLeader(
 }
 
 /** As soon as there is one. */
-async function first<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | undefined> {
+export async function first<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | undefined> {
   for (const until = sim.now + WAIT_MS; sim.now < until; await pass(sim, LOOK_MS)) {
     const found = find()
     if (found !== undefined) return found

@@ -23,8 +23,10 @@ export const bounds: Invariant = {
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
         fail(`producer ${run.id} on ${run.life.name} serves ${served.length}, maxConsumers is ${run.plan.maxConsumers}`)
       }
-      for (const { info } of served) {
-        const ofPeer = served.filter((other) => other.info.peerId === info.peerId).length
+      // Subscriptions that are kept for an absent consumer count too: a new one replaces them.
+      const { consumers } = run.producer
+      for (const info of consumers) {
+        const ofPeer = consumers.filter((other) => other.peerId === info.peerId).length
         const asked = criteriaOf(sim, info.peerId, run.plan.stream)
         if (ofPeer > asked)
           fail(
