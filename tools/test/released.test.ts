@@ -1,8 +1,6 @@
-import { join } from 'node:path'
-import { format } from 'node:util'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { words } from '../released/words.ts'
-import { files, read, root } from './workspace.ts'
+import { files, read } from './workspace.ts'
 
 // Programs and scripts that were written against a release keep working: names may be added, and none goes. What can be imported is checked when
 // `released/*.ts` is compiled, with the programs themselves. `tools/released/main.ts` writes these files.
@@ -15,12 +13,4 @@ it.each(releases)('flags, variables, metrics, events and codes of %s are there',
     const missing = released.split(', ').filter((word) => !now[what]?.some((one) => one.split(', ').includes(word)))
     expect(missing, `${what} that are gone: bring them back, and call them deprecated`).toEqual([])
   }
-})
-
-it.each(files('tools/test/released/*/*.txt'))('a released program prints what it did: %s', async (output) => {
-  const printed: string[] = []
-  const log = vi.spyOn(console, 'log').mockImplementation((...args) => void printed.push(format(...args)))
-  await import(join(root, output.replace(/txt$/, 'ts')))
-  log.mockRestore()
-  expect(`${printed.join('\n')}\n`).toBe(read(output))
 })
