@@ -1,7 +1,7 @@
 const MIB = 2 ** 20
 
 /** Growth that still counts as level: compiled code and bounded caches keep filling for some minutes. */
-export const TOLERANCE = { heapUsed: 2 * MIB, external: 1 * MIB, arrayBuffers: 1 * MIB } as const
+export const TOLERANCE = { heapUsed: 4 * MIB, heapData: 1.5 * MIB, external: 1 * MIB, arrayBuffers: 1 * MIB } as const
 /** A run has this many parts of equal length. */
 export const PARTS = 5
 /** Parts at the start that are not judged. */

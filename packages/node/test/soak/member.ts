@@ -1,5 +1,6 @@
 /** One process of the soak. Its one argument is a `MemberArguments`; it talks to its parent over IPC. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { getHeapCodeStatistics } from 'node:v8'
 import { createNetwork, defineMap, defineStream, fileLog, inspect, secretKey } from '../../src/index.ts'
 import type { Network } from '../../src/index.ts'
 import type { MemberArguments, Report, Request, Work } from './messages.ts'
@@ -90,7 +91,9 @@ async function sample(): Promise<void> {
   }
   gc?.()
   const { heapUsed, external, arrayBuffers } = process.memoryUsage()
-  report({ sample: { heapUsed, external, arrayBuffers } })
+  const code = getHeapCodeStatistics()
+  const heapData = heapUsed - code.code_and_metadata_size - code.bytecode_and_metadata_size
+  report({ sample: { heapUsed, heapData, external, arrayBuffers } })
 }
 
 async function stop(): Promise<void> {

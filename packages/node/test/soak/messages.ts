@@ -21,6 +21,8 @@ export interface Work {
 /** Memory after a forced collection, in bytes. */
 export interface Sample {
   readonly heapUsed: number
+  /** `heapUsed` without compiled code, which grows for many minutes as more functions are optimised. */
+  readonly heapData: number
   readonly external: number
   readonly arrayBuffers: number
 }
