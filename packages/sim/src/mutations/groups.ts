@@ -81,7 +81,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'outcome === undefined && number >= found.lowWater',
     replacement: 'true',
     invariant: 'exactly-once',
-    seed: 4,
+    seed: 5,
   },
   {
     name: 'configuration-changes-overlap',
@@ -120,7 +120,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/follower.ts',
     find: 'index: Math.max(last, s.commit),',
     replacement: 'index: Math.max(last, s.commit) + 1,',
-    invariant: 'committed-by-a-majority',
+    invariant: 'writes-succeed-again',
     seed: 1,
   },
   {
@@ -130,7 +130,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     replacement:
       "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    handOver(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
-    seed: 1,
+    seed: 4,
   },
   {
     name: 'snapshot-without-sessions',
@@ -226,7 +226,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'this.outlook.position.set({ term, index })',
     replacement: '',
     invariant: 'reads-tell-a-state-that-was',
-    seed: 5,
+    seed: 9,
   },
   {
     name: 'recovery-ignores-durable-voters',
