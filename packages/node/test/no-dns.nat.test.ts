@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { generateSecretKey, peerIdOf } from '@mosaik/core'
-import { expect, test } from 'vitest'
+import { test } from 'vitest'
 import { latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from '../../libp2p/test/nat/in-lab.ts'
 import { makeLab } from '../../libp2p/test/nat/lab.ts'
