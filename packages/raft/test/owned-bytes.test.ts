@@ -1,10 +1,11 @@
-import { cbor } from '@mosaik/core'
+import { cbor, createSlabAllocator } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { MachineHost } from '../src/driver/machine-host.ts'
-import type { CommandsData } from '../src/logic/entry.ts'
+import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
 import { compactEntryData, decodeEntryData, encodeEntryData, sealCommands } from '../src/wire/entry-codec.ts'
+import { decodeFrequent, encodeFrequent } from '../src/wire/frequent-codec.ts'
 import { Journal } from './group/world.ts'
 
 const name = { session: 'a.1', number: 1, lowWater: 1 }
@@ -13,7 +14,7 @@ const textsOf = ({ payloads }: CommandsData): string[] => payloads.map((payload)
 
 it('an entry keeps one buffer of its own size, whether it was proposed or received', () => {
   const texts = ['one', '', 'three', 'four', 'five']
-  const proposed = sealCommands({ ...name, payloads: texts.map((text) => Buffer.from(text)) })
+  const proposed = sealCommands({ ...name, payloads: texts.map((text) => Buffer.from(text)) }, Buffer.allocUnsafeSlow)
   const frame = Buffer.concat([Buffer.alloc(10_000), encodeEntryData(proposed)])
   const received = decodeEntryData(frame.subarray(10_000)) as CommandsData
   frame.fill(0)
@@ -26,6 +27,22 @@ it('an entry keeps one buffer of its own size, whether it was proposed or receiv
     expect(textsOf(data)).toEqual(texts)
   }
   expect(fillsItsBuffer(encodeEntryData({ kind: 'session-open', session: 'a.1' }))).toBe(true)
+})
+
+it('the entries of a received frame share one copy of it, and keep nothing else', () => {
+  const slabs = createSlabAllocator()
+  const texts = Array.from({ length: 50 }, (_, i) => `command ${i}`)
+  const batches = texts.map((text) => sealCommands({ ...name, payloads: [Buffer.from(text)] }, (size) => slabs.allocate(size)))
+  expect(batches.flatMap(textsOf)).toEqual(texts)
+  const entries = batches.map((data, i) => ({ index: i + 1, term: 1, data }))
+  const envelope = { lineage: undefined, term: 1, incarnation: '0'.repeat(16) }
+  const frame = encodeFrequent({ type: 'append', ...envelope, previous: { term: 0, index: 0 }, commit: 0, entries }) as Uint8Array
+  const chunk = Buffer.concat([Buffer.alloc(60_000), frame])
+  const received = (decodeFrequent(chunk.subarray(60_000)) as { entries: readonly Entry[] }).entries
+  chunk.fill(0)
+  expect(received.flatMap(({ data }) => textsOf(data as CommandsData))).toEqual(texts)
+  const buffers = new Set(received.map(({ data }) => encodeEntryData(data).buffer))
+  expect([...buffers].map(({ byteLength }) => byteLength)).toEqual([frame.length])
 })
 
 it('a reply that a session remembers keeps one buffer of its own size', () => {

@@ -1,4 +1,7 @@
-/** Values to bytes and back. Both directions throw on what they cannot take. Streams and groups copy what `encode` returns, so a codec may reuse its buffer. */
+/**
+ * Values to bytes and back. Both directions throw on what they cannot take. Streams and groups copy what `encode` returns, so a codec may reuse its buffer.
+ * `decode` receives a copy, which it may change or return. As with `Buffer.from`, small copies share a buffer, here of at most 16 KiB.
+ */
 export interface Codec<T> {
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): T

@@ -83,7 +83,7 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
       throw new MosaikError('ERR_INVALID_DATUM', 'the codec did not answer a Uint8Array', { datum: value })
     },
     // The codec may return a view of its input, which would keep a network chunk alive, or let the application change a log entry.
-    decode: (bytes) => guard(bytes, () => codec.decode(new Uint8Array(bytes))),
+    decode: (bytes) => guard(bytes, () => codec.decode(slabs.copy(bytes))),
   }
 }
 

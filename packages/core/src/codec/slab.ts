@@ -8,6 +8,8 @@ const MAX_SLAB_BYTES = 16 * 1024
  * made here share a slab only with their neighbours in the queue, which are released at about the same time.
  */
 export interface SlabAllocator {
+  /** Returns `length` bytes for the caller to fill. */
+  allocate(length: number): Buffer
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /** Like `copy`, for bytes that nobody changes: a large byte string that fills its buffer is returned as it is. */
@@ -27,21 +29,32 @@ class Slabs implements SlabAllocator {
   #slab = NO_BYTES
   #used = 0
 
+  allocate(length: number): Buffer {
+    if (length > MAX_SHARED_BYTES) return Buffer.allocUnsafeSlow(length)
+    const at = this.#reserve(length)
+    return Buffer.from(this.#buffer, at, length)
+  }
+
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
     if (length > MAX_SHARED_BYTES) return new Uint8Array(bytes)
-    if (this.#used + length > this.#slab.length) {
-      this.#buffer = new ArrayBuffer(Math.min(MAX_SLAB_BYTES, Math.max(MIN_SLAB_BYTES, 2 * this.#slab.length, length)))
-      this.#slab = new Uint8Array(this.#buffer)
-      this.#used = 0
-    }
-    const at = this.#used
+    const at = this.#reserve(length)
     this.#slab.set(bytes, at)
-    this.#used = at + length
     return new Uint8Array(this.#buffer, at, length)
   }
 
   adopt(bytes: Uint8Array): Uint8Array {
     return bytes.length > MAX_SHARED_BYTES && bytes.length === bytes.buffer.byteLength ? bytes : this.copy(bytes)
+  }
+
+  /** Returns the offset of `length` free bytes in the current slab, which may be a new one. */
+  #reserve(length: number): number {
+    if (this.#used + length > this.#slab.length) {
+      this.#buffer = new ArrayBuffer(Math.min(MAX_SLAB_BYTES, Math.max(MIN_SLAB_BYTES, 2 * this.#slab.length, length)))
+      this.#slab = new Uint8Array(this.#buffer)
+      this.#used = 0
+    }
+    this.#used += length
+    return this.#used - length
   }
 }

@@ -1,4 +1,4 @@
-import { createFifo, MosaikError } from '@mosaik/core'
+import { createFifo, createSlabAllocator, MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 import { sizeOf } from '../logic/entry.ts'
 import type { CommandsData } from '../logic/entry.ts'
@@ -69,6 +69,9 @@ export class Calls {
   readonly #calls = new Map<number, Call>()
   /** Those that the leader has not been given, in order, with some that are over. */
   readonly #waiting = createFifo<Call>()
+  /** Memory for the encoded commands, which become entries of this group's log. */
+  readonly #slabs = createSlabAllocator()
+  readonly #allocate = (size: number): Buffer => this.#slabs.allocate(size)
   /** Bytes of those that it has been given and has not appended. */
   #underWay = 0
   #session: OwnSession
@@ -115,7 +118,7 @@ export class Calls {
         signal.addEventListener('abort', onAbort, { once: true })
         done = () => signal.removeEventListener('abort', onAbort)
       }
-      const data = sealCommands({ session: this.#session.name, number, lowWater, payloads })
+      const data = sealCommands({ session: this.#session.name, number, lowWater, payloads }, this.#allocate)
       const call: Call = {
         data,
         bytes: sizeOf(data),
@@ -254,7 +257,7 @@ export class Calls {
     for (const call of calls) {
       if (call.sent) continue
       const { payloads } = call.data
-      call.data = sealCommands({ session: this.#session.name, number: this.#next, lowWater: 1, payloads })
+      call.data = sealCommands({ session: this.#session.name, number: this.#next, lowWater: 1, payloads }, this.#allocate)
       this.#calls.set(this.#next, call)
       this.#next += payloads.length
     }

@@ -53,6 +53,7 @@ export class LogWriter {
   persist({ write, truncateFrom, entries, hardState }: PersistEffect): void {
     const { store, incarnation, onStored } = this.#init
     const asked: LogWrite = {
+      isImmutable: true,
       ...(truncateFrom !== undefined && { truncateFrom }),
       ...(entries.length > 0 && { entries: entries.map(({ index, term, data }) => ({ index, term, bytes: encodeEntryData(data) })) }),
       ...(hardState !== undefined && { hardState: encodeStoredState({ ...hardState, incarnation }) }),

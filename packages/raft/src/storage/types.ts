@@ -20,6 +20,8 @@ export interface LogWrite {
   readonly entries?: readonly LogEntry[]
   /** Replaces the hard state: term, vote, incarnation, lineage, commit position, as bytes of the caller. */
   readonly hardState?: Uint8Array
+  /** The caller never changes `entries` or their bytes, so the store may keep them without a copy. Default: false. */
+  readonly isImmutable?: boolean
 }
 
 /** A snapshot to save. */
@@ -104,7 +106,7 @@ export interface CutTail {
  *
  * Writes take effect in the order of the calls and are durable, as far as the store is, when they resolve; what the
  * properties and reads show has been written that far. Several writes may be under way: those that wait share the next
- * turn of the disk. A call that was refused for what it asked changes nothing. `memoryLog` and `fileLog` copy the bytes that they are given.
+ * turn of the disk. A call that was refused for what it asked changes nothing. `memoryLog` and `fileLog` copy the bytes that they are given; see `LogWrite.isImmutable`.
  *
  * Codes: `ERR_INVALID_OPTION` (a gap, a position that is not there), `ERR_PRUNED` (below `first`), `ERR_TOO_LARGE`,
  * `ERR_CLOSED` (not open), `ERR_STORAGE` (locked, of another owner, corrupt, full, a disk that fails). After `ERR_STORAGE` from

@@ -7,6 +7,13 @@ const WORD = 2 ** 32
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
+/** Returns a copy with a buffer of its own. */
+export function unpooledCopy(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
 /** Writes one frame, part by part. With its `size` known, in one piece of memory. */
 export class FrameWriter {
   // not cleared, and small ones from a shared pool: only what has been written is given away

@@ -1,5 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
-import { FrameReader, FrameWriter } from './bytes.ts'
+import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
 import type { Configuration, Voter } from '../logic/configuration.ts'
 import type {
   Caller, CommandsData, ConfigurationData, EntryData, FoundingData, MeetData, SessionExpireData, SessionOpenData, SnapshotRootData, YieldData,
@@ -77,19 +77,23 @@ const KINDS: { readonly [K in Exclude<EntryData['kind'], 'commands'>]: { readonl
 const KIND_OF = new Map(Object.entries(KINDS).map(([kind, { number, shape }]) => [number, { kind, shape }]))
 const LAST_KIND = Math.max(HANDED_OVER, ...KIND_OF.keys())
 
-/** The bytes of what an entry says, the same on every member. Encoded once: the entry keeps them, in a buffer of their own. */
+/** The bytes of what an entry says, the same on every member. Encoded once: the entry keeps them, outside of Node's buffer pool. */
 export function encodeEntryData(data: EntryData): Uint8Array {
-  return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data) : encodeRare(data))
+  return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data, Buffer.allocUnsafeSlow) : encodeRare(data))
 }
 
-/** Returns an encoded batch whose payloads are views of its encoding, so it keeps none of the buffers that they came in. */
-export function sealCommands({ session, number, lowWater, payloads }: Omit<CommandsData, 'kind' | 'caller'>): CommandsData {
+/** Returns a batch that is encoded into `allocate`'s memory. Its payloads are views of that, so it keeps none of the buffers that they came in. */
+export function sealCommands(
+  { session, number, lowWater, payloads }: Omit<CommandsData, 'kind' | 'caller'>,
+  allocate: (size: number) => Buffer,
+): CommandsData {
   const views = [...payloads]
   const data: CommandsData & EntryData = { kind: 'commands', session, number, lowWater, payloads: views, encoded: NOT_ENCODED }
-  const encoded = encodeCommands(data)
-  for (let i = views.length - 1, end = encoded.length; i >= 0; i--) {
+  const encoded = encodeCommands(data, allocate)
+  const { buffer, byteOffset } = encoded
+  for (let i = views.length - 1, end = byteOffset + encoded.length; i >= 0; i--) {
     const start = end - (views[i] as Uint8Array).length
-    views[i] = new Uint8Array(encoded.buffer, start, end - start)
+    views[i] = new Uint8Array(buffer, start, end - start)
     end = start - COMMAND_HEADER_BYTES
   }
   data.encoded = encoded
@@ -118,8 +122,11 @@ export function laterKind([kind = 0]: Uint8Array): number | undefined {
 
 /** Throws `ERR_PROTOCOL`, as `Unknown` for a kind of a later version. The entry keeps a copy of `source`, which is usually a view of a larger buffer. */
 export function decodeEntryData(source: Uint8Array): EntryData {
-  const bytes = Buffer.allocUnsafeSlow(source.length)
-  bytes.set(source)
+  return viewEntryData(unpooledCopy(source))
+}
+
+/** Like `decodeEntryData`, but the entry keeps `bytes` and their whole buffer. */
+export function viewEntryData(bytes: Uint8Array): EntryData {
   if (bytes[0] === COMMANDS || bytes[0] === HANDED_OVER) return decodeCommands(bytes)
   const found = KIND_OF.get(bytes[0] ?? 0)
   if (laterKind(bytes) !== undefined) throw new Unknown(`an entry of kind ${bytes[0]}`)
@@ -133,12 +140,12 @@ function encodeRare({ kind, encoded: _, ...fields }: Exclude<EntryData, Commands
   return new FrameWriter(KINDS[kind as keyof typeof KINDS].number, 1 + body.length, Buffer.allocUnsafeSlow).bytes(body).done()
 }
 
-function encodeCommands({ session, number, lowWater, payloads, caller }: CommandsData): Uint8Array {
+function encodeCommands({ session, number, lowWater, payloads, caller }: CommandsData, allocate: (size: number) => Buffer): Uint8Array {
   const length = Buffer.byteLength(session)
   let size = COMMANDS_HEADER_BYTES + length
   for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
   if (caller !== undefined) size += CALLER_BYTES + Buffer.byteLength(caller.session)
-  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size, Buffer.allocUnsafeSlow)
+  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size, allocate)
   if (caller !== undefined) writeName(writer, caller)
   writeName(writer, { session, number, lowWater }, length).u32(payloads.length)
   for (const payload of payloads) writer.u32(payload.length).bytes(payload)

@@ -1,6 +1,6 @@
 import { idFromBytes } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
-import { FrameReader, FrameWriter } from './bytes.ts'
+import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
 import type { Entry, ProposedData } from '../logic/entry.ts'
 import type {
   AppendContent,
@@ -13,7 +13,7 @@ import type {
   Proposal,
 } from '../logic/messages.ts'
 import type { Index } from '../logic/types.ts'
-import { decodeEntryData, encodeEntryData, laterKind, isTooLong } from './entry-codec.ts'
+import { encodeEntryData, laterKind, isTooLong, viewEntryData } from './entry-codec.ts'
 import { count, malformed } from './shape.ts'
 
 /** Messages that every command or read takes: by hand, at a tenth of what canonical CBOR costs. */
@@ -92,7 +92,8 @@ export function encodeFrequent(message: Message): Uint8Array | undefined {
 /** Throws `ERR_PROTOCOL`. The message shares no memory with the frame. */
 export function decodeFrequent(frame: Uint8Array): Message {
   const type = TYPES[frame[0] ?? 0] as Frequent
-  const from = new FrameReader(frame, type)
+  // The entries of one frame are neighbours in one log, so they share one copy. A buffer for each is much slower.
+  const from = new FrameReader(type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame, type)
   const id = idFromBytes(from.bytes(ID_BYTES))
   const lineage = id === NO_LINEAGE ? undefined : id
   const incarnation = Buffer.from(from.bytes(LIFE_BYTES)).toString('hex')
@@ -176,7 +177,7 @@ function decodeAppend(from: FrameReader): Of<'append'> {
     const term = position(from, type)
     const bytes = from.bytes(from.u32())
     unknown ??= laterKind(bytes)
-    return unknown === undefined ? { index: previous.index + 1 + i, term, data: decodeEntryData(bytes) } : undefined
+    return unknown === undefined ? { index: previous.index + 1 + i, term, data: viewEntryData(bytes) } : undefined
   }) as Entry[]
   return unknown === undefined
     ? { type, previous, entries, commit }
@@ -199,7 +200,7 @@ function decodeProposal(from: FrameReader): Proposal {
   const bytes = from.bytes(from.u32())
   // An entry that fits into this frame, but not into the leader's own, would end the leader.
   if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
-  const data = decodeEntryData(bytes)
+  const data = viewEntryData(bytes)
   if (data.kind !== 'commands' && data.kind !== 'session-open' && data.kind !== 'session-expire') {
     throw malformed(`forward: members propose no ${data.kind}`)
   }
