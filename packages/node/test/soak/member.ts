@@ -1,6 +1,7 @@
 /** One process of the soak. Its one argument is a `MemberArguments`; it talks to its parent over IPC. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { getHeapCodeStatistics } from 'node:v8'
+import { generateSecretKey, peerIdOf, sign, verify } from '@mosaik/core'
 import { createNetwork, defineMap, defineStream, fileLog, inspect, secretKey } from '../../src/index.ts'
 import type { Network } from '../../src/index.ts'
 import type { MemberArguments, Report, Request, Work } from './messages.ts'
@@ -22,8 +23,18 @@ const report = (what: Report): void => void process.send?.(what)
 const discovery = { bootstrap, announceInterval: '2s', purgeAfter: '20s' } as const
 const quiet = { debug() {}, info() {}, warn() {}, error: console.error }
 
+if (role !== 'visitor') fillSignatureCaches()
 const node = await createNetwork(name, { listen: LISTEN, secretKey: secretKey(`${name} ${role}`), discovery, logger: quiet })
 const stopping = new AbortController()
+
+/** A process caches its last 4 096 public keys and signatures. This load would take hours to fill those caches, and that would look like a leak. */
+function fillSignatureCaches(): void {
+  const hash = new Uint8Array(32)
+  for (let i = 0; i < 4_096; i++) {
+    const key = generateSecretKey()
+    verify(peerIdOf(key), hash, sign(key, hash))
+  }
+}
 
 /** Runs `step` until the process stops, with a pause of `ms` after each. A step that throws ends the process, and fails the soak. */
 function repeat(ms: number, step: (round: number) => Promise<unknown>): void {
