@@ -1,7 +1,7 @@
 /** One process of the soak. Its one argument is a `MemberArguments`; it talks to its parent over IPC. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { getHeapCodeStatistics } from 'node:v8'
-import { generateSecretKey, peerIdOf, sign, verify } from '@mosaik/core'
+import { generateSecretKey, peerIdOf, signWith, verify } from '@mosaik/core'
 import { createNetwork, defineMap, defineStream, fileLog, inspect, secretKey } from '../../src/index.ts'
 import type { Network } from '../../src/index.ts'
 import type { MemberArguments, Report, Request, Work } from './messages.ts'
@@ -32,7 +32,7 @@ function fillSignatureCaches(): void {
   const hash = new Uint8Array(32)
   for (let i = 0; i < 4_096; i++) {
     const key = generateSecretKey()
-    verify(peerIdOf(key), hash, sign(key, hash))
+    verify(peerIdOf(key), hash, signWith(key, hash))
   }
 }
 
