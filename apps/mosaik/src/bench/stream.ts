@@ -16,7 +16,7 @@ export interface StreamSpeed {
   readonly seconds: number
 }
 
-/** Sends as fast as the slowest consumer takes it, for so many ms. Rejects with `ERR_UNREACHABLE` when no beacon connects, or one stops reading. */
+/** Sends items for `ms` milliseconds, at the pace of the slowest consumer. Rejects with `ERR_UNREACHABLE` when no beacon connects, or one stops reading. */
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
   await using producer = streams.produce(BENCH, { lagging: 'wait' })

@@ -23,7 +23,7 @@ export function checkName(name: string): void {
 
 /**
  * The one place that decides what an object is sent as, whatever class or realm it is of: an array, a Map, a Set, a Date, bytes, a typed array or a
- * plain object, all of this realm. What is in it stays as it is. Other iterables are arrays of their elements, and objects of classes are their own
+ * plain object, all of this realm. Nested values are not converted. Other iterables are arrays of their elements, and objects of classes are their own
  * enumerable properties. Throws `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
  */
 export function dataForm(value: object): object {
