@@ -85,7 +85,7 @@ const rules: Rules = {
   eqeqeq: 'error',
   'import/no-cycle': 'error',
   'import/no-default-export': 'error',
-  'max-lines': ['error', { max: 400, ...lines }],
+  'max-lines': ['error', { max: 600, ...lines }],
   'no-unused-vars': [
     'error',
     { argsIgnorePattern: '^_', caughtErrorsIgnorePattern: '^_', ignoreUsingDeclarations: true, varsIgnorePattern: '^_' },

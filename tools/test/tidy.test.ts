@@ -3,7 +3,7 @@ import { dirname, join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { files, imported, manifest, packages, read, root } from './workspace.ts'
 
-const MAX_LINES = 400
+const MAX_LINES = 600
 const MAX_MEDIAN = 130
 
 /** What a package's build puts into its own `dist`: development dependencies. */
