@@ -32,6 +32,11 @@ export interface NewSnapshot {
   readonly meta?: Uint8Array
   /** The state, cut as it will be read back. Each up to 16 MiB. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
+  /**
+   * Number of leading chunks that earlier versions cannot read. A store may keep them where those versions do not look, as `fileLog` does, so
+   * that a release can be rolled back. `readSnapshot` returns all chunks either way. Default 0.
+   */
+  readonly annexChunks?: number
 }
 
 /** The snapshot that a store holds. */
