@@ -41,6 +41,7 @@ function founded(name: string): Node {
     timing: DEFAULT_TIMING,
     maxVoters: 5,
     minMembers: 1,
+    quorum: 1,
     limits: DEFAULT_LIMITS,
   }
   const hardState = { lineage: { id: LINEAGE }, term: 1, vote: undefined, commit: 1 }

@@ -27,6 +27,7 @@ export interface GroupSettings {
   readonly sync: SyncSettings
   readonly maxVoters: number
   readonly minMembers: number
+  readonly quorum: number
   readonly preference: Preference
   readonly validators: readonly TicketValidator[]
   readonly resubmit: boolean
@@ -109,6 +110,7 @@ export function groupSettings(options: JoinOptions, durable: boolean): GroupSett
     sync: syncSettings(options.sync),
     maxVoters: check.integer('consensus.maxVoters', given.maxVoters, { min: 1, max: 255, default: MAX_VOTERS }),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
+    quorum: check.integer('quorum', options.quorum, { min: 1, max: 255, default: 1 }),
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,

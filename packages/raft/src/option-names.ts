@@ -40,6 +40,7 @@ export const JOIN: OptionNames = optionNames<JoinOptions & { machine: unknown }>
   sync: SYNC,
   retention: optionNames<NonNullable<JoinOptions['retention']>>('retention', { entries: true, bytes: true, resubmitBytes: true }),
   resubmit: true,
+  quorum: true,
   name: true,
   kind: true,
 })

@@ -23,6 +23,7 @@ export function checkSecondHandle(options: JoinOptions, { store, settings: first
   const differing: readonly (readonly [name: string, differs: boolean])[] = [
     ['storage', storage !== undefined && storage !== store],
     ['resubmit', resubmit !== undefined && resubmit !== first.resubmit],
+    ['quorum', options.quorum !== undefined && own.quorum !== first.quorum],
     ['retention.entries', retention?.entries !== undefined && own.limits.tailEntries !== first.limits.tailEntries],
     ['retention.bytes', retention?.bytes !== undefined && own.limits.tailBytes !== first.limits.tailBytes],
     ['retention.resubmitBytes', retention?.resubmitBytes !== undefined && own.resubmitBytes !== first.resubmitBytes],

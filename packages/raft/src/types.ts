@@ -126,6 +126,12 @@ export interface JoinOptions {
    */
   resubmit?: boolean
   /**
+   * Number of members that must confirm every founding, recovery, commit and strong read, besides a majority of the voters. Learners count,
+   * observers do not. With more than half of all members that ever run at once, only one lineage takes writes. 1 to 255; default: that of the
+   * node, or 1. Not part of the id.
+   */
+  quorum?: number
+  /**
    * What people see of the group in warnings, and in this node's entry, which everybody in the network can read. Default: the name of the machine, and in
    * warnings the first digits of the id; `false`: none. Not part of the id.
    */

@@ -53,6 +53,8 @@ export interface LifeInit {
   readonly store: LogStore
   readonly perform: (effect: Wanted) => void
   readonly onBonds: () => void
+  /** A peer has announced its `quorum` option. */
+  readonly onQuorum: (peer: PeerId, quorum: number) => void
   /** Anything but time has passed. */
   readonly onNews: () => void
   /** What was on its way to the leader may not arrive. */
@@ -90,7 +92,8 @@ export class Life {
         durable: store.durable,
         timing: settings.timing,
         maxVoters: settings.maxVoters,
-        minMembers: settings.minMembers,
+        minMembers: Math.max(settings.minMembers, settings.quorum),
+        quorum: settings.quorum,
         limits: settings.limits,
       },
       prng,
@@ -112,7 +115,7 @@ export class Life {
       onFault: (error) => init.onFailed(fault(error)),
     })
     this.membership = this.#bond()
-    this.membership.setStatus(encodeStatus())
+    this.membership.setStatus(encodeStatus({ hasStamps: false, quorum: settings.quorum }))
     this.#tickedAt = clock.monotonic()
     this.#newsAt = this.#tickedAt + NEWS_MS
     this.#cancelNews = clock.after(NEWS_MS, () => this.#foundEarly(clock.monotonic()))
@@ -212,8 +215,10 @@ export class Life {
         this.#init.onBonds()
       },
       onStatus: (peerId, status) => {
-        const version = decodeStatus(status)
-        if (version !== undefined) this.runner.submit({ type: 'peer-version', peerId, version })
+        const announced = decodeStatus(status)
+        if (announced === undefined) return
+        this.runner.submit({ type: 'peer-version', peerId, ...announced })
+        this.#init.onQuorum(peerId, announced.quorum)
       },
       onFrame: (from, bytes) => {
         if (isSnapshotFrame(bytes)) return this.#init.onFrame(from, bytes)

@@ -53,6 +53,8 @@ export class GroupMember {
   #life: Life | undefined
   #preference: Preference
   #sessions = 0
+  /** Values of `quorum` that other members use and that have been warned of. */
+  readonly #otherQuorums = new Set<number>()
   #ended: Error | undefined
   readonly #departed = Promise.withResolvers<void>()
   readonly #lease: StoreLease
@@ -310,6 +312,7 @@ export class GroupMember {
         preference: this.#preference,
         perform: (effect) => this.#performer.perform(effect),
         onBonds: () => this.#life !== undefined && this.outlook.look(this.#life),
+        onQuorum: (peer, quorum) => this.#compareQuorum(peer, quorum),
         onNews: () => this.#ticking.wake(),
         onForwardLost: () => this.calls.heldUp(),
         onFrame: (peer, bytes) => this.#exchange.receive(peer, bytes),
@@ -377,6 +380,14 @@ export class GroupMember {
     this.outlook.look(life)
     this.init.meters.watch(this.#facts)
     return false
+  }
+
+  #compareQuorum(peer: PeerId, quorum: number): void {
+    const { logger, groupId, settings } = this.init
+    if (quorum === settings.quorum || this.#otherQuorums.has(quorum)) return
+    this.#otherQuorums.add(quorum)
+    const message = 'group %s: member %s has quorum %d and this node has %d; only the lowest value is guaranteed. Give all members the same'
+    logger.warn(message, groupId, peer, quorum, settings.quorum)
   }
 
   #lookAround(): void {

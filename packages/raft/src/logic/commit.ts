@@ -22,13 +22,21 @@ function matchesOf(s: State): number[] {
   return matches
 }
 
+/** The highest index that `quorum` members have stored, learners included. */
+function quorumIndex({ options, peers, stored }: State): Index {
+  if (options.quorum === 1) return Infinity
+  const matches = [stored]
+  for (const peer of peers.values()) if (peer.progress !== undefined && peer.mayVote) matches.push(peer.progress.match)
+  return matches.sort((a, b) => b - a)[options.quorum - 1] ?? 0
+}
+
 /**
  * Commits what a majority of the newest configuration has. Only an entry of the own term counts (th. 3.6.2, figure 8
  * of the paper); those before it come along. To be asked after every change of a match or of the configuration.
  */
 export function advanceCommit(s: State): void {
   if (s.leading === undefined) return
-  const index = majorityIndex(matchesOf(s))
+  const index = Math.min(majorityIndex(matchesOf(s)), quorumIndex(s))
   if (index > s.commit && s.log.termAt(index) === s.term) commitTo(s, Math.min(index, yieldIndexOf(s)))
 }
 

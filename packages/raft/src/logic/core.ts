@@ -79,7 +79,7 @@ function happen(s: State, event: Event): void {
     case 'bond-down':
       return onBondDown(s, event.peerId, event.broken === true)
     case 'peer-version':
-      onPeerVersion(s, event.peerId, event.version)
+      onPeerVersion(s, event.peerId, event)
       return greet(s, event.peerId)
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)

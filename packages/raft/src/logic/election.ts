@@ -4,6 +4,7 @@ import { advanceCommit } from './commit.ts'
 import type { VoteAnswer, VoteRequest, Verdict } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { poll } from './quorum.ts'
+import { reachesEnoughMembers } from './reach.ts'
 import { beginFeeding } from './replication.ts'
 import { becomeFollower, hearsLeader, setLeader, setRole, setTerm, standsBefore, waitForLeader } from './role.ts'
 import { isVoterPeer, standingOf } from './state.ts'
@@ -15,7 +16,7 @@ import type { Cursor } from './types.ts'
 export function mayStand(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined || s.closing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
-  if (s.options.preference === 'observer') return false
+  if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
   // A member that its newest entry removes may still be the only one that has this entry: it stands until that is committed (th. 4.2.2).
   return standingOf(s) === 'voter' || (s.log.configurationIndex > s.commit && isVoter(s.log.formerConfiguration, s.options.me))
 }

@@ -1,6 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { Message, Proposal } from './messages.ts'
 import type { Preference } from './options.ts'
+import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { Index, MemberId } from './types.ts'
 
@@ -26,7 +27,7 @@ export type Event =
   /** `broken`: the connection broke without a word, as it does when the process of the peer is gone. */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** A bonded peer has announced the protocol version that it speaks. */
-  | { readonly type: 'peer-version'; readonly peerId: PeerId; readonly version: number }
+  | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
   /** The snapshot that `take-snapshot` asked for is there. `chunks`: how much work that was; the more, the longer until the next. */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
   /** The state of `snapshot` has been fetched, verified and stored, and replaces the machine's. */

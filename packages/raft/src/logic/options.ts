@@ -52,6 +52,8 @@ export interface CoreOptions {
   readonly timing: Timing
   readonly maxVoters: number
   readonly minMembers: number
+  /** Members that may vote, this one included, that must confirm a recovery, a commit and a strong read, besides Raft's majority. */
+  readonly quorum: number
   readonly limits: Limits
 }
 

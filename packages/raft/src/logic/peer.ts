@@ -5,6 +5,17 @@ import type { LineageId, MemberId, Term } from './types.ts'
 
 /** From this version on members merge histories without losing what either holds. */
 export const MERGES = 2
+/** From this version on members keep stamps and merge states. */
+export const STAMPS = 3
+
+/** What a member announces with the heartbeats of a bond. */
+export interface PeerStatus {
+  readonly version: number
+  /** Whether its state has stamps. Default false. */
+  readonly hasStamps?: boolean
+  /** Its `quorum` option. Default 1. */
+  readonly quorum?: number
+}
 
 /** What a hello said, and under which lineage. */
 export interface Introduction extends HelloContent {
@@ -34,6 +45,8 @@ export class Peer {
   unledSince: number | undefined
   /** Protocol version that it has announced; 1 until then, and for members that announce none. */
   version = 1
+  /** Whether it has announced that its state has stamps. */
+  hasStamps = false
   /** When a snapshot was last offered to it. */
   offeredAt: number = -Infinity
 
@@ -42,6 +55,11 @@ export class Peer {
     this.since = now
     this.isReturning = isReturning
     this.heardAt = now
+  }
+
+  /** Whether it is a voter or could become one: it has introduced itself, and not as an observer. */
+  get mayVote(): boolean {
+    return this.introduction !== undefined && this.introduction.preference !== 'observer'
   }
 
   /** Whether it has been here for less than `delay`. */

@@ -1,6 +1,7 @@
 import { majorityOf } from './configuration.ts'
 import type { Voter } from './configuration.ts'
 import type { Peer } from './peer.ts'
+import { hasQuorumOf } from './state.ts'
 import type { State } from './state.ts'
 
 /** The voters of the newest configuration with whom there is no bond, or who belong to another history now. */
@@ -19,10 +20,15 @@ export function isForeign(s: State, peer: Peer): boolean {
   return other !== undefined && other !== s.lineage?.id
 }
 
-/** Whether enough voters have bonds to make a majority. Says nothing about a leader. */
+/** Whether this member has bonds with enough others for a majority of the voters and for `quorum`. It says nothing about a leader. */
 export function reachesQuorum(s: State): boolean {
   const { configuration } = s.log
-  return configuration.voters.length - missingVoters(s).length >= majorityOf(configuration)
+  return configuration.voters.length - missingVoters(s).length >= majorityOf(configuration) && reachesEnoughMembers(s)
+}
+
+/** Whether this member has bonds with enough members of its lineage, or of none, for `quorum`. */
+export function reachesEnoughMembers(s: State): boolean {
+  return hasQuorumOf(s, (peer) => !isForeign(s, peer))
 }
 
 /** This life of the voter has ended for good: it said goodbye, or its peer is somebody else or elsewhere now. */

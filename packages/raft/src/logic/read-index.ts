@@ -3,7 +3,7 @@ import { wake } from './idle.ts'
 import { isVoter, majorityOf } from './configuration.ts'
 import type { ReadAnswer, ReadRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { isVoterPeer } from './state.ts'
+import { hasQuorumOf, isVoterPeer } from './state.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
@@ -91,7 +91,7 @@ function beginRound(s: State): void {
   reads.waiting = []
   reads.waitingRemote = []
   for (const peer of s.peers.values()) {
-    if (peer.progress === undefined || !isVoterPeer(s, peer)) continue
+    if (peer.progress === undefined || !(isVoterPeer(s, peer) || (s.options.quorum > 1 && peer.mayVote))) continue
     const commit = Math.min(s.commit, peer.progress.match)
     s.out.send(peer.id.peerId, {
       type: 'heartbeat',
@@ -119,6 +119,7 @@ function settleRound(s: State): void {
   for (const peer of s.peers.values())
     if (peer.progress !== undefined && peer.readRound >= round.number && isVoterPeer(s, peer)) confirmed++
   if (confirmed < majorityOf(s.log.configuration)) return
+  if (!hasQuorumOf(s, (peer) => peer.progress !== undefined && peer.readRound >= round.number)) return
   s.reads.round = undefined
   for (const id of round.local) s.reads.positioned.push({ id, index: round.index })
   for (const { peerId, ticket } of round.remote) {

@@ -178,6 +178,7 @@ function conclude(s: State, isLate: boolean): void {
     return
   }
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
+  if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
   const parent = s.lineage.id
   found(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)

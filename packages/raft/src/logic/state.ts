@@ -126,6 +126,14 @@ export function committedCursor(s: State): Cursor {
   return { index: s.commit, term: s.log.termAt(s.commit) ?? 0 }
 }
 
+/** Whether this member and the bonded peers for which `holds` is true satisfy the `quorum` option. Observers do not count. */
+export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => boolean): boolean {
+  if (options.quorum === 1) return true
+  let count = options.preference === 'observer' ? 0 : 1
+  for (const peer of peers.values()) if (peer.mayVote && holds(peer)) count++
+  return count >= options.quorum
+}
+
 /** Whether this bonded peer is the very voter that the configuration names. */
 export function isVoterPeer(s: State, peer: Peer): boolean {
   return isVoter(s.log.configuration, peer.id)

@@ -15,7 +15,7 @@ import { retryReads } from './read-index.ts'
 import { sendHeartbeats } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
 import { proposeMark } from './snapshots.ts'
-import { isVoterPeer } from './state.ts'
+import { hasQuorumOf, isVoterPeer } from './state.ts'
 import type { Leadership, State } from './state.ts'
 
 /** Time passes. A node that stood still for long has not been left alone for long. */
@@ -50,11 +50,12 @@ function follow(s: State): void {
   if (silence >= s.patience && mayStand(s)) preCampaign(s)
 }
 
-/** Whether a majority has been heard within an election timeout (th. 6.2). */
+/** Whether a majority, and `quorum` members, have been heard within an election timeout (th. 6.2). */
 function hasQuorum(s: State, leading: Leadership): boolean {
   const { electionTimeout } = s.options.timing
   if (s.now - leading.since < electionTimeout) return true
   let heard = isVoter(s.log.configuration, s.options.me) ? 1 : 0
   for (const peer of s.peers.values()) if (isVoterPeer(s, peer) && s.now - peer.heardAt < electionTimeout) heard++
-  return heard >= majorityOf(s.log.configuration)
+  if (heard < majorityOf(s.log.configuration)) return false
+  return hasQuorumOf(s, (peer) => peer.progress !== undefined && s.now - peer.heardAt < electionTimeout)
 }

@@ -1,11 +1,13 @@
 import type { PeerId } from '@mosaik/core'
 import { sameMember } from './configuration.ts'
-import type { Peer } from './peer.ts'
+import type { Peer, PeerStatus } from './peer.ts'
 import type { State } from './state.ts'
 
-export function onPeerVersion(s: State, peerId: PeerId, version: number): void {
+export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = false }: PeerStatus): void {
   const peer = s.peers.get(peerId)
-  if (peer !== undefined) peer.version = version
+  if (peer === undefined) return
+  peer.version = version
+  peer.hasStamps = hasStamps
 }
 
 /**

@@ -52,6 +52,7 @@ async function follower() {
       store,
       perform: () => {},
       onBonds: () => {},
+      onQuorum: () => {},
       onNews: () => {},
       onForwardLost: () => void rig.lost++,
       onAppended: () => {},

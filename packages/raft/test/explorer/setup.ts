@@ -39,6 +39,7 @@ export function optionsOf({ name, isDurable, isObserver, limits }: MemberSetup, 
     timing: TIMING,
     maxVoters: 5,
     minMembers: 1,
+    quorum: 1,
     limits: { ...DEFAULT_LIMITS, ...limits },
   }
 }

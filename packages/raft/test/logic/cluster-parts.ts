@@ -18,6 +18,7 @@ export interface NodeOptions {
   readonly limits?: Partial<Limits>
   readonly maxVoters?: number
   readonly minMembers?: number
+  readonly quorum?: number
 }
 
 /** What survives a crash. */
@@ -52,7 +53,8 @@ export function optionsOf(me: MemberId, options: NodeOptions, timing: Timing): C
     durable: options.durable ?? true,
     timing: { ...timing, ...options.timing },
     maxVoters: options.maxVoters ?? 5,
-    minMembers: options.minMembers ?? 1,
+    minMembers: Math.max(options.minMembers ?? 1, options.quorum ?? 1),
+    quorum: options.quorum ?? 1,
     limits: { ...DEFAULT_LIMITS, ...options.limits },
   }
 }

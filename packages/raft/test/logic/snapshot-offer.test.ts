@@ -26,6 +26,7 @@ function offered(index: number, term: number, more: { readonly fetched?: boolean
       timing: DEFAULT_TIMING,
       maxVoters: 5,
       minMembers: 1,
+      quorum: 1,
       limits: DEFAULT_LIMITS,
     },
     seededPrng(1),
