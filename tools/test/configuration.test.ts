@@ -45,7 +45,7 @@ it('lists every flag of every program', () => {
 
 it('lists every variable that the library reads', () => {
   const sources = files('packages/*/src/**/*.ts').map(read).join('\n')
-  const variables = Array.from(sources.matchAll(/process\.env\['(MOSAIK_\w+)'\]/g), ([, variable = '']) => variable)
+  const variables = Array.from(sources.matchAll(/(?:process\.env\[|systemVariable\()'(MOSAIK_\w+)'/g), ([, variable = '']) => variable)
   expect(variables.length).toBeGreaterThan(1)
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([])
 })

@@ -110,7 +110,8 @@ it('@mosaik/core/system', async () => {
     systemHttp
     systemLogger
     systemPrng
-    systemProgram"
+    systemProgram
+    systemVariable"
   `)
 })
 

@@ -17,6 +17,9 @@ const SHARED: ReadonlySet<string> = new Set([
   'context',
 ])
 
+/** Variables that the library reads by itself. They have no flag. */
+export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR']
+
 /** @param program like `mosaik-bootstrap`, for `MOSAIK_BOOTSTRAP_<NAME>` */
 export function variablesOf(program: string, option: Option): readonly string[] {
   const name = option.long?.slice(2) ?? ''

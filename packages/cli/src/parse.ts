@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander'
 import type { Argument } from 'commander'
-import { fillFromEnvironment, strayVariables, variablesOf } from './environment.ts'
+import { fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
 import type { Environment } from './environment.ts'
 import { connectionFlags, outputFlags } from './flags.ts'
 import type { ConnectionDefaults, ConnectionOptions } from './flags.ts'
@@ -62,7 +62,7 @@ export function parseProgram<Line extends CommandLine>(
   }
   const lines = 'commands' in program ? program.commands : [program]
   const flags = [...lines.flatMap(flagsOf), new Option('--version')]
-  const known = new Set(flags.flatMap((option) => variablesOf(program.name, option)))
+  const known = new Set([...flags.flatMap((option) => variablesOf(program.name, option)), ...LIBRARY_VARIABLES])
   const lineOf = (line: Line): FlagCommand => new FlagCommand(line.name, program.name, known, env)
   let root: Command
   if ('commands' in program) {

@@ -21,6 +21,8 @@ export interface OpenOptions {
   readonly preference?: Preference
   /** How much of the collection's log this node keeps, as in `groups.join`. Not part of the id. */
   readonly retention?: JoinOptions['retention']
+  /** Replaces the `quorum` of the definition. */
+  readonly quorum?: number
 }
 
 /** A collection of this node as it is just now, for people to look at. */
@@ -52,7 +54,12 @@ export interface Collections extends AsyncDisposable {
   close(): Promise<void>
 }
 
-const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader', { storage: true, preference: true, retention: true })
+const OPEN = optionNames<OpenOptions>('collections.writer and collections.reader', {
+  storage: true,
+  preference: true,
+  retention: true,
+  quorum: true,
+})
 const opened = new WeakSet<Groups>()
 
 /**
@@ -133,14 +140,18 @@ class NodeCollections implements Collections {
     const isWriter = role === 'writer'
     const usual: Preference = isWriter ? 'normal' : 'observer'
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the collections of this node are closed')
-    const { storage = parts.joining.storage, preference = usual, retention } = check.options('options', options)
+    const { storage = parts.joining.storage, preference = usual, retention, quorum } = check.options('options', options)
     const { logger } = this.#groups.endpoint
     warnUnknownOptions(logger, TYPES, parts.named)
     warnUnknownOptions(logger, DEFINITION, parts.options)
     warnUnknownOptions(logger, OPEN, options)
     const machine = parts.machine({ id })
     const shown = { name: parts.options.secret === undefined && name, kind: machine.kind } // a secret hides the collection
-    const local = { ...(storage !== undefined && { storage }), ...(retention !== undefined && { retention }) }
+    const local = {
+      ...(storage !== undefined && { storage }),
+      ...(retention !== undefined && { retention }),
+      ...(quorum !== undefined && { quorum }),
+    }
     const joining = { ...parts.joining, ...local, ...shown, preference, resubmit: true }
     const group = this.#groups.join({ ...joining, machine })
     const shared = this.#share(name, parts, group) ?? this.#begin(definition, parts, machine, group)

@@ -39,7 +39,7 @@ export interface Kind<State, Reader, Writer> {
 export interface DefinitionParts<State, Reader, Writer> extends Kind<State, Reader, Writer> {
   /** As given. */
   readonly options: CollectionOptions
-  readonly joining: Pick<JoinOptions, 'consensus' | 'requireTicket' | 'storage' | 'sync'> & { readonly key: GroupKey }
+  readonly joining: Pick<JoinOptions, 'consensus' | 'quorum' | 'requireTicket' | 'storage' | 'sync'> & { readonly key: GroupKey }
 }
 
 /**
@@ -56,7 +56,7 @@ export function define<State, Reader, Writer>(
   check.guard(checked, 'secret')
   check.guard(checked, 'requireTicket')
   for (const guard of ['secret', 'requireTicket']) if (Object.hasOwn(kind.named ?? {}, guard)) throw misplaced(guard)
-  const { version: given, secret, consensus, requireTicket, storage, sync } = checked
+  const { version: given, secret, consensus, quorum, requireTicket, storage, sync } = checked
   const version = check.integer('version', given, { min: 0, default: undefined })
   const id = version === undefined ? plain : deriveId(plain, `v${version}`)
   const parts: DefinitionParts<State, Reader, Writer> = {
@@ -65,6 +65,7 @@ export function define<State, Reader, Writer>(
     joining: {
       key: keyOf(id, secret),
       ...(consensus !== undefined && { consensus }),
+      ...(quorum !== undefined && { quorum }),
       ...(requireTicket !== undefined && { requireTicket }),
       ...(storage !== undefined && { storage }),
       ...(sync !== undefined && { sync }),

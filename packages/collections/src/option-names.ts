@@ -10,6 +10,7 @@ export const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacit
   requireTicket: true,
   consensus: true,
   storage: true,
+  quorum: true,
   capacity: true,
 })
 

@@ -12,7 +12,7 @@ import type { Groups, GroupsOptions } from '@mosaik/raft'
 import { createStreams } from '@mosaik/streams'
 import type { Streams, StreamsOptions } from '@mosaik/streams'
 import { expectOthers } from './lonely.ts'
-import { closeTimeout, discoveryOptions, inspectorOptions, NETWORK } from './options.ts'
+import { closeTimeout, discoveryOptions, groupsOptions, inspectorOptions, NETWORK, quorumVariable } from './options.ts'
 
 /** Options of `createNetwork`. Everything is optional; by default nothing leaves the machine but what you dial or listen on. */
 export interface NetworkOptions {
@@ -36,6 +36,11 @@ export interface NetworkOptions {
   discovery?: DiscoveryOptions
   streams?: StreamsOptions
   groups?: GroupsOptions
+  /**
+   * Default `quorum` of this node's groups and collections: the number of members that must confirm every founding, recovery, commit and strong
+   * read. With more than half of all members, only one lineage takes writes. 1 to 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides it.
+   */
+  quorum?: number
   /**
    * What this node does can be read by `inspect` from every node of the network, or from those with a ticket for each of `requireTicket`. `false`:
    * only from this one.
@@ -94,6 +99,7 @@ async function start(name: string, options: NetworkOptions | undefined): Promise
     discovery,
     streams,
     groups,
+    quorum,
     inspect,
     logger,
     metrics,
@@ -102,7 +108,7 @@ async function start(name: string, options: NetworkOptions | undefined): Promise
   using starting = whileStarting(check.having('signal', signal, ['throwIfAborted', 'addEventListener']))
   const found = discoveryOptions(discovery, zeroConfig)
   const flows = check.options('streams', streams)
-  const consensus = check.options('groups', groups)
+  const consensus = groupsOptions(groups, quorum ?? quorumVariable())
   const endpoint = await createEndpoint(name, {
     ...(secretKey !== undefined && { secretKey }),
     ...(listen !== undefined && { listen }),
@@ -143,7 +149,7 @@ function whileStarting(signal: AbortSignal | undefined): { readonly signal: Abor
  */
 export async function networkOn(
   endpoint: Endpoint,
-  options: Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'inspect' | 'signal'> = {},
+  options: Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect' | 'signal'> = {},
 ): Promise<Network> {
   options.signal?.throwIfAborted()
   const discovery = await createDiscovery(endpoint, options.discovery)
@@ -200,14 +206,21 @@ export async function networkOn(
 
 async function upperFloors(
   discovery: Discovery,
-  { discovery: found, streams, groups, inspect, signal }: Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'inspect' | 'signal'>,
+  {
+    discovery: found,
+    streams,
+    groups,
+    quorum,
+    inspect,
+    signal,
+  }: Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect' | 'signal'>,
 ): Promise<Pick<Network, 'streams' | 'groups' | 'collections'> & { readonly inspector: Disposable }> {
   const opened: AsyncDisposable[] = [discovery]
   try {
     signal?.throwIfAborted()
     const flows = createStreams(discovery, streams)
     opened.unshift(flows)
-    const consensus = createGroups(discovery, groups)
+    const consensus = createGroups(discovery, groupsOptions(groups, quorum))
     opened.unshift(consensus)
     const collections = createCollections(consensus)
     opened.unshift(collections)

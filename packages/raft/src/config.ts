@@ -74,7 +74,7 @@ const MIN_SYNC_TIME = '10ms'
 const SYNC: SyncSettings = { fetchBatchSize: 2_000, snapshotTtl: 10_000, snapshotRequestTimeout: 15_000, fetchTimeout: 5_000 }
 
 /** `durable`: whether this node's store is. Throws `ERR_INVALID_OPTION`. */
-export function groupSettings(options: JoinOptions, durable: boolean): GroupSettings {
+export function groupSettings(options: JoinOptions, durable: boolean, defaultQuorum = 1): GroupSettings {
   const given: ConsensusOptions = options.consensus === 'fast' ? { preset: 'fast' } : check.options('consensus', options.consensus)
   const base = given.preset === 'fast' ? FAST : NORMAL
   const ms = (name: keyof ConsensusOptions & keyof Defaults, min: number): number =>
@@ -110,7 +110,7 @@ export function groupSettings(options: JoinOptions, durable: boolean): GroupSett
     sync: syncSettings(options.sync),
     maxVoters: check.integer('consensus.maxVoters', given.maxVoters, { min: 1, max: 255, default: MAX_VOTERS }),
     minMembers: check.integer('consensus.minMembers', given.minMembers, { min: 1, max: 255, default: 1 }),
-    quorum: check.integer('quorum', options.quorum, { min: 1, max: 255, default: 1 }),
+    quorum: quorumOf(options.quorum, defaultQuorum),
     preference: mayVote ? preference : 'observer',
     validators: [options.requireTicket ?? []].flat(),
     resubmit: options.resubmit ?? false,
@@ -141,6 +141,10 @@ function limitsFor(retention: JoinOptions['retention']): Limits {
   const tailEntries = check.integer('retention.entries', entries, { min: 1, max: MAX_RETENTION, default: DEFAULT_LIMITS.tailEntries })
   const tailBytes = check.integer('retention.bytes', bytes, { min: 1, default: DEFAULT_LIMITS.tailBytes })
   return { ...DEFAULT_LIMITS, tailEntries, tailBytes, snapshotEntries: 2 * tailEntries, snapshotBytes: 2 * tailBytes }
+}
+
+export function quorumOf(given: number | undefined, fallback = 1): number {
+  return check.integer('quorum', given, { min: 1, max: 255, default: fallback })
 }
 
 function recoveryTimeout(given: ConsensusOptions['recoveryTimeout'], fallback: number): number {

@@ -3,7 +3,7 @@ import type { Duration, Endpoint, Gauge, GroupId } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { createBonds } from './bond/bonds.ts'
 import type { Bonds, GroupLabel } from './bond/types.ts'
-import { groupSettings } from './config.ts'
+import { groupSettings, quorumOf } from './config.ts'
 import { watchLeader } from './driver/leader-watch.ts'
 import { electionMachine, isKeyed, MachineHost } from './driver/machine-host.ts'
 import type { AnyMachine } from './driver/machine-host.ts'
@@ -25,9 +25,9 @@ import type { Group, GroupDescription, Groups, GroupsOptions, JoinOptions, Keyed
  * already. Close it before the discovery.
  */
 export function createGroups(discovery: Discovery, options: GroupsOptions = {}): Groups {
-  const { handshakeTimeout } = check.options('options', options)
+  const { handshakeTimeout, quorum } = check.options('options', options)
   warnUnknownOptions(discovery.endpoint.logger, GROUPS, options)
-  return new NodeGroups(discovery, handshakeTimeout ?? '2s')
+  return new NodeGroups(discovery, handshakeTimeout ?? '2s', quorumOf(quorum))
 }
 
 interface Joined {
@@ -52,8 +52,10 @@ class NodeGroups implements Groups {
   /** What warnings call the groups. */
   readonly #labels = new Map<GroupId, string>()
   readonly #closing = createClosing()
+  readonly #defaultQuorum: number
 
-  constructor(discovery: Discovery, handshakeTimeout: Duration) {
+  constructor(discovery: Discovery, handshakeTimeout: Duration, defaultQuorum: number) {
+    this.#defaultQuorum = defaultQuorum
     this.#discovery = discovery
     this.#rounds = new Rounds(discovery.endpoint.clock)
     const bonds = createBonds(discovery, {
@@ -135,7 +137,7 @@ class NodeGroups implements Groups {
       groupId,
       key: options.key,
       label,
-      settings: groupSettings(options, store.durable),
+      settings: groupSettings(options, store.durable, this.#defaultQuorum),
       clock: this.#rounds.groups,
       prng: endpoint.prng,
       logger,

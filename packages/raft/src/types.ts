@@ -303,4 +303,6 @@ export interface Groups extends AsyncDisposable {
 export interface GroupsOptions {
   /** For proving the key over a new bond. Default 2 s. */
   handshakeTimeout?: Duration
+  /** Default `quorum` of the groups and collections of this node, 1 to 255. Default 1. */
+  quorum?: number
 }

@@ -16,6 +16,8 @@ export interface CollectionOptions {
   consensus?: 'fast' | ConsensusOptions
   /** A store of this node, for one collection. Default: `memoryLog()`. */
   storage?: LogStore
+  /** Number of members that must confirm each write, as in `groups.join`. Default: that of the node, or 1. Not part of the id. */
+  quorum?: number
 }
 
 /** A point in a collection's history: the same version is the same state on every member. */

@@ -11,6 +11,7 @@
  */
 export { systemClock } from './clock.ts'
 export { systemDisk } from './disk.ts'
+export { systemVariable } from './environment.ts'
 export { systemHttp } from './http.ts'
 export { systemLogger } from './logger.ts'
 export { systemPrng } from './prng.ts'

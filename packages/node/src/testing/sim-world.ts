@@ -5,7 +5,7 @@ import { networkOn } from '../network.ts'
 import type { Network, NetworkOptions } from '../network.ts'
 
 /** Options of a node and of the machine it runs on. What only the real world has (`listen`, `relay`, `mdns`) is not among them. */
-export type SimNodeOptions = SimEndpointOptions & Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'inspect'>
+export type SimNodeOptions = SimEndpointOptions & Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect'>
 
 /** One or several machines, named by what runs on them. */
 export type Group = Network | Endpoint | readonly (Network | Endpoint)[]
@@ -39,11 +39,12 @@ export function simWorld(options: SimWorldOptions): SimWorld {
   const started = new WeakMap<Network, SimNodeOptions>()
 
   const wire = async (endpoint: Endpoint, nodeOptions: SimNodeOptions): Promise<Network> => {
-    const { discovery, streams, groups, inspect } = nodeOptions
+    const { discovery, streams, groups, quorum, inspect } = nodeOptions
     const network = await networkOn(endpoint, {
       ...(discovery !== undefined && { discovery }),
       ...(streams !== undefined && { streams }),
       ...(groups !== undefined && { groups }),
+      ...(quorum !== undefined && { quorum }),
       ...(inspect !== undefined && { inspect }),
     })
     started.set(network, nodeOptions)

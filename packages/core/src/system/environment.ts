@@ -1,0 +1,4 @@
+/** Returns the value of an environment variable, or undefined if it is unset or empty. */
+export function systemVariable(name: string): string | undefined {
+  return process.env[name] || undefined
+}
