@@ -1,7 +1,7 @@
 import { shortId } from '@mosaik/core'
 import { majorityOf } from '../logic/configuration.ts'
 import type { Voter } from '../logic/configuration.ts'
-import { isGoneForGood, missingVoters, reachesQuorum } from '../logic/reach.ts'
+import { isForeign, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../logic/reach.ts'
 import { hopeEnd } from '../logic/stuck.ts'
 import { standingOf } from '../logic/state.ts'
 import type { State } from '../logic/state.ts'
@@ -17,7 +17,7 @@ export function whatIsMissing(state: Readonly<State> | undefined, leaderless: nu
   if (s.lineage === undefined) return founding(s)
   const { configuration } = s.log
   if (s.installing !== undefined) return `a snapshot of everything up to ${s.installing.index} is on its way here`
-  if (s.leader === s.options.me.peerId) return `this node leads, and has not heard a majority: ${reach(s)}`
+  if (s.leader === s.options.me.peerId) return `this node leads, and has not heard ${needed(s)}: ${reach(s)}`
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
   if (configuration.voters.length === 0) return `${since}: this node has nothing of the log yet; ${connected(s)}`
@@ -25,14 +25,15 @@ export function whatIsMissing(state: Readonly<State> | undefined, leaderless: nu
 }
 
 function founding(s: State): string {
-  const { preference, minMembers, timing } = s.options
+  const { preference, minMembers, quorum, timing } = s.options
   if (preference === 'observer')
     return `no history is known yet, and an observer founds none: waiting for a member that does; ${connected(s)}`
   const candidates = [...s.peers.values()].filter(
     ({ introduction }) => introduction !== undefined && introduction.preference !== 'observer',
   )
   const here = 1 + candidates.length
-  if (here < minMembers) return `no history is known yet: ${here} of ${minMembers} members (minMembers) are here`
+  const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's minMembers is the greater of the two
+  if (here < minMembers) return `no history is known yet: ${here} of ${minMembers} members (${option}) are here`
   const left = s.founding.startedAt + timing.bootstrapDelay - s.now
   const when = left > 0 ? `one is founded in ${seconds(left)} at the earliest` : 'one is being founded'
   return `no history is known yet, and ${when}; ${connected(s)}`
@@ -42,12 +43,23 @@ function connected({ peers }: State): string {
   return `${peers.size} other ${peers.size === 1 ? 'member is' : 'members are'} connected`
 }
 
+function needed({ options: { quorum } }: State): string {
+  return quorum === 1 ? 'a majority' : `a majority and ${quorum} members (quorum)`
+}
+
 function reach(s: State): string {
   const { configuration } = s.log
   const missing = missingVoters(s)
   const count = configuration.voters.length
   const waiting = missing.length === 0 ? '' : `, waiting for ${names(missing)}`
-  return `${count - missing.length} of ${count} voters reachable (${majorityOf(configuration)} needed)${waiting}`
+  return `${count - missing.length} of ${count} voters reachable (${majorityOf(configuration)} needed)${waiting}${shortfall(s)}`
+}
+
+/** Describes how far this member is from `quorum`. Empty if it reaches enough members. */
+function shortfall(s: State): string {
+  if (s.options.quorum === 1 || reachesEnoughMembers(s)) return ''
+  const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isForeign(s, peer)).length
+  return `; ${others + (s.options.preference === 'observer' ? 0 : 1)} of ${s.options.quorum} members (quorum) reachable`
 }
 
 function names(voters: readonly Voter[]): string {
@@ -57,6 +69,7 @@ function names(voters: readonly Voter[]): string {
 
 /** What happens if nobody comes. */
 function outlook(s: State): string {
+  if (shortfall(s) !== '') return ', so there is no election or recovery'
   if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; they elect one'
   if (s.options.preference === 'observer') return '; an observer waits for others to recover'
   const lost = missingVoters(s).filter((voter) => !isGoneForGood(s, voter))
