@@ -1,12 +1,13 @@
-import { MosaikError } from '@mosaik/core'
+import { check, MosaikError } from '@mosaik/core'
 import { checkCursor, checkState } from './check-write.ts'
 import { MAX_CHUNK_BYTES } from './limits.ts'
 import { refuse } from './refusal.ts'
 import type { NewSnapshot, NextHistory } from './types.ts'
 
-export function checkNewSnapshot({ at, meta }: NewSnapshot): void {
+export function checkNewSnapshot({ at, meta, annexChunks }: NewSnapshot): void {
   checkCursor('at', at)
   if (meta !== undefined) checkState('meta', meta)
+  check.integer('annexChunks', annexChunks, { min: 0, default: 0 })
 }
 
 const NAME = /^[\w-]{1,100}$/

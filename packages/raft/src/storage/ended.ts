@@ -5,7 +5,7 @@ import type { EndedHistory, Start } from './start.ts'
 import { recover } from './recover.ts'
 import { segmentNumber } from './segment.ts'
 import { readStart } from './segment-start.ts'
-import { snapshotName } from './snapshot-file.ts'
+import { annexName, snapshotName } from './snapshot-file.ts'
 import type { EndedLog } from './types.ts'
 
 /** Ended histories that are kept, and how many while their commands have not been handed over. */
@@ -45,7 +45,7 @@ export async function setAside(disk: Disk, directory: string, accept: (start: St
 }
 
 function isOf({ snapshot }: EndedHistory, name: string, { since }: Start): boolean {
-  return (segmentNumber(name) ?? since) < since || name === snapshotName(snapshot)
+  return (segmentNumber(name) ?? since) < since || name === snapshotName(snapshot) || name === annexName(snapshot)
 }
 
 async function move(disk: Disk, directory: string, to: EndedHistory, names: readonly string[]): Promise<void> {

@@ -238,8 +238,8 @@ class FileLog implements LogStore {
     if (store.journal.failure !== undefined) throw store.journal.failure
     this.#saving = true
     try {
-      const { at, meta = [], chunks } = snapshot
-      return await use(store, await store.snapshots.write({ at: { ...at }, meta: new Uint8Array(meta), chunks }))
+      const { at, meta = [], chunks, annexChunks = 0 } = snapshot
+      return await use(store, await store.snapshots.write({ at: { ...at }, meta: new Uint8Array(meta), chunks, annexChunks }))
     } finally {
       this.#saving = false
     }

@@ -9,7 +9,6 @@ import { reasonOf, storageError } from './refusal.ts'
 import { inFile } from './sectors.ts'
 import { SEGMENT_FORMAT } from './segment-file.ts'
 import { newSegment, type Segment } from './segment.ts'
-import { snapshotName } from './snapshot-file.ts'
 
 /** Room is taken ahead of small frames: a file that does not grow is synced faster. Large frames would be written twice. */
 const AHEAD = Buffer.alloc(512 * 1024)
@@ -27,6 +26,8 @@ export interface JournalOptions {
   readonly segmentBytes: number
   /** Rejects when the directory or one of these files was deleted, moved or replaced. */
   readonly verify: ((paths: readonly string[]) => Promise<void>) | undefined
+  /** Paths of the files of the snapshot with this number. */
+  readonly snapshotPaths: (number: number) => readonly string[]
 }
 
 /** Parts that become durable together. */
@@ -209,10 +210,9 @@ export class Journal {
 
   /** Undefined on a disk that cannot verify. */
   #verify(): Promise<void> | undefined {
-    const { verify, directory, state } = this.#options
+    const { verify, snapshotPaths, state } = this.#options
     if (verify === undefined) return undefined
-    const paths = this.#segments.map(({ path }) => path)
-    return verify(state.snapshot === 0 ? paths : [...paths, `${directory}/${snapshotName(state.snapshot)}`])
+    return verify([...this.#segments.map(({ path }) => path), ...snapshotPaths(state.snapshot)])
   }
 
   /** One frame is under way at a time, so all use the same memory. */

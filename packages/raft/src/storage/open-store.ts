@@ -42,7 +42,7 @@ export async function openStore(options: StoreOptions, whose: Whose): Promise<{ 
     try {
       const read = await readLog(options, whose)
       await snapshots.open(read.state.snapshot)
-      const log = await openLog(options, read, whose, lock)
+      const log = await openLog(options, read, whose, { lock, snapshots })
       const { found } = read
       const fresh = found.segments.length === 0
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
@@ -74,9 +74,10 @@ interface OpenLog {
   readonly journal: Journal
 }
 
-async function openLog(options: StoreOptions, { state, found }: ReadLog, whose: Whose, lock: DiskLock): Promise<OpenLog> {
+async function openLog(options: StoreOptions, { state, found }: ReadLog, whose: Whose, { lock, snapshots }: Held): Promise<OpenLog> {
   const { directory, disk, segmentBytes } = options
-  const journal = new Journal({ disk, directory, state, segmentBytes, verify: lock.verify?.bind(lock) }, found)
+  const snapshotPaths = (number: number): readonly string[] => snapshots.pathsOf(number)
+  const journal = new Journal({ disk, directory, state, segmentBytes, verify: lock.verify?.bind(lock), snapshotPaths }, found)
   try {
     await journal.open(found)
     const marks = newMarks(state, whose)
@@ -164,7 +165,7 @@ class DirectoryStore implements OpenStore {
     await journal.succeed({ segment: since, owner, group, ...log })
     try {
       const whose = { owner, group }
-      this.#log = await openLog(this.#options, await readLog(this.#options, whose), whose, this.#lock)
+      this.#log = await openLog(this.#options, await readLog(this.#options, whose), whose, { lock: this.#lock, snapshots: this.snapshots })
     } catch (cause) {
       throw journal.fail(cause)
     }

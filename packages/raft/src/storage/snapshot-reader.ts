@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import type { DiskFile } from '@mosaik/core'
 import { MAX_CHUNK_BYTES } from './limits.ts'
 import { RECORD_HEAD, readRecord, type RawRecord } from './record.ts'
@@ -9,6 +10,8 @@ const READ_BYTES = 2 ** 20
 export class SnapshotReader {
   /** Where the next record begins. */
   offset = 0
+  /** CRC-32 of the length, checksum and kind of the records read so far. */
+  checksum = 0
   readonly size: number
   readonly #path: string
   readonly #file: DiskFile
@@ -27,6 +30,7 @@ export class SnapshotReader {
     if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record of ${length} bytes`)
     const record = readRecord(await this.#bytes(RECORD_HEAD + length), 0)
     if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
+    this.checksum = crc32(head, this.checksum)
     this.offset += RECORD_HEAD + length
     return record
   }

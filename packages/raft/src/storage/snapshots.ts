@@ -1,7 +1,10 @@
 import { MosaikError, type Disk, type DiskLock } from '@mosaik/core'
 import { notOpen, reasonOf, storageError } from './refusal.ts'
-import { openSnapshot, readChunk, snapshotName, TEMPORARY, writeSnapshot, type SnapshotFile } from './snapshot-file.ts'
+import { countOf, openSnapshot, readChunk, writeSnapshot, type SnapshotFile } from './snapshot-file.ts'
+import { TEMPORARY } from './snapshot-writer.ts'
 import type { NewSnapshot } from './types.ts'
+
+const ENDINGS = ['.snap', '.annex', TEMPORARY]
 
 /** A file with those who read it. */
 interface Held {
@@ -29,12 +32,18 @@ export class Snapshots {
   /** Verifies the snapshot that counts (0: none), and removes what else is there. */
   async open(current: number): Promise<void> {
     this.#number = current
-    if (current > 0) this.#current = this.#add(await openSnapshot(this.#disk, this.#directory, current))
-    for (const name of await this.#disk.list(this.#directory)) {
-      if (name.endsWith('.snap') ? name !== snapshotName(current) : name.endsWith(TEMPORARY)) {
-        await this.#disk.remove(`${this.#directory}/${name}`)
-      }
+    const names = await this.#disk.list(this.#directory)
+    if (current > 0) this.#current = this.#add(await openSnapshot(this.#disk, this.#directory, current, names))
+    const kept = this.pathsOf(current)
+    for (const path of names.map((name) => `${this.#directory}/${name}`)) {
+      if (ENDINGS.some((ending) => path.endsWith(ending)) && !kept.includes(path)) await this.#disk.remove(path)
     }
+  }
+
+  /** Paths of the files of an open snapshot. */
+  pathsOf(number: number): readonly string[] {
+    for (const file of this.#held.keys()) if (file.number === number) return file.parts.map(({ path }) => path)
+    return []
   }
 
   get current(): SnapshotFile | undefined {
@@ -65,7 +74,9 @@ export class Snapshots {
 
   /** `file` does not count: it is removed, and closed when nobody reads it. */
   async discard(file: SnapshotFile): Promise<void> {
-    if (!this.#closing.signal.aborted) await this.#disk.remove(file.path).catch(() => {}) // else the next `open` removes it
+    for (const { path } of file.parts) {
+      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {}) // else the next `open` removes it
+    }
     await this.#release(file)
   }
 
@@ -81,7 +92,7 @@ export class Snapshots {
   async close(): Promise<void> {
     this.#closing.abort(notOpen(this.#directory))
     await this.#writing?.catch(() => {}) // who called is told
-    const files = [...this.#held.keys()]
+    const files = [...this.#held.keys()].flatMap(({ parts }) => parts)
     this.#held.clear()
     this.#current = undefined
     for (const { file } of files) await file.close()
@@ -95,11 +106,15 @@ export class Snapshots {
   async *#chunks(held: Held, from: number): AsyncGenerator<Uint8Array, void, undefined> {
     const { file } = held
     try {
-      for (let i = from; i < file.mark.chunks; i++) {
-        if (!this.#held.has(file)) throw new MosaikError('ERR_CLOSED', `${file.path} was closed while it was read`)
-        yield await readChunk(file, i).catch((error: unknown) => {
-          throw MosaikError.is(error) ? error : storageError(`${file.path} cannot be read: ${reasonOf(error)}`, error)
-        })
+      let skipped = from
+      for (const part of file.parts) {
+        for (let i = skipped; i < countOf(part); i++) {
+          if (!this.#held.has(file)) throw new MosaikError('ERR_CLOSED', `${part.path} was closed while it was read`)
+          yield await readChunk(part, i).catch((error: unknown) => {
+            throw MosaikError.is(error) ? error : storageError(`${part.path} cannot be read: ${reasonOf(error)}`, error)
+          })
+        }
+        skipped = Math.max(0, skipped - countOf(part))
       }
     } finally {
       held.readers -= 1
@@ -110,7 +125,7 @@ export class Snapshots {
   async #release(file: SnapshotFile): Promise<void> {
     if (file === this.#current || this.#held.get(file)?.readers !== 0) return
     this.#held.delete(file)
-    await file.file.close()
+    for (const part of file.parts) await part.file.close()
   }
 }
 

@@ -26,7 +26,7 @@ async function filled(): Promise<LogStore> {
   const store = fileLog(directory, { segmentBytes: 4096 })
   await store.open()
   for (let i = 0; i < 3; i++) await append(store)
-  await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks: [new Uint8Array(1)] })
+  await store.saveSnapshot({ at: { term: 1, index: 1 }, chunks: [new Uint8Array(1)], annexChunks: 1 })
   await append(store, 1)
   return store
 }
@@ -48,6 +48,7 @@ describe('a running file log', () => {
     ['its oldest segment is deleted', () => rmSync(file('.seg', 0)), 'deleted or moved'],
     ['its newest segment is replaced by a copy', () => replace(file('.seg', -1)), 'replaced'],
     ['its snapshot is deleted', () => rmSync(file('.snap', 0)), 'deleted or moved'],
+    ['the annex of its snapshot is deleted', () => rmSync(file('.annex', 0)), 'deleted or moved'],
     ['its lock is deleted', () => rmSync(join(directory, 'lock')), 'deleted or moved'],
   ])('refuses the next write after %s', async (_, harm, cause) => {
     await using store = await filled()

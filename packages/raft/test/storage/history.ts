@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict'
 import { MosaikError } from '@mosaik/core'
 import { seededPrng } from '@mosaik/core'
-import type { Cursor } from '../../src/logic/types.ts'
-import type { LogStore } from '../../src/storage/types.ts'
+import type { LogStore, SnapshotMark } from '../../src/storage/types.ts'
 import { assertSame, PlainLog } from '../../src/testing/log-store/plain-log.ts'
 
 /** What a log was after each write. */
 interface Moment {
   readonly plain: PlainLog
-  readonly snapshot: Cursor | undefined
+  readonly snapshot: Omit<SnapshotMark, 'meta'> | undefined
 }
 
 /** What was written to a store, and how much of it was acknowledged. */
@@ -23,7 +22,7 @@ export class History {
   }
 
   /** Does something to the store and to a copy of the plain log. */
-  record(change: (plain: PlainLog) => Promise<unknown>, snapshot: Cursor | undefined = this.now.snapshot): Promise<void> {
+  record(change: (plain: PlainLog) => Promise<unknown>, snapshot: Moment['snapshot'] = this.now.snapshot): Promise<void> {
     const plain = this.now.plain.copy()
     const done = change(plain)
     const number = this.moments.push({ plain, snapshot }) - 1
@@ -47,7 +46,7 @@ export class History {
       const { plain, snapshot } = this.moments[number] as Moment
       try {
         await assertSame(store, plain)
-        assert.deepEqual(store.snapshot?.at, snapshot)
+        assert.deepEqual(store.snapshot && { at: store.snapshot.at, chunks: store.snapshot.chunks, bytes: store.snapshot.bytes }, snapshot)
         return number
       } catch (error) {
         mismatch = error
@@ -73,7 +72,8 @@ export async function work(store: LogStore, history: History, seed: string, { st
       const at = { term: step, index: step }
       const chunks = [prng.bytes(below(900)), prng.bytes(below(900))]
       const also = { hardState: prng.bytes(8) }
-      under.push(history.record((plain) => (plain.write(also), store.saveSnapshot({ at, chunks }, also)), at))
+      const saved = { at, chunks: 2, bytes: Buffer.concat(chunks).length }
+      under.push(history.record((plain) => (plain.write(also), store.saveSnapshot({ at, chunks, annexChunks: step % 3 }, also)), saved))
       await Promise.all(under)
     } else {
       under.push(

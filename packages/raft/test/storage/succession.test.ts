@@ -7,6 +7,7 @@ import { asText, assertSame, PlainLog } from '../../src/testing/log-store/plain-
 import { isTyped } from './history.ts'
 
 const at = { term: 5, index: 900 }
+const begins = { at, chunks: [new Uint8Array([6]), new Uint8Array([7, 8])], annexChunks: 1 }
 const next = { hardState: new Uint8Array([9]), name: 'next' }
 const open = async (disk: SimDisk): Promise<LogStore> => {
   const store = fileLog('/log', { disk: disk.mount(), segmentBytes: 4096 })
@@ -30,7 +31,7 @@ async function filled(seed: string): Promise<{ disk: SimDisk; old: PlainLog }> {
     old.write({ entries })
     await store.append(entries)
   }
-  await store.saveSnapshot({ at: { term: 2, index: 15 }, chunks: [new Uint8Array(700).fill(3)] })
+  await store.saveSnapshot({ at: { term: 2, index: 15 }, chunks: [new Uint8Array(1), new Uint8Array(700).fill(3)], annexChunks: 1 })
   await store.close()
   return { disk, old }
 }
@@ -48,14 +49,14 @@ async function assertEither(store: LogStore, old: PlainLog): Promise<boolean> {
   if (store.last.index !== at.index) {
     expect(names).toEqual(['a', 'b', 'c'])
     await assertSame(store, old)
-    expect([store.snapshot?.at.index, (await snapshotOf(store)).length]).toEqual([15, 1])
+    expect([store.snapshot?.at.index, (await snapshotOf(store)).length]).toEqual([15, 2])
     return false
   }
   expect(names).toEqual(['a', 'b', 'c', 'next'])
   const begun = new PlainLog()
   begun.write({ reset: at, hardState: next.hardState })
   await assertSame(store, begun)
-  expect([store.snapshot?.at.index, await snapshotOf(store)]).toEqual([at.index, ['0708']])
+  expect([store.snapshot?.at.index, await snapshotOf(store)]).toEqual([at.index, ['06', '0708']])
   await assertEndedAs(ended.at(-1) as EndedLog, old)
   return true
 }
@@ -82,7 +83,7 @@ it.each(faults)('%s at every call of the disk: the old history is there whole, l
     const store = await open(disk)
     disk.plan(fault(call))
     const before = disk.calls
-    const result = await store.succeed?.({ at, chunks: [new Uint8Array([7, 8])] }, next).catch((error: unknown) => error)
+    const result = await store.succeed?.(begins, next).catch((error: unknown) => error)
     isOver = disk.calls - before < call
     disk.plan(undefined)
     if (result instanceof Error) expect(isTyped(result), `call ${call}: ${String(result)}`).toBe(true)
@@ -93,6 +94,8 @@ it.each(faults)('%s at every call of the disk: the old history is there whole, l
     const isNext = await assertEither(again, old)
     if (!MosaikError.is(result)) expect(isNext, `call ${call}: it had resolved`).toBe(true)
     seen.add(isNext)
+    const annexes = disk.paths().flatMap((path) => /^\/log\/(?:ended\/\d+-)?(.*)\.annex/.exec(path)?.[1] ?? [])
+    expect(annexes).toEqual(isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004'])
     // Whichever it is, it goes on, and can end.
     await again.append([{ index: again.last.index + 1, term: 9, bytes: new Uint8Array(3) }])
     await again.succeed?.({ at: { term: 9, index: 2000 }, chunks: [] }, { ...next, name: 'last' })
@@ -108,7 +111,7 @@ it('a crash while an interrupted succession is finished loses nothing either', a
     const disk = template.copy(`twice ${seed}`)
     const store = await open(disk)
     disk.plan({ call: 8 + (seed % 12), cut: true })
-    await store.succeed?.({ at, chunks: [new Uint8Array([7, 8])] }, next).catch(() => {})
+    await store.succeed?.(begins, next).catch(() => {})
     for (let call = 1; call < 12; call++) {
       disk.plan({ call, cut: true })
       await open(disk).then(
@@ -131,7 +134,7 @@ it('an ended history is a store of its own', async () => {
   const ended = fileLog(directory as string, { disk: disk.mount() })
   await ended.open({ owner: 'me', group: 'ours' })
   await assertSame(ended, old)
-  expect(await snapshotOf(ended)).toHaveLength(1)
+  expect(await snapshotOf(ended)).toHaveLength(2)
   await Promise.all([ended.close(), store.close()])
 })
 
