@@ -1,5 +1,5 @@
 import { CloseReasons, peerIdOf, secretKey } from '@mosaik/core'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { createBonds } from '../../src/bond/bonds.ts'
 import { BondWorld, bytesOf, FAST, frames, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
@@ -63,6 +63,37 @@ test.each(['a', 'b'] as const)('a partition of one way, from %s: both sides noti
   await s.world.eventually(() => s.a.peers.length === 0 && s.b.peers.length === 0, 3_000)
   heal()
   await s.world.meshed([s.a, s.b])
+})
+
+describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer than the timeout', (who) => {
+  /** One piece takes 0.4 s, the timeout is 1 s, and the queue holds more than 2 s. */
+  async function sending(): Promise<Scene & { readonly from: TestGroup; readonly to: TestGroup }> {
+    const s = await bonded(`narrow ${who}`, { bandwidth: 160_000, idleTimeout: '5m' })
+    const [from, to] = who === 'a' ? [s.a, s.b] : [s.b, s.a]
+    from.membership.send(to.node.id, new Uint8Array(2_000_000), { bulk: true })
+    return { ...s, from, to }
+  }
+
+  test('the bond stays up, and `heard` still counts only answered heartbeats', async () => {
+    await using s = await sending()
+    await s.world.sim.run('8s')
+    expect(s.from.node.bonds.heard().get(s.to.node.id)).toBeGreaterThan(1_500)
+    expect(s.to.node.bonds.heard().get(s.from.node.id)).toBeGreaterThan(1_500)
+    await s.world.eventually(() => frames(s.to).length === 1, 9_000)
+    expect([...downs(s.a), ...downs(s.b)]).toEqual([])
+  })
+
+  test.each([
+    ['to', 'from', 1_300],
+    ['from', 'to', 1_300 + 1_700], // the 256 KiB that are already in the network still arrive
+  ] as const)('when the way from `%s` is cut, `%s` notices within %d ms, and the other side follows', async (mute, deaf, ms) => {
+    await using s = await sending()
+    await s.world.sim.run('3s')
+    s.world.sim.partition(s[mute].node.endpoint, s[deaf].node.endpoint, { oneWay: true })
+    await s.world.eventually(() => s[deaf].peers.length === 0, ms)
+    expect(downs(s[deaf])).toEqual(['Timeout'])
+    await s.world.eventually(() => s[mute].peers.length === 0, 2_000)
+  })
 })
 
 test.each([1, 2, 3, 4])('a partition and its end, seed %i', async (seed) => {

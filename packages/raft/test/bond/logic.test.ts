@@ -55,6 +55,22 @@ describe('Silence', () => {
     expect(silence.received({ sequence: 2, ack: 3 })).toBe(30)
     expect(silence.next(40)).toEqual({ sequence: 4, ack: 2 })
   })
+
+  test('an answer yields a time even when many later heartbeats are under way', () => {
+    const silence = new Silence(0)
+    for (let at = 1; at <= 200; at++) silence.next(at)
+    expect(silence.received({ sequence: 1, ack: 10 })).toBe(10)
+    expect(silence.received({ sequence: 2, ack: 200 })).toBe(64)
+  })
+
+  test('16 KiB of data count as an answer; fewer do not', () => {
+    const silence = new Silence(0)
+    silence.tick(100, 100)
+    silence.receivedData(16_383)
+    expect(silence.ms).toBe(100)
+    silence.receivedData(1)
+    expect(silence.ms).toBe(0)
+  })
 })
 
 describe('proofOf', () => {

@@ -3,6 +3,7 @@ import type { Link } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { BondMeters } from '../../src/bond/driver/meters.ts'
 import { Transmitter } from '../../src/bond/driver/transmitter.ts'
+import type { BeatSource } from '../../src/bond/driver/transmitter.ts'
 import { decodeFrame } from '../../src/bond/wire/frames.ts'
 
 test('a heartbeat that overtakes frames of the bond itself is told so: it must not speak of groups that are not up yet', () => {
@@ -10,12 +11,13 @@ test('a heartbeat that overtakes frames of the bond itself is told so: it must n
   const link = { send: (bytes: Uint8Array) => sent.push(decodeFrame(bytes).type) > 100 } as unknown as Link
   const due: number[] = []
   const told: boolean[] = []
-  const transmitter = new Transmitter(link, new BondMeters(createMetrics(), 'one'), (isCaughtUp) => {
+  const next: BeatSource['next'] = (isCaughtUp) => {
     const sequence = due.shift()
     if (sequence === undefined) return undefined
     told.push(isCaughtUp)
     return { type: 'beat', sequence, ack: 0, statuses: [] }
-  })
+  }
+  const transmitter = new Transmitter(link, new BondMeters(createMetrics(), 'one'), { next, sentData: () => {} })
   transmitter.own({ type: 'standing', n: 1, observer: false }) // the link takes no more
   transmitter.own({ type: 'up', n: 2, hello: new Uint8Array(0) })
   due.push(1)

@@ -59,8 +59,8 @@ export class PeerBond implements HeartHost, OpeningHost {
     this.peerId = link.peerId
     this.since = context.clock.monotonic()
     this.isPacer = context.endpoint.id < link.peerId
-    this.#transmitter = new Transmitter(link, context.meters, (isCaughtUp) => this.#heart.next(isCaughtUp))
     this.#heart = new Heart(context, this)
+    this.#transmitter = new Transmitter(link, context.meters, this.#heart)
     this.#opening = new Opening(context, this.#sessions, this)
   }
 
@@ -74,7 +74,10 @@ export class PeerBond implements HeartHost, OpeningHost {
     void this.link.closed.then((reason) => this.#end(reason))
     this.link.onMessage((message) => {
       this.#context.meters.receivedBytes.add(message.length)
-      if (!this.#isOver) this.#onFrame(decodeFrame(message))
+      if (this.#isOver) return
+      const frame = decodeFrame(message)
+      if (frame.type !== 'beat') this.#heart.receivedData(message.length)
+      this.#onFrame(frame)
     })
   }
 

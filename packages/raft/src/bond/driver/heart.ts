@@ -75,6 +75,16 @@ export class Heart {
     return sentAt
   }
 
+  /** The link has taken a frame other than a heartbeat. */
+  sentData(bytes: number): void {
+    if (this.#pulse.silence.sentData(bytes)) this.#isDue = true
+  }
+
+  /** A frame other than a heartbeat has arrived. */
+  receivedData(bytes: number): void {
+    this.#pulse.silence.receivedData(bytes)
+  }
+
   /**
    * What is due, saying what is so now. At most one waits. Statuses are kept for a later one while frames of the bond itself wait:
    * the one that tells the peer that the group is up may be among them, and a status before it ends the bond.

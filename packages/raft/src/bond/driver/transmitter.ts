@@ -22,19 +22,26 @@ const LIMITS: OutboundLimits = {
 /** Bytes that may be in the link, where nothing overtakes any more. */
 export const LINK_BYTES: number = 128 * 1024
 
+/** Supplies the heartbeats of a bond. */
+export interface BeatSource {
+  /** Returns a heartbeat when one is due; it goes before everything else. `isCaughtUp`: no frame of the bond itself waits. */
+  next(isCaughtUp: boolean): BondFrame | undefined
+  /** Called for every other frame that is sent. */
+  sentData(bytes: number): void
+}
+
 /** The sending half of a bond: keeps the link just busy, and everything else where the order can still be chosen. */
 export class Transmitter {
   readonly #link: Link
   readonly #meters: BondMeters
-  readonly #beat: (isCaughtUp: boolean) => BondFrame | undefined
+  readonly #beats: BeatSource
   readonly #outbound: Outbound = new Outbound(LIMITS)
   #isFull = false
 
-  /** `beat` returns a heartbeat when one is due; it goes before everything else. `isCaughtUp`: no frame of the bond itself waits. */
-  constructor(link: Link, meters: BondMeters, beat: (isCaughtUp: boolean) => BondFrame | undefined) {
+  constructor(link: Link, meters: BondMeters, beats: BeatSource) {
     this.#link = link
     this.#meters = meters
-    this.#beat = beat
+    this.#beats = beats
   }
 
   /** Everything of groups that waits, bytes. */
@@ -99,10 +106,12 @@ export class Transmitter {
   }
 
   #next(): Uint8Array | undefined {
-    const beat = this.#beat(this.#outbound.ownBytes === 0)
+    const beat = this.#beats.next(this.#outbound.ownBytes === 0)
     if (beat !== undefined) return encodeFrame(beat)
     const next = this.#outbound.next()
     if (next === undefined) return undefined
-    return next.type === 'ready' ? next.bytes : encodeFrame(next)
+    const bytes = next.type === 'ready' ? next.bytes : encodeFrame(next)
+    this.#beats.sentData(bytes.length)
+    return bytes
   }
 }
