@@ -47,9 +47,15 @@ export function bytesOfKeyText(text: string): Uint8Array {
 
 /** The text that orders as these bytes do among those of all keys; of the key of an item, its own. */
 export function keyTextOfBytes(bytes: Uint8Array): string {
-  const [letter = MARK_BYTE, next = MARK_BYTE] = bytes
+  return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
+}
+
+/** Like `keyTextOfBytes`, for a part of a buffer. */
+export function keyTextAt(bytes: Buffer, start: number, end: number): string {
+  const letter = start < end ? (bytes[start] as number) : MARK_BYTE
   if (letter > TEXT_BYTE) return ABOVE
-  return letter === TEXT_BYTE && next !== MARK_BYTE ? latin1(bytes.subarray(1)) : MARK + latin1(bytes)
+  const isText = letter === TEXT_BYTE && start + 1 < end && bytes[start + 1] !== MARK_BYTE
+  return isText ? bytes.toString('latin1', start + 1, end) : MARK + bytes.toString('latin1', start, end)
 }
 
 /** For reads: undefined for what cannot be a key, which is in no collection. */

@@ -1,12 +1,19 @@
+import { Leaf } from './sequence-leaf.ts'
+import { NO_STAMP } from './stamp-table.ts'
+import type { PackedStamp } from './stamp-table.ts'
+
 /** Items or children of a node at most. */
 const WIDTH = 32
 /** A node with fewer is joined with a neighbour that has room. */
 const FEW = WIDTH / 4
+/** Elements that a builder appends at a time. */
+const BATCH = WIDTH * WIDTH
 
 /** Elements, or nodes with what is in them up to the end of each. */
-type Node<T> = readonly T[] | Branch<T>
+type Node<T> = Leaf<T> | Branch<T>
 
 class Branch<T> {
+  readonly length: number
   readonly children: readonly Node<T>[]
   /** Elements up to the end of each child. */
   readonly ends: readonly number[]
@@ -14,7 +21,8 @@ class Branch<T> {
   constructor(children: readonly Node<T>[]) {
     const ends: number[] = []
     let end = 0
-    for (const child of children) ends.push((end += lengthOf(child)))
+    for (const child of children) ends.push((end += child.length))
+    this.length = end
     this.children = children
     this.ends = ends
   }
@@ -43,12 +51,12 @@ class Branch<T> {
 export class Sequence<T> implements Iterable<T> {
   readonly #root: Node<T>
 
-  constructor(root: Node<T> = []) {
+  constructor(root: Node<T> = new Leaf([], [])) {
     this.#root = root
   }
 
   get length(): number {
-    return lengthOf(this.#root)
+    return this.#root.length
   }
 
   get(index: number): T | undefined {
@@ -59,23 +67,34 @@ export class Sequence<T> implements Iterable<T> {
       at -= node.startOf(child)
       node = node.children[child] as Node<T>
     }
-    return node[at]
+    return node.values[at]
   }
 
-  with(index: number, value: T): Sequence<T> {
-    return new Sequence(replaced(this.#root, index, value))
+  stampAt(index: number): PackedStamp {
+    let node = this.#root
+    let at = index
+    while (node instanceof Branch) {
+      const child = node.childAt(at)
+      at -= node.startOf(child)
+      node = node.children[child] as Node<T>
+    }
+    return node.stamps[at] as PackedStamp
+  }
+
+  with(index: number, value: T, stamp: PackedStamp = NO_STAMP, swap: PackedStamp = NO_STAMP): Sequence<T> {
+    return new Sequence(replaced(this.#root, index, (leaf, at) => leaf.with(at, value, stamp, swap)))
   }
 
   /** Before the element with this index; at the end with the length. */
-  insert(index: number, value: T): Sequence<T> {
-    const nodes = inserted(this.#root, index, value)
+  insert(index: number, value: T, stamp: PackedStamp = NO_STAMP): Sequence<T> {
+    const nodes = inserted(this.#root, index, value, stamp)
     return new Sequence(nodes.length === 1 ? (nodes[0] as Node<T>) : new Branch(nodes))
   }
 
   /** All of them behind the end: whole nodes at a time. */
-  append(values: readonly T[]): Sequence<T> {
+  append(values: readonly T[], stamps: readonly PackedStamp[] = values.map(() => NO_STAMP), swaps?: readonly PackedStamp[]): Sequence<T> {
     if (values.length === 0) return this
-    let nodes = appended(this.#root, values)
+    let nodes = appended(this.#root, new Leaf(values, stamps, swaps))
     while (nodes.length > 1) nodes = inGroups(nodes).map((children) => new Branch(children))
     return new Sequence(nodes[0])
   }
@@ -99,15 +118,43 @@ export class Sequence<T> implements Iterable<T> {
 
   /** The elements a few at a time, which is several times as fast. */
   *leaves(from = 0): Generator<readonly T[], undefined> {
+    for (const { values } of this.columns(from)) yield values
+  }
+
+  /** Like `leaves`, with the stamps. */
+  *columns(from = 0): Generator<Leaf<T>, undefined> {
     if (from < this.length) yield* leavesOf(this.#root, from)
   }
 }
 
-function lengthOf<T>(node: Node<T>): number {
-  return node instanceof Branch ? (node.ends.at(-1) ?? 0) : node.length
+/** Builds a sequence from its elements, in order. */
+export class SequenceBuilder<T> {
+  #sequence = new Sequence<T>()
+  #values: T[] = []
+  #stamps: PackedStamp[] = []
+  #swaps: PackedStamp[] = []
+
+  get length(): number {
+    return this.#sequence.length + this.#values.length
+  }
+
+  push(value: T, stamp: PackedStamp, swap: PackedStamp): void {
+    this.#stamps.push(stamp)
+    this.#swaps.push(swap)
+    if (this.#values.push(value) === BATCH) this.finish()
+  }
+
+  /** Returns the elements so far. */
+  finish(): Sequence<T> {
+    this.#sequence = this.#sequence.append(this.#values, this.#stamps, this.#swaps)
+    this.#values = []
+    this.#stamps = []
+    this.#swaps = []
+    return this.#sequence
+  }
 }
 
-function* leavesOf<T>(node: Node<T>, from: number): Generator<readonly T[], undefined> {
+function* leavesOf<T>(node: Node<T>, from: number): Generator<Leaf<T>, undefined> {
   if (!(node instanceof Branch)) {
     yield from === 0 ? node : node.slice(from)
     return
@@ -118,42 +165,48 @@ function* leavesOf<T>(node: Node<T>, from: number): Generator<readonly T[], unde
   }
 }
 
-function replaced<T>(node: Node<T>, index: number, value: T): Node<T> {
-  if (!(node instanceof Branch)) return node.with(index, value)
+function replaced<T>(node: Node<T>, index: number, change: (leaf: Leaf<T>, at: number) => Leaf<T>): Node<T> {
+  if (!(node instanceof Branch)) return change(node, index)
   const child = node.childAt(index)
-  return new Branch(node.children.with(child, replaced(node.children[child] as Node<T>, index - node.startOf(child), value)))
+  return new Branch(node.children.with(child, replaced(node.children[child] as Node<T>, index - node.startOf(child), change)))
 }
 
 /** One node, or two where it was full. */
-function inserted<T>(node: Node<T>, index: number, value: T): Node<T>[] {
-  if (!(node instanceof Branch)) return split(node.toSpliced(index, 0, value), index)
+function inserted<T>(node: Node<T>, index: number, value: T, stamp: PackedStamp): Node<T>[] {
+  if (!(node instanceof Branch)) return split(node.insert(index, value, stamp), index)
   const child = node.childAt(index)
-  const nodes = inserted(node.children[child] as Node<T>, index - node.startOf(child), value)
+  const nodes = inserted(node.children[child] as Node<T>, index - node.startOf(child), value, stamp)
   const children = node.children.toSpliced(child, 1, ...nodes)
   return children.length <= WIDTH ? [new Branch(children)] : split(children, child === 0 ? 0 : child + 1).map((half) => new Branch(half))
 }
 
 /** Nodes of the same level, all but the last of them full behind what was there. */
-function appended<T>(node: Node<T>, values: readonly T[]): Node<T>[] {
-  if (!(node instanceof Branch)) return inGroups(node.concat(values))
+function appended<T>(node: Node<T>, more: Leaf<T>): Node<T>[] {
+  if (!(node instanceof Branch)) return inGroups(node.concat(more))
   const last = node.children.length - 1
-  const children = node.children.slice(0, last).concat(appended(node.children[last] as Node<T>, values))
+  const children = node.children.slice(0, last).concat(appended(node.children[last] as Node<T>, more))
   return inGroups(children).map((group) => new Branch(group))
 }
 
-function inGroups<U>(slots: readonly U[]): U[][] {
+/** The elements of a leaf, or the children of a branch. */
+interface Slots<Self> {
+  readonly length: number
+  slice(from: number, to?: number): Self
+}
+
+function inGroups<S extends Slots<S>>(slots: S): S[] {
   return Array.from({ length: Math.ceil(slots.length / WIDTH) }, (_, n) => slots.slice(n * WIDTH, (n + 1) * WIDTH))
 }
 
 /** Where it grows at an end, what was there stays whole: so what is only appended to fills its nodes. */
-function split<U>(slots: U[], grownAt: number): U[][] {
+function split<S extends Slots<S>>(slots: S, grownAt: number): S[] {
   if (slots.length <= WIDTH) return [slots]
   const middle = grownAt === 0 ? 1 : grownAt === slots.length - 1 ? slots.length - 1 : slots.length >> 1
   return [slots.slice(0, middle), slots.slice(middle)]
 }
 
 function removed<T>(node: Node<T>, index: number): Node<T> {
-  if (!(node instanceof Branch)) return node.toSpliced(index, 1)
+  if (!(node instanceof Branch)) return node.remove(index)
   const child = node.childAt(index)
   return new Branch(joined(node.children, child, removed(node.children[child] as Node<T>, index - node.startOf(child))))
 }
@@ -178,7 +231,7 @@ function slotsOf<T>(node: Node<T>): number {
 /** Of two nodes of one level. */
 function join<T>(a: Node<T>, b: Node<T>): Node<T> {
   if (a instanceof Branch) return new Branch([...a.children, ...(b as Branch<T>).children])
-  return [...a, ...(b as readonly T[])]
+  return a.concat(b as Leaf<T>)
 }
 
 function taken<T>(node: Node<T>, count: number): Node<T> {
@@ -190,6 +243,6 @@ function taken<T>(node: Node<T>, count: number): Node<T> {
 /** A root with one child is that child. */
 function withoutLevels<T>(root: Node<T>): Node<T> {
   let node = root
-  while (node instanceof Branch && node.children.length <= 1) node = node.children[0] ?? []
+  while (node instanceof Branch && node.children.length <= 1) node = node.children[0] ?? new Leaf([], [])
   return node
 }

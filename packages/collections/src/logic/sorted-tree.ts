@@ -1,10 +1,15 @@
+import type { Columns } from './cursor.ts'
+import { NO_STAMP } from './stamp-table.ts'
+import type { PackedStamp } from './stamp-table.ts'
 import { Node } from './tree-node.ts'
 
 /**
  * A B+ tree of texts with one byte for each character, in their order. A clone costs nothing: what is changed later is copied then. Either all values are
- * undefined, or none is.
+ * undefined, or none is. Likewise, either every entry is given a stamp or none is.
  */
 export class SortedTree<V> {
+  /** Stamp of the entry that the last `set` or `delete` replaced or removed, or `NO_STAMP`. */
+  droppedStamp: PackedStamp = NO_STAMP
   #owner: object = {}
   #root: Node<V> = new Node(this.#owner, [], [])
   #size = 0
@@ -34,14 +39,21 @@ export class SortedTree<V> {
     return leaf.keys[at] === key ? leaf.values[at] : undefined
   }
 
+  stampOf(key: string): PackedStamp {
+    const leaf = this.#leafOf(key)
+    return stampAt(leaf, leaf?.find(key), key)
+  }
+
   /** Returns the value that was there. */
-  set(key: string, value: V): V | undefined {
+  set(key: string, value: V, stamp?: PackedStamp): V | undefined {
     const leaf = this.#leafOf(key)
     const at = leaf?.find(key)
-    if (leaf !== undefined && at !== undefined && leaf.keys[at] === key && leaf.owner === this.#owner) return leaf.replace(at, value)
+    const isPresent = leaf !== undefined && at !== undefined && leaf.keys[at] === key
+    this.droppedStamp = isPresent ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
+    if (isPresent && leaf.owner === this.#owner) return leaf.replace(at, value, stamp)
     this.#previous = undefined
     const root = (this.#root = this.#editable(this.#root))
-    const right = this.#put(root, key, value)
+    const right = this.#put(root, key, value, stamp)
     if (right !== undefined) {
       this.#root = new Node(this.#owner, [root.keys.at(-1) as string, right.keys.at(-1) as string], [], [root, right])
       this.#root.measure()
@@ -55,6 +67,7 @@ export class SortedTree<V> {
   delete(key: string): V | undefined {
     const leaf = this.#leafOf(key)
     const at = leaf?.find(key)
+    this.droppedStamp = stampAt(leaf, at, key)
     if (leaf === undefined || at === undefined || leaf.keys[at] !== key) return undefined
     const previous = leaf.values[at]
     let root = this.#editable(this.#root)
@@ -93,6 +106,11 @@ export class SortedTree<V> {
     }
   }
 
+  /** The leaves, in order. */
+  columns(): Generator<Columns<V>, undefined> {
+    return leavesOf(this.#root)
+  }
+
   *keys(): Generator<string, undefined> {
     for (const { keys } of leavesOf(this.#root)) yield* keys
   }
@@ -113,15 +131,15 @@ export class SortedTree<V> {
   }
 
   /** Puts an entry below an editable node. Its key and the keys there share their first `common` characters. Returns the upper half if the node was split. */
-  #put(node: Node<V>, key: string, value: V, common: number = 0): Node<V> | undefined {
+  #put(node: Node<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): Node<V> | undefined {
     node.widen(key, common)
     let at = node.find(key)
     if (node.children === undefined) {
       if (node.keys[at] === key) {
-        this.#previous = node.replace(at, value)
+        this.#previous = node.replace(at, value, stamp)
         return undefined
       }
-      node.insert(at, key, value)
+      node.insert(at, key, value, stamp)
       this.#size++
       return node.split(at)
     }
@@ -130,7 +148,7 @@ export class SortedTree<V> {
       node.raise(key)
     }
     const child = (node.children[at] = this.#editable(node.children[at] as Node<V>))
-    const right = this.#put(child, key, value, node.skip)
+    const right = this.#put(child, key, value, stamp, node.skip)
     if (right === undefined) return undefined
     node.insertBehind(at, right)
     return node.split(at + 1)
@@ -146,6 +164,10 @@ export class SortedTree<V> {
   }
 
   readonly #editable = (node: Node<V>): Node<V> => (node.owner === this.#owner ? node : node.copy(this.#owner))
+}
+
+function stampAt<V>(leaf: Node<V> | undefined, at: number | undefined, key: string): PackedStamp {
+  return at !== undefined && leaf?.keys[at] === key ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
 }
 
 function* leavesOf<V>(node: Node<V>, from?: string): Generator<Node<V>, undefined> {

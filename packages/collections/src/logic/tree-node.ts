@@ -1,3 +1,5 @@
+import type { PackedStamp } from './stamp-table.ts'
+
 /** Keys or children of a node at most. */
 const WIDTH = 64
 /** A node with fewer is joined with a neighbour that has room. */
@@ -24,6 +26,8 @@ export class Node<V> {
   heads: number[] = []
   /** Characters that all keys below have in common: it may be more of them. */
   skip = 0
+  /** Stamps of a leaf's entries. Stays empty in a tree without stamps. */
+  stamps: PackedStamp[] = []
 
   constructor(owner: object, keys: string[], values: V[], children?: Node<V>[]) {
     this.owner = owner
@@ -36,6 +40,7 @@ export class Node<V> {
     const copy = new Node(owner, this.keys.slice(), this.values.slice(), this.children?.slice())
     copy.heads = this.heads.slice()
     copy.skip = this.skip
+    copy.stamps = this.stamps.slice()
     return copy
   }
 
@@ -74,15 +79,20 @@ export class Node<V> {
     if (length < this.skip) this.#skipTo(length)
   }
 
-  replace(at: number, value: V): V | undefined {
+  replace(at: number, value: V, stamp: PackedStamp | undefined): V | undefined {
     const previous = this.values[at]
     if (value !== undefined) this.values[at] = value
+    if (stamp !== undefined) this.stamps[at] = stamp
     return previous
   }
 
-  insert(at: number, key: string, value: V): void {
+  insert(at: number, key: string, value: V, stamp: PackedStamp | undefined): void {
     this.#insertKey(at, key)
     if (value !== undefined) this.values.splice(at, 0, value)
+    if (stamp === undefined) return
+    const { stamps } = this
+    for (let i = stamps.push(stamp) - 1; i > at; i--) stamps[i] = stamps[i - 1] as PackedStamp // faster than `splice`
+    stamps[at] = stamp
   }
 
   remove(at: number): void {
@@ -90,6 +100,7 @@ export class Node<V> {
     this.heads.splice(at, 1)
     if (this.children === undefined) this.values.splice(at, 1)
     else this.children.splice(at, 1)
+    if (this.stamps.length > 0) this.stamps.splice(at, 1)
   }
 
   /** Makes the last key an upper bound of this one. */
@@ -115,6 +126,8 @@ export class Node<V> {
     const right = new Node(this.owner, keys.splice(middle), values.splice(middle), children?.splice(middle))
     right.heads = heads.splice(middle)
     right.skip = this.skip
+    right.stamps = this.stamps.slice(middle)
+    this.stamps = this.stamps.slice(0, middle) // a copy has no spare capacity
     this.#narrow()
     right.#narrow()
     return right
@@ -137,9 +150,10 @@ export class Node<V> {
     }
   }
 
-  #append({ keys, values, children }: Node<V>): void {
+  #append({ keys, values, children, stamps }: Node<V>): void {
     this.keys.push(...keys)
     this.values.push(...values)
+    this.stamps = this.stamps.concat(stamps)
     this.children?.push(...(children as Node<V>[]))
     this.measure()
   }

@@ -1,6 +1,8 @@
 import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { bytesOfKeyText, keyTextOfBytes } from './key.ts'
 import { SortedTree } from './sorted-tree.ts'
+import { NO_STAMP } from './stamp-table.ts'
+import type { PackedStamp } from './stamp-table.ts'
 
 /** Ordered by the texts of keys. */
 export type Tree<V> = SortedTree<V>
@@ -28,16 +30,18 @@ function* itemsOf<V>(
 
 /** Builds a tree aside. `put` adds one item to it, and throws for one that is none: it is left out, as such a write is refused. */
 export function treeReceiver<V>(
-  put: (tree: Tree<V>, text: string, bytes: Uint8Array) => void,
+  put: (tree: Tree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
   replace: (tree: Tree<V>, dropped: number) => void,
+  stamps?: { next(item: SnapshotItem): PackedStamp },
 ): SnapshotReceiver {
   const aside = createTree<V>()
   let dropped = 0
   return {
     add: (items) => {
-      for (const [key, bytes] of items) {
+      for (const item of items) {
+        const stamp = stamps?.next(item) ?? NO_STAMP
         try {
-          put(aside, keyTextOfBytes(key), bytes)
+          put(aside, keyTextOfBytes(item[0]), item[1], stamp)
         } catch {
           dropped++
         }

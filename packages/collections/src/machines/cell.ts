@@ -3,48 +3,62 @@ import type { SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
 import { one, optional } from '../logic/argument.ts'
 import { decodeElement, elementOf, encodeElement, sameElement } from '../logic/element.ts'
 import type { Element, ReportMisfit } from '../logic/element.ts'
+import { invalid } from '../logic/invalid.ts'
+import { keyTextOfBytes } from '../logic/key.ts'
+import { NO_STAMP } from '../logic/stamp-table.ts'
+import type { PackedStamp } from '../logic/stamp-table.ts'
+import { Stamper } from '../logic/stamper.ts'
+import { createTree } from '../logic/tree.ts'
+import type { Tree } from '../logic/tree.ts'
+import type { StampReader } from '../wire/views.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
+import { mergeableKeyed, treeDraft } from './merge-keyed.ts'
+import type { Keyed } from './merge-keyed.ts'
 import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
 
 /** The key of the only item. */
 const KEY = new Uint8Array()
+const KEY_TEXT = keyTextOfBytes(KEY)
 
 /** A value or none. Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
-  return single('cell', options, elementOf(type), (state, element) => ({
-    write: method([one('value', element)], (value) => {
-      const previous = state.value
-      state.value = value
-      return previous
-    }),
+  return single('cell', options, elementOf(type), (state, stamper, element) => ({
+    write: method([one('value', element)], (value) => write(state, stamper, value, true)),
     compareExchange: method([optional('expected', element), optional('next', element)], (expected, next) => {
       const { value } = state
       const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
-      if (isExpected) state.value = next
-      return isExpected
+      if (!isExpected) return stamper.refuse()
+      write(state, stamper, next, false)
+      return true
     }),
-    clear: method([], () => {
-      const previous = state.value
-      state.value = undefined
-      return previous
-    }),
+    clear: method([], () => write(state, stamper, undefined, false)),
   }))
 }
 
 /** None, then one for good. Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
-  return single('once', options, elementOf(type), (state, element) => ({
+  return single('once', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => {
-      if (state.value !== undefined) return false
-      state.value = value
+      if (state.value !== undefined) return stamper.refuse()
+      write(state, stamper, value, false)
       return true
     }),
   }))
 }
 
+/** Returns the previous value. */
+function write<T>(state: Single<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
+  const previous = state.value
+  stamper.drop(state.stamp)
+  state.value = value
+  state.stamp = value === undefined ? NO_STAMP : stamper.stamp(isPlain)
+  return previous
+}
+
 class Single<T> implements CellState<T> {
   value: T | undefined
+  stamp: PackedStamp = NO_STAMP
   readonly #element: Element<T>
 
   constructor(element: Element<T>) {
@@ -68,18 +82,44 @@ function single<T>(
   kind: CollectionKind,
   options: MachineOptions,
   element: Element<T>,
-  methodsOf: (state: Single<T>, element: Element<T>) => Record<string, Method>,
+  methodsOf: (state: Single<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
 ): CollectionMachine<CellState<T>> {
   const state = new Single(element)
+  const stamper = new Stamper()
   return createMachine<CellState<T>>(options, {
     kind,
     state,
-    methods: methodsOf(state, element),
+    methods: methodsOf(state, stamper, element),
     result: element,
+    stamper,
+    entries: mergeableKeyed(keyedOf(state, element)),
     size: () => (state.isEmpty ? 0 : 1),
     source: () => sourceOf(state.value, element),
-    receiver: (replaced, misfit) => receiverOf(state, element, replaced, misfit),
+    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })
+}
+
+/** A cell merges as a map with one key. */
+function keyedOf<T>(state: Single<T>, element: Element<T>): Keyed<T> {
+  const tree = (): Tree<T> => {
+    const entries = createTree<T>()
+    if (state.value !== undefined) entries.set(KEY_TEXT, state.value, state.stamp)
+    return entries
+  }
+  return {
+    tree,
+    draft: () =>
+      treeDraft(tree(), (merged) => {
+        state.value = merged.get(KEY_TEXT)
+        state.stamp = merged.stampOf(KEY_TEXT)
+      }),
+    encode: (value) => encodeElement(element, value),
+    decode: (text, bytes, misfit) => {
+      if (text !== KEY_TEXT) throw invalid('the key of a cell must be empty', text)
+      return decodeElement(element, bytes, misfit)
+    },
+    displaced: (_, kept, value) => ({ key: undefined, kept: element.copy(kept as T), value: element.copy(value) }),
+  }
 }
 
 function sourceOf<T>(value: T | undefined, element: Element<T>): SnapshotSource {
@@ -87,14 +127,23 @@ function sourceOf<T>(value: T | undefined, element: Element<T>): SnapshotSource 
   return { count: 1, items: (from = KEY) => (from.length === 0 ? [[KEY, encodeElement(element, value)]] : []) }
 }
 
-function receiverOf<T>(state: Single<T>, element: Element<T>, replaced: (dropped: number) => void, misfit: ReportMisfit): SnapshotReceiver {
+function receiverOf<T>(
+  state: Single<T>,
+  element: Element<T>,
+  replaced: (dropped: number) => void,
+  misfit: ReportMisfit,
+  stamps: StampReader,
+): SnapshotReceiver {
   let value: T | undefined
+  let stamp = NO_STAMP
   let dropped = 0
   return {
     add: (items) => {
-      for (const [, bytes] of items) {
+      for (const item of items) {
+        const next = stamps.next(item)
         try {
-          value = decodeElement(element, bytes, misfit)
+          value = decodeElement(element, item[1], misfit)
+          stamp = next
         } catch {
           dropped++ // as such a write is refused
         }
@@ -102,6 +151,7 @@ function receiverOf<T>(state: Single<T>, element: Element<T>, replaced: (dropped
     },
     commit: () => {
       state.value = value
+      state.stamp = stamp
       replaced(dropped)
     },
   }

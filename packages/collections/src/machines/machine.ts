@@ -6,6 +6,10 @@ import type { Argument } from '../logic/argument.ts'
 import type { ReportMisfit } from '../logic/element.ts'
 import { invalid, refusalOf } from '../logic/invalid.ts'
 import { REFUSALS } from '../logic/refusals.ts'
+import type { Stamper } from '../logic/stamper.ts'
+import { StampReader } from '../wire/views.ts'
+import { mergingOf } from './merging.ts'
+import type { Mergeable } from './merging.ts'
 import { replyCodec, replyOf } from './reply.ts'
 import type { ResultElement } from './reply.ts'
 import type { AppliedWrite, CollectionKind, CollectionMachine, Command, MachineObserver, MachineOptions, Reply } from './types.ts'
@@ -25,10 +29,13 @@ export interface Parts<State> {
   readonly methods: Readonly<Record<string, Method>>
   /** Of results that are neither numbers nor booleans. */
   readonly result: ResultElement
+  /** The stamper that the methods use. */
+  readonly stamper: Stamper
+  readonly entries: Mergeable<unknown>
   size(): number
   source(): SnapshotSource
   /** `replaced` is to be called after the swap. */
-  receiver(replaced: (dropped: number) => void, misfit: ReportMisfit): SnapshotReceiver
+  receiver(replaced: (dropped: number) => void, misfit: ReportMisfit, stamps: StampReader): SnapshotReceiver
 }
 
 /** Values inside each other that a command may have: one less than canonical bytes may, since an answer may put its value one deeper. */
@@ -46,9 +53,17 @@ export function method<A extends readonly unknown[]>(
 }
 
 export function createMachine<State>({ id, version }: MachineOptions, parts: Parts<State>): CollectionMachine<State> {
-  const { kind, variant, state, result } = parts
+  const { kind, variant, state, result, stamper, entries } = parts
   const methods = new Map(Object.entries(parts.methods))
   let observer: MachineObserver | undefined
+  const receiver = (stamps: StampReader): SnapshotReceiver => {
+    observer?.replacing?.()
+    const replaced = (dropped: number): void => {
+      stamper.table = stamps.table
+      observer?.replaced(dropped + stamps.dropped)
+    }
+    return parts.receiver(replaced, (part, reason) => observer?.misfit?.(part, reason), stamps)
+  }
   return {
     name: ['mosaik', kind, id, ...(variant === undefined ? [] : [variant])].join('.'),
     ...(version === undefined ? {} : { version }),
@@ -62,12 +77,18 @@ export function createMachine<State>({ id, version }: MachineOptions, parts: Par
     apply: (command, context) => applyTo(methods, result, command, context, observer),
     query: () => null,
     source: () => parts.source(),
-    receiver: () => {
-      observer?.replacing?.()
-      return parts.receiver(
-        (dropped) => observer?.replaced(dropped),
-        (part, reason) => observer?.misfit?.(part, reason),
-      )
+    receiver: () => receiver(new StampReader()),
+    merging: {
+      ...mergingOf(entries, stamper, () => observer),
+      apply: (command, context, session, number, coverage) => {
+        if (stamper.table.needsCompaction) stamper.table = stamper.table.compact(entries.view().columns())
+        stamper.begin(session, number, coverage)
+        const reply = applyTo(methods, result, command, context, observer)
+        if (typeof reply === 'object' && reply !== null && 'refused' in reply) stamper.refuse()
+        stamper.end()
+        return reply
+      },
+      receiver: (stamps) => receiver(new StampReader(stamps)),
     },
   }
 }

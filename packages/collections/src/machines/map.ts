@@ -2,10 +2,13 @@ import { many, one, optional, tuples } from '../logic/argument.ts'
 import { decodeElement, elementOf, encodeElement, keyElementOf, receiveElement, sameElement } from '../logic/element.ts'
 import type { Element } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
+import { Stamper } from '../logic/stamper.ts'
 import { createTree, treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
 import { TreeMap } from './map-state.ts'
+import { mergeableKeyed, treeDraft } from './merge-keyed.ts'
+import type { Keyed } from './merge-keyed.ts'
 import type { CollectionMachine, MachineOptions, MapState, MapTypes } from './types.ts'
 
 /** Throws `ERR_INVALID_OPTION` for types that are none. */
@@ -13,53 +16,65 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
   const key = keyElementOf(types.key)
   const value = elementOf(types.value)
   const state = new TreeMap(createTree<V>(), key, value)
+  const stamper = new Stamper()
+  const keyed: Keyed<V> = {
+    tree: () => state.tree,
+    draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
+    encode: (item) => encodeElement(value, item),
+    decode: (text, bytes, misfit) => {
+      receiveElement(key, keyOfText(text), misfit)
+      return decodeElement(value, bytes, misfit)
+    },
+    displaced: (text, kept, lost) => ({ key: key.valueOf(keyOfText(text)), kept: value.copy(kept as V), value: value.copy(lost) }),
+  }
   return createMachine<MapState<K, V>>(options, {
     kind: 'map',
     state,
-    methods: methodsOf(state, key, value),
+    methods: methodsOf(state, stamper, key, value),
     result: value,
+    stamper,
+    entries: mergeableKeyed(keyed),
     size: () => state.size,
-    source: () => treeSource(state.tree, (item) => encodeElement(value, item)),
-    receiver: (replaced, misfit) =>
+    source: () => treeSource(state.tree, keyed.encode),
+    receiver: (replaced, misfit, stamps) =>
       treeReceiver<V>(
-        (tree, text, bytes) => {
-          receiveElement(key, keyOfText(text), misfit)
-          tree.set(text, decodeElement(value, bytes, misfit))
-        },
+        (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),
         (tree, dropped) => {
           state.tree = tree
           replaced(dropped)
         },
+        stamps,
       ),
   })
 }
 
-function methodsOf<K, V>(state: TreeMap<K, V>, key: Element<K>, value: Element<V>): Record<string, Method> {
+function methodsOf<K, V>(state: TreeMap<K, V>, stamper: Stamper, key: Element<K>, value: Element<V>): Record<string, Method> {
   const text = (k: K): string => keyText(key.dataOf(k))
   return {
-    insert: method([one('key', key), one('value', value)], (k, v) => state.tree.set(text(k), v)),
+    insert: method([one('key', key), one('value', value)], (k, v) => stamper.set(state.tree, text(k), v)),
     extend: method([tuples<[K, V]>('entries', key, value)], (entries) => {
       const texts = entries.map(([k]) => text(k))
-      for (let i = 0; i < texts.length; i++) state.tree.set(texts[i] as string, (entries[i] as readonly [K, V])[1])
+      for (let i = 0; i < texts.length; i++) stamper.set(state.tree, texts[i] as string, (entries[i] as readonly [K, V])[1])
       return entries.length
     }),
-    remove: method([one('key', key)], (k) => state.tree.delete(text(k))),
+    remove: method([one('key', key)], (k) => stamper.delete(state.tree, text(k))),
     removeMany: method([many('keys', key)], (keys) => {
       const { size } = state.tree
-      for (const at of keys.map(text)) state.tree.delete(at)
+      for (const at of keys.map(text)) stamper.delete(state.tree, at)
       return size - state.tree.size
     }),
     compareExchange: method([one('key', key), optional('expected', value), optional('next', value)], (k, expected, next) => {
       const at = text(k)
       const current = state.tree.get(at)
       const isExpected = current === undefined || expected === undefined ? current === expected : sameElement(value, current, expected)
-      if (!isExpected) return false
-      if (next !== undefined) state.tree.set(at, next)
-      else if (current !== undefined) state.tree.delete(at)
+      if (!isExpected) return stamper.refuse()
+      if (next !== undefined) stamper.set(state.tree, at, next, false)
+      else if (current !== undefined) stamper.delete(state.tree, at)
       return true
     }),
     clear: method([], () => {
       const { size } = state.tree
+      stamper.dropAll(state.tree.columns())
       state.tree = createTree()
       return size
     }),

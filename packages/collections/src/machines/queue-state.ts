@@ -2,6 +2,7 @@ import type { Element } from '../logic/element.ts'
 import { findKeyText, keyOfText } from '../logic/key.ts'
 import { lazyArray } from '../logic/lazy-array.ts'
 import { priorityText } from '../logic/order.ts'
+import type { PackedStamp } from '../logic/stamp-table.ts'
 import { createTree } from '../logic/tree.ts'
 import type { Tree } from '../logic/tree.ts'
 import type { Entry, PriorityQueueState } from './types.ts'
@@ -16,7 +17,7 @@ export interface Slot<P, V> {
   readonly value: V
 }
 
-/** The same slots twice: by their keys, and by their priorities with the keys behind. Of a view nobody changes either. */
+/** The same slots twice: by their keys, and by their priorities with the keys behind. Only `byKey` has stamps. Of a view nobody changes either. */
 export class TwoTrees<P, V> {
   readonly byKey: Tree<Slot<P, V>>
   readonly byOrder: Tree<Slot<P, V>>
@@ -31,11 +32,11 @@ export class TwoTrees<P, V> {
   }
 
   /** Returns what was there. */
-  put(priority: P, text: string, value: V): Slot<P, V> | undefined {
+  put(priority: P, text: string, value: V, stamp: PackedStamp): Slot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : priorityText(priority) + text
     const slot = { priority, text, order, value }
-    this.byKey.set(text, slot)
+    this.byKey.set(text, slot, stamp)
     if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
     this.byOrder.set(order, slot)
     return previous

@@ -6,9 +6,12 @@ import { elementOf, keyElementOf, priorityElementOf, receiveElement, sameElement
 import type { Element, ReportMisfit } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
 import { afterPriority, priorityText } from '../logic/order.ts'
+import { Stamper } from '../logic/stamper.ts'
 import { treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
+import { mergeableKeyed } from './merge-keyed.ts'
+import type { Keyed } from './merge-keyed.ts'
 import { TreeQueue, TwoTrees } from './queue-state.ts'
 import type { Slot } from './queue-state.ts'
 import type { CollectionMachine, Entry, MachineOptions, PriorityQueueState, PriorityQueueTypes, PriorityRange } from './types.ts'
@@ -27,34 +30,90 @@ export function priorityQueueMachine<P, K, V>(
   const capacity = check.integer('capacity', options.capacity, { min: 1, default: undefined })
   const elements = { priority: priorityElementOf(types.priority), key: keyElementOf(types.key), value: elementOf(types.value) }
   const state = new TreeQueue<P, K, V>(elements.key, elements.value, capacity)
+  const stamper = new Stamper()
+  const writer = new QueueWriter(state, stamper)
   return createMachine<PriorityQueueState<P, K, V>>(options, {
     kind: 'priority-queue',
     variant: capacity?.toString(),
     state,
-    methods: { ...addMethods(state, elements), ...updateMethods(state, elements), ...removeMethods(state, elements) },
+    methods: { ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) },
     result: entryElement(elements),
+    stamper,
+    entries: mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
     source: () => treeSource(state.trees.byKey, (slot) => encodeSlot(slot, elements)),
-    receiver: (replaced, misfit) => {
+    receiver: (replaced, misfit, stamps) => {
       const aside = new TwoTrees<P, V>()
       return treeReceiver<Slot<P, V>>(
-        (_, text, bytes) => aside.put(...decodeSlot(text, bytes, elements, misfit)),
+        (_, text, bytes, stamp) => aside.put(...decodeSlot(text, bytes, elements, misfit), stamp),
         (_, dropped) => {
           state.trees = aside
           replaced(dropped)
         },
+        stamps,
       )
     },
   })
 }
 
-function addMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+/** An entry's priority counts as a part of its value. */
+function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): Keyed<Slot<P, V>> {
+  const { capacity = Number.POSITIVE_INFINITY } = state
+  const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
+  const copy = ({ priority, text, value }: Slot<P, V>): Entry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
+  return {
+    tree: () => state.trees.byKey,
+    draft: () => {
+      const trees = state.trees.clone()
+      return {
+        tree: trees.byKey,
+        set: (text, { priority, value }, stamp) => void trees.put(priority, text, value, stamp),
+        delete: (text) => void trees.take(text),
+        surplus: () => (trees.byKey.size > capacity ? trees.lowest()?.text : undefined),
+        commit: () => void (state.trees = trees),
+      }
+    },
+    encode: (slot) => encodeSlot(slot, elements),
+    decode: (text, bytes, misfit) => {
+      const [priority, , value] = decodeSlot(text, bytes, elements, misfit)
+      return { priority, text, order: priorityText(priority) + text, value }
+    },
+    displaced: (text, kept, slot) => ({ key: keyOf(text), kept: kept && copy(kept), value: copy(slot) }),
+  }
+}
+
+/** Changes a queue on behalf of a command. */
+class QueueWriter<P, K, V> {
+  readonly state: TreeQueue<P, K, V>
+  readonly stamper: Stamper
+
+  constructor(state: TreeQueue<P, K, V>, stamper: Stamper) {
+    this.state = state
+    this.stamper = stamper
+  }
+
+  put(priority: P, text: string, value: V, isPlain: boolean = true): void {
+    const { trees } = this.state
+    trees.put(priority, text, value, this.stamper.stamp(isPlain))
+    this.stamper.drop(trees.byKey.droppedStamp)
+  }
+
+  take(text: string): Slot<P, V> | undefined {
+    const { trees } = this.state
+    const slot = trees.take(text)
+    this.stamper.drop(trees.byKey.droppedStamp)
+    return slot
+  }
+}
+
+function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+  const { state } = writer
   const { capacity = Number.POSITIVE_INFINITY } = state
   const text = (k: K): string => keyText(key.dataOf(k))
   const add = (p: P, at: string, v: V): Slot<P, V> | undefined => {
-    state.trees.put(p, at, v)
+    writer.put(p, at, v)
     const lowest = state.size > capacity ? state.trees.lowest() : undefined
-    return lowest && state.trees.take(lowest.text)
+    return lowest && writer.take(lowest.text)
   }
   return {
     insert: method([one('priority', priority), one('key', key), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
@@ -66,37 +125,41 @@ function addMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }
   }
 }
 
-function updateMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+  const { state, stamper } = writer
   const find = (k: K): Slot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
   return {
     updatePriority: method([one('key', key), one('priority', priority)], (k, p) => {
       const slot = find(k)
-      if (slot !== undefined) state.trees.put(p, slot.text, slot.value)
-      return slot !== undefined
+      if (slot === undefined) return stamper.refuse()
+      writer.put(p, slot.text, slot.value)
+      return true
     }),
     updateValue: method([one('key', key), one('value', value)], (k, v) => {
       const slot = find(k)
-      if (slot !== undefined) state.trees.put(slot.priority, slot.text, v)
-      return slot !== undefined
+      if (slot === undefined) return stamper.refuse()
+      writer.put(slot.priority, slot.text, v)
+      return true
     }),
     compareExchangeValue: method([one('key', key), one('expected', value), optional('next', value)], (k, expected, next) => {
       const slot = find(k)
-      if (slot === undefined || !sameElement(value, slot.value, expected)) return false
-      if (next === undefined) state.trees.take(slot.text)
-      else state.trees.put(slot.priority, slot.text, next)
+      if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
+      if (next === undefined) writer.take(slot.text)
+      else writer.put(slot.priority, slot.text, next, false)
       return true
     }),
   }
 }
 
-function removeMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
+function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
+  const { state, stamper } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
-  const pop = (slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined => state.entry(slot && state.trees.take(slot.text))
+  const pop = (slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
-    remove: method([one('key', key)], (k) => state.entry(state.trees.take(text(k)))),
+    remove: method([one('key', key)], (k) => state.entry(writer.take(text(k)))),
     removeMany: method([many('keys', key)], (keys) => {
       let removed = 0
-      for (const at of keys.map(text)) if (state.trees.take(at) !== undefined) removed++
+      for (const at of keys.map(text)) if (writer.take(at) !== undefined) removed++
       return removed
     }),
     removeRange: method([range(priority)], ({ from, to, fromExclusive = false, toInclusive = false }) => {
@@ -107,13 +170,14 @@ function removeMethods<P, K, V>(state: TreeQueue<P, K, V>, { priority, key }: El
         if (high !== undefined && order >= high) break
         found.push(slot)
       }
-      for (const slot of found) state.trees.take(slot.text)
+      for (const slot of found) writer.take(slot.text)
       return found.length
     }),
     popMin: method([], () => pop(state.trees.lowest())),
     popMax: method([], () => pop(state.trees.highest())),
     clear: method([], () => {
       const { size } = state
+      stamper.dropAll(state.trees.byKey.columns())
       state.trees = new TwoTrees()
       return size
     }),

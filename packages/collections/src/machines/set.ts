@@ -3,9 +3,12 @@ import { many, one } from '../logic/argument.ts'
 import { keyElementOf, receiveElement } from '../logic/element.ts'
 import type { Element } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
+import { Stamper } from '../logic/stamper.ts'
 import { createTree, treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
+import { mergeableKeyed, treeDraft } from './merge-keyed.ts'
+import type { Keyed } from './merge-keyed.ts'
 import { TreeSet } from './set-state.ts'
 import type { CollectionMachine, MachineOptions, SetState } from './types.ts'
 
@@ -15,28 +18,36 @@ const NOTHING = new Uint8Array()
 export function setMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<SetState<T>> {
   const element = keyElementOf(type, 'value')
   const state = new TreeSet<T>(createTree(), element)
+  const stamper = new Stamper()
+  const keyed: Keyed<undefined> = {
+    tree: () => state.tree,
+    draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
+    encode: () => NOTHING,
+    decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
+    displaced: undefined, // equal keys are equal elements
+  }
   return createMachine<SetState<T>>(options, {
     kind: 'set',
     state,
-    methods: methodsOf(state, element),
+    methods: methodsOf(state, stamper, element),
     result: element,
+    stamper,
+    entries: mergeableKeyed(keyed),
     size: () => state.size,
-    source: () => treeSource(state.tree, () => NOTHING),
-    receiver: (replaced, misfit) =>
+    source: () => treeSource(state.tree, keyed.encode),
+    receiver: (replaced, misfit, stamps) =>
       treeReceiver<undefined>(
-        (tree, text) => {
-          receiveElement(element, keyOfText(text), misfit)
-          tree.set(text, undefined)
-        },
+        (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),
         (tree, dropped) => {
           state.tree = tree
           replaced(dropped)
         },
+        stamps,
       ),
   })
 }
 
-function methodsOf<T>(state: TreeSet<T>, element: Element<T>): Record<string, Method> {
+function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const text = (value: T): string => keyText(element.dataOf(value))
   /** How many elements have come or gone. */
   const changed = (change: () => void): number => {
@@ -47,22 +58,23 @@ function methodsOf<T>(state: TreeSet<T>, element: Element<T>): Record<string, Me
   return {
     insert: method([one('value', element)], (value) => {
       const at = text(value)
-      return changed(() => state.tree.set(at, undefined)) === 1
+      return changed(() => stamper.set(state.tree, at, undefined)) === 1
     }),
     extend: method([many('values', element)], (values) => {
       const texts = values.map(text)
-      return changed(() => texts.forEach((at) => state.tree.set(at, undefined)))
+      return changed(() => texts.forEach((at) => stamper.set(state.tree, at, undefined)))
     }),
     remove: method([one('value', element)], (value) => {
       const at = text(value)
-      return changed(() => state.tree.delete(at)) === 1
+      return changed(() => stamper.delete(state.tree, at)) === 1
     }),
     removeMany: method([many('values', element)], (values) => {
       const texts = values.map(text)
-      return changed(() => texts.forEach((at) => state.tree.delete(at)))
+      return changed(() => texts.forEach((at) => stamper.delete(state.tree, at)))
     }),
     clear: method([], () => {
       const { size } = state.tree
+      stamper.dropAll(state.tree.columns())
       state.tree = createTree()
       return size
     }),

@@ -1,5 +1,5 @@
 import type { Datum, StoreId } from '@mosaik/core'
-import type { ApplyContext, KeyedStateMachine } from '@mosaik/raft'
+import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
 import type { ReportMisfit } from '../logic/element.ts'
 
 /** One write as it travels, and as a `superseded` event of the group hands it back: the method and the arguments of the writer. */
@@ -21,6 +21,13 @@ export interface AppliedWrite {
   readonly [argument: string]: unknown
 }
 
+/** A value that a merge removed although no caller had removed or overwritten it. */
+export interface DisplacedValue {
+  readonly key: unknown
+  readonly kept: unknown
+  readonly value: unknown
+}
+
 /** Is told synchronously, once the state has changed. Must not throw. */
 export interface MachineObserver {
   /**
@@ -35,8 +42,11 @@ export interface MachineObserver {
   readonly misfit?: ReportMisfit
   /** Another state begins to be built aside. */
   replacing?(): void
-  /** Another state is there, as a whole. `dropped`: items that are none of this collection and were left out. */
-  replaced(dropped: number): void
+  /**
+   * A snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out. A merge also passes what it
+   * displaced; each function returns a copy.
+   */
+  replaced(dropped: number, displaced?: readonly (() => DisplacedValue)[]): void
 }
 
 export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
@@ -45,7 +55,7 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
  * One replica. Its command codec throws `ERR_INVALID_DATUM` for arguments that do not fit, before anything is sent; what arrives and is
  * no command is replied to with `refused`. Nothing that arrives makes it throw, and no schema decides what is applied.
  */
-export interface CollectionMachine<State> extends KeyedStateMachine<Command, unknown, unknown, Reply> {
+export interface CollectionMachine<State> extends MergingStateMachine<Command, unknown, unknown, Reply> {
   readonly kind: CollectionKind
   /** Reads of what has been applied here; always the same object. */
   readonly state: State

@@ -3,83 +3,97 @@ import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raf
 import { integer, many, one } from '../logic/argument.ts'
 import { decodeElement, elementOf, encodeElement } from '../logic/element.ts'
 import type { Element, ReportMisfit } from '../logic/element.ts'
-import { Sequence } from '../logic/sequence.ts'
+import { Sequence, SequenceBuilder } from '../logic/sequence.ts'
+import { Stamper } from '../logic/stamper.ts'
+import { firstIndex, indexKey } from '../wire/index-key.ts'
+import type { StampReader } from '../wire/views.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
+import { mergeableVec } from './merge-vec.ts'
 import type { CollectionMachine, MachineOptions, VecState } from './types.ts'
 import { SequenceVec } from './vec-state.ts'
-
-/** An index as the key of an item: big end first, so that keys order as indices do. */
-const KEY_BYTES = 8
-const UINT32_RANGE = 2 ** 32
 
 /** Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<VecState<T>> {
   const element = elementOf(type)
   const state = new SequenceVec(element)
+  const stamper = new Stamper()
   return createMachine<VecState<T>>(options, {
     kind: 'vec',
     state,
-    methods: { ...endMethods(state, element), ...indexMethods(state, element) },
+    methods: { ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) },
     result: element,
+    stamper,
+    entries: mergeableVec(state, element),
     size: () => state.length,
     source: () => sourceOf(state.sequence, element),
-    receiver: (replaced, misfit) => receiverOf(state, element, replaced, misfit),
+    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
   })
 }
 
-function endMethods<T>(state: SequenceVec<T>, element: Element<T>): Record<string, Method> {
+function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const insert = (index: number, value: T): number => {
-    state.sequence = state.sequence.insert(index, value)
+    state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
     return state.length
   }
   return {
     pushBack: method([one('value', element)], (value) => insert(state.length, value)),
     pushFront: method([one('value', element)], (value) => insert(0, value)),
     extend: method([many('values', element)], (values) => {
-      state.sequence = state.sequence.append(values)
+      const stamps: number[] = []
+      for (let offset = 0; offset < values.length; offset++) stamps.push(stamper.stamp(false, offset))
+      state.sequence = state.sequence.append(values, stamps)
       return state.length
     }),
-    popBack: method([], () => take(state, state.length - 1)),
-    popFront: method([], () => take(state, 0)),
+    popBack: method([], () => take(state, stamper, state.length - 1)),
+    popFront: method([], () => take(state, stamper, 0)),
     truncate: method([integer('length')], (length) => {
       const surplus = length < 0 ? 0 : Math.max(0, state.length - length)
-      if (surplus > 0) state.sequence = state.sequence.take(length)
+      if (surplus === 0) return 0
+      stamper.dropAll(state.sequence.columns(length))
+      state.sequence = state.sequence.take(length)
       return surplus
     }),
     clear: method([], () => {
       const { length } = state
+      stamper.dropAll(state.sequence.columns())
       state.sequence = new Sequence()
       return length
     }),
   }
 }
 
-function indexMethods<T>(state: SequenceVec<T>, element: Element<T>): Record<string, Method> {
+function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   return {
     insert: method([integer('index'), one('value', element)], (index, value) => {
-      if (index !== state.length && !state.has(index)) return false
-      state.sequence = state.sequence.insert(index, value)
+      if (index !== state.length && !state.has(index)) return stamper.refuse()
+      state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
       return true
     }),
-    remove: method([integer('index')], (index) => take(state, index)),
+    remove: method([integer('index')], (index) => take(state, stamper, index)),
     set: method([integer('index'), one('value', element)], (index, value) => {
       const previous = state.held(index)
-      if (previous !== undefined) state.sequence = state.sequence.with(index, value)
+      if (previous === undefined) return void stamper.refuse()
+      stamper.drop(state.sequence.stampAt(index))
+      state.sequence = state.sequence.with(index, value, stamper.stamp(false))
       return previous
     }),
     swap: method([integer('i'), integer('j')], (i, j) => {
       const [a, b] = [state.held(i), state.held(j)]
-      if (a === undefined || b === undefined) return false
-      state.sequence = state.sequence.with(i, b).with(j, a)
+      if (a === undefined || b === undefined) return stamper.refuse()
+      const { sequence } = state
+      const swap = stamper.stamp(false)
+      state.sequence = sequence.with(i, b, sequence.stampAt(j), swap).with(j, a, sequence.stampAt(i), swap)
       return true
     }),
   }
 }
 
-function take<T>(state: SequenceVec<T>, index: number): T | undefined {
+function take<T>(state: SequenceVec<T>, stamper: Stamper, index: number): T | undefined {
   const value = state.held(index)
-  if (value !== undefined) state.sequence = state.sequence.remove(index)
+  if (value === undefined) return undefined
+  stamper.drop(state.sequence.stampAt(index))
+  state.sequence = state.sequence.remove(index)
   return value
 }
 
@@ -89,22 +103,7 @@ function sourceOf<T>(sequence: Sequence<T>, element: Element<T>): SnapshotSource
 
 function* itemsOf<T>(sequence: Sequence<T>, element: Element<T>, first: number): Generator<SnapshotItem, void, undefined> {
   let index = first
-  for (const value of sequence.from(first)) yield [keyOf(index++), encodeElement(element, value)]
-}
-
-function keyOf(index: number): Uint8Array {
-  const key = Buffer.allocUnsafe(KEY_BYTES)
-  key.writeUInt32BE(Math.floor(index / UINT32_RANGE), 0)
-  key.writeUInt32BE(index % UINT32_RANGE, 4)
-  return key
-}
-
-/** Of the first key that is not below these bytes. */
-function firstIndex(from: Uint8Array = new Uint8Array()): number {
-  const key = new Uint8Array(KEY_BYTES)
-  key.set(from.subarray(0, KEY_BYTES))
-  const view = new DataView(key.buffer)
-  return view.getUint32(0) * UINT32_RANGE + view.getUint32(4) + (from.length > KEY_BYTES ? 1 : 0)
+  for (const value of sequence.from(first)) yield [indexKey(index++), encodeElement(element, value)]
 }
 
 function receiverOf<T>(
@@ -112,23 +111,23 @@ function receiverOf<T>(
   element: Element<T>,
   replaced: (dropped: number) => void,
   misfit: ReportMisfit,
+  stamps: StampReader,
 ): SnapshotReceiver {
-  let aside = new Sequence<T>()
+  const aside = new SequenceBuilder<T>()
   let dropped = 0
   return {
     add: (items) => {
-      const values: T[] = []
-      for (const [, bytes] of items) {
+      for (const item of items) {
+        const stamp = stamps.next(item)
         try {
-          values.push(decodeElement(element, bytes, misfit))
+          aside.push(decodeElement(element, item[1], misfit), stamp, stamps.swap)
         } catch {
           dropped++ // as such a write is refused
         }
       }
-      aside = aside.append(values)
     },
     commit: () => {
-      state.sequence = aside
+      state.sequence = aside.finish()
       replaced(dropped)
     },
   }

@@ -1,0 +1,18 @@
+const KEY_BYTES = 8
+const UINT32_RANGE = 2 ** 32
+
+/** An index as the key of an item. It is big-endian, so keys sort as indices do. */
+export function indexKey(index: number): Uint8Array {
+  const key = Buffer.allocUnsafe(KEY_BYTES)
+  key.writeUInt32BE(Math.floor(index / UINT32_RANGE), 0)
+  key.writeUInt32BE(index % UINT32_RANGE, 4)
+  return key
+}
+
+/** The first index whose key is not below `from`. */
+export function firstIndex(from: Uint8Array = new Uint8Array()): number {
+  const key = new Uint8Array(KEY_BYTES)
+  key.set(from.subarray(0, KEY_BYTES))
+  const view = new DataView(key.buffer)
+  return view.getUint32(0) * UINT32_RANGE + view.getUint32(4) + (from.length > KEY_BYTES ? 1 : 0)
+}
