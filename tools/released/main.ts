@@ -3,10 +3,11 @@
  *
  *     node tools/released/main.ts c528bdd
  *
- * `COMMIT.ts` has all that can be imported, `COMMIT.json` flags, variables, metrics and so on, and `COMMIT/` programs of its pages, as they were.
+ * `COMMIT.ts` has all that can be imported, `COMMIT.json` flags, variables, metrics and so on, and `COMMIT/` programs of its pages, as they were,
+ * unless another release has the same ones.
  */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { typesOf } from './types.ts'
@@ -29,6 +30,7 @@ const released = join(import.meta.dirname, '../test/released')
 const folder = mkdtempSync(join(tmpdir(), 'released-'))
 const tree = join(folder, 'tree')
 const run = (command: string, ...args: readonly string[]): string => execFileSync(command, args, { cwd: tree, encoding: 'utf8' })
+const has = (path: string, text: string): boolean => existsSync(path) && readFileSync(path, 'utf8') === text
 try {
   execFileSync('git', ['worktree', 'add', '--detach', tree, commit], { cwd: import.meta.dirname })
   run('npx', '-y', 'pnpm@12', 'install', '--frozen-lockfile')
@@ -42,15 +44,19 @@ try {
   const lines = Object.entries(found).map(([what, all]) => `  ${JSON.stringify(what)}: ${JSON.stringify((all as string[]).join(', '))}`)
   writeFileSync(join(released, `${commit}.json`), `{\n${lines.join(',\n')}\n}\n`)
 
-  mkdirSync(join(released, commit), { recursive: true })
+  const programs = new Map<string, string>()
   for (const path of PROGRAMS) {
-    const copy = join(released, commit, basename(path))
     // The package `mosaik` cannot be imported from `tools`; its entries are the scoped packages.
     const program = readFileSync(join(tree, path), 'utf8')
-    writeFileSync(copy, program.replaceAll("from 'mosaik'", "from '@mosaik/node'").replaceAll("from 'mosaik/", "from '@mosaik/"))
+    programs.set(basename(path), program.replaceAll("from 'mosaik'", "from '@mosaik/node'").replaceAll("from 'mosaik/", "from '@mosaik/"))
     const prints = run(process.execPath, '--conditions=@mosaik/source', path)
-    if (prints !== '') writeFileSync(copy.replace(/ts$/, 'txt'), prints)
+    if (prints !== '') programs.set(basename(path).replace(/ts$/, 'txt'), prints)
   }
+  const same = readdirSync(released).find((name) => [...programs].every(([file, text]) => has(join(released, name, file), text)))
+  if (same === undefined) {
+    mkdirSync(join(released, commit), { recursive: true })
+    for (const [file, text] of programs) writeFileSync(join(released, commit, file), text)
+  } else console.log(`${commit} has the programs of ${same}; they are not copied again`)
 } finally {
   execFileSync('git', ['worktree', 'remove', '--force', tree], { cwd: import.meta.dirname })
   rmSync(folder, { recursive: true, force: true })
