@@ -95,6 +95,23 @@ it('a file is cut and extended with zeros, and missing files are missing', async
   expect([disk.paths(), copy.paths()]).toEqual([[], [PATH]])
 })
 
+it('a copy and its original change independently, and a power cut separates synced bytes from later ones', async () => {
+  const disk = simDisk({ seed: 1 })
+  disk.put(PATH, bytes(1, 4))
+  const copy = disk.copy()
+  for (const [at, each] of [disk, copy].entries()) {
+    const file = await each.mount().open(PATH, 'write')
+    await file.writeDurably(at, bytes(2, 1))
+    each.cutPower()
+    const again = await each.mount().open(PATH, 'write')
+    await again.write(3, bytes(3, 1))
+    each.plan({ call: 1, error: 'EIO' })
+    await expect(again.datasync()).rejects.toMatchObject({ code: 'EIO' })
+    each.cutPower()
+  }
+  expect([disk, copy].map((each) => each.read(PATH).join(''))).toEqual(['2111', '1211'])
+})
+
 it('in a world calls take virtual time, a paused process waits and a dead one never hears', async () => {
   await using world = simWorld({ seed: 3 })
   const node = await world.endpoint('disks')

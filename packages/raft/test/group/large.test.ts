@@ -1,10 +1,11 @@
+import { crc32 } from 'node:zlib'
 import { MosaikError } from '@mosaik/core'
 import { describe, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { MAX_CALLS } from '../../src/driver/calls.ts'
 import { simGroup } from '../../src/testing/sim-group.ts'
-import { GroupWorld, Journal } from './world.ts'
-import type { Node } from './world.ts'
+import type { SimGroup, SimGroupOptions, SimMember } from '../../src/testing/sim-group/types.ts'
+import { Journal } from './world.ts'
 
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
@@ -13,7 +14,21 @@ const MIB = 1024 * 1024
 const FULL_BATCH = 65_536
 const TIMEOUT = { timeout: '10m' } as const
 
-const machine = (): Journal => new Journal()
+/** Stands for a line in the state, so that snapshots, audits and comparisons do not copy the megabytes again. */
+const digest = (text: string): string => (text.length <= 256 ? text : `${text.slice(0, 8)} ${text.length} ${crc32(text)}`)
+
+class Digests extends Journal {
+  override apply(text: string): number {
+    return super.apply(digest(text))
+  }
+}
+
+const machine = (): Journal => new Digests()
+const twoVoters = (seed: string, options: Partial<SimGroupOptions<Journal>> = {}): Promise<SimGroup<Journal>> =>
+  simGroup({ machine, members: 2, seed, latency: { min: 1, max: 4 }, ...options })
+
+/** A network on which 16 MiB arrive before they are sent again, for tests that are not about retries. */
+const QUICK = { latency: { min: 0.1, max: 0.2 }, bandwidth: 1e9 }
 
 /** A line that is `bytes` long, encoded, and begins with its number. */
 function line(number: number, bytes: number): string {
@@ -23,11 +38,11 @@ function line(number: number, bytes: number): string {
 
 const lines = (count: number, bytes: number): string[] => Array.from({ length: count }, (_, i) => line(i, bytes))
 
-/** Two members that vote. */
-async function pair(world: GroupWorld): Promise<{ leader: Node; follower: Node }> {
-  const nodes = await world.voters(2)
-  const leader = await world.settled(nodes)
-  return { leader, follower: nodes.find((node) => node !== leader) as Node }
+type Node = SimMember<Journal>
+
+async function pair(world: SimGroup<Journal>): Promise<{ leader: Node; follower: Node }> {
+  const leader = await world.settled()
+  return { leader, follower: world.members.find((node) => node !== leader) as Node }
 }
 
 async function executeAll({ group }: Node, commands: readonly string[]): Promise<void> {
@@ -40,17 +55,16 @@ function expectLong(found: readonly string[], expected: readonly string[]): void
   expect(found.findIndex((one, i) => one !== expected[i])).toBe(-1)
 }
 
-async function expectLines(world: GroupWorld, expected: readonly string[]): Promise<void> {
-  expectLong(await world.sameState(world.nodes), expected)
+async function expectLines(world: SimGroup<Journal>, expected: readonly string[]): Promise<void> {
+  expectLong((await world.converged()).machine.lines, expected.map(digest))
 }
 
 describe('calls of one turn arrive whatever they are together, in order and once', () => {
   it.each([
-    ['seventeen of 1 MiB', 17, MIB],
     ['forty of 1 MiB', 40, MIB],
     ['three of 16 MiB', 3, 16 * MIB],
   ])('%s, at a follower', async (what, count, bytes) => {
-    await using world = new GroupWorld(what)
+    await using world = await twoVoters(what)
     const { leader, follower } = await pair(world)
     const commands = [...lines(count, bytes), 'small']
     await world.run(executeAll(follower, commands))
@@ -59,21 +73,29 @@ describe('calls of one turn arrive whatever they are together, in order and once
     expect(leader.group.committed.value).toBeLessThan(20 + 2 * count)
   })
 
+  it('seventeen of 1 MiB, which make a state larger than any message', async () => {
+    await using world = await twoVoters('seventeen of 1 MiB', { machine: () => new Journal() })
+    const { leader, follower } = await pair(world)
+    const commands = [...lines(17, MIB), 'small']
+    await world.run(executeAll(follower, commands))
+    expectLong((await world.converged()).machine.lines, commands)
+    expect(leader.group.committed.value).toBeLessThan(20 + 2 * 17)
+  })
+
   it('as many of 256 bytes as may wait, when a leader appears', async () => {
-    await using world = new GroupWorld('waiting')
-    await pair(world)
-    const third = await world.node()
-    await world.settled([...world.nodes])
-    const heal = world.sim.partition(third.endpoint)
+    await using world = await twoVoters('waiting')
+    const third = await world.add()
+    await world.settled()
+    const heal = world.partition(third)
     await world.run(third.group.when.offline())
     const commands = lines(MAX_CALLS, 256)
     const calls = executeAll(third, commands)
     heal()
-    const others = world.nodes.slice(0, 2).map(async ({ group }, i) => {
+    const others = world.members.slice(0, 2).map(async ({ group }, i) => {
       for (let j = 0; j < 20; j++) await group.execute(`${i} meanwhile ${j}`, TIMEOUT)
     })
     await world.run(Promise.all([calls, ...others]))
-    const found = await world.sameState(world.nodes)
+    const found = (await world.converged()).machine.lines
     expectLong(
       found.filter((one) => !one.includes('meanwhile')),
       commands,
@@ -97,22 +119,22 @@ it('what the leader cannot commit for a while may be as much, and is proposed ag
   await cluster.pass('1s')
   heal()
   await cluster.run(calls)
-  expectLong((await cluster.converged()).machine.lines, commands)
+  await expectLines(cluster, commands)
 })
 
 it('more than a write of the log may have, of one turn of the leader, is there after a power cut', async () => {
-  await using cluster = await simGroup({ machine, members: 2, seed: 'power', storage: 'durable' })
+  await using cluster = await twoVoters('power', { ...QUICK, storage: 'durable' })
   const { group } = await cluster.leader()
   const commands = lines(5, 16 * MIB - 1024)
   await cluster.run(Promise.all(commands.map((command) => group.execute(command, TIMEOUT))))
   for (const member of cluster.members) cluster.cutPower(member)
   for (const member of cluster.members) await cluster.restart(member)
-  expectLong((await cluster.converged()).machine.lines, commands)
+  await expectLines(cluster, commands)
 })
 
 describe('a batch', () => {
   it.each(['leader', 'follower'] as const)('that just fits arrives, at the %s, as does a command of 16 MiB', async (where) => {
-    await using world = new GroupWorld(`fits ${where}`)
+    await using world = await twoVoters(`fits ${where}`, QUICK)
     const { [where]: node } = await pair(world)
     const batch = lines(FULL_BATCH, 252)
     const { replies } = await world.run(node.group.executeMany(batch, TIMEOUT))
@@ -127,7 +149,7 @@ describe('a batch', () => {
     ['of small commands, too large with their lengths', () => lines(100_000, 167)],
     ['of too many commands', () => new Array<string>(1_048_577).fill('')],
   ])('%s is refused, handed back, and disturbs nobody', async (_, batchOf) => {
-    await using world = new GroupWorld('refused')
+    await using world = await twoVoters('refused')
     const { leader, follower } = await pair(world)
     const batch = batchOf()
     for (const { group } of [leader, follower]) {

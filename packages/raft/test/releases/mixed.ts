@@ -71,6 +71,7 @@ export interface Run extends Part {
   readonly discovery: Discovery
   readonly groups: Groups
   readonly events: GroupEvent[]
+  readonly ended: PromiseWithResolvers<void>
 }
 
 /** A machine with a disk, on which a program runs, or none. */
@@ -87,6 +88,8 @@ export interface Place {
 export class MixedGroup implements AsyncDisposable {
   readonly world: SimWorld
   readonly places: Place[] = []
+  /** Time at which the latest replacement was announced, 80 ms before it began. */
+  replacedAt = 0
   readonly #storage: Storage
   readonly #join: Join
 
@@ -111,6 +114,8 @@ export class MixedGroup implements AsyncDisposable {
 
   /** Ends the program, with goodbyes or without, and starts another one in its place, with an empty disk if `isEmptied`. */
   async replace(place: Place, program: Release, how: 'closed' | 'killed', isEmptied = false): Promise<void> {
+    this.replacedAt = this.world.now
+    await this.world.run(80)
     const { run } = place
     place.run = undefined
     if (how === 'closed') {
@@ -119,6 +124,7 @@ export class MixedGroup implements AsyncDisposable {
     }
     this.world.crash(place.endpoint)
     place.disk.killAll()
+    run?.ended.resolve()
     if (isEmptied) for (const path of place.disk.paths()) place.disk.put(path, undefined)
     place.endpoint = await this.world.restart(place.endpoint)
     await this.#start(place, program)
@@ -161,7 +167,7 @@ export class MixedGroup implements AsyncDisposable {
     const part = this.#join(program, groups, store, reads)
     const events: GroupEvent[] = []
     void collect(part.group.events(), events)
-    place.run = { ...part, program, endpoint, discovery, groups, events }
+    place.run = { ...part, program, endpoint, discovery, groups, events, ended: Promise.withResolvers() }
   }
 }
 

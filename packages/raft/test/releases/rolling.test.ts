@@ -27,7 +27,7 @@ async function roll({ seed, storage, join, how, readers = 0, from = released, to
     const writers = new Writers(group)
     const order = group.places.map((place) => ({ place, at: group.world.prng.float() })).sort((a, b) => a.at - b.at)
     for (const { place } of order) {
-      await group.world.run(300)
+      await group.world.run(220)
       await group.replace(place, to, how, to === released)
       await group.settled()
     }

@@ -1,6 +1,6 @@
 import type { MixedGroup, Place } from './mixed.ts'
 
-/** Writes all the time, wherever a program runs that may, and remembers what was acknowledged. */
+/** Writes all the time, fastest around a replacement, wherever a program runs that may, and remembers what was acknowledged. */
 export class Writers {
   readonly acknowledged: Set<string> = new Set()
   readonly given: Set<string> = new Set()
@@ -35,9 +35,9 @@ export class Writers {
           (isNew) => this.#acknowledge(line, isNew),
           () => {}, // its fate is unknown
         )
-        await Promise.race([write, world.run(12_000)]) // a killed program never answers
+        await Promise.race([write, run.ended.promise]) // a killed program never answers
       }
-      await world.run(20)
+      await world.run(world.now - this.#group.replacedAt < 200 ? 20 : 60)
     }
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { MosaikError } from '@mosaik/core'
 import { simDisk, type DiskFault, type SimDisk } from '@mosaik/core/testing'
-import { describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
 import type { Opened } from '../../src/storage/types.ts'
 import { History, isTyped, work } from './history.ts'
@@ -104,7 +104,7 @@ it('after an error of the disk nothing more is written, and what was acknowledge
 async function small(clean: boolean): Promise<{ disk: SimDisk; history: History }> {
   const disk = simDisk({ seed: 'small' })
   const history = new History()
-  const store = fileLog(PLACE, { segmentBytes: 65_536, disk: disk.mount() })
+  const store = fileLog(PLACE, { segmentBytes: 4096, disk: disk.mount() })
   await store.open({ owner: 'me' })
   await work(store, history, 'small', { steps: 8 })
   if (clean) await store.close()
@@ -114,13 +114,13 @@ async function small(clean: boolean): Promise<{ disk: SimDisk; history: History 
 
 /** Opens a damaged store: answers what it said, or undefined when it was refused. What it shows has been written so. */
 async function probe(disk: SimDisk, history: History): Promise<{ opened: Opened; moment: number } | undefined> {
-  const store = fileLog(PLACE, { disk: disk.mount() })
+  const store = fileLog(PLACE, { ...SMALL, disk: disk.mount() })
   try {
     const opened = await store.open({ owner: 'me' })
     return { opened, moment: await history.assertShownBy(store, 0) }
   } catch (error) {
     if (!MosaikError.is(error, 'ERR_STORAGE')) throw error
-    expect(error.message).toMatch(/\/log\/\S+ .*(byte \d+|belongs to|opened)/)
+    assert.match(error.message, /\/log\/\S+ .*(byte \d+|belongs to|opened)/)
     return undefined
   } finally {
     await store.close()
@@ -128,6 +128,11 @@ async function probe(disk: SimDisk, history: History): Promise<{ opened: Opened;
 }
 
 describe('damage is found', () => {
+  // Thousands of errors are expected here, and their stack traces are expensive.
+  const { stackTraceLimit } = Error
+  beforeAll(() => void (Error.stackTraceLimit = 0))
+  afterAll(() => void (Error.stackTraceLimit = stackTraceLimit))
+
   for (const clean of [true, false]) {
     const kind = clean ? 'closed' : 'killed'
     it(`any flipped bit in the files of a store that was ${kind}`, async () => {

@@ -44,6 +44,8 @@ export class History {
     let mismatch: unknown
     for (let number = this.moments.length - 1; number >= from; number--) {
       const { plain, snapshot } = this.moments[number] as Moment
+      // A failed assertion is slow. The earliest moment is always compared, for its message.
+      if (number > from && (store.last.index !== plain.last.index || store.last.term !== plain.last.term)) continue
       try {
         await assertSame(store, plain)
         assert.deepEqual(store.snapshot && { at: store.snapshot.at, chunks: store.snapshot.chunks, bytes: store.snapshot.bytes }, snapshot)

@@ -20,6 +20,8 @@ async function stored(fill: number): Promise<SimDisk> {
   return disk
 }
 
+const filesOf = (disk: SimDisk): string[] => disk.paths().map((path) => Buffer.from(disk.read(path)).toString('base64'))
+
 /** Changes a file as a later version would have written it. */
 function change(disk: SimDisk, path: string, how: (bytes: Buffer) => Uint8Array | void): void {
   const bytes = Buffer.from(disk.read(path))
@@ -58,10 +60,10 @@ it.each(changes)('%s is said to be of a later version, and is left as it is', as
   for (const fill of [0, 1]) {
     const disk = await stored(fill)
     change(disk, path, how)
-    const before = disk.paths().map((each) => disk.read(each))
+    const before = filesOf(disk)
     const refused = { code: 'ERR_STORAGE', message: expect.stringMatching(/was written by a later version.*the data is intact/) as string }
     await expect(fileLog('/log', { disk: disk.mount() }).open()).rejects.toMatchObject(refused)
-    expect(disk.paths().map((each) => disk.read(each))).toEqual(before)
+    expect(filesOf(disk)).toEqual(before)
   }
 })
 

@@ -4,7 +4,7 @@ import { fileLog } from '../../src/storage/file-log.ts'
 import type { OpenOptions } from '../../src/storage/types.ts'
 
 const mine: OpenOptions = { owner: 'me', group: 'orders' }
-const filesOf = (disk: SimDisk): unknown[] => disk.paths().map((path) => [path, disk.read(path)])
+const filesOf = (disk: SimDisk): unknown[] => disk.paths().map((path) => [path, Buffer.from(disk.read(path)).toString('base64')])
 
 /** A store that a crash has left with half a write, and one whose history has ended without its files being moved yet. */
 async function left(call: number, work: 'append' | 'succeed'): Promise<SimDisk> {

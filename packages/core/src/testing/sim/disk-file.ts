@@ -12,6 +12,9 @@ export class FileContent {
   #synced = new Uint8Array(0)
   #syncedSize = 0
   #unsynced: Change[] = []
+  /** Whether the bytes are shared, with a copy or between the two views. Shared bytes are copied before they change. */
+  #isLiveShared = false
+  #isSyncedShared = false
 
   get size(): number {
     return this.#size
@@ -33,7 +36,7 @@ export class FileContent {
   }
 
   sync(): void {
-    for (const change of this.#unsynced) [this.#synced, this.#syncedSize] = changed(this.#synced, this.#syncedSize, change)
+    for (const change of this.#unsynced) this.#persist(change)
     this.#unsynced = []
   }
 
@@ -44,35 +47,51 @@ export class FileContent {
 
   /** Replaces everything, durably. */
   replace(bytes: Uint8Array): void {
-    ;[this.#live, this.#synced] = [new Uint8Array(bytes), new Uint8Array(bytes)]
-    this.#size = this.#syncedSize = bytes.length
-    this.#unsynced = []
+    this.#synced = new Uint8Array(bytes)
+    this.#syncedSize = bytes.length
+    this.#revert()
   }
 
   /** Keeps what was synced, and of the rest whatever chance has brought to the disk: sectors in any order, or a beginning. */
   cutPower(prng: Prng): void {
     for (const change of this.#unsynced) {
-      for (const part of survivors(change, prng)) [this.#synced, this.#syncedSize] = changed(this.#synced, this.#syncedSize, part)
+      for (const part of survivors(change, prng)) this.#persist(part)
     }
-    this.replace(this.#synced.subarray(0, this.#syncedSize))
+    this.#revert()
   }
 
   copy(): FileContent {
     const copy = new FileContent()
-    copy.#live = this.#live.slice()
-    copy.#synced = this.#synced.slice()
+    copy.#live = this.#live
+    copy.#synced = this.#synced
+    copy.#isLiveShared = copy.#isSyncedShared = this.#isLiveShared = this.#isSyncedShared = true
     ;[copy.#size, copy.#syncedSize, copy.#unsynced] = [this.#size, this.#syncedSize, [...this.#unsynced]]
     return copy
   }
 
   #change(change: Change): void {
-    ;[this.#live, this.#size] = changed(this.#live, this.#size, change)
+    ;[this.#live, this.#size] = changed(this.#live, this.#size, change, this.#isLiveShared)
+    this.#isLiveShared = false
+  }
+
+  #persist(change: Change): void {
+    ;[this.#synced, this.#syncedSize] = changed(this.#synced, this.#syncedSize, change, this.#isSyncedShared)
+    this.#isSyncedShared = false
+  }
+
+  /** A program sees the durable bytes from now on. */
+  #revert(): void {
+    this.#live = this.#synced
+    this.#size = this.#syncedSize
+    this.#isLiveShared = this.#isSyncedShared = true
+    this.#unsynced = []
   }
 }
 
-function changed(bytes: Uint8Array<ArrayBuffer>, size: number, change: Change): [Uint8Array<ArrayBuffer>, number] {
+function changed(bytes: Uint8Array<ArrayBuffer>, size: number, change: Change, isShared: boolean): [Uint8Array<ArrayBuffer>, number] {
   const end = 'size' in change ? change.size : Math.max(size, change.offset + change.bytes.length)
-  const into = end <= bytes.length ? bytes : new Uint8Array(Math.max(end, bytes.length * 2))
+  const capacity = end <= bytes.length ? bytes.length : Math.max(end, bytes.length * 2)
+  const into = capacity === bytes.length && !isShared ? bytes : new Uint8Array(capacity)
   if (into !== bytes) into.set(bytes.subarray(0, size))
   if ('size' in change) into.fill(0, Math.min(end, size), Math.max(end, size))
   else into.set(change.bytes, change.offset)
