@@ -41,9 +41,10 @@ function world(name: string, weight: number): Part {
 
 /** In the order in which they are admitted when time is short. With these weights an hour gives the soak its 20 minutes. */
 export const PARTS: readonly Part[] = [
-  world('groups', 16),
-  world('collections', 8),
-  world('network', 8),
+  world('groups', 10),
+  world('collections', 6),
+  world('network', 6),
+  world('operations', 10),
   {
     name: 'explorer',
     least: 20,

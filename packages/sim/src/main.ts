@@ -1,7 +1,8 @@
 /**
- * `pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going]` plays the seeds S to S + N − 1,
+ * `pnpm sim [--world groups|collections|network|operations] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going]` plays the seeds S to S + N − 1,
  * and starts none after T seconds. N is 100 by default, or unlimited with `--seconds`.
- * `pnpm sim [--world …] --seed X [--nodes n] [--verbose]` plays one, and with `--verbose` tells what is done.
+ * `pnpm sim [--world …] --seed X [--nodes n] [--verbose] [--logs]` plays one. `--verbose` prints each step; in `operations`, `--logs` also prints
+ * the product's log lines and events, and the outcome of each call.
  *
  * Exit codes: 0 nothing was violated; 1 something was (it is named, with the command that replays it); 2 bad arguments.
  */
@@ -14,7 +15,7 @@ import { whole } from './whole.ts'
 import { WORLDS } from './worlds.ts'
 
 const HELP =
-  'pnpm sim [--world groups|collections|network] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going] | --seed X [--nodes n] [--verbose]'
+  'pnpm sim [--world groups|collections|network|operations] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going] | --seed X [--nodes n] [--verbose] [--logs]'
 const LINE_EVERY = 50
 
 interface Wanted {
@@ -26,6 +27,7 @@ interface Wanted {
   readonly nodes: number | undefined
   readonly jobs: number
   readonly verbose: boolean
+  readonly logs: boolean
   readonly keepGoing: boolean
 }
 
@@ -40,12 +42,13 @@ function readArguments(): Wanted {
       nodes: { type: 'string' },
       jobs: { type: 'string', default: String(availableParallelism()) },
       verbose: { type: 'boolean', default: false },
+      logs: { type: 'boolean', default: false },
       'keep-going': { type: 'boolean', default: false },
     },
   })
   const from = whole('from', values.from, 0)
   const world = values.world
-  if (!isWorld(world)) throw new TypeError(`--world is ${world}; it must be groups, collections or network`)
+  if (!isWorld(world)) throw new TypeError(`--world is ${world}; it must be groups, collections, network or operations`)
   return {
     world,
     seed: values.seed,
@@ -54,7 +57,8 @@ function readArguments(): Wanted {
     seconds: values.seconds === undefined ? Infinity : whole('seconds', values.seconds, 1),
     nodes: values.nodes === undefined ? undefined : whole('nodes', values.nodes, 2),
     jobs: whole('jobs', values.jobs, 1),
-    verbose: values.verbose,
+    verbose: values.verbose || values.logs,
+    logs: values.logs,
     keepGoing: values['keep-going'],
   }
 }
@@ -63,10 +67,11 @@ function isWorld(name: string): name is WorldName {
   return Object.hasOwn(WORLDS, name)
 }
 
-async function one(seed: string, { world, nodes, verbose }: Wanted): Promise<number> {
+async function one(seed: string, { world, nodes, verbose, logs }: Wanted): Promise<number> {
   const outcome = await WORLDS[world](seed, {
     ...(nodes !== undefined && { nodes }),
     ...(verbose && { onLine: (line) => console.log(line) }),
+    ...(logs && { onDetail: (line) => console.log(line) }),
   })
   console.log(oneLine(outcome))
   if (outcome.violation === undefined) return 0

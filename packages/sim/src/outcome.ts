@@ -1,4 +1,4 @@
-export type WorldName = 'collections' | 'groups' | 'network'
+export type WorldName = 'collections' | 'groups' | 'network' | 'operations'
 
 export interface Violation {
   readonly invariant: string
@@ -13,6 +13,8 @@ export interface Violation {
 export interface Outcome {
   readonly world: WorldName
   readonly seed: string
+  /** What the seed drew, where the world can describe it. */
+  readonly plan?: readonly string[]
   readonly violation: Violation | undefined
   /** 16 hex digits: the same for every run of the seed. */
   readonly hash: string
@@ -32,4 +34,6 @@ export interface RunOptions {
   /** Exactly so many nodes, instead of a number that is drawn. */
   readonly nodes?: number
   readonly onLine?: (line: string) => void
+  /** Receives the product's log lines, its events and the outcome of each call. Only `operations` reports them. */
+  readonly onDetail?: (line: string) => void
 }

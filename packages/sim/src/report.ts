@@ -1,7 +1,7 @@
 import type { Outcome } from './outcome.ts'
 
 /** What somebody needs who has never seen this seed: what broke, what was promised, how to see it again, what led to it. */
-export function failureReport({ world, seed, violation, story, wire, hash }: Outcome, nodes?: number): string {
+export function failureReport({ world, seed, plan, violation, story, wire, hash }: Outcome, nodes?: number): string {
   if (violation === undefined) return `seed ${seed}: nothing failed`
   const command = `pnpm sim${world === 'groups' ? '' : ` --world ${world}`} --seed ${seed}${nodes === undefined ? '' : ` --nodes ${nodes}`} --verbose`
   return [
@@ -9,10 +9,10 @@ export function failureReport({ world, seed, violation, story, wire, hash }: Out
     `  promised: ${violation.rule}`,
     `  replay:   ${command}`,
     `  trace:    ${hash}`,
+    ...(plan === undefined ? [] : ['  plan:', ...plan.map((line) => `    ${line}`)]),
     '  what was done last:',
     ...story.map((line) => `    ${line}`),
-    '  on the wires last:',
-    ...wire.map((line) => `    ${line}`),
+    ...(wire.length === 0 ? [] : ['  on the wires last:', ...wire.map((line) => `    ${line}`)]),
   ].join('\n')
 }
 

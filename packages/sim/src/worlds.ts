@@ -1,6 +1,7 @@
 import { runCollectionsSeed } from './collections/run-seed.ts'
 import { runGroupsSeed } from './groups/run-seed.ts'
 import { runSeed } from './network/run-seed.ts'
+import { runOperationsSeed } from './operations/run-seed.ts'
 import type { Outcome, RunOptions, WorldName } from './outcome.ts'
 
 /** Plays one seed in one of the worlds. */
@@ -8,4 +9,5 @@ export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOpti
   collections: runCollectionsSeed,
   groups: runGroupsSeed,
   network: runSeed,
+  operations: runOperationsSeed,
 }

@@ -1,0 +1,307 @@
+import { format } from 'node:util'
+import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog, secretKey } from '@mosaik/node'
+import type { Logger, Network } from '@mosaik/node'
+import type { Copy } from './oracle/oracle.ts'
+import type { Ending, Kind } from './plan.ts'
+import { Replica } from './replica.ts'
+import type { OperationsRun } from './run.ts'
+
+/** A `client` writes as an observer. */
+export type Role = 'writer' | 'reader' | 'client'
+
+/** What a process keeps when it restarts under the same identity. */
+export interface Machine {
+  readonly name: string
+  readonly role: Role
+  /** The copies on its disk, one for each collection. Undefined without a disk. */
+  readonly disk: readonly Copy[] | undefined
+  address: string
+  /** Its side of the current partition. */
+  side: number
+  starts: number
+}
+
+export interface Process {
+  readonly name: string
+  readonly machine: Machine
+  readonly network: Network
+  readonly replicas: readonly Replica[]
+  state: 'running' | 'paused' | 'closing' | 'ended'
+}
+
+/** A writer that has been online for this long has a vote, if one is due. */
+const PROMOTED_MS = 12_000
+/** A vacated vote is filled this long after a kill, by a writer that has been online for `CAUGHT_UP_MS`. */
+const REFILLED_MS = 5_000
+const CAUGHT_UP_MS = 1_000
+/** A little less than the minute for which a vacancy lasts. */
+const VACANCY_MS = 50_000
+
+/** The processes of a run. Starts and ends them, and tells the oracles what each end may cost. */
+export class Cluster {
+  readonly processes: Process[] = []
+  /** A voter's disk is gone without a handover, so the group may wait until an operator calls `recover()`. */
+  mayNeedRecovery = false
+  /** Number of sides of the current partition. */
+  sides = 1
+  readonly #run: OperationsRun
+  #machines = 0
+  #addresses = 0
+  #lastFaultAt = -Infinity
+  #hadThreeVotersAt = -Infinity
+
+  constructor(run: OperationsRun) {
+    this.#run = run
+  }
+
+  get running(): Process[] {
+    return this.processes.filter(({ state }) => state === 'running')
+  }
+
+  get writers(): Process[] {
+    return this.running.filter(({ machine }) => machine.role === 'writer')
+  }
+
+  /** Writers that count against a quorum: paused and closing ones, too. */
+  get writerCount(): number {
+    return this.processes.filter(({ state, machine }) => state !== 'ended' && machine.role === 'writer').length
+  }
+
+  get isDisturbed(): boolean {
+    return this.sides > 1 || this.processes.some(({ state }) => state === 'paused')
+  }
+
+  createMachine(role: Role, hasDisk: boolean, side: number): Machine {
+    const name = `${role[0]}${++this.#machines}${hasDisk ? 'd' : ''}`
+    const disk = hasDisk ? this.#run.oracles.map((oracle) => oracle.createCopy()) : undefined
+    return { name, role, disk, address: this.createAddress(), side, starts: 0 }
+  }
+
+  createAddress(): string {
+    return `/ip4/127.0.0.1/udp/${5_000 + ++this.#addresses}/quic-v1`
+  }
+
+  /** Starts a process that knows the addresses of all others, as from DNS. */
+  async start(machine: Machine): Promise<Process> {
+    const run = this.#run
+    const { world, plan } = run
+    const name = ++machine.starts === 1 ? machine.name : `${machine.name}.${machine.starts}`
+    const others = this.processes.filter(({ state }) => state === 'running' || state === 'paused')
+    run.log(`start ${name}${this.sides > 1 ? ` on side ${machine.side}` : ''}`)
+    run.count('processes')
+    const network = await world.node('operations', {
+      label: name,
+      address: machine.address,
+      secretKey: secretKey(`operations ${plan.seed} ${machine.name}`),
+      logger: run.detail === undefined ? false : loggerOf(name, run.detail),
+      discovery: { bootstrap: others.flatMap((other) => other.network.local.addresses) },
+    })
+    run.names.set(network.local.id, name)
+    const replicas = run.oracles.map((oracle, i) => {
+      const copy = machine.disk?.[i] ?? oracle.createCopy()
+      copy.isAlive = true
+      return new Replica(run, name, this.#open(network, machine, oracle.kind), oracle, copy)
+    })
+    const process: Process = { name, machine, network, replicas, state: 'running' }
+    this.processes.push(process)
+    if (this.sides > 1) this.#cutOff(process)
+    return process
+  }
+
+  /** Ends processes at the same moment. `returns`: their disks will be opened again. */
+  async end(victims: readonly Process[], ending: Ending, returns: boolean): Promise<void> {
+    const run = this.#run
+    this.observe()
+    run.log(`${ending} ${victims.map((victim) => this.#describe(victim)).join(', ')}`)
+    run.count(ending === 'kill' ? 'kills' : 'closes', victims.length)
+    const isMajorityDue = ending === 'kill' && victims.length === 1 && this.#isMajorityDue()
+    for (const victim of victims) {
+      victim.state = ending === 'kill' ? 'ended' : 'closing'
+      for (const replica of victim.replicas) replica.stop(ending === 'kill')
+    }
+    if (this.writers.length < (run.plan.system.quorum ?? 0)) run.availability.allow('lineage', 'fewer writers than the quorum')
+    if (ending === 'kill') this.#kill(victims, returns, isMajorityDue)
+    else await Promise.all(victims.map((victim) => this.#close(victim, returns)))
+  }
+
+  /** Checks every running replica. */
+  observe(): void {
+    for (const { replicas } of this.running) for (const replica of replicas) replica.observe()
+    const hasThree = ({ replicas }: Process): boolean => replicas.every((replica) => votersOf(replica).length >= 3)
+    if (!this.#run.availability.isCalm) this.#hadThreeVotersAt = -Infinity
+    else if (this.writers.length >= 3 && this.writers.every(hasThree)) this.#hadThreeVotersAt = this.#run.now
+  }
+
+  pause(process: Process): void {
+    this.#run.log(`pause ${this.#describe(process)}`)
+    this.#run.world.pause(process.network)
+    process.state = 'paused'
+    this.#lastFaultAt = this.#run.now
+  }
+
+  resume(process: Process): void {
+    this.#run.log(`resume ${process.name}`)
+    this.#run.world.resume(process.network)
+    process.state = 'running'
+  }
+
+  /** Cuts the network between the sides that the machines have. */
+  partition(sides: number): void {
+    this.sides = sides
+    this.#lastFaultAt = this.#run.now
+    const names = Array.from({ length: sides }, (_, side) => this.running.filter(({ machine }) => machine.side === side))
+    this.#run.log(`partition ${names.map((side) => side.map((each) => this.#describe(each)).join(', ')).join(' | ')}`)
+    for (const process of this.running) this.#cutOff(process)
+  }
+
+  heal(): void {
+    this.#run.log('heal')
+    this.#run.world.heal()
+    this.sides = 1
+    for (const { machine } of this.processes) machine.side = 0
+  }
+
+  #cutOff({ network, machine }: Process): void {
+    const others = this.processes.filter((other) => other.state !== 'ended' && other.machine.side !== machine.side)
+    if (others.length > 0)
+      this.#run.world.partition(
+        network,
+        others.map((other) => other.network),
+      )
+  }
+
+  #kill(victims: readonly Process[], returns: boolean, isMajorityDue: boolean): void {
+    const { world, availability, oracles, now } = this.#run
+    const views = oracles.map((_, i) => [...victims, ...this.running].map(({ replicas }) => votersOf(replicas[i] as Replica)))
+    availability.lastKillAt = now
+    for (const { network, machine, replicas } of victims) {
+      world.crash(network)
+      if (machine.disk !== undefined) world.disk(machine.name).killAll()
+      for (const { copy, oracle } of replicas) {
+        copy.isAlive = returns && machine.disk !== undefined
+        if (machine.disk !== undefined) oracle.dropUnsynced(copy)
+      }
+    }
+    const discardsDisk = !returns && victims.some(({ machine }) => machine.disk !== undefined)
+    if (discardsDisk && !availability.isCalm) this.mayNeedRecovery = true
+    for (const [i, oracle] of oracles.entries()) {
+      const keeps = (peers: readonly Process[]): boolean =>
+        victims.every(({ replicas }) => !replicas[i]?.isMerging) &&
+        (views[i] ?? []).some((voters) => voters.length > 0) &&
+        (views[i] ?? []).every((voters) => voters.length === 0 || hasMajority(voters, peers, i))
+      const returning = victims.filter(({ machine }) => returns && machine.disk !== undefined)
+      const isStored = keeps([...this.running, ...returning])
+      if (!isStored || !availability.isCalm) oracle.forfeitOrphans()
+      if (keeps(this.running) || isMajorityDue) continue
+      availability.allow(isStored ? 'pause' : 'lineage', 'the kill leaves no majority')
+      if (discardsDisk) this.mayNeedRecovery = true
+    }
+  }
+
+  /** Whether enough writers have been there for long enough that the loss of any one must leave a majority. */
+  #isMajorityDue(): boolean {
+    const { now, availability, plan } = this.#run
+    const onlineFor = (ms: number): number =>
+      this.writers.filter(({ replicas }) => replicas.every(({ onlineAt }) => onlineAt <= now - ms)).length
+    if (!availability.isCalm || plan.system.storage === 'mixed' || now < availability.lastKillAt + REFILLED_MS) return false
+    return now < this.#hadThreeVotersAt + VACANCY_MS
+      ? onlineFor(CAUGHT_UP_MS) >= 3
+      : onlineFor(PROMOTED_MS) >= 3 && availability.lastKillAt < 0
+  }
+
+  async #close(process: Process, returns: boolean): Promise<void> {
+    const run = this.#run
+    const { machine, network, replicas } = process
+    const began = run.now
+    const neighbours = replicas.map((_, i) => this.running.filter((other) => areConnected(process, other, i)))
+    if (machine.role === 'writer') for (const [i, each] of neighbours.entries()) this.#allowForClose(process, each, i, returns)
+    for (const { oracle } of replicas) oracle.blindUntil = Infinity
+    await network.close()
+    process.state = 'ended'
+    run.log(`  ${process.name} has closed after ${Math.round(run.now - began)} ms`)
+    for (const [i, { copy, oracle }] of replicas.entries()) {
+      if (!this.processes.some(({ state }) => state === 'closing')) oracle.blindUntil = run.now
+      copy.isAlive = returns && machine.disk !== undefined
+      const hasHeir = this.#lastFaultAt < began && neighbours[i]?.some(({ state }) => state === 'running') === true
+      if (!hasHeir) oracle.forfeitOrphans()
+    }
+  }
+
+  /** A close costs nothing if a writer can take over, and the voters that are left can commit. */
+  #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
+    const { availability } = this.#run
+    const replica = replicas[i] as Replica
+    const heirs = neighbours.filter((other) => other.machine.role === 'writer' && other.replicas[i]?.handle.isOnline)
+    const alive = this.processes.filter(({ state }) => state === 'running' || state === 'closing')
+    const [voters, hasDisk] = [votersOf(replica), machine.disk !== undefined]
+    const killed = voters.filter((voter) => !alive.some((other) => isMember(other, i, voter))).length
+    const staying = voters.filter((voter) => this.running.some((other) => isMember(other, i, voter))).length
+    if (heirs.length === 0) availability.allow('lineage', 'no writer can take over')
+    else if (hasDisk && heirs.every((heir) => heir.machine.disk === undefined)) availability.allow('lineage', 'no disk can take over')
+    else if (killed > 0 && staying <= killed) availability.allow('lineage', 'killed voters still count')
+    if (hasDisk && !returns && !availability.isCalm) this.mayNeedRecovery = true
+  }
+
+  #open(network: Network, { name, role, disk }: Machine, kind: Kind): Replica['handle'] {
+    const { world, plan } = this.#run
+    const { retention, quorum, capacity } = plan.system
+    const definition = DEFINE[kind](capacity) as ReturnType<typeof defineCell>
+    const mounted = disk && world.disk(name).mount({ clock: network.discovery.endpoint.clock })
+    const options = {
+      ...(mounted && { storage: fileLog(`/${kind}`, { disk: mounted }) }),
+      ...(retention && { retention }),
+      ...(quorum !== undefined && { quorum }),
+      ...(role === 'client' && { preference: 'observer' as const }),
+    }
+    return role === 'reader' ? network.collections.reader(definition, options) : network.collections.writer(definition, options)
+  }
+
+  #describe({ name, replicas, network }: Process): string {
+    const { group } = (replicas[0] as Replica).handle
+    const standing = group.members.value.find(({ peerId }) => peerId === network.local.id)?.standing ?? 'no member'
+    return `${name} (${group.isLeader ? `leads ${votersOf(replicas[0] as Replica).length} voters` : standing})`
+  }
+}
+
+const DEFINE: Readonly<Record<Kind, (capacity: number | undefined) => unknown>> = {
+  map: () => defineMap('map'),
+  vec: () => defineVec('vec'),
+  set: () => defineSet('set'),
+  cell: () => defineCell('cell'),
+  once: () => defineOnce('once'),
+  queue: (capacity) => definePriorityQueue('queue', {}, capacity === undefined ? {} : { capacity }),
+}
+
+type Voter = { readonly peerId: string; readonly incarnation: string }
+
+function votersOf({ handle }: Replica): readonly Voter[] {
+  return handle.group.members.value.filter(({ standing }) => standing === 'voter')
+}
+
+/** Whether a process is this member, and not a later incarnation of its peer. */
+function isMember({ network, replicas, machine }: Process, i: number, { peerId, incarnation }: Voter): boolean {
+  if (network.local.id !== peerId) return false
+  if (machine.starts === 1) return true
+  const { handle } = replicas[i] as Replica
+  return handle.isOnline || machine.disk !== undefined
+    ? handle.group.members.value.findLast((member) => member.peerId === peerId)?.incarnation === incarnation
+    : false
+}
+
+function hasMajority(voters: readonly Voter[], processes: readonly Process[], i: number): boolean {
+  return 2 * voters.filter((voter) => processes.some((process) => isMember(process, i, voter))).length > voters.length
+}
+
+function areConnected(a: Process, b: Process, i: number): boolean {
+  const hasBond = (from: Process, to: Process): boolean =>
+    from.replicas[i]?.handle.group.bonds.value.some(({ peerId }) => peerId === to.network.local.id) === true
+  return a.machine.side === b.machine.side && hasBond(a, b) && hasBond(b, a)
+}
+
+function loggerOf(name: string, print: (line: string) => void): Logger {
+  const level =
+    (label: string) =>
+    (...args: unknown[]): void =>
+      print(`${name} ${label}: ${format(...args)}`)
+  return { debug: level('debug'), info: level('info'), warn: level('warn'), error: level('error') }
+}

@@ -1,0 +1,80 @@
+import type { Draw } from '../draw.ts'
+import type { Cluster, Process } from './cluster.ts'
+import type { Replica } from './replica.ts'
+import type { OperationsRun } from './run.ts'
+import { WriteSource } from './writes.ts'
+
+/** A burst makes this many writes every `BURST_STEP_MS`: 2 000 a second. */
+const BURST_STEP_WRITES = 10
+const BURST_STEP_MS = 5
+const PRELOAD_BATCH = 500
+const PATIENT_MS = 120_000
+
+/** The application: it writes on the processes that run. */
+export class Load {
+  /** A Once takes only one write, so its first write waits for a fork if the plan has one. */
+  holdsOnce: boolean
+  readonly #run: OperationsRun
+  readonly #cluster: Cluster
+  readonly #draw: Draw
+  readonly #sources: readonly WriteSource[]
+  #isStopped = false
+
+  constructor(run: OperationsRun, cluster: Cluster) {
+    this.#run = run
+    this.#cluster = cluster
+    this.#draw = run.draw.under('load')
+    this.#sources = run.oracles.map(({ kind }) => new WriteSource(kind, run.draw.under(kind)))
+    this.holdsOnce = run.plan.operations.some(({ type }) => type === 'partition')
+  }
+
+  /** Fills the collections beyond what their logs retain. */
+  async preload(): Promise<void> {
+    const { writes, valueBytes } = this.#run.plan.system.preload
+    const [writer, batch] = [this.#cluster.writers[0], valueBytes === 0 ? PRELOAD_BATCH : 2]
+    for (let done = 0; writer !== undefined && done < writes; done += batch) {
+      await Promise.all(Array.from({ length: Math.min(batch, writes - done) }, () => this.add(writer, PATIENT_MS, valueBytes)))
+    }
+  }
+
+  async writeSteadily(): Promise<void> {
+    const { writesPerSecond } = this.#run.plan.system
+    while (writesPerSecond > 0 && !this.#isStopped) {
+      this.write(1)
+      await this.#run.pass(this.#draw.around(1_000 / writesPerSecond))
+    }
+  }
+
+  /** Starts the plan's burst, and resolves somewhere in the middle of it. */
+  async burst(): Promise<void> {
+    const steps = this.#run.plan.system.burst / BURST_STEP_WRITES
+    if (steps === 0 || this.#draw.chance(0.5)) return
+    for (let step = 0; step < steps; step++) void this.#run.pass(step * BURST_STEP_MS).then(() => this.write(BURST_STEP_WRITES))
+    await this.#run.pass(this.#draw.float(0, steps * BURST_STEP_MS))
+  }
+
+  /** Makes writes of any method on any of these processes, without waiting for them. */
+  write(count: number, writers: readonly Process[] = this.#cluster.writers): void {
+    for (let n = 0; n < count && writers.length > 0 && !this.#isStopped; n++) {
+      const i = this.#draw.int(0, this.#sources.length - 1)
+      const replica = this.#draw.pick(writers).replicas[i] as Replica
+      if (!this.#isHeld(replica)) void replica.call((this.#sources[i] as WriteSource).any(replica.content))
+    }
+  }
+
+  /** Adds one entry to each collection. Returns whether all calls were answered. */
+  async add({ replicas }: Process, timeout: number, valueBytes = 0): Promise<boolean> {
+    const calls = replicas.map(
+      async (replica, i) => this.#isHeld(replica) || replica.call((this.#sources[i] as WriteSource).addition(valueBytes), timeout),
+    )
+    return (await Promise.all(calls)).every(Boolean)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  #isHeld({ oracle }: Replica): boolean {
+    return this.holdsOnce && oracle.kind === 'once'
+  }
+}

@@ -1,0 +1,101 @@
+import type { Reporter } from '../rules.ts'
+import { textOf } from './calls.ts'
+import type { Call } from './calls.ts'
+import { ensure } from './ensure.ts'
+
+const GRACEFUL_PAUSE_MS = 1_000
+const KILL_PAUSE_MS = 3_000
+/** Writes of one lineage before and after a write of another, within this time, count as simultaneous. */
+const SIMULTANEOUS_MS = 2_000
+
+/** What an operation may cause until the system has settled: writes may wait; a lineage may also begin; lineages may also take turns. */
+export type Allowance = 'pause' | 'lineage' | 'fork'
+const RANKS = { none: 0, pause: 1, lineage: 2, fork: 3 } as const
+
+/** Consecutive acknowledgements of one lineage. */
+interface Turn {
+  readonly lineage: string
+  readonly firstEndedAt: number
+  lastEndedAt: number
+  lastCalledAt: number
+}
+
+/** Checks that writes continue and that lineages begin and fork only for a reason. */
+export class Availability {
+  lastKillAt = -Infinity
+  readonly #reporter: Reporter
+  readonly #hasQuorum: boolean
+  #allowed: Allowance | 'none' = 'pause'
+  #settledAt = 0
+  readonly #lineages = new Map<string, Set<string>>()
+  readonly #turns = new Map<string, Turn[]>()
+  readonly #forks = new Set<string>()
+
+  constructor(reporter: Reporter, hasQuorum: boolean) {
+    this.#reporter = reporter
+    this.#hasQuorum = hasQuorum
+  }
+
+  get isCalm(): boolean {
+    return this.#allowed === 'none'
+  }
+
+  allow(allowance: Allowance, reason: string): void {
+    if (RANKS[allowance] <= RANKS[this.#allowed]) return
+    this.#allowed = allowance
+    this.#reporter.log(`  (a ${allowance} is allowed: ${reason})`)
+  }
+
+  /** All replicas are online in one lineage, which has just taken a write. */
+  settled(): void {
+    if (this.isCalm) return
+    this.#allowed = 'none'
+    this.#settledAt = this.#reporter.now
+  }
+
+  /** A lineage has taken a write, or a replica has entered it as the child of another. */
+  sawLineage(collection: string, lineage: string): void {
+    const known = ensure(this.#lineages, collection, () => new Set())
+    if (known.has(lineage)) return
+    known.add(lineage)
+    this.#reporter.count('lineages')
+    if (known.size === 1 || RANKS[this.#allowed] >= RANKS.lineage) return
+    this.#reporter.violate('no-needless-lineage', `${collection} has the new lineage ${lineage.slice(0, 6)}`)
+  }
+
+  /** Checks how long a call of a replica that had been online has waited so far. Returns whether a bound applies. */
+  checkWait(collection: string, call: Call): boolean {
+    if (!this.isCalm || call.at < this.#settledAt) return false
+    const { now } = this.#reporter
+    if (now > Math.max(call.at + GRACEFUL_PAUSE_MS, this.lastKillAt + KILL_PAUSE_MS)) {
+      const kill = this.lastKillAt > call.at - KILL_PAUSE_MS ? `, until ${Math.round(now - this.lastKillAt)} ms after the last kill` : ''
+      const waited = `has waited ${Math.round(now - call.at)} ms${kill}`
+      this.#reporter.violate('writes-continue', `${collection}.${textOf(call)} of ${call.caller} ${waited}`)
+    }
+    return true
+  }
+
+  answered(collection: string, lineage: string, call: Call): void {
+    this.sawLineage(collection, lineage)
+    const turns = ensure(this.#turns, collection, () => [])
+    if (turns.at(-1)?.lineage !== lineage) turns.push({ lineage, firstEndedAt: call.endedAt, lastEndedAt: 0, lastCalledAt: 0 })
+    const turn = turns.at(-1) as Turn
+    turn.lastEndedAt = call.endedAt
+    turn.lastCalledAt = Math.max(turn.lastCalledAt, call.at)
+    const [before, other] = [turns.at(-3), turns.at(-2)]
+    // An answer may be late, so only calls that began after the other lineage's answer prove an order.
+    if (before?.lineage !== lineage || other === undefined) return
+    if (other.lastCalledAt <= before.firstEndedAt || call.at <= other.firstEndedAt) return
+    const pair = `${collection}: the lineages ${[lineage, other.lineage]
+      .map((id) => id.slice(0, 6))
+      .sort()
+      .join(' and ')}`
+    if (this.#hasQuorum && call.endedAt - before.lastEndedAt < SIMULTANEOUS_MS) {
+      this.#reporter.violate('quorum-excludes', `${pair} take writes at the same time`)
+    }
+    if (this.#forks.has(pair)) return
+    this.#forks.add(pair)
+    this.#reporter.count('forks')
+    if (this.#allowed !== 'fork') this.#reporter.violate('no-needless-lineage', `${pair} both take writes`)
+  }
+}

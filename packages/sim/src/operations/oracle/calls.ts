@@ -1,0 +1,113 @@
+import type { Version } from '@mosaik/node'
+import type { Reporter } from '../rules.ts'
+import type { Write } from '../writes.ts'
+import { numberOf } from './content.ts'
+import { ensure } from './ensure.ts'
+
+export interface Call extends Write {
+  readonly caller: string
+  readonly at: number
+  state: 'pending' | 'acknowledged' | 'refused' | 'unsent' | 'unknown'
+  endedAt: number
+  version?: Version
+  /** The caller's lineage or term changed during the call, so the call may have been in flight at a fork. */
+  spansLeaders: boolean
+}
+
+/** One execution of a call, as `changes()` reported it. */
+interface Run {
+  readonly version: Version
+  readonly at: number
+  readonly removed: readonly number[]
+}
+
+/** Calls that `changes()` cannot tell apart, because they have the same method and arguments. */
+interface Alike {
+  readonly calls: Call[]
+  readonly runs: Map<string, Run>
+}
+
+const REMOVES_MANY = new Set(['clear', 'truncate', 'removeRange'])
+const REMOVES_ANY = new Set(['popBack', 'popFront', 'popMin', 'popMax'])
+
+export const textOf = ({ method, args }: Pick<Write, 'method' | 'args'>): string =>
+  `${method}(${JSON.stringify(args, (_, value: unknown) => (typeof value === 'string' ? numberOf(value) : value)).slice(1, -1)})`
+
+export const versionText = ({ lineage, index }: Version): string => `${lineage.slice(0, 6)}@${index}`
+
+/** The calls on one collection, and their executions. */
+export class Calls {
+  readonly #reporter: Reporter
+  readonly #name: string
+  readonly #alike = new Map<string, Alike>()
+
+  constructor(reporter: Reporter, name: string) {
+    this.#reporter = reporter
+    this.#name = name
+  }
+
+  add(call: Call): void {
+    this.#of(call).calls.push(call)
+  }
+
+  /** Records an execution. Returns false if another replica has reported it already. */
+  ran(write: Pick<Write, 'method' | 'args'>, version: Version, removed: readonly number[]): boolean {
+    const [{ runs }, key] = [this.#of(write), versionText(version)]
+    if (runs.has(key)) return false
+    runs.set(key, { version, at: this.#reporter.now, removed })
+    return true
+  }
+
+  /**
+   * Returns how many of these entries remain unexplained by calls that no replica has reported. A closing process has no `changes()`, so a
+   * call that began before `blindUntil` may have run there alone and reached the others in a snapshot.
+   */
+  unexplained(
+    missing: readonly { readonly key: number | undefined; readonly at: number }[],
+    blindUntil: number,
+    isBounded: boolean,
+  ): number {
+    let rest = [...missing]
+    for (const { calls, runs } of this.#alike.values()) {
+      const sent = calls.filter(({ state }) => state !== 'unsent')
+      const unobserved = sent.length - new Set(Array.from(runs.values(), ({ version }) => version.index)).size
+      const candidates = unobserved > 0 ? sent.filter(({ at }) => at <= blindUntil).slice(-unobserved) : []
+      for (const { method, args, endedAt, values } of candidates) {
+        if (REMOVES_MANY.has(method)) rest = rest.filter(({ at }) => at > endedAt)
+        else if (REMOVES_ANY.has(method) || (this.#name === 'vec' && (method === 'remove' || method === 'set'))) rest.pop()
+        else if (this.#name !== 'vec') rest = rest.filter(({ key }) => key !== 0 && !args.flat(2).includes(key))
+        if (isBounded) rest = rest.slice(values.length)
+      }
+    }
+    return rest.length
+  }
+
+  /** Checks that each execution is the one that a caller was told of, or has an excuse. */
+  checkRuns(): void {
+    for (const [text, { calls, runs }] of this.#alike) {
+      const told = new Set(calls.map(({ version }) => version?.index))
+      const used = new Map<string, Set<Call>>()
+      for (const { version, at, removed } of runs.values()) {
+        if (told.has(version.index)) continue
+        const spent = ensure(used, version.lineage, () => new Set())
+        const open = calls.filter((call) => call.at <= at && !spent.has(call))
+        const call =
+          open.find(({ state }) => state === 'unknown' || state === 'pending') ??
+          open.find((each) => each.spansLeaders && each.version !== undefined && each.version.lineage !== version.lineage)
+        if (call === undefined) {
+          const fates = calls.slice(-4).map((each) => `${each.caller}: ${each.state} ${each.version ? versionText(each.version) : ''}`)
+          return this.#reporter.violate(
+            calls.every(({ state }) => state === 'unsent' || state === 'refused') ? 'refusals-hold' : 'calls-run-once',
+            `${this.#name}.${text} ran at ${versionText(version)} after ${Math.round(at)} ms and removed [${removed.join()}], but no caller was told (${fates.join('; ')})`,
+          )
+        }
+        spent.add(call)
+        this.#reporter.count(call.version ? 'excused: a call in flight ran on both sides' : 'excused: a call with an unknown outcome ran')
+      }
+    }
+  }
+
+  #of(write: Pick<Write, 'method' | 'args'>): Alike {
+    return ensure(this.#alike, textOf(write), () => ({ calls: [], runs: new Map() }))
+  }
+}

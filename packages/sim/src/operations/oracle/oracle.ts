@@ -1,0 +1,256 @@
+import type { Version } from '@mosaik/node'
+import type { Kind } from '../plan.ts'
+import type { Reporter } from '../rules.ts'
+import type { Write } from '../writes.ts'
+import { Calls, textOf, versionText } from './calls.ts'
+import type { Call } from './calls.ts'
+import type { Content, Effect } from './content.ts'
+import { ensure } from './ensure.ts'
+
+/** `v` says that the value v was stored; `-v` says that it was removed, overwritten or displaced. */
+type Fact = number
+
+/** The memory of one process, or one disk, for one collection. */
+export class Copy {
+  /** The causal history of all states that this copy has had, as far as it was observed, with the virtual ms at which each fact arrived. */
+  readonly facts = new Map<Fact, number>()
+  isAlive = true
+}
+
+interface Value {
+  /** More than one only if a Set's element is inserted again. */
+  readonly calls: Call[]
+  key: number | undefined
+  /** When any replica last removed it, or reported it as displaced. */
+  droppedAt: number | undefined
+  wasShown: boolean
+  /** It was swapped, or its priority was updated. */
+  wasTouched: boolean
+  /** Values of the same key that it replaced in some lineage. */
+  readonly successorOf: Set<number>
+}
+
+/** A disk may lack what its process applied this recently before a kill. */
+const UNSYNCED_MS = 100
+
+/**
+ * Checks the values of one collection by their causal history. It sees calls, changes and states, and no stamps. A replica that is online
+ * has merged all that it ever had, so at that moment its copy and its lineage share their facts.
+ */
+export class Oracle {
+  readonly kind: Kind
+  readonly calls: Calls
+  /** Until when some process applied writes without reporting them, in virtual ms. */
+  blindUntil = -1
+  readonly #reporter: Reporter
+  readonly #isBounded: boolean
+  readonly #values = new Map<number, Value>()
+  readonly #valuesOfKey = new Map<number, number[]>()
+  readonly #copies: Copy[] = []
+  /** For each lineage, an index from which its state includes each fact. */
+  readonly #lineages = new Map<string, Map<Fact, number>>()
+  /** Facts that some copy has had, and those of them that went with their last copy. */
+  readonly #facts = new Set<Fact>()
+  readonly #forfeited = new Set<Fact>()
+  readonly #excused = new Set<Fact>()
+  #lastLossAt = -1
+
+  constructor(reporter: Reporter, kind: Kind, capacity: number | undefined) {
+    this.#reporter = reporter
+    this.kind = kind
+    this.#isBounded = kind === 'queue' && capacity !== undefined
+    this.calls = new Calls(reporter, kind)
+  }
+
+  createCopy(): Copy {
+    const copy = new Copy()
+    this.#copies.push(copy)
+    return copy
+  }
+
+  called(call: Call): void {
+    this.calls.add(call)
+    for (const value of call.values) this.#value(value).calls.push(call)
+  }
+
+  acknowledged(copy: Copy, call: Call): void {
+    for (const value of call.values) this.#learn(copy, value)
+  }
+
+  /** A replica has applied a write. `isCurrent`: it is online, and its facts are those of its lineage. */
+  applied(copy: Copy, write: Pick<Write, 'method' | 'args'>, version: Version, effect: Effect, isCurrent: boolean): void {
+    const { added, removed, touched } = effect
+    if (this.calls.ran(write, version, removed)) {
+      for (const value of added) this.#stored(copy, value, this.#keyOf(write, value))
+      for (const value of removed) this.#value(value).droppedAt = this.#reporter.now
+      for (const value of touched) this.#value(value).wasTouched = true
+    }
+    for (const fact of [...added, ...removed.map((value) => -value)]) {
+      if (isCurrent && fact > 0 && copy.facts.has(-fact)) this.#checkReturn(fact, `${textOf(write)} at ${versionText(version)}`)
+      this.#learn(copy, fact)
+      if (isCurrent) ensure(this.#lineage(version), fact, () => version.index)
+    }
+  }
+
+  /** A replica shows another state: a snapshot, or the result of a merge. */
+  replaced(copy: Copy, version: Version, content: Content, displaced: readonly (readonly [loser: number, kept?: number])[]): void {
+    for (const [loser, kept] of displaced) {
+      if (!this.#facts.has(-loser)) this.#reporter.count('displaced values')
+      this.#value(loser).droppedAt = this.#reporter.now
+      if (kept !== undefined) this.#value(kept).successorOf.add(loser)
+      this.#learn(copy, loser)
+      // A queue's entry can lose to the same value with another priority.
+      if (loser !== kept) this.#learn(copy, -loser)
+    }
+    for (const [key, value] of content.entries()) {
+      this.#shown(value, key)
+      this.#learn(copy, value)
+    }
+    for (const [fact, index] of this.#lineage(version)) if (index <= version.index) this.#learn(copy, fact)
+  }
+
+  /** Checks the state of a replica that is online against all that its copy and its lineage have seen. */
+  checkOnline(copy: Copy, version: Version, content: Content, name: string): void {
+    const lineage = this.#lineage(version)
+    for (const [fact, index] of lineage) if (index <= version.index) this.#learn(copy, fact)
+    for (const fact of copy.facts.keys()) lineage.set(fact, Math.min(version.index, lineage.get(fact) ?? Infinity))
+    this.#check(new Set(copy.facts.keys()), content, `${name} at ${versionText(version)}`)
+  }
+
+  /** The process of a disk was killed. */
+  dropUnsynced(copy: Copy): void {
+    for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
+  }
+
+  /** A copy has ended without a majority or a handover to rely on: whatever no other copy has may be gone. */
+  forfeitOrphans(): void {
+    const alive = this.#copies.filter(({ isAlive }) => isAlive)
+    for (const fact of this.#facts) if (!alive.some(({ facts }) => facts.has(fact))) this.#forfeited.add(fact)
+    this.#lastLossAt = this.#reporter.now
+  }
+
+  /** Checks the state on which all replicas have converged against all that has happened anywhere. */
+  checkEnd(content: Content): void {
+    const present = new Set(content.entries().map(([, value]) => value))
+    // The removal of a value is certain to have reached a surviving copy only if it was committed, which a copy that is alive shows.
+    const alive = this.#copies.filter(({ isAlive }) => isAlive)
+    const owed = [...this.#facts].filter((fact) => !this.#forfeited.has(fact) || alive.some(({ facts }) => facts.has(fact)))
+    this.#check(new Set(owed), content, 'the final state')
+    for (const [number, value] of this.#values) {
+      const { calls, droppedAt, wasShown } = value
+      if (this.#forfeited.has(number) && !present.has(number) && droppedAt === undefined)
+        this.#reporter.count('excused: every copy was lost')
+      if (wasShown && calls.every(({ state, spansLeaders }) => state === 'unsent' || (state === 'refused' && !spansLeaders))) {
+        this.#reporter.violate('refusals-hold', `${this.#describe(number)} was stored`)
+      }
+      // No removal can have seen an insertion that began after all of them.
+      const since = Math.max(droppedAt ?? Infinity, this.#lastLossAt, this.blindUntil)
+      if (!present.has(number) && calls.slice(1).some(({ state, at }) => state === 'acknowledged' && at > since)) {
+        this.#reporter.violate('nothing-lost', `the final state lacks ${this.#describe(number)}, which was inserted again`)
+      }
+    }
+    this.calls.checkRuns()
+  }
+
+  #check(facts: ReadonlySet<Fact>, content: Content, where: string): void {
+    const present = new Set<number>()
+    for (const [, value] of content.entries()) {
+      if (present.has(value)) this.#reporter.violate('nothing-twice', `${where} has ${this.#describe(value)} twice`)
+      if (facts.has(-value)) this.#checkReturn(value, where)
+      present.add(value)
+    }
+    const missing = [...facts].filter((fact) => fact > 0 && !present.has(fact) && this.#isOwed(fact))
+    if (missing.length > 0) this.#checkLoss(missing, where)
+    if (this.kind === 'vec') this.#checkOrder(present, where)
+  }
+
+  #isOwed(number: number): boolean {
+    const { droppedAt, calls } = this.#value(number)
+    return droppedAt === undefined && !this.#excused.has(number) && calls.some(({ state }) => state === 'acknowledged')
+  }
+
+  #checkLoss(missing: readonly number[], where: string): void {
+    const entries = missing.map((number) => this.#value(number)).map(({ key, calls }) => ({ key, at: calls[0]?.at ?? 0 }))
+    if (this.calls.unexplained(entries, this.blindUntil, this.#isBounded) > 0) {
+      const more = missing.length > 1 ? ` and ${missing.length - 1} more: ${missing.slice(1, 12).join()}` : ''
+      return this.#reporter.violate('nothing-lost', `${where} lacks ${this.#describe(missing[0] as number)}${more}`)
+    }
+    for (const number of missing) this.#excused.add(number)
+    this.#reporter.count('excused: a call ran unobserved', missing.length)
+  }
+
+  #checkReturn(number: number, where: string): void {
+    if (this.#excused.has(-number)) return
+    const { calls, wasTouched, successorOf, droppedAt = 0 } = this.#value(number)
+    if (calls.length > 1 || (this.kind === 'queue' && wasTouched && this.#lineages.size > 1)) {
+      if (this.kind === 'queue') this.#reporter.count('excused: a write beat a removal')
+    } else if ([...successorOf].some((other) => this.#value(other).successorOf.has(number))) {
+      this.#reporter.count("excused: each side dropped the other's value")
+    } else {
+      this.#reporter.violate('nothing-returns', `${where} has ${this.#describe(number)}, removed after ${Math.round(droppedAt)} ms`)
+    }
+    this.#excused.add(-number)
+  }
+
+  #checkOrder(values: Iterable<number>, where: string): void {
+    const lastOf = new Map<string, number>()
+    for (const number of values) {
+      const { calls, wasTouched } = this.#value(number)
+      const call = calls[0]
+      if (wasTouched || call?.state !== 'acknowledged' || (call.method !== 'pushBack' && call.method !== 'extend')) continue
+      const last = lastOf.get(call.caller) ?? 0
+      if (last > number)
+        this.#reporter.violate('pushes-keep-order', `${where} has ${this.#describe(last)} before ${this.#describe(number)}`)
+      lastOf.set(call.caller, number)
+    }
+  }
+
+  #stored(copy: Copy, number: number, key: number): void {
+    this.#shown(number, key)
+    const { successorOf } = this.#value(number)
+    for (const other of this.#valuesOfKey.get(key)?.slice(-50) ?? []) if (other !== number && copy.facts.has(other)) successorOf.add(other)
+  }
+
+  #shown(number: number, key: number): void {
+    const value = this.#value(number)
+    if (value.wasShown) return
+    value.wasShown = true
+    value.key = key
+    ensure(this.#valuesOfKey, key, () => []).push(number)
+  }
+
+  #keyOf({ method, args }: Pick<Write, 'method' | 'args'>, value: number): number {
+    if (this.kind === 'vec' || this.kind === 'set') return value
+    if (this.kind === 'cell' || this.kind === 'once') return 0
+    if (method === 'extend') return (args[0] as number[][]).find((entry) => entry.at(-1) === value)?.at(-2) as number
+    return (method === 'insert' ? args.at(-2) : args[0]) as number
+  }
+
+  #learn(copy: Copy, fact: Fact): void {
+    ensure(copy.facts, fact, () => this.#reporter.now)
+    this.#facts.add(fact)
+    this.#forfeited.delete(fact)
+  }
+
+  #lineage({ lineage }: Version): Map<Fact, number> {
+    return ensure(this.#lineages, lineage, () => new Map())
+  }
+
+  #value(number: number): Value {
+    return ensure(this.#values, number, () => ({
+      calls: [],
+      key: undefined,
+      droppedAt: undefined,
+      wasShown: false,
+      wasTouched: false,
+      successorOf: new Set(),
+    }))
+  }
+
+  #describe(number: number): string {
+    const call = this.#value(number).calls.at(-1)
+    if (call === undefined) return `${number}, which nobody wrote`
+    const fate = `${call.state}${call.version === undefined ? '' : ` at ${versionText(call.version)}`}`
+    return `${number} (${call.caller} called ${this.kind}.${textOf(call)} after ${Math.round(call.at)} ms; ${fate})`
+  }
+}

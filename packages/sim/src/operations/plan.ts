@@ -1,0 +1,128 @@
+import { createDraw } from '../draw.ts'
+import type { Draw } from '../draw.ts'
+
+export const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
+export type Kind = (typeof KINDS)[number]
+
+export type Ending = 'close' | 'kill'
+
+/** An operation that must neither fork nor stall. `gapMs` is the time for which a new process is online before the next step. */
+export type Deployment =
+  | { readonly type: 'rolling'; readonly ending: Ending; readonly surge: boolean; readonly gapMs: number }
+  | { readonly type: 'blue-green'; readonly ending: Ending; readonly gapMs: number }
+  | { readonly type: 'scale'; readonly ending: Ending; readonly to: number; readonly together: boolean }
+  | { readonly type: 'jobs'; readonly runs: number; readonly observer: boolean; readonly gapMs: number }
+  | { readonly type: 'restart'; readonly ending: Ending; readonly times: number; readonly gapMs: number }
+
+/** What ends a process while the lineages merge. */
+export type Interruption = Ending | undefined
+
+export type Operation =
+  | Deployment
+  | { readonly type: 'idle'; readonly ms: number }
+  | { readonly type: 'sleep'; readonly ms: number; readonly during: Deployment | undefined; readonly interruption: Interruption }
+  | {
+      readonly type: 'partition'
+      readonly sides: number
+      /** An operator calls `recover()` on each side, which forks sooner than the recovery timeout, and also on disk. */
+      readonly recover: boolean
+      readonly ms: number
+      readonly during: Deployment | undefined
+      readonly interruption: Interruption
+    }
+
+export interface SystemPlan {
+  readonly kinds: readonly Kind[]
+  readonly capacity: number | undefined
+  readonly storage: 'memory' | 'disk' | 'mixed'
+  /** A process that is replaced without surge keeps its key, address and disk. */
+  readonly keepsIdentity: boolean
+  /** Replicas at the start. With 0, only jobs write. */
+  readonly writers: number
+  readonly readers: number
+  /** If set, fewer than twice as many writers ever run at once. */
+  readonly quorum: number | undefined
+  /** Undefined: the default, which `preload` then exceeds. */
+  readonly retention: { readonly entries: number; readonly bytes: number; readonly resubmitBytes: number } | undefined
+  readonly preload: { readonly writes: number; readonly valueBytes: number }
+  readonly stallsAtStart: boolean
+  readonly writesPerSecond: number
+  /** Writes of a burst, at 2 000 a second. Bursts begin just before processes end. */
+  readonly burst: number
+  readonly maxLatencyMs: number
+}
+
+export interface Plan {
+  readonly seed: string
+  readonly system: SystemPlan
+  readonly operations: readonly Operation[]
+}
+
+export function drawPlan(seed: string, writers?: number): Plan {
+  const draw = createDraw(`operations ${seed}`)
+  const system = drawSystem(draw.under('system'), writers)
+  const isFaulty = system.writers > 0 && draw.chance(0.5)
+  const isLarge = system.retention === undefined
+  const operations = Array.from({ length: isLarge ? 1 : draw.int(1, 3) }, (): Operation => drawDeployment(draw, system))
+  if (isFaulty) operations.splice(draw.int(0, operations.length - 1), draw.int(0, 1), drawFault(draw, system))
+  if (isFaulty && !isLarge && draw.chance(0.2)) operations.push(drawFault(draw, system))
+  if (draw.chance(0.5)) operations.unshift({ type: 'idle', ms: 12_000 })
+  return { seed, system, operations }
+}
+
+function drawSystem(draw: Draw, givenWriters: number | undefined): SystemPlan {
+  const quorum = givenWriters === undefined && draw.chance(0.15) ? draw.pick([2, 2, 3]) : undefined
+  const writers = givenWriters ?? (quorum === undefined ? draw.pick([0, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 4, 5]) : quorum + 1)
+  const isLarge = writers > 0 && writers <= 3 && draw.chance(0.03)
+  const hasLargeValues = isLarge && draw.chance(0.3)
+  const kinds: readonly Kind[] = isLarge
+    ? [draw.pick(['map', 'vec', 'queue'] as const)]
+    : draw.some([...KINDS, 'map', 'vec', 'vec', 'queue'] as const, draw.pick([1, 1, 1, 1, 2, 2, 3]))
+  return {
+    kinds: [...new Set(kinds)],
+    capacity: !isLarge && draw.chance(0.3) ? draw.int(5, 40) : undefined,
+    storage: writers === 0 ? 'memory' : draw.pick(['memory', 'memory', 'memory', 'disk', 'disk', 'mixed']),
+    keepsIdentity: draw.chance(0.5),
+    writers,
+    readers: writers === 0 ? draw.int(1, 2) : draw.pick([0, 0, 0, 1, 1]),
+    quorum,
+    retention: isLarge ? undefined : { entries: draw.pick([4, 8, 16]), bytes: 65_536, resubmitBytes: draw.pick([0, 1_024, 4_096]) },
+    preload: hasLargeValues ? { writes: 18, valueBytes: 2 ** 20 } : { writes: isLarge ? 9_000 : draw.int(0, 60), valueBytes: 0 },
+    stallsAtStart: draw.chance(0.25),
+    writesPerSecond: draw.pick([0, 1, 2, 4]),
+    burst: draw.pick([0, 0, 10, 40, 150]),
+    maxLatencyMs: draw.pick([2, 5, 20]),
+  }
+}
+
+function drawDeployment(draw: Draw, { writers, quorum }: SystemPlan): Deployment {
+  const ending = draw.pick(['close', 'close', 'kill'] as const)
+  const gapMs = draw.pick([0, 0, 200, 1_000, 3_000, ending === 'kill' ? 6_000 : 500])
+  const type = writers === 0 ? 'jobs' : draw.pick(['rolling', 'rolling', 'rolling', 'blue-green', 'scale', 'scale', 'jobs', 'restart'])
+  if (type === 'jobs') return { type, runs: draw.int(2, 3), observer: quorum !== undefined || (writers > 0 && draw.chance(0.3)), gapMs }
+  if (type === 'restart') return { type, ending: draw.pick(['close', 'kill']), times: draw.int(1, 3), gapMs }
+  if (type === 'blue-green' && quorum === undefined) return { type, ending, gapMs }
+  if (type !== 'scale') return { type: 'rolling', ending, surge: draw.chance(0.6), gapMs }
+  const to = quorum === undefined ? draw.pick([1, 1, 2, 2, 3, 3, 4, 5, 6, 7]) : draw.int(quorum, 2 * quorum - 1)
+  return { type, ending, to, together: draw.chance(0.6) }
+}
+
+function drawFault(draw: Draw, system: SystemPlan): Operation {
+  const during = draw.chance(0.35) ? drawDeployment(draw, system) : undefined
+  const interruption = draw.pick([undefined, undefined, 'kill', 'kill', 'close'] as const)
+  if (draw.chance(0.25)) return { type: 'sleep', ms: draw.pick([2_000, 8_000, 40_000]), during, interruption }
+  const recover = draw.chance(system.storage === 'memory' ? 0.5 : 0.8)
+  return {
+    type: 'partition',
+    sides: draw.pick([2, 2, 3]),
+    recover,
+    ms: recover ? 10_000 : draw.pick([6_000, 40_000, 40_000]),
+    during,
+    interruption,
+  }
+}
+
+/** One line without quotes, for the story. */
+export function describe(part: object): string {
+  return JSON.stringify(part).replaceAll('"', '').replaceAll(',', ', ').replaceAll(':', ': ')
+}

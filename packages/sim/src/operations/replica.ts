@@ -1,0 +1,196 @@
+import { mapWatch, MosaikError } from '@mosaik/core'
+import type { Change, Collection, Committed, Version } from '@mosaik/node'
+import { textOf, versionText } from './oracle/calls.ts'
+import type { Call } from './oracle/calls.ts'
+import { contentOf, numberOf } from './oracle/content.ts'
+import type { Content } from './oracle/content.ts'
+import type { Copy, Oracle } from './oracle/oracle.ts'
+import type { OperationsRun } from './run.ts'
+import type { Write } from './writes.ts'
+
+type Method = (...args: unknown[]) => Promise<Committed<unknown>>
+type Displaced = readonly { readonly kept?: unknown; readonly value: unknown }[]
+
+const UNKNOWN_OUTCOMES = ['ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED'] as const
+
+/** One collection on one process. It makes the calls, and reports to the oracle all that the handle shows. */
+export class Replica {
+  readonly name: string
+  readonly handle: Collection<unknown>
+  readonly oracle: Oracle
+  readonly copy: Copy
+  content: Content
+  /** Virtual ms at which it first was online. */
+  onlineAt = Infinity
+  /** It has left a lineage for one that is not its child, and has not been online since. */
+  isMerging = false
+  readonly #run: OperationsRun
+  /** Calls without an answer, and whether the replica had been online before each. */
+  readonly #pending = new Map<Call, boolean>()
+  /** States at recent versions: a `reset` is read after later writes may have been applied. */
+  readonly #states = new Map<string, unknown>()
+  #lineage: string | undefined
+  #isCurrent = false
+  #hasLagged = false
+  #isKilled = false
+
+  constructor(run: OperationsRun, name: string, handle: Collection<unknown>, oracle: Oracle, copy: Copy) {
+    this.#run = run
+    this.name = name
+    this.handle = handle
+    this.oracle = oracle
+    this.copy = copy
+    this.content = this.#read(handle.snapshot())
+    mapWatch(handle.group.position, () => {
+      if (this.#states.size > 64) this.#states.delete(this.#states.keys().next().value as string)
+      this.#states.set(versionText(handle.version), handle.snapshot())
+    })
+    for (const following of [this.#followChanges(), this.#followEvents()]) following.catch((error: unknown) => this.#onError(error))
+  }
+
+  /** Resolves, with whether the call was answered, when it has ended. Never rejects. */
+  async call(write: Write, timeout?: number): Promise<boolean> {
+    const [run, { group }] = [this.#run, this.handle]
+    const call: Call = { ...write, caller: this.name, at: run.now, state: 'pending', endedAt: Infinity, spansLeaders: false }
+    const { lineage, term } = group
+    this.oracle.called(call)
+    this.#pending.set(call, this.onlineAt <= run.now)
+    run.count('writes')
+    try {
+      const method = (this.handle as unknown as Record<string, Method>)[write.method] as Method
+      const { version, result } = await method.call(this.handle, ...write.args, timeout === undefined ? {} : { timeout })
+      if (this.#isKilled) return false
+      const isRefused = this.oracle.kind !== 'set' && (result === false || (write.method === 'set' && result === undefined))
+      call.version = version
+      call.spansLeaders = group.lineage !== lineage || group.term !== term
+      this.#end(call, isRefused ? 'refused' : 'acknowledged')
+      if (!isRefused) this.oracle.acknowledged(this.copy, call)
+      run.availability.answered(this.oracle.kind, version.lineage, call)
+      return true
+    } catch (error) {
+      const isUnsent = MosaikError.is(error, 'ERR_OFFLINE')
+      if (!isUnsent && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
+      if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
+      return false
+    }
+  }
+
+  /** Checks a running replica. The caller is a timer, so every change has been read. */
+  observe(): void {
+    const { handle, oracle } = this
+    if (this.#hasLagged) this.#replace(handle.version, handle.snapshot(), [])
+    for (const [call, isTimed] of this.#pending) {
+      if (isTimed && this.#run.availability.checkWait(oracle.kind, call)) break
+    }
+    if (!handle.isOnline) this.#isCurrent = false
+    if (!handle.isOnline || this.#isCurrent) return
+    this.#isCurrent = true
+    this.isMerging = false
+    this.onlineAt = Math.min(this.onlineAt, this.#run.now)
+    oracle.checkOnline(this.copy, handle.version, this.content, this.name)
+  }
+
+  /** The entries that the handle shows, as a text. Checks that `changes()` has led to the same. */
+  shown(): string {
+    const text = (content: Content): string => {
+      const entries = content.entries()
+      return (this.oracle.kind === 'vec' ? entries : entries.sort(([a], [b]) => a - b)).join(' ')
+    }
+    const shown = text(this.#read(this.handle.snapshot()))
+    if (shown !== text(this.content)) {
+      this.#run.violate(
+        'changes-tell-all',
+        `${this.name} shows ${shown.slice(0, 300)}, but its changes lead to ${text(this.content).slice(0, 300)}`,
+      )
+    }
+    return shown
+  }
+
+  /** Its process is about to close or to be killed. */
+  stop(isKilled: boolean): void {
+    this.#isKilled = isKilled
+    for (const call of this.#pending.keys()) {
+      this.#pending.set(call, false)
+      if (isKilled) this.#end(call, 'unknown')
+    }
+  }
+
+  #end(call: Call, state: Call['state']): void {
+    call.state = state
+    call.endedAt = this.#run.now
+    if (this.#pending.get(call) === true && this.#run.availability.checkWait(this.oracle.kind, call)) this.#run.count('timed writes')
+    this.#pending.delete(call)
+    this.#run.detail?.(`${this.name} ${this.oracle.kind}.${textOf(call)}: ${state} ${call.version ? versionText(call.version) : ''}`)
+  }
+
+  async #followChanges(): Promise<void> {
+    for await (const change of this.handle.changes()) if (!this.#isKilled) this.#onChange(change)
+  }
+
+  #onChange(change: Change): void {
+    if (change.type === 'lagged') {
+      this.#hasLagged = true
+      this.oracle.blindUntil = Math.max(this.oracle.blindUntil, this.#run.now)
+    } else if (change.type === 'reset') {
+      const [{ version }, { displaced = [] }] = [change, change as { displaced?: Displaced }]
+      const key = versionText(version)
+      if (key === versionText(this.handle.version)) this.#states.set(key, this.handle.snapshot())
+      if (!this.#states.has(key))
+        this.#run.violate('changes-tell-all', `${this.name} reports a reset to ${key}, a version that it never had`)
+      else this.#replace(version, this.#states.get(key), displaced)
+    } else if (!this.#hasLagged) {
+      const { type: _type, result: _result, version, method, ...named } = change
+      const write = { method: method as string, args: Object.values(named) }
+      const effect = this.content.apply(write.method, write.args)
+      this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)
+    }
+  }
+
+  #replace(version: Version, snapshot: unknown, displaced: Displaced): void {
+    // A queue reports a priority with each value.
+    const valueOf = (side: unknown): number => numberOf(typeof side === 'object' ? Object.values(side as object).at(-1) : side)
+    const pairs = displaced.map(({ kept, value: loser }) =>
+      kept === undefined ? ([valueOf(loser)] as const) : ([valueOf(loser), valueOf(kept)] as const),
+    )
+    this.content = this.#read(snapshot)
+    if (this.onlineAt === Infinity && this.content.size > 0) this.#run.count('snapshots installed')
+    this.#isCurrent = false
+    this.#hasLagged = false
+    const lost = pairs.length === 0 ? '' : `, displaced: ${pairs.map(([loser]) => loser).join()}`
+    this.#run.log(`  ${this.name} ${this.oracle.kind}: reset to ${versionText(version)} with ${this.content.size} entries${lost}`)
+    this.oracle.replaced(this.copy, version, this.content, pairs)
+  }
+
+  async #followEvents(): Promise<void> {
+    const [run, name] = [this.#run, `${this.name} ${this.oracle.kind}`]
+    for await (const event of this.handle.group.events()) {
+      if (this.#isKilled) return
+      if (event.type === 'failed') run.violate('nobody-fails', `${name} failed: ${event.error.stack}`)
+      else if (event.type === 'diverged') run.violate('nobody-fails', `${name} diverged at index ${event.index}`)
+      else if (event.type === 'lineage') this.#onLineage(event.lineage, event.parent)
+      else if (event.type === 'leader') run.detail?.(`${name}: leader ${run.nameOf(event.leader)} in term ${event.term}`)
+      else if (event.type !== 'membership') run.detail?.(`${name}: ${event.type}`)
+      else run.detail?.(`${name}: members ${event.members.map(({ peerId, standing }) => `${run.nameOf(peerId)} ${standing}`).join(', ')}`)
+    }
+  }
+
+  #onLineage(lineage: string, parent: string | undefined): void {
+    const { kind } = this.oracle
+    this.#run.log(`  ${this.name} ${kind}: lineage ${lineage.slice(0, 6)}${parent === undefined ? '' : `, child of ${parent.slice(0, 6)}`}`)
+    if (this.onlineAt < Infinity && this.#lineage !== parent && this.#lineage !== lineage) {
+      this.isMerging = true
+      this.#run.count('lineage changes')
+    }
+    this.#lineage = lineage
+    this.#isCurrent = false
+    if (parent !== undefined) this.#run.availability.sawLineage(kind, lineage)
+  }
+
+  #onError(error: unknown): void {
+    if (!this.#isKilled) this.#run.surprise(error)
+  }
+
+  #read(snapshot: unknown): Content {
+    return contentOf(this.oracle.kind, this.#run.plan.system.capacity, snapshot)
+  }
+}

@@ -1,0 +1,49 @@
+/** The invariants of this world, and what each of them promises. */
+export const RULES = {
+  'nothing-lost': 'an acknowledged write stays until it is removed, overwritten or reported, if a copy survives (docs/consistency.md)',
+  'nothing-twice': 'no value is in a collection twice (docs/consistency.md)',
+  'nothing-returns': 'a value that was removed or overwritten does not return (docs/consistency.md)',
+  'refusals-hold': 'a write that was refused or never sent has no effect (docs/consistency.md)',
+  'calls-run-once': 'a call runs once, so nothing is removed that its caller did not receive (docs/consistency.md)',
+  'pushes-keep-order': "one caller's pushes keep their order (docs/consistency.md)",
+  'changes-tell-all': "a replica's changes() lead to the state that it shows (Collection.changes)",
+  'replicas-converge': 'without faults, all replicas come online, take writes and have the same state (docs/consistency.md)',
+  'nobody-fails': 'no member emits diverged or failed (docs/consistency.md)',
+  'no-needless-lineage': 'deployments do not fork, and a lineage begins only when a majority is lost (docs/consistency.md)',
+  'writes-continue':
+    'writes pause for at most 1 s in a graceful operation, and 3 s after a kill that leaves a majority (docs/consistency.md)',
+  'quorum-excludes': 'with a sufficient quorum, only one lineage takes writes at a time (docs/consistency.md)',
+  'no-surprises': 'calls fail only as their documentation says, and no rejection is unhandled',
+} as const
+
+/** Situations that the campaign must reach, and the excuses that the oracle grants. Every seed reports all of them. */
+export const COUNTS = [
+  'processes',
+  'closes',
+  'kills',
+  'writes',
+  'timed writes',
+  'lineages',
+  'forks',
+  'lineage changes',
+  'displaced values',
+  'snapshots installed',
+  'kills during a merge',
+  'closes during a merge',
+  'recoveries by hand',
+  'excused: every copy was lost',
+  'excused: a call with an unknown outcome ran',
+  'excused: a call ran unobserved',
+  'excused: a call in flight ran on both sides',
+  'excused: a write beat a removal',
+  "excused: each side dropped the other's value",
+] as const
+
+/** Where the oracle and the operator report. */
+export interface Reporter {
+  /** Virtual ms. */
+  readonly now: number
+  log(line: string): void
+  count(what: (typeof COUNTS)[number], by?: number): void
+  violate(invariant: keyof typeof RULES, what: string): void
+}

@@ -1,0 +1,62 @@
+import type { Outcome, RunOptions } from '../outcome.ts'
+import { Cluster } from './cluster.ts'
+import { Load } from './load.ts'
+import { Operator } from './operator.ts'
+import { describe, drawPlan } from './plan.ts'
+import { OperationsRun } from './run.ts'
+
+const OBSERVE_MS = 100
+const WITHIN_MS = 3_600_000
+
+/** Plays one seed of deployments, partitions and merges. `nodes` is the number of writers at the start. */
+export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<Outcome> {
+  const run = new OperationsRun(drawPlan(seed, options.nodes), options)
+  const { world } = run
+  const plan = [run.plan.system, ...run.plan.operations].map(describe)
+  const surprise = (error: unknown): void => run.surprise(error)
+  let healedInMs: number | undefined
+  options.onLine?.(plan.join('\n'))
+  process.on('unhandledRejection', surprise)
+  try {
+    await world.run(() => Promise.race([play(run).then((ms) => (healedInMs = ms)), run.failed]), { within: WITHIN_MS })
+  } catch (error) {
+    surprise(error)
+  } finally {
+    process.off('unhandledRejection', surprise)
+  }
+  const outcome: Outcome = {
+    world: 'operations',
+    seed,
+    plan,
+    violation: run.violation,
+    story: [...run.story],
+    wire: [],
+    healedInMs,
+    virtualMs: run.now,
+    hash: world.trace.hash,
+    events: world.trace.events,
+    counts: { ...run.counts },
+  }
+  run.isOver = true
+  await world.close()
+  return outcome
+}
+
+/** Returns how long the replicas took to converge after the last operation. */
+async function play(run: OperationsRun): Promise<number> {
+  const cluster = new Cluster(run)
+  const load = new Load(run, cluster)
+  const operator = new Operator(run, cluster, load)
+  const observe = (): void => {
+    cluster.observe()
+    run.world.clock.after(OBSERVE_MS, observe)
+  }
+  observe()
+  await operator.launch()
+  await load.preload()
+  void load.writeSteadily()
+  for (const operation of run.plan.operations) await operator.perform(operation)
+  const endedAt = run.now
+  await operator.conclude()
+  return run.now - endedAt
+}

@@ -1,0 +1,68 @@
+import { simWorld } from '@mosaik/node/testing'
+import type { SimWorld } from '@mosaik/node/testing'
+import { createDraw } from '../draw.ts'
+import type { Draw } from '../draw.ts'
+import type { RunOptions } from '../outcome.ts'
+import { WatchedRun } from '../watched-run.ts'
+import { Availability } from './oracle/availability.ts'
+import { Oracle } from './oracle/oracle.ts'
+import type { Plan } from './plan.ts'
+import { COUNTS, RULES } from './rules.ts'
+import type { Reporter } from './rules.ts'
+
+const STORY_LINES = 60
+
+/** One seed: its world, its oracles and its story. */
+export class OperationsRun extends WatchedRun<never> implements Reporter {
+  readonly plan: Plan
+  readonly world: SimWorld
+  readonly draw: Draw
+  readonly oracles: readonly Oracle[]
+  readonly availability: Availability
+  readonly counts: Record<string, number> = Object.fromEntries(COUNTS.map((name) => [name, 0]))
+  /** Names of the newest process of each peer id. */
+  readonly names: Map<string, string> = new Map()
+  /** Prints a line that is too detailed for the story. Undefined unless logs were asked for. */
+  readonly detail: ((line: string) => void) | undefined
+  /** The outcome is final; closing the world fails the calls that are left. */
+  isOver = false
+
+  constructor(plan: Plan, { onLine, onDetail }: RunOptions) {
+    super(STORY_LINES, onLine)
+    const { kinds, capacity, quorum, maxLatencyMs } = plan.system
+    this.plan = plan
+    this.world = simWorld({ seed: `operations ${plan.seed}`, latency: { min: 1, max: maxLatencyMs }, traceLines: 0 })
+    this.draw = createDraw(`operations ${plan.seed} run`)
+    this.oracles = kinds.map((kind) => new Oracle(this, kind, capacity))
+    this.availability = new Availability(this, quorum !== undefined)
+    this.detail = onDetail && ((line) => this.isOver || onDetail(`${(this.now / 1000).toFixed(3)}     ${line}`))
+  }
+
+  count(what: (typeof COUNTS)[number], by = 1): void {
+    this.counts[what] = (this.counts[what] ?? 0) + by
+  }
+
+  violate(invariant: keyof typeof RULES, what: string): void {
+    if (!this.isOver) this.fail(invariant, RULES[invariant], what)
+  }
+
+  surprise(error: unknown): void {
+    this.violate('no-surprises', error instanceof Error ? (error.stack ?? error.message) : String(error))
+  }
+
+  nameOf(peerId: string | undefined): string {
+    return this.names.get(peerId ?? '') ?? 'none'
+  }
+
+  /** Lets virtual time pass. Never resolves once the world is closed. */
+  pass(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.world.clock.after(ms, resolve))
+  }
+
+  /** Waits until the condition holds, for at most `withinMs`. Returns whether it holds. */
+  async until(holds: () => boolean, withinMs: number, stepMs = 50): Promise<boolean> {
+    const deadline = this.now + withinMs
+    while (!holds() && this.now < deadline) await this.pass(stepMs)
+    return holds()
+  }
+}
