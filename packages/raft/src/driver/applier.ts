@@ -1,10 +1,14 @@
 import type { GroupId, NetworkId } from '@mosaik/core'
-import type { CommandsData, Entry } from '../logic/entry.ts'
+import { beginsStamps, isLongWork } from '../logic/entry.ts'
+import type { CommandsData, Entry, PieceData } from '../logic/entry.ts'
 import { Sessions } from '../logic/sessions.ts'
 import type { BatchOutcome, StoredSession } from '../logic/sessions.ts'
 import type { Index } from '../logic/types.ts'
+import type { Steps } from '../merging.ts'
 import type { SnapshotSource } from '../types.ts'
+import type { ReceivedAnnex } from '../wire/annex.ts'
 import { Unknown } from '../wire/shape.ts'
+import { StateMerger } from './lineage/state-merger.ts'
 import type { MachineHost } from './machine-host.ts'
 import { SessionReceiver, sessionSource } from './session-items.ts'
 import type { StateReceiver } from './snapshot-intake.ts'
@@ -14,12 +18,16 @@ const NOBODY: readonly undefined[] = []
 /** Who waits for commands. */
 export interface Fates {
   opened(session: string): void
-  /** Now or before; the outcome of before may be forgotten. */
+  /** Now or before; the outcome of before may be forgotten. It has no replies if a merge brought the effect of the batch. */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
   expired(session: string): void
   /** All sessions are others now. Those that are open, and what they remember, have been told of. */
   restored(): void
+  /** The next piece of a contribution has arrived. */
+  staged?(piece: PieceData): void
 }
+
+const QUIET: Fates = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
 export interface ApplierInit {
   readonly host: MachineHost
@@ -29,11 +37,17 @@ export interface ApplierInit {
   readonly networkId: NetworkId
 }
 
+export interface ApplyOptions {
+  /** Tells no caller: the entries are not known to be committed, or have been applied before. Default false. */
+  readonly isQuiet?: boolean
+}
+
 const SESSIONS = 0
 const MACHINE = 1
 
 /** The replicated state of a member: the user's machine, and which commands it has had. */
 export class Applier {
+  readonly merger: StateMerger
   readonly #init: ApplierInit
   readonly #sessions = new Sessions()
   /** The machine as it was before the first command. */
@@ -41,14 +55,15 @@ export class Applier {
 
   constructor(init: ApplierInit) {
     this.#init = init
+    this.merger = new StateMerger(init.host.merging)
     this.#genesis = init.host.source()
   }
 
-  /** Throws `ERR_GROUP_FAILED`. */
-  apply(entries: readonly Entry[]): void {
-    const { fates } = this.#init
+  /** Applies entries of which none is long work. Throws `ERR_GROUP_FAILED`. */
+  apply(entries: readonly Entry[], options?: ApplyOptions): void {
+    const fates = options?.isQuiet === true ? QUIET : this.#init.fates
     for (const { index, term, data } of entries) {
-      if (data.kind === 'commands') this.#applyBatch(index, term, data)
+      if (data.kind === 'commands') this.#applyBatch(index, term, data, fates)
       else if (data.kind === 'session-open') {
         const forgotten = this.#sessions.open(data.session, index)
         if (forgotten !== undefined) fates.expired(forgotten)
@@ -56,7 +71,25 @@ export class Applier {
       } else if (data.kind === 'session-expire') {
         this.#sessions.expire(data.session)
         fates.expired(data.session)
+      } else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) {
+        this.merger.stage(data)
+        fates.staged?.(data)
       }
+    }
+  }
+
+  /** Applies an entry that is long work. Nothing changes before the last step. Throws `ERR_GROUP_FAILED`. */
+  *applyLong({ data }: Entry): Steps<void> {
+    if (beginsStamps(data)) yield* this.merger.beginStamps()
+    else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) yield* this.merger.mergeStaged(data.session)
+  }
+
+  /** Applies entries that are not known to be committed, and tells no caller. Throws `ERR_GROUP_FAILED`. */
+  *applyTail(entries: readonly Entry[]): Steps<void> {
+    for (const [i, entry] of entries.entries()) {
+      if (isLongWork(entry.data)) yield* this.applyLong(entry)
+      else this.apply([entry], { isQuiet: true })
+      if (i % 1_024 === 1_023) yield
     }
   }
 
@@ -72,10 +105,10 @@ export class Applier {
   }
 
   /** Builds another state aside. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items that are none of a state. */
-  receiver(): StateReceiver {
+  receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
     const { host } = this.#init
     const sessions = new SessionReceiver(host)
-    const machine = host.receiver()
+    const machine = host.receiver(annex?.stamps)
     return {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
@@ -84,7 +117,8 @@ export class Applier {
       },
       commit: () => {
         machine.commit()
-        this.#restore(sessions.sessions)
+        this.merger.restore(annex)
+        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#init.fates)
         return this.view()
       },
     }
@@ -95,11 +129,11 @@ export class Applier {
     const machine = this.#init.host.receiver()
     machine.add([...this.#genesis.items()])
     machine.commit()
+    this.merger.restore(undefined)
     this.#sessions.restore([])
   }
 
-  #restore(stored: readonly StoredSession[]): void {
-    const { fates } = this.#init
+  #restore(stored: readonly StoredSession[], fates: Fates): void {
     this.#sessions.restore(stored)
     // What this member waits for may be part of the state that it now has.
     for (const { session, outcomes } of stored) {
@@ -109,21 +143,37 @@ export class Applier {
     fates.restored()
   }
 
-  #applyBatch(index: Index, term: number, { session, number, lowWater, payloads, caller }: CommandsData): void {
-    const { host, fates, groupId, networkId } = this.#init
+  #applyBatch(index: Index, term: number, data: CommandsData, fates: Fates): void {
+    const { session, number, lowWater, caller } = data
     const admission = this.#sessions.admit(session, number)
     if (admission === 'unknown') return fates.expired(session)
     if (admission !== 'new') return fates.applied(session, number, admission.outcome)
     const isNew = caller === undefined || !this.#sessions.hasHad(caller)
-    const replies = new Array<unknown>(isNew ? payloads.length : 0)
-    for (let offset = 0; offset < replies.length; offset++) {
-      replies[offset] = host.apply(payloads[offset] as Uint8Array, { index, offset, term, groupId, networkId })
-    }
-    const outcome = { index, replies }
+    const outcome = { index, replies: isNew ? this.#run(index, term, data) : [] }
     const forgotten = this.#sessions.settle(session, number, lowWater, outcome)
     const others = caller !== undefined && isNew ? this.#sessions.count(caller, index) : NOBODY
     fates.applied(session, number, outcome)
     if (forgotten !== undefined) fates.expired(forgotten)
     for (const each of others) if (each !== undefined) fates.expired(each)
+  }
+
+  /** Runs the commands of a batch, and returns their replies; none if a merge has brought the effect of any of them. */
+  #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
+    const { host, groupId, networkId } = this.#init
+    const { merger } = this
+    const { payloads } = data
+    const { session, number } = data.caller ?? data
+    const replies = new Array<unknown>(payloads.length)
+    let hasSkipped = false
+    for (let offset = 0; offset < replies.length; offset++) {
+      const [payload, context] = [payloads[offset] as Uint8Array, { index, offset, term, groupId, networkId }]
+      if (merger.skips(session, number + offset)) hasSkipped = true
+      else if (merger.hasStamps) replies[offset] = host.applyStamped(payload, context, session, number + offset, merger.coverage)
+      else {
+        replies[offset] = host.apply(payload, context)
+        if (!merger.mergesStates) merger.coverage.add(session, number + offset)
+      }
+    }
+    return hasSkipped ? [] : replies
   }
 }

@@ -197,6 +197,7 @@ export class Calls {
     const call = this.#forget(number)
     if (call === undefined) return
     if (outcome === undefined) call.reject(unknown('what came of it is forgotten', call))
+    else if (outcome.replies.length === 0 && call.kind === 'execute') call.reject(appliedElsewhere(call))
     else call.resolve(outcome)
   }
 
@@ -335,4 +336,9 @@ export class Calls {
 function unknown(why: string, { commands }: Call): MosaikError {
   const what = commands.length === 1 ? 'a command' : `a batch of ${commands.length} commands`
   return new MosaikError('ERR_UNKNOWN', `${what} may or may not have been applied: ${why}`, { commands })
+}
+
+function appliedElsewhere({ commands }: Call): MosaikError {
+  const message = 'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat it'
+  return new MosaikError('ERR_SUPERSEDED', message, { commands })
 }

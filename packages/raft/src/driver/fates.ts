@@ -1,9 +1,10 @@
+import type { PieceData } from '../logic/entry.ts'
 import type { Fates } from './applier.ts'
 import type { Calls } from './calls.ts'
 import type { Resubmission } from './resubmission.ts'
 
 /** What becomes of a command concerns whoever called it, and who proposes it again. */
-export function fatesOf(calls: Calls, resubmission: Resubmission): Fates {
+export function fatesOf(calls: Calls, resubmission: Resubmission, staged: (piece: PieceData) => void): Fates {
   return {
     opened: (session) => calls.opened(session),
     applied: (session, number, outcome) => {
@@ -15,5 +16,6 @@ export function fatesOf(calls: Calls, resubmission: Resubmission): Fates {
       resubmission.expired(session)
     },
     restored: () => calls.restored(),
+    staged,
   }
 }

@@ -59,14 +59,14 @@ export function rootOf(hashes: Uint8Array): string {
 export async function holdState(
   sections: readonly SnapshotSource[],
   maxItems: number,
-  { turns, signal }: { readonly turns: Turns; readonly signal: AbortSignal },
+  { turns, signal }: { readonly turns: Turns; readonly signal?: AbortSignal },
 ): Promise<HeldState> {
   const starts: ChunkStart[] = []
   const hashes: Uint8Array[] = []
   const chunker = new Chunker(sections, maxItems)
   for (;;) {
     await turns.next()
-    signal.throwIfAborted()
+    signal?.throwIfAborted()
     const chunk = chunker.next()
     if (chunk === undefined) return new HeldState({ sections, maxItems, starts, hashes: Buffer.concat(hashes) })
     if (starts.length === MAX_CHUNKS) throw tooLarge(maxItems)

@@ -11,6 +11,7 @@ import { mayRest } from '../logic/idle.ts'
 import type { ForwardContent, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
+import type { Holdings } from '../logic/state.ts'
 import type { Index } from '../logic/types.ts'
 import type { LogEntry, LogStore } from '../storage/types.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
@@ -75,6 +76,8 @@ export class Life {
   readonly membership: Membership
   readonly #init: LifeInit
   readonly #gaps = new Gaps()
+  #holdings: Holdings | undefined
+  #isObserver: boolean
   #tickedAt: number
   #cancelElection = (): void => {}
   readonly #newsAt: number
@@ -84,6 +87,7 @@ export class Life {
     const { me, groupId, settings, preference, clock, prng, store } = init
     this.#init = init
     this.incarnation = incarnation
+    this.#isObserver = preference === 'observer'
     this.core = createCore(
       {
         me: { peerId: me, incarnation },
@@ -115,7 +119,6 @@ export class Life {
       onFault: (error) => init.onFailed(fault(error)),
     })
     this.membership = this.#bond()
-    this.membership.setStatus(encodeStatus({ hasStamps: false, quorum: settings.quorum }))
     this.#tickedAt = clock.monotonic()
     this.#newsAt = this.#tickedAt + NEWS_MS
     this.#cancelNews = clock.after(NEWS_MS, () => this.#foundEarly(clock.monotonic()))
@@ -129,9 +132,26 @@ export class Life {
     await this.membership.leave(reason)
   }
 
+  /** Tells the core and the peers what this member could hand over, if that has changed. */
+  report(holdings: Holdings): void {
+    const before = this.#holdings
+    if (before?.hasStamps === holdings.hasStamps && before.first === holdings.first) return
+    this.#holdings = holdings
+    this.runner.submit({ type: 'holdings', holdings })
+    if (before?.hasStamps !== holdings.hasStamps) this.#announce()
+  }
+
+  /** An observer announces the quorum 0, since its value decides nothing. */
+  #announce(): void {
+    const quorum = this.#isObserver ? 0 : this.#init.settings.quorum
+    this.membership.setStatus(encodeStatus({ hasStamps: this.#holdings?.hasStamps === true, quorum }))
+  }
+
   /** It is more eligible than it was. */
   prefer(preference: Preference): void {
-    this.membership.setObserver(preference === 'observer')
+    this.#isObserver = preference === 'observer'
+    this.membership.setObserver(this.#isObserver)
+    this.#announce()
     this.runner.submit({ type: 'preference', preference })
   }
 

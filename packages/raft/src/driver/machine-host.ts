@@ -1,5 +1,6 @@
 import { cbor, datumCodec, MosaikError } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
+import type { Coverage, MergingStateMachine, StateMerging } from '../merging.ts'
 import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, SnapshotSource, StateMachine } from '../types.ts'
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 
@@ -15,6 +16,11 @@ export type AnyMachine = KeyedStateMachine<unknown, unknown, unknown, unknown> |
 export function isKeyed(machine: AnyMachine | undefined): machine is KeyedStateMachine<unknown, unknown, unknown, unknown> {
   const { source, receiver } = (machine ?? {}) as Partial<KeyedStateMachine<unknown, unknown, unknown, unknown>>
   return typeof source === 'function' && typeof receiver === 'function'
+}
+
+function mergingOf(machine: AnyMachine): StateMerging<unknown, unknown> | undefined {
+  const { merging } = machine as Partial<MergingStateMachine<unknown, unknown, unknown, unknown>>
+  return typeof merging?.restamp === 'function' ? merging : undefined
 }
 
 /** A reply that is remembered: as bytes, since the machine and the caller may go on changing the object that it was. */
@@ -36,6 +42,8 @@ export function electionMachine(): AnyMachine {
  * what goes wrong while commands are applied ends the group on this node, since the other members have applied them.
  */
 export class MachineHost {
+  /** Undefined unless the machine merges states. */
+  readonly merging: StateMerging<unknown, unknown> | undefined
   readonly #machine: AnyMachine
   readonly #commands: Codec<unknown>
   readonly #queries: Codec<unknown>
@@ -45,6 +53,7 @@ export class MachineHost {
   constructor(machine: AnyMachine) {
     const { command, query, reply, snapshot } = (machine.codecs ?? {}) as NonNullable<StateMachine<unknown, unknown, unknown>['codecs']>
     this.#machine = machine
+    this.merging = mergingOf(machine)
     this.#commands = datumCodec(command, GIVEN)
     this.#queries = datumCodec(query, GIVEN)
     this.#replies = datumCodec(reply, KEPT)
@@ -81,11 +90,23 @@ export class MachineHost {
   /** Answers the reply, to be kept. Throws `ERR_GROUP_FAILED`. */
   apply(payload: Uint8Array, context: ApplyContext): unknown {
     try {
-      const reply = this.#machine.apply(this.#commands.decode(payload), context)
-      return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply)) : reply
+      return this.#keep(this.#machine.apply(this.#commands.decode(payload), context))
     } catch (cause) {
-      throw this.#failure(`applying the command at index ${context.index}, offset ${context.offset}`, cause)
+      throw this.#failure(applying(context), cause)
     }
+  }
+
+  /** Like `apply`, for a machine that has stamps. */
+  applyStamped(payload: Uint8Array, context: ApplyContext, session: string, number: number, coverage: Coverage): unknown {
+    try {
+      return this.#keep(this.merging?.apply(this.#commands.decode(payload), context, session, number, coverage))
+    } catch (cause) {
+      throw this.#failure(applying(context), cause)
+    }
+  }
+
+  #keep(reply: unknown): unknown {
+    return typeof reply === 'object' && reply !== null ? new KeptReply(this.#replies.encode(reply)) : reply
   }
 
   /** Throws what the machine throws: a query changes nothing. */
@@ -126,10 +147,13 @@ export class MachineHost {
   }
 
   /** Builds another state aside. Throws `ERR_GROUP_FAILED`, also from the receiver. */
-  receiver(): SnapshotReceiver {
+  receiver(stamps?: readonly SnapshotItem[]): SnapshotReceiver {
     const machine = this.#machine
     const doing = 'installing a snapshot'
-    const receiver = this.#guarded(doing, () => (isKeyed(machine) ? machine.receiver() : this.#valueReceiver(machine)))
+    const receiver = this.#guarded(doing, () => {
+      if (stamps !== undefined && this.merging !== undefined) return this.merging.receiver(stamps)
+      return isKeyed(machine) ? machine.receiver() : this.#valueReceiver(machine)
+    })
     return {
       add: (items) => this.#guarded(doing, () => receiver.add(items)),
       commit: () => this.#guarded(doing, () => receiver.commit()),
@@ -176,6 +200,10 @@ export class MachineHost {
     const message = cause instanceof Error ? cause.message : String(cause)
     return new MosaikError('ERR_GROUP_FAILED', `the state machine '${this.#machine.name}' threw while ${doing}: ${message}`, { cause })
   }
+}
+
+function applying({ index, offset }: ApplyContext): string {
+  return `applying the command at index ${index}, offset ${offset}`
 }
 
 function tooLarge(what: string, commands: readonly unknown[]): MosaikError {

@@ -1,5 +1,6 @@
 import { deadline, MosaikError } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
+import { annexSources } from '../logic/lineage/stamps.ts'
 import { patience } from '../logic/options.ts'
 import type { Preference } from '../logic/options.ts'
 import { MERGES } from '../logic/peer.ts'
@@ -16,6 +17,8 @@ import { Calls } from './calls.ts'
 import { Life, restoreFrom } from './life.ts'
 import { handOver } from './handover.ts'
 import { lineageEvent, storedLineages } from './histories.ts'
+import { Contributor } from './lineage/contributor.ts'
+import { StampRepair } from './lineage/stamp-repair.ts'
 import { encodeStoredState } from './log-writer.ts'
 import type { MemberInit } from './member-init.ts'
 import { statusOf, votersOf } from './members.ts'
@@ -48,6 +51,8 @@ export class GroupMember {
   readonly #applier: Applier
   readonly #exchange: SnapshotExchange
   readonly #resubmission: Resubmission
+  readonly #contributor: Contributor
+  readonly #repair: StampRepair
   readonly #passage: Passage
   readonly #performer: Performer
   #life: Life | undefined
@@ -70,6 +75,7 @@ export class GroupMember {
     this.#lease = new StoreLease(init)
     this.outlook = new Outlook(clock)
     const missing = (): string => this.missing()
+    const isHandingOver = (): boolean => this.#passage.isHandingOver
     const onBusy = (): void => this.#ticking.wake()
     this.calls = new Calls({
       clock,
@@ -80,7 +86,7 @@ export class GroupMember {
         if (last !== undefined && this.outlook.role.value !== 'leader') meters.forwards.begin(last.id)
         this.#life?.runner.propose(proposals)
       },
-      isHandingOver: () => this.#resubmission.size > 0,
+      isHandingOver,
       onBusy,
       onFailed: (error) => meters.failed('command', error),
       standpoint: () => this.#life && standpointOf(this.#life.core.state),
@@ -91,42 +97,89 @@ export class GroupMember {
       missing,
       submit: (event) => this.#life?.runner.submit(event),
       probes: meters.reads,
+      isHandingOver,
       onBusy,
       onFailed: (error) => meters.failed('query', error),
     })
     this.#resubmission = this.#makeResubmission()
-    this.#applier = new Applier({ host, fates: fatesOf(this.calls, this.#resubmission), groupId, networkId })
-    this.#exchange = new SnapshotExchange({
-      clock,
-      logger: init.logger,
-      turns: init.turns,
-      sync: settings.sync,
-      store: init.store,
-      send: (peer, bytes) => this.#life?.sendFrame(peer, bytes) ?? false,
-      incarnation: () => this.#life?.incarnation,
-      peers: () => [...(this.#life?.core.state.peers.keys() ?? [])],
-      leader: () => this.outlook.leader.value,
-      receiver: () => this.#applier.receiver(),
-    })
+    const fates = fatesOf(this.calls, this.#resubmission, (piece) => this.#contributor.accepted(piece))
+    this.#applier = new Applier({ host, fates, groupId, networkId })
+    this.#contributor = this.#makeContributor()
+    this.#exchange = this.#makeExchange()
+    this.#repair = this.#makeRepair()
     this.#passage = this.#makePassage()
-    this.#performer = new Performer({
-      member: init,
-      outlook: this.outlook,
-      calls: this.calls,
-      reads: this.reads,
-      resubmission: this.#resubmission,
-      applier: this.#applier,
-      exchange: this.#exchange,
-      passage: this.#passage,
-      life: () => this.#life,
-      onForfeited: (reason) => this.#comeBack(reason),
-      onDeparted: () => this.#departed.resolve(),
-      onFailed: (error) => this.fail(error),
-    })
+    this.#performer = this.#makePerformer()
     // Also while there is no life, between two of them or before the first: calls end in time.
     this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
     this.#looking = init.ticker.every(LOOK_MS, () => this.#lookAround())
     this.#start().catch((error: unknown) => this.fail(error as Error))
+  }
+
+  #makeExchange(): SnapshotExchange {
+    const { clock, logger, turns, settings, store } = this.init
+    return new SnapshotExchange({
+      clock,
+      logger,
+      turns,
+      sync: settings.sync,
+      store,
+      send: (peer, bytes) => this.#life?.sendFrame(peer, bytes) ?? false,
+      incarnation: () => this.#life?.incarnation,
+      peers: () => [...(this.#life?.core.state.peers.keys() ?? [])],
+      leader: () => this.outlook.leader.value,
+      receiver: (annex, options) => this.#applier.receiver(annex, options),
+      annex: () => this.#applier.merger.view(),
+      annexSources: (peers) => (this.#life === undefined ? [] : annexSources(this.#life.core.state, peers)),
+      contribution: () => this.#contributor.pending,
+    })
+  }
+
+  #makePerformer(): Performer {
+    return new Performer({
+      member: this.init,
+      outlook: this.outlook,
+      calls: this.calls,
+      reads: this.reads,
+      resubmission: this.#resubmission,
+      contributor: this.#contributor,
+      applier: this.#applier,
+      exchange: this.#exchange,
+      passage: this.#passage,
+      life: () => this.#life,
+      onForfeited: (reason, isSound) => this.#comeBack(reason, isSound),
+      onReplaced: () => this.#report(),
+      onDeparted: () => this.#departed.resolve(),
+      onFailed: (error) => this.fail(error),
+    })
+  }
+
+  #makeContributor(): Contributor {
+    return new Contributor({
+      member: this.init,
+      merger: this.#applier.merger,
+      state: () => this.#life?.core.state,
+      propose: (proposals) => this.#life?.runner.propose(proposals),
+      onMerged: ({ lineages }) => {
+        this.#passage.handedOver(lineages)
+        this.calls.tick()
+        this.reads.tick()
+      },
+      onFailed: (error) => this.fail(error),
+    })
+  }
+
+  #makeRepair(): StampRepair {
+    return new StampRepair({
+      member: this.init,
+      applier: this.#applier,
+      exchange: this.#exchange,
+      state: () => this.#life?.core.state,
+      onRepaired: (saved) => {
+        this.#life?.writer.saving(saved)
+        this.#report()
+      },
+      onFailed: (error) => this.fail(error),
+    })
   }
 
   #makeResubmission(): Resubmission {
@@ -138,6 +191,7 @@ export class GroupMember {
       propose: (proposals) => this.#life?.runner.propose(proposals),
       knowsCallers: () => this.#life !== undefined && noVoterLacks(this.#life.core.state as State, MERGES),
       isCurrent: () => this.#life !== undefined && standpointOf(this.#life.core.state).isCurrent,
+      coverage: () => this.#applier.merger.coverage,
     })
   }
 
@@ -146,7 +200,9 @@ export class GroupMember {
       member: this.init,
       outlook: this.outlook,
       calls: this.calls,
+      applier: this.#applier,
       resubmission: this.#resubmission,
+      contributor: this.#contributor,
       exchange: this.#exchange,
       life: () => this.#life,
       leave: (reason) => this.#leave(reason),
@@ -206,7 +262,8 @@ export class GroupMember {
 
   /** What stands between this node and an answer, in words. */
   missing(): string {
-    return whatIsMissing(this.#life?.core.state, this.outlook.leaderless)
+    const merging = this.outlook.leader.value !== undefined && this.#passage.isHandingOver ? this.#passage.unfinished() : undefined
+    return merging ?? whatIsMissing(this.#life?.core.state, this.outlook.leaderless)
   }
 
   status(): GroupStatus {
@@ -277,6 +334,8 @@ export class GroupMember {
     this.calls.fail(error)
     this.reads.fail(error)
     this.#resubmission.close()
+    this.#contributor.hold()
+    this.#performer.queue.clear()
     this.#exchange.close()
     this.outlook.close(error)
     this.init.meters.close()
@@ -297,7 +356,7 @@ export class GroupMember {
     if (stored !== undefined) for (const lineage of storedLineages(stored.restored)) this.outlook.events.publish(lineageEvent(lineage))
     if (stored?.restored.snapshot !== undefined) {
       const { index, term } = stored.restored.snapshot
-      await this.#exchange.installStored(stored.restored.snapshot)
+      this.#contributor.hold(await this.#exchange.installStored(stored.restored.snapshot))
       if (this.ended !== undefined) return
       this.outlook.lineage = stored.restored.hardState.lineage?.id // first: who hears of the position asks of which history it is
       this.outlook.position.set({ term, index })
@@ -314,7 +373,10 @@ export class GroupMember {
         onBonds: () => this.#life !== undefined && this.outlook.look(this.#life),
         onQuorum: (peer, quorum) => this.#compareQuorum(peer, quorum),
         onNews: () => this.#ticking.wake(),
-        onForwardLost: () => this.calls.heldUp(),
+        onForwardLost: () => {
+          this.calls.heldUp()
+          this.#contributor.lost()
+        },
         onFrame: (peer, bytes) => this.#exchange.receive(peer, bytes),
         onAppended: (index) => this.init.meters.commits.begin(index),
         onFailed: (error) => this.fail(error),
@@ -323,13 +385,21 @@ export class GroupMember {
       restored,
     )
     this.#life = life
+    this.#report()
+    this.#contributor.start()
     this.outlook.lineage = life.core.state.lineage?.id
     this.outlook.look(life)
   }
 
+  #report(): void {
+    const { settings, store } = this.init
+    const { mergesStates, hasStamps, hasMerged } = this.#applier.merger
+    this.#life?.report({ mergesStates, hasStamps, resubmits: settings.resubmit, first: hasMerged ? Number.MAX_SAFE_INTEGER : store.first })
+  }
+
   /** What it acknowledged is no longer here, or counts no longer: it comes back as another member, with nothing. */
-  #comeBack(reason: CloseReason): void {
-    this.#beginAnew(reason).catch((error: unknown) => this.fail(error as Error))
+  #comeBack(reason: CloseReason, isSound: boolean): void {
+    this.#beginAnew(reason, isSound).catch((error: unknown) => this.fail(error as Error))
   }
 
   #newIncarnation(): string {
@@ -342,17 +412,19 @@ export class GroupMember {
     this.#life = undefined
     this.#performer.led(undefined)
     this.outlook.role.set('follower')
+    this.#contributor.hold()
     await life?.stop(reason)
+    await this.#performer.queue.drained()
   }
 
-  async #beginAnew(reason: CloseReason): Promise<void> {
+  async #beginAnew(reason: CloseReason, isSound: boolean): Promise<void> {
     const { store, logger } = this.init
     this.init.meters.count('raft.returns')
     logger.warn('group %s: this node comes back as a new member: %s', this.init.groupId, reason.detail ?? reason.name)
     const life = this.#life
     await this.#leave(reason)
     await this.#exchange.reset()
-    if (life !== undefined) await this.#passage.remember(life)
+    if (life !== undefined) await this.#passage.remember(life, isSound)
     const incarnation = this.#newIncarnation()
     // At once with the log: who restarts without it must not pass for the one that had it.
     const hardState = encodeStoredState({ incarnation, lineage: undefined, term: 0, vote: undefined, commit: 0 })
@@ -371,12 +443,15 @@ export class GroupMember {
   #onTick(now: number, heard: ReadonlyMap<PeerId, number>): boolean {
     const life = this.#life
     life?.tick(now, heard)
-    this.calls.tick()
+    this.#report()
     this.#passage.tick()
     this.#resubmission.tick()
+    this.#contributor.tick()
+    this.#repair.tick(now)
+    this.calls.tick()
     this.reads.tick()
     if (life === undefined) return false
-    if (!life.runner.takeNews()) return this.calls.size + this.reads.size + this.#resubmission.size === 0 && life.mayRest(heard)
+    if (!life.runner.takeNews()) return this.calls.size + this.reads.size === 0 && !this.#passage.isHandingOver && life.mayRest(heard)
     this.outlook.look(life)
     this.init.meters.watch(this.#facts)
     return false
@@ -384,7 +459,8 @@ export class GroupMember {
 
   #compareQuorum(peer: PeerId, quorum: number): void {
     const { logger, groupId, settings } = this.init
-    if (quorum === settings.quorum || this.#otherQuorums.has(quorum)) return
+    const isObserver = quorum === 0 || this.#preference === 'observer'
+    if (isObserver || quorum === settings.quorum || this.#otherQuorums.has(quorum)) return
     this.#otherQuorums.add(quorum)
     const message = 'group %s: member %s has quorum %d and this node has %d; only the lowest value is guaranteed. Give all members the same'
     logger.warn(message, groupId, peer, quorum, settings.quorum)

@@ -1,18 +1,26 @@
-import { CloseReasons, MosaikError } from '@mosaik/core'
+import { CloseReasons, deriveId, MosaikError } from '@mosaik/core'
 import type { CloseReason } from '@mosaik/core'
 import type { Restored } from '../logic/effects.ts'
 import type { Entry } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage.ts'
+import type { StampRange } from '../logic/lineage/coverage.ts'
+import { hasOlderVoter } from '../logic/lineage/stamps.ts'
 import { legacyOf, nativesOf } from '../logic/parting.ts'
 import type { Descent, Legacy } from '../logic/parting.ts'
+import { isLiving } from '../logic/reach.ts'
 import { standpointOf } from '../logic/standpoint.ts'
 import type { State } from '../logic/state.ts'
-import type { GroupEvent } from '../types.ts'
+import { isStuck } from '../logic/stuck.ts'
+import type { Cursor, LineageId } from '../logic/types.ts'
 import type { LogEntry } from '../storage/types.ts'
+import type { GroupEvent } from '../types.ts'
+import type { Contribution } from '../wire/annex.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
+import type { Applier } from './applier.ts'
 import type { Calls } from './calls.ts'
 import { lineageEvent } from './histories.ts'
 import type { Life, Wanted } from './life.ts'
+import type { Contributor } from './lineage/contributor.ts'
 import { encodeStoredState } from './log-writer.ts'
 import type { MemberInit } from './member-init.ts'
 import type { Outlook } from './outlook.ts'
@@ -22,15 +30,19 @@ import type { Intake } from './snapshot-intake.ts'
 
 /** Entries decoded in a turn of the event loop. */
 const AT_ONCE = 4_096
+/** Ended lineages that one contribution names. A store keeps no more than this many. */
+const MAX_NAMED = 16
 
 export interface PassageInit {
   readonly member: MemberInit
   readonly outlook: Outlook
   readonly calls: Calls
+  readonly applier: Applier
   readonly resubmission: Resubmission
+  readonly contributor: Contributor
   readonly exchange: SnapshotExchange
   readonly life: () => Life | undefined
-  /** Ends the life that is lived now; calls wait for the next. */
+  /** Ends the current incarnation, and resolves when everything that it has committed is applied. Calls wait for the next one. */
   readonly leave: (reason: CloseReason) => Promise<void>
   readonly begin: (incarnation: string, restored: Restored) => void
   readonly newIncarnation: () => string
@@ -42,6 +54,9 @@ export interface PassageInit {
 interface Remains {
   readonly line: readonly Lineage[]
   readonly entries: readonly Entry[]
+  readonly coverage: readonly StampRange[]
+  /** Its state, if that has stamps and can be trusted. */
+  readonly contribution: Contribution | undefined
   readonly former: unknown
   readonly directory: string | undefined
 }
@@ -49,16 +64,35 @@ interface Remains {
 type Successor = Extract<Wanted, { type: 'need-successor' }>
 
 /**
- * Takes a member from a history that has ended to a living one. It stays a member of the ended history, with everything it holds, until the
- * other one's state is there; then it begins there as a new member, and proposes what the other one lacks.
+ * Takes a member from a lineage that has ended or is stuck to a living one. It stays a member of its lineage, with everything it holds, until
+ * the other one's state has arrived. Then it joins as a new incarnation, and contributes its state or proposes the commands that are missing.
  */
 export class Passage {
   readonly #init: PassageInit
   #mustResume = true
+  #isMoving = false
   #remains: Remains | undefined
 
   constructor(init: PassageInit) {
     this.#init = init
+  }
+
+  /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
+  get isHandingOver(): boolean {
+    return this.#remains !== undefined || this.#init.resubmission.isBusy || this.#init.contributor.pending !== undefined
+  }
+
+  /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
+  unfinished(): string | undefined {
+    const { contributor, resubmission } = this.#init
+    if (contributor.pending !== undefined) return 'the state that this member had in another lineage has not been merged'
+    if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
+    const state = this.#init.life()?.core.state as State | undefined
+    const isForked = state?.peers
+      .values()
+      .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
+    const isUnderWay = this.#isMoving || this.#remains !== undefined || (isForked === true && state?.lineage !== undefined)
+    return isUnderWay ? "this member's lineage has not merged with another one" : undefined
   }
 
   begin(successor: Successor): void {
@@ -69,17 +103,22 @@ export class Passage {
     const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
     exchange.fetchAside(successor.snapshot, {
       peers: () => [...life.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
-      onFetched: (intake) => this.#move(life, successor, intake),
+      onFetched: (intake) => this.#move(life, successor, intake).finally(() => (this.#isMoving = false)),
       onGivenUp: () => life.runner.submit({ type: 'successor-failed' }),
       onError: onFailed,
     })
   }
 
-  /** The member begins anew. What `life` had and the history lacks is given back to it, once that can be told. */
-  async remember({ core: { state } }: Life): Promise<void> {
+  /** The member begins anew. What `life` had and the lineage lacks is given back, once that can be told. `isSound`: its state has not diverged. */
+  async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
+    const { member, applier, outlook } = this.#init
     const { line } = state.log.binding
-    if (line.length > 0)
-      this.#remains = { line, entries: await this.#held(state), former: this.#init.member.host.state(), directory: undefined }
+    if (line.length === 0 || state.lineage === undefined) return
+    const entries = await this.#held(state, state.commit)
+    const contribution =
+      isSound && applier.merger.hasStamps ? await this.#contribution(state.lineage.id, outlook.position.value) : undefined
+    const coverage = applier.merger.coverage.ranges()
+    this.#remains = { line, entries, coverage, contribution, former: member.host.state(), directory: undefined }
   }
 
   /** Where the store keeps what is remembered. */
@@ -94,59 +133,81 @@ export class Passage {
     if (state?.leader === undefined || !standpointOf(state).isCurrent) return
     const { log } = state
     const by: Descent = { line: log.binding.line, terms: log.termsUpTo(log.lastIndex) }
-    if (this.#remains !== undefined) this.#giveBack(this.#remains, by)
+    if (this.#remains !== undefined) this.#giveBack(this.#remains, by, state)
+    if (this.#mustResume) this.#done(this.#resume(by, this.#remains?.line.map(({ id }) => id) ?? []))
     this.#remains = undefined
-    if (this.#mustResume) this.#done(this.#resume(by))
     this.#mustResume = false
   }
 
-  #giveBack({ line, entries, former, directory }: Remains, by: Descent): void {
-    const { member, outlook, resubmission } = this.#init
-    const legacy = legacyOf(line, by, entries)
+  /** Marks ended lineages in the store as handed over. */
+  handedOver(names: readonly string[]): void {
+    const mark = async (): Promise<void> => {
+      for (const ended of (await this.#init.member.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
+    }
+    this.#done(mark())
+  }
+
+  #giveBack({ line, entries, coverage, contribution, former, directory }: Remains, by: Descent, state: State): void {
+    const { member, outlook, resubmission, contributor } = this.#init
+    const legacy = this.#uncovered(legacyOf(line, by, entries))
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
-    if (legacy.entries.length === 0 || lineage === undefined || heir === undefined) return
-    if (member.settings.resubmit) resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.#handedOver(lineage))
+    if (lineage === undefined || heir === undefined) return
+    if (contribution !== undefined && !hasOlderVoter(state, heir)) {
+      contributor.hold(contribution)
+      contributor.start()
+    } else if (member.settings.resubmit && legacy.entries.length > 0) {
+      resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
+    }
+    if (legacy.entries.length === 0) return
     const event = supersededEvent(member, { lineage, by: heir, legacy, directory, former })
     member.meters.count('raft.superseded', event.entries.length)
     outlook.events.publish(event)
   }
 
-  /** Commands of ended histories that a restart has kept this member from handing over. */
-  async #resume(by: Descent): Promise<void> {
-    const { member, resubmission } = this.#init
+  /** Proposes the commands of ended lineages that a restart has kept this member from handing over. `taken` are being handed over already. */
+  async #resume(by: Descent, taken: readonly string[]): Promise<void> {
+    const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
+    const skipped = [...taken, ...(contributor.pending?.lineages ?? [])]
     for (const { name, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
-      else {
+      else if (!skipped.includes(name)) {
         const left = await this.#decode(await entries(first, last.index))
         // In another history meanwhile: `by` does not tell what that has.
         if (this.#init.life() !== life) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
-        resubmission.moveOn(nativesOf(by), legacyOf(own, by, left).proposals, () => this.#done(handedOver()))
+        resubmission.moveOn(nativesOf(by), this.#uncovered(legacyOf(own, by, left)).proposals, () => this.#done(handedOver()))
       }
     }
   }
 
   async #move(life: Life, { by: descent, snapshot }: Successor, intake: Intake): Promise<void> {
-    const { member, outlook, calls, resubmission, exchange, isOver } = this.#init
+    const { member, outlook, calls, applier, resubmission, contributor, exchange, isOver } = this.#init
     const { state } = life.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
-    if (own === undefined || by === undefined) return
-    const held = await this.#held(state)
-    const legacy = legacyOf(state.log.binding.line, descent, held)
-    const mayHave = whatMayBeIn(state, held)
-    if (this.#init.life() !== life || isOver()) return
-    const reason = { ...CloseReasons.GracefulShutdown, detail: `its history has yielded to ${by.id}` }
-    await this.#init.leave(reason)
-    const former = legacy.isComplete ? undefined : member.host.state()
-    if (!legacy.isComplete && member.settings.resubmit)
-      member.logger.warn('group %s: of the history %s only the last commands are left to be proposed again', member.groupId, own.id)
+    if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
+    // A lineage that was only stuck may have recovered while the state was fetched.
+    if (state.closing !== undefined || (state.ended === undefined && !isStuck(state)))
+      return life.runner.submit({ type: 'successor-failed' })
+    this.#isMoving = true
+    const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
+    await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
+    const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
+    const all = legacyOf(state.log.binding.line, descent, held)
+    const contribution = mergesStates && addsToLineage(all, held) ? await this.#wholeState(state, own.id) : undefined
+    const former = all.isComplete ? undefined : member.host.state()
+    const coverage = applier.merger.coverage.ranges()
     await exchange.reset()
     if (isOver()) return
-    if (member.settings.resubmit) resubmission.moveOn(nativesOf(descent), legacy.proposals, () => this.#handedOver(own.id))
     // State, history and position change together: whoever reads one reads the others.
     const views = intake.commit()
+    const legacy = this.#uncovered(all)
+    if (contribution !== undefined) contributor.hold(contribution)
+    else if (member.settings.resubmit) {
+      const proposals = mergesStates ? [] : legacy.proposals
+      resubmission.moveOn(nativesOf(descent), proposals, () => this.handedOver([own.id]), legacy.isComplete ? [] : coverage)
+    }
     outlook.lineage = by.id
     outlook.committed.set(snapshot.index)
     outlook.position.set({ term: snapshot.term, index: snapshot.index })
@@ -155,20 +216,50 @@ export class Passage {
     const next = { hardState: encodeStoredState({ ...hardState, incarnation }), name: own.id }
     const directory = await exchange.succeed(snapshot, views, { incarnation, ...next })
     if (isOver()) return
+    if (mergesStates && contribution === undefined) this.handedOver([own.id])
     const event = supersededEvent(member, { lineage: own.id, by: by.id, legacy, directory, former })
     member.meters.count('raft.returns')
     member.meters.count('raft.superseded', event.entries.length)
     outlook.events.publish(event)
-    calls.supersede(new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`), mayHave)
+    calls.supersede(
+      new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
+      whatMayBeIn(state, held),
+    )
     outlook.events.publish(lineageEvent(by))
     this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
   }
 
-  /** All of the history that is still there: the store keeps entries for longer than the core. */
-  async #held({ log, commit, ended }: State): Promise<Entry[]> {
+  /** Applies the rest of the log, which may hold acknowledged writes, and returns the state as a contribution. */
+  async #wholeState({ log, commit, ended }: State, lineage: LineageId): Promise<Contribution> {
+    const { member, applier } = this.#init
+    const last = ended?.last ?? log.lastIndex
+    await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
+    return this.#contribution(lineage, { term: log.termAt(last) ?? 0, index: last })
+  }
+
+  /** Returns the state, which is that of `lineage` at a position, with stamps and with an earlier contribution that is still pending. */
+  async #contribution(lineage: LineageId, { term, index }: Cursor): Promise<Contribution> {
+    const { member, applier, contributor } = this.#init
+    const { merger } = applier
+    const { pending } = contributor
+    const id = deriveId(lineage, `${term} ${index} ${merger.hasStamps} ${pending?.id ?? ''}`)
+    if (!merger.hasStamps) await member.turns.run(merger.beginStamps())
+    if (pending !== undefined && !merger.isMerged(pending.id)) await member.turns.run(merger.merge(pending.id, pending))
+    return { id, lineages: [...(pending?.lineages ?? []), lineage].slice(-MAX_NAMED), ...merger.records() }
+  }
+
+  /** Removes the commands that the current state covers. Ancestry alone does not always tell. */
+  #uncovered({ entries, proposals, isComplete }: Legacy): Legacy {
+    const { merger } = this.#init.applier
+    const isMissing = proposals.map((data) => !merger.covers(data))
+    return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
+  }
+
+  /** Returns the log up to `last`, as far back as the store has it: the store keeps entries for longer than the core. */
+  async #held({ log }: State, last: number): Promise<Entry[]> {
     const { store } = this.#init.member
     const older = store.first < log.first ? await this.#decode(await store.entries(store.first, log.base.index)) : []
-    return [...older, ...log.slice(log.first, ended?.last ?? commit)]
+    return [...older, ...log.slice(log.first, last)]
   }
 
   async #decode(entries: readonly LogEntry[]): Promise<Entry[]> {
@@ -180,13 +271,6 @@ export class Passage {
     return decoded
   }
 
-  #handedOver(name: string): void {
-    const mark = async (): Promise<void> => {
-      for (const ended of (await this.#init.member.store.ended?.()) ?? []) if (ended.name === name) await ended.handedOver()
-    }
-    this.#done(mark())
-  }
-
   #done(work: Promise<void>): void {
     work.catch((error: unknown) => {
       if (!this.#init.isOver()) this.#init.member.logger.warn('an ended history could not be handed over: %o', error)
@@ -194,12 +278,17 @@ export class Passage {
   }
 }
 
+/** Whether a state may hold anything that the other lineage lacks. It does not if the other lineage's log has all its commands and merges. */
+function addsToLineage({ isComplete, entries }: Legacy, held: readonly Entry[]): boolean {
+  return !isComplete || entries.length > 0 || held.some(({ data }) => data.kind === 'piece')
+}
+
 /**
- * Which batches an ended history may have. Once its end is committed it has what `entries` say, and nothing is added. An observer that is the last of
- * its members cannot know.
+ * Which batches a lineage may have. Once its end is committed it has what `entries` say, and nothing is added. A member that leaves a stuck
+ * lineage cannot know.
  */
-function whatMayBeIn({ log, ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
-  if (ended === undefined || log.yieldIndex !== ended.last) return () => true
+function whatMayBeIn({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
+  if (ended === undefined) return () => true
   const names = new Set(entries.flatMap(({ data }) => (data.kind === 'commands' ? [`${data.session} ${data.number}`] : [])))
   return (session, number) => names.has(`${session} ${number}`)
 }

@@ -1,12 +1,16 @@
 import { CloseReasons, MosaikError } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
+import { isLongWork } from '../logic/entry.ts'
 import type { Entry } from '../logic/entry.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
+import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
 import type { Applier } from './applier.ts'
+import { ApplyQueue } from './apply-queue.ts'
 import type { Calls } from './calls.ts'
 import { lineageEvent } from './histories.ts'
 import type { Life, Wanted } from './life.ts'
+import type { Contributor } from './lineage/contributor.ts'
 import type { MemberInit } from './member-init.ts'
 import type { Outlook } from './outlook.ts'
 import type { Passage } from './passage.ts'
@@ -20,27 +24,35 @@ export interface PerformerInit {
   readonly calls: Calls
   readonly reads: Reads
   readonly resubmission: Resubmission
+  readonly contributor: Contributor
   readonly applier: Applier
   readonly exchange: SnapshotExchange
   readonly passage: Passage
   /** The one that is lived now. */
   readonly life: () => Life | undefined
-  /** What it acknowledged is no longer here, or counts no longer. */
-  readonly onForfeited: (reason: CloseReason) => void
+  /** What it acknowledged is no longer here, or counts no longer. `isSound`: its state is right for the log that it has. */
+  readonly onForfeited: (reason: CloseReason, isSound: boolean) => void
+  /** The state has been replaced, or has got stamps. */
+  readonly onReplaced: () => void
   /** The group has let it go. */
   readonly onDeparted: () => void
   readonly onFailed: (error: Error) => void
 }
+
+const POSTPONED =
+  'group %s: the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
 /** Effects that are rare in every group. */
 type Rare = Exclude<Wanted, { type: 'apply' | 'committed' | 'accepted' | 'refused' | 'read-ready' | 'read-refused' | 'role' | 'leader' }>
 
 /** Does what the core of a member has decided. */
 export class Performer {
+  readonly queue: ApplyQueue
   readonly #init: PerformerInit
 
   constructor(init: PerformerInit) {
     this.#init = init
+    this.queue = new ApplyQueue(init.member.turns, init.onFailed)
   }
 
   perform(effect: Wanted): void {
@@ -49,7 +61,7 @@ export class Performer {
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- #performRare has the others, all of them
     switch (effect.type) {
       case 'apply':
-        return this.#apply(effect.entries)
+        return this.queue.push(() => this.#apply(effect.entries))
       case 'committed':
         meters.commits.reached(effect.index)
         return outlook.committed.set(effect.index)
@@ -57,6 +69,7 @@ export class Performer {
         meters.forwards.met(effect.id)
         return calls.accepted(effect.id, effect.index)
       case 'refused':
+        if (effect.id === 0) this.#init.contributor.lost()
         return calls.heldUp()
       case 'read-ready':
         return reads.ready(effect.id, effect.index)
@@ -81,6 +94,8 @@ export class Performer {
     outlook.led(leader)
     life()?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.led(leader !== undefined)
+    this.#init.contributor.lost()
+    this.#init.contributor.wake()
   }
 
   #performRare(effect: Rare): void {
@@ -99,21 +114,23 @@ export class Performer {
         return outlook.events.publish(lineageEvent(effect.lineage))
       }
       case 'take-snapshot':
-        return this.#takeSnapshot(effect.snapshot, life)
+        return this.queue.push(() => this.#takeSnapshot(effect.snapshot, life))
       case 'snapshot-settled':
         return life?.writer.saving(exchange.settle(effect.snapshot))
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, life)
       case 'ended':
         return member.logger.info('group %s: history %s ends here, and is taken in by %s', member.groupId, outlook.lineage, effect.by)
+      case 'merge-postponed':
+        return member.logger.warn(POSTPONED, member.groupId, outlook.lineage, effect.other)
       case 'need-successor':
         return passage.begin(effect)
       case 'breach':
-        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: effect.reason })
+        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':
         meters.count('raft.diverged')
         outlook.events.publish({ type: 'diverged', peerId: effect.peerId, index: effect.index })
-        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: `its log or state differs at ${effect.index}` })
+        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: `its log or state differs at ${effect.index}` }, false)
       case 'fatal':
         return onFailed(new MosaikError('ERR_GROUP_FAILED', effect.reason))
       case 'departed':
@@ -123,21 +140,41 @@ export class Performer {
     }
   }
 
-  #apply(entries: readonly Entry[]): void {
+  #apply(entries: readonly Entry[]): Steps<void> | void {
     const last = entries.at(-1)
     if (last === undefined) return
-    const { outlook, applier, member, life } = this.#init
+    if (isLongWork(last.data)) return this.#applyLong(last)
+    const { applier, member } = this.#init
     const { meters, clock } = member
     const began = clock.monotonic()
     applier.apply(entries)
     meters.appliedSince(began)
     for (const { data } of entries) compactEntryData(data)
-    outlook.position.set({ term: last.term, index: last.index })
-    life()?.runner.submit({ type: 'applied', index: last.index })
+    this.#applied(last)
+  }
+
+  *#applyLong(entry: Entry): Steps<void> {
+    const { applier, life, onForfeited, onReplaced } = this.#init
+    if (entry.data.kind === 'piece' && applier.merger.mergesStates && !applier.merger.hasStamps) {
+      this.queue.clear()
+      const detail = `it has no stamps for the merge at ${entry.index}`
+      return life() === undefined ? undefined : onForfeited({ ...CloseReasons.GracefulShutdown, detail }, false)
+    }
+    yield* applier.applyLong(entry)
+    onReplaced()
+    this.#applied(entry)
+  }
+
+  #applied({ term, index }: Entry): void {
+    const { outlook, life, contributor } = this.#init
+    outlook.position.set({ term, index })
+    life()?.runner.submit({ type: 'applied', index })
+    if (contributor.pending !== undefined) contributor.wake()
   }
 
   #takeSnapshot(snapshot: SnapshotMeta, life: Life | undefined): void {
     const { exchange, applier, onFailed } = this.#init
+    if (this.#init.life() !== life) return
     exchange.take(snapshot, applier.view()).then(
       (taken) => taken !== undefined && life?.runner.submit({ type: 'snapshot-taken', index: snapshot.index, ...taken }),
       (error: unknown) => onFailed(error as Error),
@@ -151,6 +188,8 @@ export class Performer {
     exchange.fetch(snapshot, {
       onSwapped: () => {
         if (this.#init.life() !== life) return
+        this.queue.clear()
+        this.#init.onReplaced()
         outlook.committed.set(index)
         outlook.position.set({ term, index })
       },

@@ -12,6 +12,8 @@ export interface ReadsInit {
   readonly submit: (event: Event) => void
   readonly missing: () => string
   readonly probes: Probes
+  /** Whether writes that succeeded on this member are still on their way from another lineage. Reads wait for them. */
+  readonly isHandingOver: () => boolean
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
   /** A query has come to nothing, or was not taken. */
@@ -137,6 +139,7 @@ export class Reads {
   }
 
   #ask(id: number, read: Read): void {
+    if (this.#init.isHandingOver()) return
     read.isAsked = true
     this.#init.submit({ type: 'read', id })
   }

@@ -1,11 +1,14 @@
 import type { Clock, Logger } from '@mosaik/core'
 import { sizeOf } from '../logic/entry.ts'
 import type { CommandsData } from '../logic/entry.ts'
+import type { CoverageSet, StampRange } from '../logic/lineage/coverage.ts'
 import type { Proposal } from '../logic/messages.ts'
 import { MAX_AWAITED } from '../logic/parting.ts'
 
 /** Proposed at a time; the next go out when these are known to be applied, so that the order stays. */
 const CHUNK_BYTES = 1024 * 1024
+/** Tries for which a member waits for other members to propose earlier commands, counted from the last one that arrived. */
+const EARLIER_TRIES = 5
 
 export interface ResubmissionInit {
   readonly clock: Clock
@@ -17,6 +20,8 @@ export interface ResubmissionInit {
   readonly knowsCallers: () => boolean
   /** Whether this member has applied all that its history had when the leader's term began. */
   readonly isCurrent: () => boolean
+  /** The coverage of this member's current state. */
+  readonly coverage: () => CoverageSet
 }
 
 /**
@@ -33,6 +38,8 @@ export class Resubmission {
   /** Since when there is a leader. */
   #ledAt: number | undefined
   #onDone: (() => void)[] = []
+  /** Commands before the batches that this member has applied and no longer holds, and how many of them were missing since when. */
+  #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number } | undefined
 
   constructor(init: ResubmissionInit) {
     this.#init = init
@@ -43,17 +50,29 @@ export class Resubmission {
     return this.#awaited.size + this.#batches.length
   }
 
+  /** Whether commands of an ended lineage are still on their way, from this member or from others. */
+  get isBusy(): boolean {
+    return this.size > 0 || this.#earlier !== undefined
+  }
+
   /**
    * The member goes on in another history, which has whatever `isNative` holds of. `onDone`: all of `proposals` is known to have been applied, or
-   * given up.
+   * given up. `covered`: the coverage of the ended lineage, if `proposals` may lack its first commands.
    */
-  moveOn(isNative: (data: CommandsData) => boolean, proposals: readonly CommandsData[], onDone: () => void): void {
+  moveOn(
+    isNative: (data: CommandsData) => boolean,
+    proposals: readonly CommandsData[],
+    onDone: () => void,
+    covered: readonly StampRange[] = [],
+  ): void {
     this.#batches = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data)).concat(proposals)
     this.#awaited.clear()
     this.#triedAt = undefined
     this.#onDone.push(onDone)
-    this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
-    if (this.size === 0) this.#finish()
+    const ranges = [...(this.#earlier?.ranges ?? []), ...before(covered, proposals)]
+    this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0 }
+    if (proposals.length > 0) this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
+    if (!this.isBusy) this.#finish()
   }
 
   led(isLed: boolean): void {
@@ -87,8 +106,10 @@ export class Resubmission {
 
   /** Time has passed: what has not been seen applied goes out again. */
   tick(): void {
-    if (this.#ledAt === undefined || this.size === 0 || !this.#init.isCurrent()) return
+    if (this.#ledAt === undefined || !this.isBusy || !this.#init.isCurrent()) return
     const now = this.#init.clock.monotonic()
+    if (this.#awaitsEarlier(now)) return
+    if (this.size === 0) return this.#finish()
     // Of what version voters are they tell with their first heartbeat.
     if (now - this.#ledAt < this.#init.tryTimeout && !this.#init.knowsCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < this.#init.tryTimeout) return
@@ -96,11 +117,29 @@ export class Resubmission {
     else this.#propose([...this.#awaited.values()])
   }
 
+  /** Whether to wait for members whose logs reach further back, so that the commands of each session arrive in order. */
+  #awaitsEarlier(now: number): boolean {
+    const earlier = this.#earlier
+    if (earlier === undefined) return false
+    const { coverage, tryTimeout, logger } = this.#init
+    const missing = coverage().countMissing(earlier.ranges)
+    if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
+    if (missing > 0 && now - earlier.since < EARLIER_TRIES * tryTimeout) return true
+    if (missing > 0)
+      logger.warn(
+        'up to %d commands of an ended lineage are in no log any more, and are not proposed again; see the event superseded',
+        missing,
+      )
+    this.#earlier = undefined
+    return false
+  }
+
   #finish(): void {
     for (const done of this.#onDone.splice(0)) done()
   }
 
   #proposeNext(): void {
+    if (this.#earlier !== undefined) return
     let bytes = 0
     let count = 0
     for (const data of this.#batches) {
@@ -133,4 +172,16 @@ export class Resubmission {
 
 function keyOf(session: string, number: number): string {
   return `${session} ${number}`
+}
+
+/** Returns the parts of `ranges` that come before the first batch of their session among `batches`. */
+function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
+  if (ranges.length === 0) return []
+  const first = new Map<string, number>()
+  for (const batch of batches) {
+    const { session, number } = batch.caller ?? batch
+    first.set(session, Math.min(number, first.get(session) ?? number))
+  }
+  const clipped = ranges.map((range) => ({ ...range, to: Math.min(range.to, (first.get(range.session) ?? Infinity) - 1) }))
+  return clipped.filter(({ from, to }) => from <= to)
 }

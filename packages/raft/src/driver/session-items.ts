@@ -1,17 +1,12 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { BatchOutcome, StoredSession } from '../logic/sessions.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
-import { count, listOf, malformed } from '../wire/shape.ts'
-import type { Shape } from '../wire/shape.ts'
+import { bytes, count, listOf, malformed } from '../wire/shape.ts'
 import type { MachineHost } from './machine-host.ts'
 
 const NUMBER_BYTES = 8
 const MAX_REPLIES = 1 << 20
 
-const bytes: Shape<Uint8Array> = (value, what) => {
-  if (!(value instanceof Uint8Array)) throw malformed(what)
-  return value
-}
 const repliesShape = listOf(bytes, MAX_REPLIES)
 
 type Replies = Pick<MachineHost, 'encodeReply' | 'decodeReply'>

@@ -3,12 +3,17 @@ import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { SyncSettings } from '../config.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
 import type { Index } from '../logic/types.ts'
-import type { LogStore } from '../storage/types.ts'
+import type { LogStore, NewSnapshot } from '../storage/types.ts'
 import type { SnapshotSource } from '../types.ts'
+import { AnnexReceiver, annexSections, isAnnexChunk } from '../wire/annex.ts'
+import type { AnnexView, Contribution, ReceivedAnnex } from '../wire/annex.ts'
+import { Chunker, Unchunker } from '../wire/chunks.ts'
 import { plain } from '../wire/shape.ts'
 import { decodeSnapshotFrame } from '../wire/snapshot-frames.ts'
+import type { ApplyOptions } from './applier.ts'
 import { holdState } from './held-state.ts'
 import type { HeldState } from './held-state.ts'
+import { AnnexFetcher } from './lineage/annex-fetcher.ts'
 import { Fetch } from './snapshot-fetch.ts'
 import type { Progress } from './snapshot-fetch.ts'
 import { Intake } from './snapshot-intake.ts'
@@ -34,7 +39,25 @@ export interface SnapshotExchangeInit {
   /** Asked only where nobody else answers. */
   readonly leader: () => PeerId | undefined
   /** Builds a state beside the machine's. */
-  readonly receiver: () => StateReceiver
+  readonly receiver: (annex: ReceivedAnnex | undefined, options?: ApplyOptions) => StateReceiver
+  /** Returns a view of the current state's annex, if it has one. */
+  readonly annex: () => AnnexView | undefined
+  /** Returns those of `peers` that may have an annex, the best first; undefined while the version of one is not known. */
+  readonly annexSources: (peers: readonly PeerId[]) => readonly PeerId[] | undefined
+  /** Returns this member's state that has not been merged yet. Every stored snapshot includes it. */
+  readonly contribution: () => Contribution | undefined
+}
+
+/** A state at a mark. */
+interface Snapshot {
+  readonly state: HeldState
+  readonly annex: AnnexView | undefined
+}
+
+/** A state that has been built again from the newest snapshot, with stamps. */
+export interface Rebuilt {
+  readonly meta: SnapshotMeta
+  readonly intake: Intake
 }
 
 export interface FetchListener {
@@ -89,9 +112,12 @@ export class SnapshotExchange {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
   readonly #init: SnapshotExchangeInit
   readonly #server: SnapshotServer
-  readonly #held = new Map<Index, HeldState>()
+  readonly #held = new Map<Index, Snapshot>()
+  /** The newest snapshot that is served. */
+  #newest: { readonly meta: SnapshotMeta; readonly state: HeldState } | undefined
   #life = new AbortController()
   #fetch: Fetch | undefined
+  #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /** Of a fetch that was given up. */
   #left: { readonly meta: SnapshotMeta; readonly progress: Progress } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
@@ -121,32 +147,43 @@ export class SnapshotExchange {
     }
     this.#waiting++
     const { signal } = this.#life
-    const work = this.#hashing.then(() => this.#hold(index, sections, signal)).finally(() => this.#waiting--)
+    const annex = this.#init.annex()
+    const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
     this.#hashing = work.catch(() => {}) // whoever asked is told
     return work
   }
 
   /** A majority has this root: it is served, and stored. */
   async settle(meta: SnapshotMeta): Promise<void> {
-    const state = this.#held.get(meta.index)
-    if (state === undefined) return
+    const snapshot = this.#held.get(meta.index)
+    if (snapshot === undefined) return
     for (const index of this.#held.keys()) if (index <= meta.index) this.#held.delete(index)
     if (this.#left !== undefined && this.#left.meta.index <= meta.index) this.#left = undefined
-    this.#server.offer(meta.index, state)
-    await this.#save(meta, state)
+    this.#offer(meta, snapshot)
+    await this.#save(meta, snapshot)
   }
 
-  /** Installs the state that the store holds, a chunk in a turn. Throws `ERR_STORAGE` when it is not what it was. */
-  async installStored(meta: SnapshotMeta): Promise<void> {
+  /**
+   * Installs the state that the store holds, a chunk in a turn, and returns the contribution that was stored with it. Throws `ERR_STORAGE` when
+   * the state is not what it was.
+   */
+  async installStored(meta: SnapshotMeta): Promise<Contribution | undefined> {
     const { store, turns, receiver, sync } = this.#init
-    const intake = new Intake(receiver(), sync.fetchBatchSize)
+    const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
+    let intake: Intake | undefined
+    const begin = (): Intake => (intake ??= new Intake(receiver(annex.annex()), sync.fetchBatchSize))
     try {
       for await (const chunk of store.readSnapshot()) {
         await turns.next()
-        intake.add(chunk)
+        if (intake === undefined && isAnnexChunk(chunk)) {
+          const { section, items } = unchunker.read(chunk)
+          annex.add(section, items)
+        } else begin().add(chunk)
       }
-      if (intake.root !== meta.root) throw new MosaikError('ERR_STORAGE', `it has the root ${intake.root} instead of ${meta.root}`)
-      this.#server.offer(meta.index, intake.commit())
+      const { root } = begin()
+      if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `it has the root ${root} instead of ${meta.root}`)
+      this.#offer(meta, { state: begin().commit(), annex: this.#init.annex() })
+      return annex.contribution()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
       throw new MosaikError('ERR_STORAGE', `the snapshot at ${meta.index} in the store cannot be installed: ${String(cause)}`, { cause })
@@ -169,21 +206,80 @@ export class SnapshotExchange {
    * Resolves with the directory that keeps the ended history, if the store keeps one.
    */
   async succeed(meta: SnapshotMeta, state: HeldState, { incarnation, ...next }: NextLife): Promise<string | undefined> {
-    const { store, turns } = this.#init
-    this.#server.offer(meta.index, state)
+    const { store } = this.#init
+    const held = { state, annex: this.#init.annex() }
+    this.#offer(meta, held)
     const at = { term: meta.term, index: meta.index }
-    const stored = canonical(plain({ incarnation, snapshot: meta }))
-    const snapshot = { at, meta: stored, chunks: store.durable ? state.chunks(turns) : [] }
+    const snapshot = { at, meta: canonical(plain({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
     if (store.succeed !== undefined) return (await store.succeed(snapshot, next)).directory
     await store.saveSnapshot(snapshot, { reset: at, hardState: next.hardState })
     return undefined
   }
 
-  #begin(meta: SnapshotMeta, { peers, onFetched, onGivenUp, onError }: AsideListener, isImpatient: boolean): void {
-    this.#fetch?.stop()
+  /** Builds the state of the newest snapshot again, with the stamps of another member. Returns undefined if none has them now. */
+  async rebuildWithAnnex(): Promise<Rebuilt | undefined> {
+    const { peers, receiver, sync, turns } = this.#init
+    if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
+    const { meta, state } = this.#newest
+    const { promise, resolve } = Promise.withResolvers<ReceivedAnnex | undefined>()
+    this.#fetchAnnex(meta, peers, resolve, () => resolve(undefined))
+    const annex = await promise
+    if (annex?.stamps === undefined) return undefined
+    const intake = new Intake(receiver(annex, { isQuiet: true }), sync.fetchBatchSize)
+    for await (const chunk of state.chunks(turns)) intake.add(chunk)
+    return { meta, intake }
+  }
+
+  /** Makes a rebuilt state the machine's at once. Resolves when it is stored. */
+  adopt({ meta, intake }: Rebuilt): Promise<void> {
+    const snapshot = { state: intake.commit(), annex: this.#init.annex() }
+    this.#offer(meta, snapshot)
+    return this.#save(meta, snapshot)
+  }
+
+  /** Fetches the annex first: a state that has arrived then has its stamps, even if its source ends right afterwards. */
+  #begin(meta: SnapshotMeta, listener: AsideListener, isImpatient: boolean): void {
+    this.#stopFetching()
     const { sync, receiver } = this.#init
     const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
-    const progress = left ?? { intake: new Intake(receiver(), sync.fetchBatchSize), hashes: undefined }
+    if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isImpatient)
+    this.#fetchAnnex(meta, listener.peers, (annex) => {
+      try {
+        this.#fetchState(meta, { intake: new Intake(receiver(annex), sync.fetchBatchSize), hashes: undefined }, listener, isImpatient)
+      } catch (error) {
+        listener.onError(failure(meta, error))
+      }
+    })
+  }
+
+  #fetchAnnex(
+    meta: SnapshotMeta,
+    peers: () => readonly PeerId[],
+    onDone: (annex: ReceivedAnnex | undefined) => void,
+    onStopped = (): void => {},
+  ): void {
+    const fetcher = new AnnexFetcher({
+      ...this.#init,
+      meta,
+      sources: () => this.#init.annexSources(peers()),
+      onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
+      onDone: (annex) => {
+        this.#annexFetch = undefined
+        onDone(annex)
+      },
+    })
+    this.#annexFetch = { root: meta.root, fetcher, onStopped }
+  }
+
+  #stopFetching(): void {
+    this.#fetch?.stop()
+    this.#annexFetch?.fetcher.stop()
+    this.#annexFetch?.onStopped()
+    this.#fetch = undefined
+    this.#annexFetch = undefined
+  }
+
+  #fetchState(meta: SnapshotMeta, progress: Progress, { peers, onFetched, onGivenUp, onError }: AsideListener, isImpatient: boolean): void {
     this.#left = { meta, progress }
     const { signal } = this.#life
     this.#fetch = new Fetch({
@@ -215,8 +311,9 @@ export class SnapshotExchange {
   /** Throws `ERR_PROTOCOL`. */
   receive(peer: PeerId, bytes: Uint8Array): void {
     const frame = decodeSnapshotFrame(bytes)
-    if (frame.type === 'ask') this.#server.ask(peer, frame.index, frame.part)
-    else this.#fetch?.answer(peer, frame)
+    if (frame.type === 'ask') this.#server.ask(peer, frame.index, frame.part, frame.annexOf)
+    else if (frame.annexOf === undefined) this.#fetch?.answer(peer, frame)
+    else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
   }
 
   /** Another life begins, with nothing. Resolves when nothing of this one is on its way to the store. */
@@ -228,18 +325,23 @@ export class SnapshotExchange {
 
   close(): void {
     this.#life.abort(new MosaikError('ERR_CLOSED', 'this life of the member is over'))
-    this.#fetch?.stop()
-    this.#fetch = undefined
+    this.#stopFetching()
     this.#left = undefined
+    this.#newest = undefined
     this.#held.clear()
     this.#server.close()
   }
 
-  async #hold(index: Index, sections: readonly SnapshotSource[], signal: AbortSignal): Promise<TakenSnapshot | undefined> {
+  async #hold(
+    index: Index,
+    sections: readonly SnapshotSource[],
+    annex: AnnexView | undefined,
+    signal: AbortSignal,
+  ): Promise<TakenSnapshot | undefined> {
     const { sync, turns } = this.#init
     try {
       const state = await holdState(sections, sync.fetchBatchSize, { turns, signal })
-      this.#held.set(index, state)
+      this.#held.set(index, { state, annex })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
       return { root: state.root, chunks: state.count }
@@ -250,25 +352,48 @@ export class SnapshotExchange {
   }
 
   async #install(meta: SnapshotMeta, intake: Intake, listener: FetchListener): Promise<void> {
-    const state = intake.commit()
+    const snapshot = { state: intake.commit(), annex: this.#init.annex() }
     this.counts.installed++
     listener.onSwapped()
-    this.#server.offer(meta.index, state)
-    await this.#save(meta, state, { term: meta.term, index: meta.index })
+    this.#offer(meta, snapshot)
+    await this.#save(meta, snapshot, { term: meta.term, index: meta.index })
     listener.onDone()
   }
 
-  /** One after the other, as the store wants it. A store that forgets when it is closed is not given the state: nobody would read it. */
-  #save(meta: SnapshotMeta, state: HeldState, reset?: { readonly term: number; readonly index: Index }): Promise<void> {
-    const { store, turns, incarnation } = this.#init
+  #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
+    const { sync, turns } = this.#init
+    let held: Promise<HeldState> | undefined
+    this.#newest = { meta, state }
+    this.#server.offer(meta.index, state, annex && (() => (held ??= holdState(annexSections(annex), sync.fetchBatchSize, { turns }))))
+  }
+
+  /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
+  async #chunksOf({ state, annex }: Snapshot, signal?: AbortSignal): Promise<Pick<NewSnapshot, 'chunks' | 'annexChunks'>> {
+    const { store, turns, sync, contribution } = this.#init
+    if (!store.durable) return { chunks: [] }
+    const chunker = new Chunker(annexSections(annex, contribution()), sync.fetchBatchSize)
+    const leading: Uint8Array[] = []
+    for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
+      leading.push(chunk.bytes)
+      await turns.next()
+      signal?.throwIfAborted()
+    }
+    return { annexChunks: leading.length, chunks: until(signal, leading, state.chunks(turns)) }
+  }
+
+  /** One after the other, as the store wants it. */
+  #save(meta: SnapshotMeta, snapshot: Snapshot, reset?: { readonly term: number; readonly index: Index }): Promise<void> {
+    const { store, incarnation } = this.#init
     const { signal } = this.#life
     const at = { term: meta.term, index: meta.index }
     const stored = canonical(plain({ incarnation: incarnation() ?? NOBODYS, snapshot: meta }))
     const save = async (): Promise<void> => {
       if (signal.aborted) return
-      const chunks = store.durable ? until(signal, state.chunks(turns)) : []
       try {
-        await store.saveSnapshot({ at, meta: stored, chunks }, reset === undefined ? undefined : { reset })
+        await store.saveSnapshot(
+          { at, meta: stored, ...(await this.#chunksOf(snapshot, signal)) },
+          reset === undefined ? undefined : { reset },
+        )
       } catch (error) {
         if (!signal.aborted) throw error
       }
@@ -279,9 +404,14 @@ export class SnapshotExchange {
   }
 }
 
-async function* until(signal: AbortSignal, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
+async function* until(
+  signal: AbortSignal | undefined,
+  leading: readonly Uint8Array[],
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  yield* leading
   for await (const chunk of chunks) {
-    signal.throwIfAborted()
+    signal?.throwIfAborted()
     yield chunk
   }
 }

@@ -35,6 +35,8 @@ export interface FetchInit {
   readonly isImpatient: boolean
   readonly leader: () => PeerId | undefined
   readonly meta: SnapshotMeta
+  /** Fetches the snapshot's annex, whose list of hashes is taken as it comes. Default false. */
+  readonly isAnnex?: boolean
   readonly progress: Progress
   readonly onVerified: (bytes: number) => void
   /** A part did not verify. */
@@ -120,7 +122,7 @@ export class Fetch {
   }
 
   #isGenuine(part: number, bytes: Uint8Array): boolean {
-    if (part === 0) return bytes.byteLength % HASH_BYTES === 0 && rootOf(bytes) === this.#init.meta.root
+    if (part === 0) return bytes.byteLength % HASH_BYTES === 0 && (this.#init.isAnnex === true || rootOf(bytes) === this.#init.meta.root)
     const hash = this.#hash(part)
     return hash?.byteLength === HASH_BYTES && compareBytes(hashOf(bytes), hash) === 0
   }
@@ -163,7 +165,7 @@ export class Fetch {
   }
 
   #ask(): void {
-    const { clock, meta, send, sync } = this.#init
+    const { clock, meta, isAnnex, send, sync } = this.#init
     this.#cancelWait()
     for (let part = this.#nextPart(); part !== undefined && !this.#isOver; part = this.#nextPart()) {
       const wanted = part
@@ -177,7 +179,7 @@ export class Fetch {
       })
       this.#asked.set(wanted, { peer, cancel })
       // What is lost on the way is noticed by the silence that follows.
-      send(peer, encodeSnapshotFrame({ type: 'ask', index: meta.index, part: wanted }))
+      send(peer, encodeSnapshotFrame({ type: 'ask', index: meta.index, part: wanted, ...(isAnnex === true && { annexOf: meta.root }) }))
     }
   }
 

@@ -1,6 +1,7 @@
 import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { Index } from '../logic/types.ts'
 import { encodeSnapshotFrame } from '../wire/snapshot-frames.ts'
+import type { PartName } from '../wire/snapshot-frames.ts'
 import type { HeldState } from './held-state.ts'
 import type { Turns } from './turns.ts'
 
@@ -22,18 +23,20 @@ export interface SnapshotServerInit {
   readonly onServed: (bytes: number) => void
 }
 
+/** Returns the annex of a snapshot, which is encoded when it is first asked for. */
+export type LazyAnnex = () => Promise<HeldState>
+
 interface Offered {
   readonly state: HeldState
+  readonly annex: LazyAnnex | undefined
   /** Ends its time; undefined for the newest, which stays. */
   cancel: (() => void) | undefined
   /** -1: never. */
   askedAt: number
 }
 
-interface Question {
+interface Question extends PartName {
   readonly peer: PeerId
-  readonly index: Index
-  readonly part: number
 }
 
 /** Hands out the parts of settled snapshots, one in a turn of the event loop. */
@@ -50,18 +53,19 @@ export class SnapshotServer {
   }
 
   /** From now on the newest; who is fetching an older one may finish. */
-  offer(index: Index, state: HeldState): void {
+  offer(index: Index, state: HeldState, annex?: LazyAnnex): void {
     this.#drop(index)
     if (this.#offered.size > MAX_OLDER) this.#drop(this.#leastWanted())
     for (const [older, { cancel }] of this.#offered) if (cancel === undefined) this.#keepOnFor(older)
-    this.#offered.set(index, { state, cancel: undefined, askedAt: -1 })
+    this.#offered.set(index, { state, annex, cancel: undefined, askedAt: -1 })
   }
 
-  ask(peer: PeerId, index: Index, part: number): void {
+  ask(peer: PeerId, index: Index, part: number, annexOf?: string): void {
+    const question = { peer, index, part, ...(annexOf !== undefined && { annexOf }) }
     const isTooMuch = this.#waiting.length >= MAX_WAITING || this.#waitingOf(peer) >= MAX_WAITING_OF_PEER
     const offered = this.#offered.get(index)
-    if (isTooMuch || offered === undefined) return this.#refuse({ peer, index, part })
-    this.#waiting.push({ peer, index, part })
+    if (isTooMuch || offered === undefined) return this.#refuse(question)
+    this.#waiting.push(question)
     offered.askedAt = this.#init.clock.monotonic()
     if (offered.cancel !== undefined) this.#keepOnFor(index)
     if (!this.#isServing) void this.#serve()
@@ -80,7 +84,8 @@ export class SnapshotServer {
       if (question === undefined) break
       await this.#init.turns.next()
       try {
-        this.#answer(question)
+        if (question.annexOf === undefined) this.#answer(question, this.#part(question.index, question.part))
+        else this.#answer(question, await this.#annexPart(question))
       } catch (error) {
         this.#init.logger.error('part %d of the snapshot at %d could not be made: %o', question.part, question.index, error)
         this.#refuse(question)
@@ -89,12 +94,11 @@ export class SnapshotServer {
     this.#isServing = false
   }
 
-  #answer(question: Question): void {
-    const { peer, index, part } = question
-    const bytes = this.#part(index, part)
+  #answer(question: Question, bytes: Uint8Array | undefined): void {
+    const { peer, ...name } = question
     if (bytes === undefined) return this.#refuse(question)
     // What is lost on the way is noticed by the silence that follows.
-    if (this.#init.send(peer, encodeSnapshotFrame({ type: 'part', index, part, bytes }))) this.#init.onServed(bytes.byteLength)
+    if (this.#init.send(peer, encodeSnapshotFrame({ type: 'part', ...name, bytes }))) this.#init.onServed(bytes.byteLength)
   }
 
   #part(index: Index, part: number): Uint8Array | undefined {
@@ -109,14 +113,20 @@ export class SnapshotServer {
     return bytes
   }
 
+  async #annexPart({ index, part, annexOf }: Question): Promise<Uint8Array | undefined> {
+    const offered = this.#offered.get(index)
+    const annex = offered?.state.root === annexOf ? await offered?.annex?.() : undefined
+    return part === 0 ? annex?.hashes : annex?.chunk(part - 1)
+  }
+
   #waitingOf(peer: PeerId): number {
     let count = 0
     for (const question of this.#waiting) if (question.peer === peer) count++
     return count
   }
 
-  #refuse({ peer, index, part }: Question): void {
-    this.#init.send(peer, encodeSnapshotFrame({ type: 'gone', index, part }))
+  #refuse({ peer, ...name }: Question): void {
+    this.#init.send(peer, encodeSnapshotFrame({ type: 'gone', ...name }))
   }
 
   #keepOnFor(index: Index): void {

@@ -1,4 +1,5 @@
 import type { Clock } from '@mosaik/core'
+import type { Steps } from '../merging.ts'
 
 /**
  * Long work in pieces. Each piece gets a turn of the event loop of its own, in the order in which they were asked for, whoever's they
@@ -19,6 +20,16 @@ export class Turns {
     this.#waiting.push(resolve)
     this.#arm()
     return promise
+  }
+
+  /** Runs the first step at once, and each further one in a turn of its own. Rejects with what a step throws, or with the signal's reason. */
+  async run<Result>(steps: Steps<Result>, signal?: AbortSignal): Promise<Result> {
+    for (;;) {
+      signal?.throwIfAborted()
+      const step = steps.next()
+      if (step.done === true) return step.value
+      await this.next()
+    }
   }
 
   #arm(): void {

@@ -1,4 +1,5 @@
 import { isVoter } from './configuration.ts'
+import { isLongWork } from './entry.ts'
 import type { Entry } from './entry.ts'
 import { afterMeet, afterYield, yieldIndexOf } from './meeting.ts'
 import { majorityIndex } from './quorum.ts'
@@ -55,7 +56,12 @@ export function applyCommitted(s: State): void {
   for (let index = from; index <= s.commit; index++) {
     const entry = s.log.entryAt(index) as Entry
     const { kind } = entry.data
-    if (kind === 'commands' || kind === 'no-op' || kind === 'session-open' || kind === 'session-expire') continue
+    if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
+    if (isLongWork(entry.data)) {
+      // The driver gets such an entry alone, since it may apply it over many iterations of the event loop.
+      handOver(s, from, index - 1)
+      from = index
+    } else if (kind === 'session-expire') continue
     handOver(s, from, index)
     from = index + 1
     afterCommit(s, entry)
@@ -91,6 +97,7 @@ function afterCommit(s: State, entry: Entry): void {
     case 'founding':
     case 'session-open':
     case 'session-expire':
+    case 'piece':
       return
     default:
       data satisfies never

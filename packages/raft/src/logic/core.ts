@@ -8,6 +8,7 @@ import { onSnapshotInstalled } from './follower.ts'
 import { propose } from './forward.ts'
 import { noFounding, onAllMet } from './founding.ts'
 import { sendHellos } from './hello.ts'
+import { beginStamps } from './lineage/stamps.ts'
 import { greet } from './meeting.ts'
 import { noMeeting } from './meeting-state.ts'
 import type { CoreOptions } from './options.ts'
@@ -90,6 +91,9 @@ function happen(s: State, event: Event): void {
       return
     case 'successor-failed':
       return onSuccessorFailed(s)
+    case 'holdings':
+      s.holdings = event.holdings
+      return
     case 'recover':
       return recoverNow(s)
     case 'read':
@@ -111,6 +115,7 @@ function happen(s: State, event: Event): void {
 
 /** What every step ends with. */
 function settle(s: State): void {
+  beginStamps(s)
   driveReads(s)
   if (s.hasNews) {
     s.hasNews = false
@@ -187,6 +192,7 @@ function blankState(options: CoreOptions, prng: Prng): State {
     founding: noFounding(),
     recovery: noRecovery(),
     meeting: noMeeting(),
+    holdings: undefined,
     ended: undefined,
     closing: undefined,
     ignored: 0,

@@ -48,8 +48,10 @@ export type Effect =
   | { readonly type: 'committed'; readonly index: Index }
   /** The history has committed its end. The member keeps all of it. */
   | { readonly type: 'ended'; readonly by: LineageId }
+  /** This leader does not merge with `other` until the members of both lineages run a version that merges states. */
+  | { readonly type: 'merge-postponed'; readonly other: LineageId }
   /**
-   * The history has ended, and the last of `line` can take this member in. Fetch the state of `snapshot` aside. Once all of it is there, put this log
+   * The history has ended or is stuck, and the last of `line` can take this member in. Fetch the state of `snapshot` aside. Once all of it is there, put this log
    * aside and begin there with that state, as a new member; answer `successor-failed` if it cannot be had.
    */
   | { readonly type: 'need-successor'; readonly by: Descent; readonly snapshot: SnapshotMeta }

@@ -1,3 +1,4 @@
+import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
@@ -20,10 +21,11 @@ export type EntryData = (
   | SnapshotRootData
   | MeetData
   | YieldData
+  | PieceData
 ) & { encoded?: Uint8Array }
 
 /** What members may ask the leader to append. */
-export type ProposedData = CommandsData | SessionOpenData | SessionExpireData
+export type ProposedData = CommandsData | SessionOpenData | SessionExpireData | PieceData
 
 /** The first entry of a lineage; of a child lineage, the first after the fork. */
 export interface FoundingData {
@@ -103,12 +105,41 @@ export interface YieldData {
   readonly to: LineageId
 }
 
+/** `coverage` and `entries` carry a record of the state. `end` merges the pieces before it, and `drop` discards them. */
+export type PiecePart = 'coverage' | 'entries' | 'end' | 'drop'
+
+/** One piece of a state that a member of another lineage contributes. */
+export interface PieceData {
+  readonly kind: 'piece'
+  /** Id of the contributed state. A leader keeps the pieces of one state in order, as it does the commands of a session. */
+  readonly session: string
+  /** Number of pieces before this one. */
+  readonly number: number
+  readonly part: PiecePart
+  readonly record: Uint8Array
+  /** The member that proposed it. */
+  readonly sender: PeerId
+}
+
+/** Stamps begin at the entry that expires this session. No member opens it, so for earlier versions the entry has no effect. */
+export const STAMPS_SESSION = '~stamps'
+
+export function beginsStamps(data: EntryData): boolean {
+  return data.kind === 'session-expire' && data.session === STAMPS_SESSION
+}
+
+/** Whether applying an entry may take time in proportion to the state. */
+export function isLongWork(data: EntryData): boolean {
+  return data.kind === 'piece' ? data.part === 'end' : beginsStamps(data)
+}
+
 const OVERHEAD = 64
 const VOTER = 128
 
 /** About how many bytes an entry takes on the wire: for limits, not for accounts. */
 export function sizeOf(data: EntryData): number {
   if (data.kind === 'configuration' || data.kind === 'founding') return 4 * OVERHEAD + VOTER * data.configuration.voters.length
+  if (data.kind === 'piece') return 4 * OVERHEAD + data.record.length
   if (data.kind !== 'commands') return 4 * OVERHEAD
   let size = OVERHEAD
   for (const payload of data.payloads) size += payload.length + 4

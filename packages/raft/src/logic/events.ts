@@ -3,6 +3,7 @@ import type { Message, Proposal } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta } from './snapshot.ts'
+import type { Holdings } from './state.ts'
 import type { Index, MemberId } from './types.ts'
 
 /** Everything that can happen to a core. */
@@ -36,6 +37,8 @@ export type Event =
   | { readonly type: 'snapshot-failed' }
   /** The state that `need-successor` asked for could not be fetched. */
   | { readonly type: 'successor-failed' }
+  /** What this member could hand over has changed. */
+  | { readonly type: 'holdings'; readonly holdings: Holdings }
   /** The operator's word that missing voters with a log on disk will not return. */
   | { readonly type: 'recover' }
   /** A linearizable read: answered by `read-ready` or `read-refused`. */

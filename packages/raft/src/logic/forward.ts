@@ -2,6 +2,7 @@ import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
 import type { ProposedData } from './entry.ts'
+import { everyVoterHasStamps } from './lineage/stamps.ts'
 import type { ForwardAnswer, Proposal } from './messages.ts'
 import { Openings } from './openings.ts'
 import type { Peer } from './peer.ts'
@@ -28,7 +29,8 @@ const MAX_REFUSING = 4_096
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
-  const reason = obstacle(s) ?? (leading?.refusing.has(data.session) === true ? 'busy' : undefined)
+  const reason =
+    obstacle(s) ?? (leading?.refusing.has(data.session) === true || (data.kind === 'piece' && !everyVoterHasStamps(s)) ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
   refuseSession(leading, data.session)
   return reason

@@ -50,6 +50,8 @@ function wordsOf(data: EntryData): string {
       return `${data.kind} ${data.other}`
     case 'yield':
       return `${data.kind} ${data.to}`
+    case 'piece':
+      return `${data.kind} ${data.session} ${data.number} ${data.part} ${data.record.length}`
     case 'commands':
     case 'no-op':
     case 'snapshot-mark':

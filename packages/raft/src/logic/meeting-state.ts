@@ -20,6 +20,8 @@ export interface Meeting {
   markedAt: number
   /** When this follower last asked to lead because it reaches members that the leader does not. */
   bridgedAt: number
+  /** Lineages in `heard` with which a merge waits for an upgrade. */
+  readonly postponed: Set<LineageId>
 }
 
 export interface Heard {
@@ -40,5 +42,6 @@ export function noMeeting(): Meeting {
     askers: new Set(),
     markedAt: -Infinity,
     bridgedAt: -Infinity,
+    postponed: new Set(),
   }
 }

@@ -1,10 +1,11 @@
 import type { PeerId } from '@mosaik/core'
 import { appendOwn } from './append.ts'
-import { claimOf, outranks, prevails } from './claim.ts'
+import { awaitsUpgrade, claimOf, outranks, prevails } from './claim.ts'
+import type { Claim } from './claim.ts'
 import type { MeetData, YieldData } from './entry.ts'
 import { MAX_HEARD } from './meeting-state.ts'
 import type { MergeContent, SightingContent, Stance } from './messages.ts'
-import { MERGES } from './peer.ts'
+import { MERGES, STAMPS } from './peer.ts'
 import type { Peer } from './peer.ts'
 import type { State } from './state.ts'
 import { endFor, wantSnapshot } from './succession.ts'
@@ -39,6 +40,7 @@ export function driveMeeting(s: State): void {
   const period = periodOf(s)
   if (s.now - meeting.spokeAt < period || s.lineage === undefined) return
   for (const [other, { at }] of meeting.heard) if (s.now - at > MEMORY * period) meeting.heard.delete(other)
+  for (const other of meeting.postponed) if (!meeting.heard.has(other)) meeting.postponed.delete(other)
   const others = historiesAtHand(s)
   if (s.leading === undefined) return tellSightings(s, others)
   reviewBinding(s)
@@ -106,6 +108,7 @@ function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
   if (s.log.yieldIndex !== undefined || !mayTakePart(s)) return undefined
   const { binding } = s.log
+  if (s.meeting.postponed.has(other)) return 'busy'
   if (binding.bound === undefined) return 'free'
   return binding.bound === other && binding.index <= s.commit && !isTired(s) ? 'takes' : 'busy'
 }
@@ -117,8 +120,26 @@ function mayTakePart(s: State): boolean {
     s.commit >= s.leading.start &&
     s.leading.transfer === undefined &&
     s.closing === undefined &&
-    everyVoterKnows(s, MERGES)
+    everyVoterKnows(s, MERGES) &&
+    !awaitsStamps(s)
   )
+}
+
+/** Whether this leader is about to get stamps, with which its lineage merges states instead of commands. */
+function awaitsStamps(s: State): boolean {
+  return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS)
+}
+
+/** Notes whether the merge with another lineage waits for an upgrade, and returns that. */
+function postpones(s: State, own: Claim, other: Claim): boolean {
+  const { postponed } = s.meeting
+  if (!awaitsUpgrade(own, other)) {
+    postponed.delete(other.id)
+    return false
+  }
+  if (!postponed.has(other.id)) s.out.emit({ type: 'merge-postponed', other: other.id })
+  postponed.add(other.id)
+  return true
 }
 
 /** The member through which the other history was heard last, or any bonded member of it. */
@@ -152,6 +173,7 @@ function carry(s: State, to: PeerId | undefined, m: MergeContent): void {
 function answer(s: State, { claim, stance, echo }: MergeContent): void {
   const { lineage, log, meeting } = s
   const other = claim.id
+  if (lineage !== undefined && stance !== 'yields' && mayTakePart(s) && postpones(s, claimOf(s, lineage.id), claim)) return
   if (stance === 'busy') return // the next period will tell
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !mayTakePart(s)) return speak(s, other)
   const { bound } = log.binding

@@ -1,5 +1,6 @@
 import { majorityOf } from './configuration.ts'
 import type { Voter } from './configuration.ts'
+import { MERGES } from './peer.ts'
 import type { Peer } from './peer.ts'
 import { hasQuorumOf } from './state.ts'
 import type { State } from './state.ts'
@@ -18,6 +19,11 @@ export function missingVoters(s: State): Voter[] {
 export function isForeign(s: State, peer: Peer): boolean {
   const other = peer.introduction?.lineage
   return other !== undefined && other !== s.lineage?.id
+}
+
+/** Whether a peer belongs to another lineage that has a leader and can take members in. */
+export function isLiving(s: State, peer: Peer): boolean {
+  return isForeign(s, peer) && peer.introduction?.led === true && peer.version >= MERGES
 }
 
 /** Whether this member has bonds with enough others for a majority of the voters and for `quorum`. It says nothing about a leader. */

@@ -15,6 +15,17 @@ export interface Recovery {
   /** The operator has said that missing voters will not return. */
   isForced: boolean
   retryAt: number
+  /** Set while this member is bonded with a living lineage, which it would rather join. */
+  rejoin?: Rejoin | undefined
+}
+
+interface Rejoin {
+  /** When that lineage may be asked for its state again. */
+  askAt: number
+  /** Until when this member waits for an offer instead of founding a child. */
+  awaitsUntil: number
+  /** Whether the driver is fetching the offered state. */
+  isMoving: boolean
 }
 
 interface RecoveryAsk {

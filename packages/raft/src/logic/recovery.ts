@@ -4,6 +4,7 @@ import { followChild } from './child.ts'
 import { forsake } from './joining.ts'
 import { abandonFetch, fetchFrom } from './fetch.ts'
 import { drawLineage, found } from './founding.ts'
+import { driveRejoin } from './lineage/rejoin.ts'
 import type { FoundingAnswer, FoundingAsk } from './messages.ts'
 import { patience } from './options.ts'
 import { MERGES } from './peer.ts'
@@ -14,7 +15,6 @@ import { becomeFollower } from './role.ts'
 import { committedCursor } from './state.ts'
 import type { State } from './state.ts'
 import { isDue, isStuck } from './stuck.ts'
-import { endFor } from './succession.ts'
 import type { Cursor } from './types.ts'
 
 const PROMISE = 2
@@ -30,23 +30,12 @@ export function driveRecovery(s: State): void {
   const foreigner = ledForeigner(s)
   if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return forsake(s)
   for (const peer of s.peers.values()) if (followChild(s, peer)) return
-  if (s.options.preference === 'observer') return endAsObserver(s, foreigner)
+  if (driveRejoin(s) || s.options.preference === 'observer') return
   if (!isDue(s, turnOf(s))) return
   if (recovery.fetching !== undefined) {
     if (s.now - recovery.fetching.at >= electionTimeout) abandonFetch(s)
   } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt) askSurvivors(s)
-}
-
-/**
- * An observer leads nothing. Where nobody else is left of its history, that ends on it, and a living one takes in all that it has. What it
- * does not know to be committed is not applied first: the lost members may have had something else there.
- */
-function endAsObserver(s: State, foreigner: Peer | undefined): void {
-  const heir = foreigner?.introduction?.lineage
-  if (heir === undefined || (foreigner?.version ?? 0) < MERGES || s.ended !== undefined) return
-  if ([...s.peers.values()].some((peer) => isSurvivor(s, peer)) || !isDue(s, 0)) return
-  endFor(s, heir, s.log.lastIndex)
 }
 
 function calmDown(s: State): void {
@@ -55,6 +44,7 @@ function calmDown(s: State): void {
   recovery.ask = undefined
   recovery.granted = undefined
   recovery.isForced = false
+  recovery.rejoin = undefined
   abandonFetch(s)
   recovery.contradicted.clear()
 }

@@ -35,6 +35,20 @@ export interface Leadership {
   rooted?: Index
   /** When it last offered to hand over to a member that should decide without it. */
   offeredAt?: number
+  /** Whether it has appended the entry at which stamps begin. */
+  hasBegunStamps?: boolean
+}
+
+/** What this member could hand over to another lineage. */
+export interface Holdings {
+  /** Whether its machine can merge states. */
+  readonly mergesStates: boolean
+  /** Whether its state has stamps. */
+  readonly hasStamps: boolean
+  /** Whether it proposes the commands of an ended lineage again. */
+  readonly resubmits: boolean
+  /** Index from which on its store has the commands that made its state. */
+  readonly first: Index
 }
 
 /** A voter that has no bond: since when. */
@@ -99,6 +113,8 @@ export interface State {
   founding: Founding
   recovery: Recovery
   meeting: Meeting
+  /** Undefined until the driver has reported it. */
+  holdings: Holdings | undefined
   /** The history has committed its end, and this member still has all of it. */
   ended: Ended | undefined
   /** Leaving: since when. */

@@ -1,8 +1,9 @@
 import { appendOwn } from './append.ts'
+import { onRejoinOffer } from './lineage/rejoin.ts'
 import type { StateOffer } from './messages.ts'
 import { MERGES } from './peer.ts'
 import type { Peer } from './peer.ts'
-import { isForeign } from './reach.ts'
+import { isForeign, isLiving } from './reach.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Index, LineageId } from './types.ts'
@@ -45,11 +46,6 @@ export function driveSuccession(s: State): void {
   const candidates = heirs.length > 0 ? heirs : living
   const peer = candidates[Math.floor(s.prng.float() * candidates.length)] as Peer
   s.out.send(peer.id.peerId, { type: 'state-request' }, 'nothing')
-}
-
-/** Of another history, which has a leader. */
-function isLiving(s: State, peer: Peer): boolean {
-  return isForeign(s, peer) && peer.introduction?.led === true && peer.version >= MERGES
 }
 
 /** The leader goes last, unless somebody does not answer: whoever does not know of the end would wait for it. */
@@ -99,16 +95,19 @@ export function wantSnapshot(s: State): void {
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 
-/** A living history offers its state to a member of an ended one. */
-export function onStateOffer(s: State, peer: Peer, { line, terms, snapshot }: StateOffer): void {
+/** A living history offers its state to a member of an ended or stuck one. */
+export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s
-  if (ended === undefined || ended.isMoving || s.closing !== undefined || line.length === 0 || !isLiving(s, peer)) return
+  const { line, terms, snapshot } = offer
+  if (ended === undefined) return onRejoinOffer(s, peer, offer)
+  if (ended.isMoving || s.closing !== undefined || line.length === 0 || !isLiving(s, peer)) return
   ended.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
 
 /** The state could not be fetched: the next one is asked. */
 export function onSuccessorFailed(s: State): void {
+  if (s.recovery.rejoin !== undefined) s.recovery.rejoin.isMoving = false
   if (s.ended === undefined) return
   s.ended.isMoving = false
   s.ended.askAt = s.now + s.options.timing.electionTimeout / 2

@@ -173,6 +173,10 @@ export class Unchunker {
   }
 }
 
+export function sectionOf([head = 0]: Uint8Array): number {
+  return head & ~PIECE
+}
+
 /** By which chunks are verified. */
 export function hashOf(bytes: Uint8Array): Uint8Array {
   return hash('sha256', bytes, 'buffer')

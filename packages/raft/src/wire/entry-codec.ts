@@ -2,11 +2,26 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
 import type { Configuration, Voter } from '../logic/configuration.ts'
 import type {
-  Caller, CommandsData, ConfigurationData, EntryData, FoundingData, MeetData, SessionExpireData, SessionOpenData, SnapshotRootData, YieldData,
+  Caller, CommandsData, ConfigurationData, EntryData, FoundingData, MeetData, PieceData, SessionExpireData, SessionOpenData, SnapshotRootData, YieldData,
 } from '../logic/entry.ts' // prettier-ignore
 import type { Lineage } from '../logic/lineage.ts'
 import type { Cursor, MemberId } from '../logic/types.ts'
-import { count, flag, life, listOf, malformed, optional, peerIdShape, plain, record, text, uniqueIdShape, Unknown } from './shape.ts'
+import {
+  bytes as bytesShape,
+  count,
+  flag,
+  life,
+  listOf,
+  malformed,
+  oneOf,
+  optional,
+  peerIdShape,
+  plain,
+  record,
+  text,
+  uniqueIdShape,
+  Unknown,
+} from './shape.ts'
 import type { Shape } from './shape.ts'
 
 /** Voters that a configuration may name: far more than anyone should have. */
@@ -23,6 +38,11 @@ const LARGE_BATCH = 4
 const COMMANDS = 5
 /** The same, with what their caller named them in front. */
 const HANDED_OVER = 12
+const PIECE = 13
+/** The record of a piece: one entry of the size of a command, with room for its stamps. It fits into a frame with its envelope. */
+export const MAX_RECORD_BYTES: number = MAX_COMMAND_BYTES + 32 * 1024
+/** The other fields of a piece. */
+const PIECE_HEADER_BYTES = 512
 /** Kind, length of the session, number, low water, how many. */
 const COMMANDS_HEADER_BYTES = 1 + 1 + 8 + 8 + 4
 /** Length of the session, number, low water. */
@@ -73,6 +93,16 @@ const KINDS: { readonly [K in Exclude<EntryData['kind'], 'commands'>]: { readonl
   'snapshot-root': { number: 9, shape: record<Rest<SnapshotRootData>>({ mark: count, root: text }) },
   meet: { number: 10, shape: record<Rest<MeetData>>({ other: uniqueIdShape }) },
   yield: { number: 11, shape: record<Rest<YieldData>>({ to: uniqueIdShape }) },
+  piece: {
+    number: PIECE,
+    shape: record<Rest<PieceData>>({
+      session: sessionName,
+      number: count,
+      part: oneOf('coverage', 'entries', 'end', 'drop'),
+      record: bytesShape,
+      sender: peerIdShape,
+    }),
+  },
 }
 const KIND_OF = new Map(Object.entries(KINDS).map(([kind, { number, shape }]) => [number, { kind, shape }]))
 const LAST_KIND = Math.max(HANDED_OVER, ...KIND_OF.keys())
@@ -112,6 +142,7 @@ export function compactEntryData(data: EntryData): void {
 
 /** Whether it is more than a member may propose: that fits into a frame and into a record of the log, whatever is put around it on its way. */
 export function isTooLong(proposed: Uint8Array): boolean {
+  if (proposed[0] === PIECE) return proposed.length > MAX_RECORD_BYTES + PIECE_HEADER_BYTES
   return proposed.length > MAX_PROPOSED_BYTES + (proposed[0] === HANDED_OVER ? CALLER_BYTES + MAX_SESSION_BYTES : 0)
 }
 

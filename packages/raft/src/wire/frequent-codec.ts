@@ -201,7 +201,7 @@ function decodeProposal(from: FrameReader): Proposal {
   // An entry that fits into this frame, but not into the leader's own, would end the leader.
   if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
   const data = viewEntryData(bytes)
-  if (data.kind !== 'commands' && data.kind !== 'session-open' && data.kind !== 'session-expire') {
+  if (data.kind !== 'commands' && data.kind !== 'session-open' && data.kind !== 'session-expire' && data.kind !== 'piece') {
     throw malformed(`forward: members propose no ${data.kind}`)
   }
   return { id, data: data satisfies ProposedData, ...(again && { again }) }

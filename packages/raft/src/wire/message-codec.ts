@@ -5,12 +5,13 @@ import type { Entry } from '../logic/entry.ts'
 import type { LineageFacts } from '../logic/lineage.ts'
 import type { Content, Envelope, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
-import type { Claim } from '../logic/claim.ts'
+import type { Claim, Handover } from '../logic/claim.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot.ts'
 import { configurationShape, cursorShape, decodeEntryData, encodeEntryData, lineageShape } from './entry-codec.ts'
 import { decodeFrequent, encodeFrequent, isFrequent, MAX_ENTRIES } from './frequent-codec.ts'
 import type { Frequent } from './frequent-codec.ts'
 import {
+  bytes,
   count,
   flag,
   life,
@@ -49,6 +50,7 @@ const claimShape: Shape<Claim> = record<Claim>({
   took: listOf(uniqueIdShape, MAX_MET),
   commands: count,
   durable: flag,
+  handover: optional(record<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_MET) })),
 })
 
 export const snapshotShape: Shape<SnapshotMeta> = record<SnapshotMeta>({
@@ -73,11 +75,6 @@ const preferenceShape: Shape<Preference> = (value, what) => {
 
 const number: Shape<number> = (value, what) => {
   if (typeof value !== 'number' || !Number.isFinite(value)) throw malformed(what)
-  return value
-}
-
-const bytes: Shape<Uint8Array> = (value, what) => {
-  if (!(value instanceof Uint8Array)) throw malformed(what)
   return value
 }
 

@@ -37,6 +37,11 @@ export const text: Shape<string> = (value, what) => {
   return value
 }
 
+export const bytes: Shape<Uint8Array> = (value, what) => {
+  if (!(value instanceof Uint8Array)) throw malformed(what)
+  return value
+}
+
 export const uniqueIdShape: Shape<UniqueId> = (value, what) => {
   if (typeof value !== 'string' || !isUniqueId(value)) throw malformed(what)
   return value

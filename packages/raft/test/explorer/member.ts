@@ -4,6 +4,7 @@ import type { Core } from '../../src/logic/core.ts'
 import type { Effect, PersistEffect, SendEffect } from '../../src/logic/effects.ts'
 import type { CommandsData, Entry } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
+import { isStuck } from '../../src/logic/stuck.ts'
 import type { Lineage } from '../../src/logic/lineage.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
 import { legacyOf, nativesOf } from '../../src/logic/parting.ts'
@@ -342,9 +343,10 @@ export class Member {
 
   /** As the driver does it: the member stays in its ended history until the state of the other one is there. */
   #move({ by, snapshot }: Successor, state: MachineState): void {
-    const { log, commit, ended, lineage } = (this.core as Core).state
+    const { log, ended, lineage } = (this.core as Core).state
+    if (ended === undefined && !isStuck((this.core as Core).state)) return this.#submit({ type: 'successor-failed' })
     const disk = this.disk as Disk
-    const entries = [...disk.entries.slice(0, Math.max(0, log.first - disk.first)), ...log.slice(log.first, ended?.last ?? commit)]
+    const entries = [...disk.entries.slice(0, Math.max(0, log.first - disk.first)), ...log.slice(log.first, ended?.last ?? log.lastIndex)]
     const legacy = legacyOf(log.binding.line, by, entries)
     const texts = textsOf(legacy.entries)
     this.toldOf = { entries: texts, state: legacy.isComplete ? [] : this.machine.texts.filter((text) => !texts.includes(text)) }
@@ -354,7 +356,7 @@ export class Member {
     this.handing = [...left, ...legacy.proposals].filter((data) => !known.has(keyOf(data)))
     this.calls = []
     const hardState = { lineage: by.line.at(-1) as Lineage, term: snapshot.term, vote: undefined, commit: snapshot.index }
-    const kept = [...disk.ended, { id: (lineage as Lineage).id, entries, last: ended?.last ?? commit }].slice(-3)
+    const kept = [...disk.ended, { id: (lineage as Lineage).id, entries, last: ended?.last ?? log.lastIndex }].slice(-3)
     this.births++
     this.disk = {
       hardState, incarnation: String(this.births), snapshot: { meta: snapshot, state }, first: snapshot.index + 1, entries: [],

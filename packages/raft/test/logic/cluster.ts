@@ -9,6 +9,7 @@ import type { CommandsData, Entry } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
 import type { CoreOptions, Timing } from '../../src/logic/options.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
+import { isStuck } from '../../src/logic/stuck.ts'
 import type { LineageId, MemberId } from '../../src/logic/types.ts'
 import { validate } from '../../src/logic/validate.ts'
 import { apply, commandOf, key, mayBond, optionsOf, originOf } from './cluster-parts.ts'
@@ -332,8 +333,9 @@ export class Cluster {
     const found = this.#snapshotOf(snapshot)
     if (found === undefined) return this.step(node, { type: 'successor-failed' })
     const { state } = node.core
+    if (state.ended === undefined && !isStuck(state)) return this.step(node, { type: 'successor-failed' })
     const lineage = by.line.at(-1)
-    const entries = state.log.slice(state.log.first, state.ended?.last ?? state.commit)
+    const entries = state.log.slice(state.log.first, state.ended?.last ?? state.log.lastIndex)
     const { proposals } = legacyOf(state.log.binding.line, by, entries)
     const hardState = { lineage, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const disk: Disk = { hardState, snapshot, first: snapshot.index + 1, entries: [] }

@@ -59,7 +59,7 @@ describe('who comes late', () => {
       const leader = await world.run(world.settled(world.nodes))
       const another = await world.node()
       for (const { endpoint } of world.nodes)
-        if (endpoint !== another.endpoint) world.sim.shapePath(endpoint, another.endpoint, { bandwidth: 400_000 })
+        if (endpoint !== another.endpoint) world.sim.shapePath(endpoint, another.endpoint, { bandwidth: 200_000 })
       await world.run(world.pass(1_500))
       const source = world.nodes.find((node) => node !== leader && node !== another)!
       expect(another.journal.lines).toEqual([])

@@ -1,0 +1,167 @@
+import type { CommandsData, PieceData } from '../../logic/entry.ts'
+import { CoverageSet } from '../../logic/lineage/coverage.ts'
+import type { StampRange } from '../../logic/lineage/coverage.ts'
+import type { PreparedMerge, StateMerging, Steps } from '../../merging.ts'
+import { decodeCoverage, encodeCoverage } from '../../wire/annex.ts'
+import type { AnnexView, ReceivedAnnex, Records } from '../../wire/annex.ts'
+
+/** Contributions whose pieces may wait at the same time. The first piece of another one is ignored, and its sender tries again. */
+const MAX_STAGED = 16
+/** Merged contributions whose ids are remembered. An older one would be merged again, which changes nothing. */
+const MAX_MERGED = 64
+
+interface Pieces {
+  readonly coverage: Uint8Array[]
+  readonly entries: Uint8Array[]
+}
+
+/**
+ * The part of a member's replicated state that merges need: its coverage and, if the machine merges states, the pieces that wait. Members with
+ * stamps have the same at the same index.
+ */
+export class StateMerger {
+  /** Of a machine that merges states, it is empty while the member has no stamps. Of another machine, it may lack older commands. */
+  coverage: CoverageSet = new CoverageSet()
+  readonly #merging: StateMerging<unknown, unknown> | undefined
+  #hasStamps = false
+  #staged = new Map<string, Pieces>()
+  #merged: readonly string[] = []
+
+  constructor(merging: StateMerging<unknown, unknown> | undefined) {
+    this.#merging = merging
+  }
+
+  get mergesStates(): boolean {
+    return this.#merging !== undefined
+  }
+
+  get hasStamps(): boolean {
+    return this.#hasStamps
+  }
+
+  /** Whether the state holds writes that are in no entry of the log. */
+  get hasMerged(): boolean {
+    return this.#merged.length > 0
+  }
+
+  /** Ids of the contributions whose pieces wait. */
+  get stagedIds(): Iterable<string> {
+    return this.#staged.keys()
+  }
+
+  isMerged(id: string): boolean {
+    return this.#merged.includes(id)
+  }
+
+  /** Returns how many pieces of a contribution have arrived. */
+  piecesOf(id: string): number {
+    const pieces = this.#staged.get(id)
+    return pieces === undefined ? 0 : pieces.coverage.length + pieces.entries.length
+  }
+
+  /** Whether a command must not run because a merge has brought its effect. Without a merge, members of all versions apply the same. */
+  skips(session: string, number: number): boolean {
+    return this.#merged.length > 0 && this.coverage.has(session, number)
+  }
+
+  /** Whether a batch has been applied or merged here. */
+  covers(data: CommandsData): boolean {
+    const { session, number } = data.caller ?? data
+    return this.coverage.has(session, number)
+  }
+
+  /** Gives all entries stamps from their content, and forgets everything else. */
+  *beginStamps(): Steps<void> {
+    if (this.#merging === undefined) return
+    yield* this.#merging.restamp()
+    this.restore({ coverage: [], stamps: [], staged: [], merged: [] })
+  }
+
+  /** Whether `piece` is the next one of its contribution. Any other is a copy, or has overtaken one that was lost. */
+  expects({ session: id, number }: PieceData): boolean {
+    if (this.isMerged(id) || number !== this.piecesOf(id)) return false
+    return number > 0 || this.#staged.size < MAX_STAGED
+  }
+
+  /** Keeps an expected piece, or drops those of its contribution. */
+  stage({ session: id, part, record }: PieceData): void {
+    if (part === 'drop' || part === 'end') return void this.#staged.delete(id)
+    const pieces = this.#staged.get(id) ?? { coverage: [], entries: [] }
+    pieces[part].push(record)
+    this.#staged.set(id, pieces)
+  }
+
+  /** Merges the pieces of a contribution. The state changes in the last step. */
+  *mergeStaged(id: string): Steps<void> {
+    yield* this.merge(id, this.#staged.get(id) ?? { coverage: [], entries: [] })
+    this.#staged.delete(id)
+  }
+
+  /** Merges another state into this one. The state changes in the last step. */
+  *merge(id: string, records: Records): Steps<void> {
+    const { prepared, merged } = yield* this.#prepare(records)
+    prepared.commit()
+    this.coverage = merged
+    this.#merged = [...this.#merged, id].slice(-MAX_MERGED)
+  }
+
+  /** Returns whether merging another state would change this one, or its coverage. */
+  *isChangedBy(records: Records): Steps<boolean> {
+    if (this.coverage.countMissing(yield* rangesOf(records)) > 0) return true
+    return (yield* this.#prepare(records)).prepared.isChanged
+  }
+
+  /** Returns a view of the current state for a contribution. */
+  records(): Records {
+    return { coverage: encodeCoverage(this.coverage.ranges()), entries: this.#machine.records() }
+  }
+
+  abridge(record: Uint8Array): Uint8Array {
+    return this.#machine.abridge(record)
+  }
+
+  /** Returns a view for a snapshot, or undefined if there is nothing to keep. */
+  view(): AnnexView | undefined {
+    const coverage = this.coverage.ranges()
+    if (!this.#hasStamps && coverage.length === 0) return undefined
+    const staged = [...this.#staged].map(([id, pieces]) => ({ id, coverage: [...pieces.coverage], entries: [...pieces.entries] }))
+    return { coverage, stamps: this.#hasStamps ? this.#machine.stamps() : undefined, staged, merged: this.#merged }
+  }
+
+  restore(annex: ReceivedAnnex | undefined): void {
+    this.#hasStamps = this.#merging !== undefined && annex?.stamps !== undefined
+    const { coverage = [], staged = [], merged = [] } = (this.mergesStates && !this.#hasStamps ? undefined : annex) ?? {}
+    this.coverage = new CoverageSet(coverage)
+    this.#staged = new Map(staged.map((each) => [each.id, { coverage: [...each.coverage], entries: [...each.entries] }]))
+    this.#merged = merged
+  }
+
+  /** Only members with stamps ask for it. */
+  get #machine(): StateMerging<unknown, unknown> {
+    return this.#merging as StateMerging<unknown, unknown>
+  }
+
+  *#prepare(records: Records): Steps<{ readonly prepared: PreparedMerge; readonly merged: CoverageSet }> {
+    const incoming = yield* rangesOf(records)
+    const theirs = new CoverageSet(incoming)
+    yield
+    // A dry run continues beside later commands, so the machine gets a copy of the coverage that belongs to its copy of the state.
+    const own = this.coverage.ranges()
+    const [ours, merged] = [new CoverageSet(own), new CoverageSet([...own, ...incoming])]
+    return { prepared: yield* this.#machine.merge(records.entries, { ours, theirs, merged }), merged }
+  }
+}
+
+/** Decodes the coverage of a state. Every member skips a malformed record, as it refuses a malformed command. */
+function* rangesOf({ coverage }: Records): Steps<StampRange[]> {
+  const ranges: StampRange[] = []
+  for (const record of coverage) {
+    if (ranges.length > 0) yield
+    try {
+      ranges.push(...decodeCoverage(record))
+    } catch {
+      continue
+    }
+  }
+  return ranges
+}

@@ -1,0 +1,68 @@
+import { bindingOf } from '../binding.ts'
+import { ancestryOf, sharedIndex } from '../claim.ts'
+import type { Ancestry } from '../claim.ts'
+import type { StateOffer } from '../messages.ts'
+import type { Peer } from '../peer.ts'
+import { isLiving, reachesEnoughMembers } from '../reach.ts'
+import type { State } from '../state.ts'
+import { isDue, isStuck } from '../stuck.ts'
+import type { Index } from '../types.ts'
+import { hasOlderVoter } from './stamps.ts'
+
+// A member whose lineage has lost its majority joins the leader of another lineage rather than found a child. It asks for that lineage's
+// state, and decides when the offer tells it the ancestry. It stays a full member of its own lineage until the state has arrived.
+
+/** Election timeouts for which a member that could found a child waits for an offer. */
+const OFFER_TIMEOUT = 3
+
+/** Asks a living lineage for its state. Returns true while this member must not found a child. Called on ticks while the lineage is stuck. */
+export function driveRejoin(s: State): boolean {
+  const living = [...s.peers.values()].filter((peer) => isLiving(s, peer))
+  if (s.recovery.rejoin?.isMoving === true) return true
+  if (living.length === 0 || s.ended !== undefined || s.log.lastIndex === 0) {
+    s.recovery.rejoin = undefined
+    return false
+  }
+  const { electionTimeout } = s.options.timing
+  const rejoin = (s.recovery.rejoin ??= { askAt: s.now, awaitsUntil: s.now + OFFER_TIMEOUT * electionTimeout, isMoving: false })
+  if (s.now >= rejoin.askAt) {
+    rejoin.askAt = s.now + electionTimeout / 2
+    const peer = living[Math.floor(s.prng.float() * living.length)] as Peer
+    s.out.send(peer.id.peerId, { type: 'state-request' }, 'nothing')
+  }
+  return s.now < rejoin.awaitsUntil
+}
+
+/** Decides whether this member leaves its stuck lineage for the one that offers its state. */
+export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: StateOffer): void {
+  const { rejoin } = s.recovery
+  const other = line.at(-1)?.id
+  if (rejoin === undefined || rejoin.isMoving || other === undefined || s.lineage === undefined) return
+  if (!isStuck(s) || !isLiving(s, peer) || s.closing !== undefined || s.installing !== undefined) return
+  const target = ancestryOf(other, line, bindingOf(snapshot).took)
+  if (!losesNothing(s, target) && canContinueAlone(s)) return void (rejoin.awaitsUntil = s.now)
+  rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
+  const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
+  if (!isDescendant && !isDue(s, 0)) return
+  rejoin.isMoving = true
+  s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
+}
+
+/** Whether `target` has everything that this member holds, or will have it once the member has joined. */
+function losesNothing(s: State, target: Ancestry): boolean {
+  const { log, holdings, lineage } = s
+  if (holdings === undefined || lineage === undefined) return false
+  if (holdings.mergesStates && !hasOlderVoter(s, target.id)) return true
+  const shared: Index = sharedIndex(ancestryOf(lineage.id, log.binding.line, log.binding.took), target)
+  if (shared >= log.lastIndex) return true
+  if (holdings.first > shared + 1) return false
+  return holdings.resubmits || (shared >= log.base.index && log.commandsUpTo(shared) === log.commandsUpTo(log.lastIndex))
+}
+
+/** Whether a child can be founded, by this member or by another survivor. Its leader then negotiates the merge. */
+function canContinueAlone(s: State): boolean {
+  if (!reachesEnoughMembers(s)) return false
+  return (
+    s.options.preference !== 'observer' || s.peers.values().some((peer) => peer.mayVote && peer.introduction?.lineage === s.lineage?.id)
+  )
+}

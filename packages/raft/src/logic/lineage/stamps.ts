@@ -1,0 +1,58 @@
+import type { PeerId } from '@mosaik/core'
+import { appendOwn } from '../append.ts'
+import { sameMember } from '../configuration.ts'
+import { STAMPS_SESSION } from '../entry.ts'
+import { STAMPS } from '../peer.ts'
+import type { Peer } from '../peer.ts'
+import { isForeign } from '../reach.ts'
+import type { State } from '../state.ts'
+import type { LineageId } from '../types.ts'
+
+/** Heartbeat intervals within which a peer of version 2 or later has announced its version and whether it has stamps. */
+const ANNOUNCEMENT = 2
+
+/**
+ * Lets stamps begin, if this member leads and neither it nor any other member has them. The entry replaces all stamps, so that they are a
+ * function of the log. A member that lacks stamps which others have fetches them instead.
+ */
+export function beginStamps(s: State): void {
+  const { leading, holdings } = s
+  if (leading === undefined || holdings?.mergesStates !== true || holdings.hasStamps || leading.hasBegunStamps === true) return
+  if (leading.start > 1 && !hasNobodyStamps(s, leading.start)) return
+  leading.hasBegunStamps = true
+  appendOwn(s, { kind: 'session-expire', session: STAMPS_SESSION })
+}
+
+function hasNobodyStamps(s: State, start: number): boolean {
+  if (s.applied < start || s.leading?.transfer !== undefined || s.log.yieldIndex !== undefined) return false
+  return s.peers.values().every((peer) => isForeign(s, peer) || (hasAnnounced(s, peer) && !peer.hasStamps))
+}
+
+/** Whether the version of a peer is known: it has announced one, or has had the time to. */
+export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boolean {
+  return peer.version > 1 || now - peer.since >= ANNOUNCEMENT * options.timing.heartbeatInterval
+}
+
+/** Whether every voter is bonded and has stamps. Only then does a leader append the pieces of a state. */
+export function everyVoterHasStamps(s: State): boolean {
+  return s.log.configuration.voters.every((voter) => {
+    if (sameMember(voter, s.options.me)) return s.holdings?.hasStamps === true
+    const peer = s.peers.get(voter.peerId)
+    return sameMember(peer?.id, voter) && peer?.hasStamps === true
+  })
+}
+
+/** Whether a bonded member of `lineage` that votes, or may get a vote, runs a version that cannot merge states. */
+export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
+  return s.peers
+    .values()
+    .some((peer) => peer.introduction?.lineage === lineage && peer.mayVote && peer.version < STAMPS && hasAnnounced(s, peer))
+}
+
+/** Returns those of `peerIds` that may have the annex of a snapshot, the leader first; undefined while the version of one is not known. */
+export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
+  const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])
+  const rank = ({ id, hasStamps }: Peer): number => (id.peerId === s.leader ? 0 : hasStamps ? 1 : 2)
+  const sources = peers.filter(({ version }) => version >= STAMPS).sort((a, b) => rank(a) - rank(b))
+  return sources.length === 0 && peers.some((peer) => !hasAnnounced(s, peer)) ? undefined : sources.map(({ id }) => id.peerId)
+}
