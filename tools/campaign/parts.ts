@@ -81,6 +81,13 @@ export const PARTS: readonly Part[] = [
     command: () => node('packages/sim/src/mutations/main.ts'),
     covered: /^(\d+ of \d+ mutations caught)$/m,
   },
+  {
+    name: 'linearizability',
+    least: 220,
+    weight: 0,
+    command: (_, seed) => node('packages/node/test/linearizability/main.ts', { seed }),
+    covered: /^(checked .+)$/m,
+  },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {
     name: 'properties',

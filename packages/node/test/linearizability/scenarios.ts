@@ -1,0 +1,52 @@
+import type { Cluster } from './cluster.ts'
+
+/** What a scenario needs for one fault. */
+export interface Round {
+  readonly cluster: Cluster
+  /** Counts the faults from 0. */
+  readonly number: number
+  /** All members: the leader of the Map or of the registers, then the others in random order. */
+  readonly order: readonly number[]
+  /** Lets the fault last for a random number of seconds in this range. */
+  readonly hold: (what: string, least: number, most?: number) => Promise<void>
+}
+
+export interface Scenario {
+  readonly name: string
+  readonly size: number
+  /** Causes one fault and undoes it. */
+  readonly fault: (round: Round) => Promise<void>
+}
+
+/** Kills the leader, a follower, a majority and all members in turn. */
+async function kill({ cluster, number, order, hold }: Round): Promise<void> {
+  const victims = [order.slice(0, 1), order.slice(-1), order.slice(0, cluster.quorum), order][number % 4] as readonly number[]
+  await Promise.all(victims.map((member) => cluster.kill(member)))
+  await hold(`SIGKILL ${victims.join()}`, 1, 8)
+  for (const member of victims) cluster.start(member)
+}
+
+/** Stops the leader until it is replaced. The second fault stops all others for a minute, twice the `recoveryTimeout`. */
+async function pause({ cluster, number, order, hold }: Round): Promise<void> {
+  const victims = number === 1 ? order.slice(1) : order.slice(0, 1)
+  for (const member of victims) cluster.signal(member, 'SIGSTOP')
+  await (number === 1 ? hold(`SIGSTOP ${victims.join()}`, 60) : hold(`SIGSTOP ${victims.join()}`, 5, 10))
+  for (const member of victims) cluster.signal(member, 'SIGCONT')
+}
+
+/** Cuts off the leader and a follower, the first time for longer than `recoveryTimeout`. Every other cut works in one direction only. */
+async function partition({ cluster, number, order, hold }: Round): Promise<void> {
+  const [few, many] = [order.slice(0, 2), order.slice(2)]
+  const [outward, inward] = [number % 4 !== 3, number % 4 !== 1]
+  if (outward) cluster.block(few, many)
+  if (inward) cluster.block(many, few)
+  const what = `cut ${few.join()} ${inward ? '<' : ''}-${outward ? '>' : ''} ${many.join()}`
+  await (number === 0 ? hold(what, 45) : hold(what, 4, 20))
+  cluster.heal()
+}
+
+export const SCENARIOS: readonly Scenario[] = [
+  { name: 'kills', size: 3, fault: kill },
+  { name: 'pauses', size: 3, fault: pause },
+  { name: 'partitions', size: 5, fault: partition },
+]
