@@ -67,26 +67,26 @@ test.each(['a', 'b'] as const)('a partition of one way, from %s: both sides noti
 
 describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer than the timeout', (who) => {
   /** One piece takes 0.4 s, the timeout is 1 s, and the queue holds more than 2 s. */
-  async function sending(): Promise<Scene & { readonly from: TestGroup; readonly to: TestGroup }> {
+  async function sending(): Promise<Scene & { readonly sender: TestGroup; readonly receiver: TestGroup }> {
     const s = await bonded(`narrow ${who}`, { bandwidth: 160_000, idleTimeout: '5m' })
-    const [from, to] = who === 'a' ? [s.a, s.b] : [s.b, s.a]
-    from.membership.send(to.node.id, new Uint8Array(2_000_000), { bulk: true })
-    return { ...s, from, to }
+    const [sender, receiver] = who === 'a' ? [s.a, s.b] : [s.b, s.a]
+    sender.membership.send(receiver.node.id, new Uint8Array(2_000_000), { bulk: true })
+    return { ...s, sender, receiver }
   }
 
   test('the bond stays up, and `heard` still counts only answered heartbeats', async () => {
     await using s = await sending()
     await s.world.sim.run('8s')
-    expect(s.from.node.bonds.heard().get(s.to.node.id)).toBeGreaterThan(1_500)
-    expect(s.to.node.bonds.heard().get(s.from.node.id)).toBeGreaterThan(1_500)
-    await s.world.eventually(() => frames(s.to).length === 1, 9_000)
+    expect(s.sender.node.bonds.heard().get(s.receiver.node.id)).toBeGreaterThan(1_500)
+    expect(s.receiver.node.bonds.heard().get(s.sender.node.id)).toBeGreaterThan(1_500)
+    await s.world.eventually(() => frames(s.receiver).length === 1, 9_000)
     expect([...downs(s.a), ...downs(s.b)]).toEqual([])
   })
 
   test.each([
-    ['to', 'from', 1_300],
-    ['from', 'to', 1_300 + 1_700], // the 256 KiB that are already in the network still arrive
-  ] as const)('when the way from `%s` is cut, `%s` notices within %d ms, and the other side follows', async (mute, deaf, ms) => {
+    ['receiver', 'sender', 1_300],
+    ['sender', 'receiver', 1_300 + 1_700], // the 256 KiB that are already in the network still arrive
+  ] as const)('when the way from the %s is cut, the %s notices within %d ms, and the other side follows', async (mute, deaf, ms) => {
     await using s = await sending()
     await s.world.sim.run('3s')
     s.world.sim.partition(s[mute].node.endpoint, s[deaf].node.endpoint, { oneWay: true })
