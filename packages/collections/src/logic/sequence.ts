@@ -17,26 +17,25 @@ class Branch<T> {
   readonly children: readonly Node<T>[]
   /** Elements up to the end of each child. */
   readonly ends: readonly number[]
+  /** The values of each child, if those are leaves. It saves reads one cache miss. */
+  readonly values: readonly (readonly T[])[] | undefined
 
   constructor(children: readonly Node<T>[]) {
-    const ends: number[] = []
     let end = 0
-    for (const child of children) ends.push((end += child.length))
+    this.ends = children.map((child) => (end += child.length))
     this.length = end
     this.children = children
-    this.ends = ends
+    this.values = children[0] instanceof Leaf ? children.map((leaf) => (leaf as Leaf<T>).values) : undefined
   }
 
-  /** The child with an element; of what is behind the end, the last. */
+  /** The child with an element, or the last child for an index after the end. Children have similar lengths, so interpolating beats bisecting. */
   childAt(index: number): number {
-    let low = 0
-    let high = this.ends.length - 1
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (index < (this.ends[middle] as number)) high = middle
-      else low = middle + 1
-    }
-    return low
+    const { ends } = this
+    if (index >= this.length) return ends.length - 1
+    let child = ((index * ends.length) / this.length) | 0
+    while (index >= (ends[child] as number)) child++
+    while (child > 0 && index < (ends[child - 1] as number)) child--
+    return child
   }
 
   startOf(child: number): number {
@@ -65,6 +64,7 @@ export class Sequence<T> implements Iterable<T> {
     while (node instanceof Branch) {
       const child = node.childAt(at)
       at -= node.startOf(child)
+      if (node.values !== undefined) return node.values[child]?.[at]
       node = node.children[child] as Node<T>
     }
     return node.values[at]
