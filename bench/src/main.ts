@@ -12,6 +12,7 @@ import { idling, starting } from './rows/clusters.ts'
 import { allKinds } from './rows/collections/kinds.ts'
 import { lateReader } from './rows/collections/late.ts'
 import { localCalls } from './rows/collections/local.ts'
+import { stampCosts } from './rows/collections/stamps.ts'
 import { replicatedWrites } from './rows/collections/writes.ts'
 import { fanOut, latency, oneToOne } from './rows/flow-tables.ts'
 import { growth } from './rows/growth.ts'
@@ -63,6 +64,7 @@ const allBenches = [
   footprint,
   coreAlone,
   localCalls,
+  stampCosts,
   replicatedWrites,
   allKinds,
   lateReader,

@@ -21,6 +21,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   keeper: () => import('./roles/keeper.ts'),
   'late-reader': () => import('./roles/late-reader.ts'),
   local: () => import('./roles/local.ts'),
+  stamps: () => import('./roles/stamps.ts'),
   machine: () => import('./roles/machine.ts'),
   market: () => import('./roles/market.ts'),
   engine: () => import('./roles/engine.ts'),

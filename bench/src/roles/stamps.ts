@@ -1,0 +1,128 @@
+import { uniqueId } from '@mosaik/node'
+import type { ApplyContext } from '@mosaik/node'
+import * as current from '../../../packages/collections/src/machines/index.ts'
+import type { CollectionMachine, Command } from '../../../packages/collections/src/machines/index.ts'
+import { release } from '../../../packages/raft/test/releases/released.ts'
+import { keyOf, scattered } from './entries.ts'
+import { collectGarbage } from './garbage.ts'
+import { tell, threadCpuSeconds } from './role.ts'
+
+export type StampedKind = 'Map' | 'Set' | 'Vec' | 'PriorityQueue'
+
+export interface StampOptions {
+  readonly kind: StampedKind
+  readonly entries: number
+}
+
+/** Each pair is the figure of a release without stamps, and that of the current machine with stamps. */
+export interface StampCosts {
+  /** Heap per entry. */
+  readonly bytes: readonly [number, number]
+  /** CPU nanoseconds to decode and apply a command. */
+  readonly insert: readonly [number, number]
+  /** CPU nanoseconds. */
+  readonly read: readonly [number, number]
+  /** CPU milliseconds. */
+  readonly merge: number
+  /** The CPU milliseconds that 99 of 100 steps of the merge stay below. */
+  readonly step: number
+  /** CPU milliseconds. */
+  readonly clear: number
+}
+
+type Machine = CollectionMachine<{ get(key: unknown): unknown; has(key: unknown): boolean }>
+type Machines = typeof current
+
+interface Kind {
+  create(machines: Machines): CollectionMachine<unknown>
+  insert(n: number): Command
+  /** The argument of a read. */
+  readonly place: (n: number) => unknown
+}
+
+const id = uniqueId('bench')
+const CONTEXT = {} as ApplyContext
+const SESSIONS = ['a', 'b', 'c'].map((letter) => letter.repeat(32))
+/** The two machines take turns of this many calls, so that a busy moment slows both. */
+const TURN = 10_000
+const flatKey = (n: number): string => Buffer.from(keyOf(n), 'latin1').toString('latin1')
+/** Coverage belongs to the group, and is not measured. */
+const NOTHING = { has: () => false, add: () => {} }
+
+const KINDS: Readonly<Record<StampedKind, Kind>> = {
+  Map: { create: (machines) => machines.mapMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n), n] }), place: flatKey },
+  Set: { create: (machines) => machines.setMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n)] }), place: flatKey },
+  Vec: { create: (machines) => machines.vecMachine({ id }), insert: (n) => ({ method: 'pushBack', args: [n] }), place: (n) => n },
+  PriorityQueue: {
+    create: (machines) => machines.priorityQueueMachine({ id }),
+    insert: (n) => ({ method: 'insert', args: [n % 1_000, keyOf(n), n] }),
+    place: flatKey,
+  },
+}
+
+/** Fills a released machine and a current one with the same entries, then merges and clears the current one. */
+export async function run({ kind: name, entries }: StampOptions): Promise<void> {
+  const kind = KINDS[name]
+  const machines = [release('5ff6c4d').machines as Machines, current].map((each) => kind.create(each) as Machine)
+  const stamped = machines[1] as Machine
+  const codecs = machines.map(
+    ({ codecs: all }) => all?.command as { encode(command: Command): Uint8Array; decode(bytes: Uint8Array): Command },
+  )
+  const insert = inTurns(
+    entries,
+    (n) => codecs[0]?.encode(kind.insert(scattered(n, entries))) as Uint8Array,
+    (side, bytes, n) => {
+      const command = codecs[side]?.decode(bytes) as Command
+      if (side === 0) machines[0]?.apply(command, CONTEXT)
+      else stamped.merging.apply(command, CONTEXT, SESSIONS[n % SESSIONS.length] as string, n, NOTHING)
+    },
+  )
+  const read = inTurns(
+    entries,
+    (n) => kind.place(scattered(entries - n, entries)),
+    (side, place) => {
+      const { state } = machines[side] as Machine
+      if (name === 'Set' ? !state.has(place) : state.get(place) === undefined) throw new Error(`${name} has lost an entry`)
+    },
+  )
+  const [merge, step] = mergeInto(kind.create(current), stamped)
+  const clear = { method: 'clear', args: [] }
+  const heaps = [heapAfterCollection()]
+  machines[0]?.apply(clear, CONTEXT)
+  heaps.push(heapAfterCollection())
+  const clearMs = cpuMs(() => stamped.merging.apply(clear, CONTEXT, 'last', 1, NOTHING))
+  heaps.push(heapAfterCollection())
+  const bytes = [0, 1].map((side) => ((heaps[side] as number) - (heaps[side + 1] as number)) / entries)
+  tell({ type: 'measured', bytes, insert, read, merge, step, clear: clearMs })
+}
+
+/** Returns the CPU nanoseconds of one call, for each side. */
+function inTurns<T>(count: number, prepare: (n: number) => T, call: (side: number, input: T, n: number) => void): [number, number] {
+  const total: [number, number] = [0, 0]
+  for (let first = 0; first < count; first += TURN) {
+    const inputs = Array.from({ length: TURN }, (_, i) => prepare(first + i))
+    for (const side of (first / TURN) % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
+      total[side] += (cpuMs(() => inputs.forEach((input, i) => call(side, input, first + i))) * 1e6) / count
+    }
+  }
+  return total
+}
+
+/** Every entry is new to the empty machine. Returns the total and the 99th percentile of the steps, in CPU milliseconds. */
+function mergeInto(empty: CollectionMachine<unknown>, full: Machine): [number, number] {
+  const steps = empty.merging.merge([...full.merging.records()], { ours: NOTHING, theirs: NOTHING, merged: NOTHING })
+  const times: number[] = []
+  while (empty.size === 0) times.push(cpuMs(() => steps.next().value?.commit()))
+  return [times.reduce((sum, ms) => sum + ms), times.toSorted((a, b) => a - b)[Math.floor(times.length * 0.99)] as number]
+}
+
+function cpuMs(work: () => unknown): number {
+  const begun = threadCpuSeconds()
+  work()
+  return (threadCpuSeconds() - begun) * 1e3
+}
+
+function heapAfterCollection(): number {
+  collectGarbage()
+  return process.memoryUsage().heapUsed
+}
