@@ -106,6 +106,7 @@ const COLLECTION_COLUMNS: readonly Column<CollectionState>[] = [
   { title: 'Entries', isNumber: true, cell: ({ size }) => count(size) },
   { title: 'Version', isNumber: true, isExtra: true, cell: ({ version }) => count(version) },
   { title: 'Copies', isNumber: true, cell: ({ replicas }) => replicas.length },
+  { title: 'Displaced', isNumber: true, isExtra: true, cell: ({ displaced }) => (displaced === undefined ? '–' : count(displaced.count)) },
 ]
 
 function nodeColumns(now: number): readonly Column<PageNode>[] {

@@ -3,6 +3,8 @@ import type { GroupId, Logger, StoreId } from '@mosaik/core'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
 import { partsOf } from './definition.ts'
 import type { Definition, DefinitionParts } from './definition.ts'
+import { DisplacedLog } from './driver/displaced.ts'
+import type { DisplacedSummary } from './driver/displaced.ts'
 import { ReplicaMeters } from './driver/meters.ts'
 import { Replica } from './driver/replica.ts'
 import type { CollectionKind, CollectionMachine, Command, Reply } from './machines/index.ts'
@@ -35,6 +37,8 @@ export interface CollectionDescription {
   readonly size: number
   readonly version: Version
   readonly isOnline: boolean
+  /** Missing if no merge has displaced a value since this node opened the collection. */
+  readonly displaced?: DisplacedSummary
   /** As the definition was given them. */
   readonly options: CollectionOptions & { readonly capacity?: number }
 }
@@ -117,6 +121,7 @@ class NodeCollections implements Collections {
       size: replica.machine.size,
       version: replica.version,
       isOnline: replica.isOnline,
+      ...(replica.displaced !== undefined && { displaced: replica.displaced }),
       options,
     }))
   }
@@ -192,6 +197,7 @@ class NodeCollections implements Collections {
       clock,
       logger: this.#logger(),
       meters: new ReplicaMeters({ metrics, network: networkId, group: group.id, store: definition.id, kind: machine.kind }),
+      displaced: new DisplacedLog(this.#logger(), definition, options),
     })
     const shared: Shared = { definition, options, replica, types, handles: 0 }
     this.#shared.set(group.id, shared)

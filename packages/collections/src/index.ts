@@ -21,10 +21,12 @@
  */
 export { createCollections } from './collections.ts'
 export type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
+export type { DisplacedSummary, DisplacedText } from './driver/displaced.ts'
 export { defineCell, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineVec } from './define.ts'
 export type { Definition, ReaderOf, WriterOf } from './definition.ts'
 export type {
-  CellChange, CellReader, CellWriter, Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Lagged,
-  MapChange, MapReader, MapWriter, OnceChange, OnceReader, OnceWriter, Priority, PriorityEntry, PriorityQueueChange, PriorityQueueReader,
-  PriorityQueueWriter, PriorityRange, Reset, SetChange, SetLike, SetReader, SetWriter, VecChange, VecReader, VecWriter, Version, Write,
+  CellChange, CellReader, CellWriter, Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Displaced,
+  Lagged, MapChange, MapReader, MapWriter, OnceChange, OnceReader, OnceWriter, Priority, PriorityEntry, PriorityQueueChange,
+  PriorityQueueReader, PriorityQueueWriter, PriorityRange, Reset, SetChange, SetLike, SetReader, SetWriter, VecChange, VecReader,
+  VecWriter, Version, Write,
 } from './types/index.ts' // prettier-ignore

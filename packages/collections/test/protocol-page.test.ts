@@ -6,6 +6,7 @@ import { bytesOfKeyText, keyText } from '../src/logic/key.ts'
 import { priorityText } from '../src/logic/order.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../src/machines/index.ts'
 import { id, Replica } from './machines/kit.ts'
+import { Stamped } from './machines/stamped.ts'
 
 const page = readFileSync(new URL('../../../docs/protocol/collections.md', import.meta.url), 'utf8')
 const dense = page.replaceAll(' ', '')
@@ -20,6 +21,14 @@ test('the protocol page shows the bytes of commands, keys and priorities', () =>
   const keys: [string, CanonicalValue][] = [["'ü'", 'ü'], ['1', 1], ['-1.5', -1.5], ['1n', 1n], ['{a:1}', { a: 1 }]] // prettier-ignore
   for (const [shown, key] of keys) expect(dense).toContain(`${shown}${hex(bytesOfKeyText(keyText(key)))}`)
   for (const [shown, priority] of [['1n', 1n], ['-1n', -1n], ["'a\\0'", 'a\0']] as const) expect(dense).toContain(`priority${shown}${hex(priorityText(priority))}`) // prettier-ignore
+})
+
+test('the protocol page shows the bytes of a record and of an item of stamps', () => {
+  const map = new Stamped(() => mapMachine({ id }))
+  map.write('s:7', 'insert', 'ETH', 1)
+  const { merging } = map.machine
+  expect(dense).toContain(`('s',7)${Array.from(merging.records(), hex).join()}\n`)
+  expect(dense).toContain(`itemofstamps${Array.from(merging.stamps().items(), ([, value]) => hex(value)).join()}\n`)
 })
 
 test('the protocol page names every method', () => {

@@ -1,3 +1,4 @@
+import type { DisplacedSummary } from '@mosaik/collections'
 import type { GroupId, PeerId, StoreId, StreamId } from '@mosaik/core'
 import type { ConsensusOptions, LineageId, SyncOptions } from '@mosaik/raft'
 
@@ -150,6 +151,8 @@ export interface CollectionReport {
   readonly version: { readonly lineage: LineageId; readonly index: number }
   /** This replica has everything that was committed when it last connected. */
   readonly isCurrent: boolean
+  /** Values that merges have displaced, if any. `latest` is also empty where the node withholds names. */
+  readonly displaced?: DisplacedSummary
   /** What another program must give to `defineMap` or a sibling, beside the name, to open the same collection. */
   readonly definition: CollectionDefinition
 }

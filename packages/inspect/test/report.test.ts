@@ -41,6 +41,7 @@ function report(parts: Partial<NodeReport> = {}): NodeReport {
     collections: [
       {
         id: randomId(), name: 'prices', kind: 'map', group: randomId(), size: 3, version: { lineage: randomId(), index: 9 }, isCurrent: true,
+        displaced: { count: 7, latest: [{ key: "'ETH'", kept: '2', value: '1' }, { key: undefined, kept: undefined, value: '3' }] },
         definition: { options: { version: 0, consensus: { preset: 'fast', maxVoters: 3 }, capacity: 5 }, hasSecret: false, validators: 0 },
       },
     ], // prettier-ignore

@@ -28,6 +28,7 @@ export type {
   Collections,
   Committed,
   Definition,
+  Displaced,
   MapReader,
   MapWriter,
   OnceReader,

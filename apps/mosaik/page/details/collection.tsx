@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
+import { displacedLines } from '../../src/overview/collections.ts'
 import type { CollectionState } from '../../src/overview/index.ts'
 import type { Picture } from '../../src/ui/types.ts'
 import { count } from '../../src/terminal/units.ts'
@@ -11,7 +12,7 @@ import { Entries } from './entries.tsx'
 const LARGE = 100_000
 
 export function CollectionDetails({ collection, picture }: { readonly collection: CollectionState; readonly picture: Picture }): VNode {
-  const { group, kind, size, replicas, strangers, definition } = collection
+  const { group, kind, size, replicas, strangers, definition, displaced } = collection
   const [isWanted, setWanted] = useState(size <= LARGE)
   const health = HEALTH[picture.groups.find(({ id }) => id === group)?.health ?? 'unknown']
   return (
@@ -23,6 +24,14 @@ export function CollectionDetails({ collection, picture }: { readonly collection
             <Link kind="group" id={group}>
               {replicas.length === 1 ? 'on one node' : `on ${replicas.length} nodes`}
             </Link>
+          ),
+          Displaced: displaced && (
+            <>
+              {count(displaced.count)} by merges
+              {displacedLines(collection).map((line) => (
+                <div>{line}</div>
+              ))}
+            </>
           ),
           Beware: strangers.length === 0 ? undefined : 'another collection has this name and other options: the two never meet',
         }}

@@ -32,6 +32,9 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
   const isLeaders = ({ by }: Replica): number => Number(by.peerId === leader)
   const [best] = replicas.toSorted((a, b) => isLeaders(b) - isLeaders(a) || byProgress(a, b)) as [Replica, ...Replica[]]
   const { id, kind, group, size, version, definition } = best.report
+  const [displaced] = replicas
+    .flatMap(({ report }) => report.displaced ?? [])
+    .toSorted((a, b) => b.count - a.count || b.latest.length - a.latest.length)
   return {
     id,
     name: replicas.find(({ report }) => report.name !== undefined)?.report.name,
@@ -40,6 +43,7 @@ function collectionState(replicas: readonly Replica[], leader: PeerId | undefine
     size,
     version: version.index,
     replicas: replicas.map((replica) => replicaState(replica, nameOf)).toSorted(byName),
+    ...(displaced !== undefined && { displaced }),
     definition,
     strangers: [],
   }
@@ -52,4 +56,12 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
 /** Indexes of two histories cannot be compared, so the leader's own replica counts first. */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index
+}
+
+/** The latest displaced values of a collection, one line each. */
+export function displacedLines({ displaced }: CollectionState): readonly string[] {
+  return (displaced?.latest ?? []).map(({ key, kept, value }) => {
+    const cause = kept === undefined ? 'exceeded the capacity' : `gave way to ${kept}`
+    return `${key === undefined ? '' : `${key}: `}${value} ${cause}`
+  })
 }

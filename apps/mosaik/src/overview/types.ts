@@ -1,5 +1,5 @@
 import type { GroupId, NetworkId, PeerId, StoreId, StreamId } from '@mosaik/core'
-import type { CollectionDefinition, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
+import type { CollectionDefinition, CollectionReport, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
 
 /**
  * A whole network at one moment, merged from what its nodes say of themselves. Immutable. Names, labels and texts are those of users:
@@ -151,6 +151,8 @@ export interface CollectionState {
   readonly size: number
   readonly version: number
   readonly replicas: readonly ReplicaState[]
+  /** Values that merges have displaced, from the replica that has seen most of them. */
+  readonly displaced?: NonNullable<CollectionReport['displaced']>
   /** What to give `defineMap` or a sibling beside the name. */
   readonly definition: CollectionDefinition
   /** Groups of collections with the same name and other options: their members never meet. */

@@ -116,12 +116,20 @@ const DO: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Open) => 
   },
   async watch({ run: { options, output, signal }, handle }) {
     const screen = createScreen(output, options)
+    const print = (title: string, fields: readonly [string, unknown][]): void => {
+      const words = fields.map(([name, value]) => `${screen.paint('gray', name)} ${shown(textOf(value))}`)
+      screen.line([screen.paint('bold', title), ...words].join('  '))
+    }
     for await (const change of handle.changes({ signal })) {
       const { type, version, ...detail } = change as { readonly type: string; readonly version?: { readonly index: number } }
       output.value({ type, version: version?.index, ...plain(detail) })
-      const { method = type, ...rest } = detail as Readonly<Record<string, unknown>>
-      const words = Object.entries(rest).map(([name, value]) => `${screen.paint('gray', name)} ${shown(textOf(value))}`)
-      screen.line([screen.paint('bold', String(method)), ...words].join('  '))
+      const { method = type, displaced = [], ...rest } = detail as Entry & { readonly displaced?: readonly Entry[] }
+      print(String(method), Object.entries(rest))
+      for (const each of displaced)
+        print(
+          'displaced',
+          Object.entries(each).filter(([, value]) => value !== undefined),
+        )
     }
   },
 }

@@ -133,8 +133,9 @@ export function groupRows({ groups, nodes }: Overview): readonly Row[] {
 
 export function collectionRows({ collections, groups }: Overview): readonly Row[] {
   return collections.map((collection) => {
-    const { kind, size, version, replicas, definition, strangers, group } = collection
+    const { kind, size, version, replicas, definition, strangers, group, displaced } = collection
     const health = groups.find(({ id }) => id === group)?.health ?? 'unknown'
+    const state = health === 'at-risk' ? 'at risk' : health
     const options = [
       ...flat(definition.options),
       ...(definition.hasSecret ? ['secret'] : []),
@@ -147,7 +148,7 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
       count(size),
       String(version),
       String(replicas.length),
-      { text: health === 'at-risk' ? 'at risk' : health, colour: HEALTH_COLOURS[health] },
+      { text: displaced === undefined ? state : `${state}, ${count(displaced.count)} displaced`, colour: HEALTH_COLOURS[health] },
       { text: shown(options.join(', ')), ...(strangers.length > 0 && { colour: 'yellow' }) },
     ]
   })

@@ -1,10 +1,12 @@
 import { Argument } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
+import { displacedLines } from '../overview/collections.ts'
 import type { Overview } from '../overview/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import type { Screen } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
 import { visit } from '../visit.ts'
-import { collectionRows, COLLECTIONS, GROUPS, groupRows, headline, NODES, nodeRows, STREAMS, streamRows } from './lists.ts'
+import { collectionRows, COLLECTIONS, GROUPS, groupRows, headline, NODES, nodeRows, STREAMS, streamRows, titleOf } from './lists.ts'
 
 const KINDS = ['nodes', 'streams', 'groups', 'collections'] as const
 type Kind = (typeof KINDS)[number]
@@ -37,5 +39,16 @@ function show(overview: Overview, what: Kind, screen: Screen): void {
   if (what === 'nodes') screen.table(NODES, nodeRows(overview))
   else if (what === 'streams') screen.table(STREAMS, streamRows(overview))
   else if (what === 'groups') screen.table(GROUPS, groupRows(overview))
-  else screen.table(COLLECTIONS, collectionRows(overview))
+  else showCollections(overview, screen)
+}
+
+function showCollections(overview: Overview, screen: Screen): void {
+  screen.table(COLLECTIONS, collectionRows(overview))
+  for (const collection of overview.collections) {
+    const lines = displacedLines(collection)
+    if (lines.length === 0) continue
+    screen.line()
+    screen.line(`Latest values that merges displaced in ${titleOf(collection)}:`)
+    for (const line of lines) screen.line(`  ${shown(line)}`)
+  }
 }

@@ -21,6 +21,7 @@ export class ReplicaMeters {
   readonly #size: Gauge
   readonly #syncs: Counter
   readonly #misfits: Counter
+  readonly #displaced: Counter
 
   constructor({ metrics: given, network, group, store, kind }: MetersInit) {
     const metrics = metricsScope(given)
@@ -29,6 +30,7 @@ export class ReplicaMeters {
     this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)
+    this.#displaced = metrics.counter(`${PREFIX}.displaced`, labels)
   }
 
   size(items: number): void {
@@ -41,6 +43,10 @@ export class ReplicaMeters {
 
   misfit(): void {
     this.#misfits.add()
+  }
+
+  displaced(count: number): void {
+    this.#displaced.add(count)
   }
 
   close(): void {

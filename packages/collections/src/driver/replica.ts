@@ -3,8 +3,10 @@ import type { Broadcast, Clock, Logger, WaitOptions, WatchSource } from '@mosaik
 import type { ApplyContext, Group, GroupEvent, LineageId } from '@mosaik/raft'
 import type { Part } from '../logic/element.ts'
 import { History } from '../logic/history.ts'
+import { lazyArray } from '../logic/lazy-array.ts'
 import type { AppliedWrite, CollectionMachine, Command, MachineObserver, Reply } from '../machines/types.ts'
-import type { Change, Lagged, Version } from '../types/index.ts'
+import type { Change, Displaced, Lagged, Version } from '../types/index.ts'
+import type { DisplacedLog, DisplacedSummary } from './displaced.ts'
 import type { ReplicaMeters } from './meters.ts'
 
 /** Changes kept for readers that fall behind. */
@@ -21,6 +23,7 @@ export interface ReplicaInit<State> {
   readonly clock: Clock
   readonly logger: Logger
   readonly meters: ReplicaMeters
+  readonly displaced: DisplacedLog
 }
 
 /** A collection on this node, whatever the number of its handles: the state, what changes it, and how current it is. */
@@ -36,7 +39,7 @@ export class Replica<State> {
   readonly #ending = new AbortController()
   readonly #observer: MachineObserver = {
     replacing: () => this.#init.meters.syncStarted(),
-    replaced: (dropped) => this.#onReplaced(dropped),
+    replaced: (dropped, displaced = []) => this.#onReplaced(dropped, displaced),
     misfit: (part, reason) => this.#onMisfit(part, reason),
   }
   /** What has been warned of: once each. */
@@ -45,6 +48,8 @@ export class Replica<State> {
   #isCaughtUp = false
   /** Another state is there, and its version not yet. */
   #isReplaced = false
+  /** Displaced values that the next reset reports. */
+  #displaced: readonly (() => Displaced)[] = []
   #readers = 0
   #ended: Error | undefined
 
@@ -68,6 +73,10 @@ export class Replica<State> {
 
   get isOnline(): boolean {
     return this.#isCaughtUp && this.group.isOnline
+  }
+
+  get displaced(): DisplacedSummary | undefined {
+    return this.#init.displaced.summary
   }
 
   get logger(): Logger {
@@ -118,9 +127,14 @@ export class Replica<State> {
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
   }
 
-  #onReplaced(dropped: number): void {
-    const { logger, name } = this.#init
-    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot did not belong to it and were left out', name, dropped)
+  #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
+    const { logger, meters, name } = this.#init
+    if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge did not belong to it and were left out', name, dropped)
+    if (displaced.length > 0) {
+      meters.displaced(displaced.length)
+      this.#init.displaced.add(displaced)
+      if (this.#readers > 0) this.#displaced = this.#displaced.concat(displaced)
+    }
     this.#isReplaced = true
   }
 
@@ -146,7 +160,10 @@ export class Replica<State> {
     if (!this.#isReplaced) return
     this.#isReplaced = false
     const { version } = this
-    this.#changes.publish(() => ({ type: 'reset', version: { ...version } }))
+    const displaced = this.#displaced
+    this.#displaced = []
+    const copies = (): Displaced[] => lazyArray((array) => displaced.forEach((copy) => array.push(copy())))
+    this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))
   }
 
   #tell(): void {

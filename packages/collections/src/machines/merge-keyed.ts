@@ -5,11 +5,11 @@ import { bytesOfKeyText } from '../logic/key.ts'
 import { NO_STAMP, packContent } from '../logic/stamp-table.ts'
 import type { PackedStamp, StampTable, WriteId } from '../logic/stamp-table.ts'
 import type { Tree } from '../logic/tree.ts'
+import type { Displaced } from '../types/changes.ts'
 import { contentNumber } from '../wire/records.ts'
 import type { RecordEntry } from '../wire/records.ts'
 import { Pace } from './merging.ts'
 import type { Merge, Mergeable } from './merging.ts'
-import type { DisplacedValue } from './types.ts'
 
 /** A kind whose entries have keys. A cell has one key. */
 export interface Keyed<V> {
@@ -20,7 +20,7 @@ export interface Keyed<V> {
   /** Throws for a key or value that is not of this collection. */
   decode(text: string, bytes: Uint8Array, misfit: ReportMisfit): V
   /** Returns copies, for readers. Undefined in a kind without values. */
-  readonly displaced: ((text: string, kept: V | undefined, value: V) => DisplacedValue) | undefined
+  readonly displaced: ((text: string, kept: V | undefined, value: V) => Displaced) | undefined
 }
 
 /** A copy of the current entries that can be edited, and then made the state. */

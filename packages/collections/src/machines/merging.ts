@@ -2,11 +2,12 @@ import type { MergeCoverages, PreparedMerge, StateMerging, Steps } from '@mosaik
 import type { Part, ReportMisfit } from '../logic/element.ts'
 import type { StampTable, WriteId } from '../logic/stamp-table.ts'
 import type { Stamper } from '../logic/stamper.ts'
+import type { Displaced } from '../types/changes.ts'
 import { readRecord, RecordWriter } from '../wire/records.ts'
 import type { RecordEntry } from '../wire/records.ts'
 import { recordsOf, stampSource } from '../wire/views.ts'
 import type { EntryView } from '../wire/views.ts'
-import type { Command, DisplacedValue, MachineObserver, Reply } from './types.ts'
+import type { Command, MachineObserver, Reply } from './types.ts'
 
 const STEP_ENTRIES = 2_000
 const STEP_BYTES = 256 * 1024
@@ -43,7 +44,7 @@ export class Merge {
   readonly pace: Pace = new Pace()
   readonly table: StampTable
   /** Each function returns a copy. */
-  readonly displaced: (() => DisplacedValue)[] = []
+  readonly displaced: (() => Displaced)[] = []
   readonly #coverages: MergeCoverages
   readonly #misfits = new Map<Part, { readonly reason: string; count: number }>()
   #dropped = 0

@@ -1,6 +1,7 @@
 import type { Datum, StoreId } from '@mosaik/core'
 import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
 import type { ReportMisfit } from '../logic/element.ts'
+import type { Displaced } from '../types/changes.ts'
 
 /** One write as it travels, and as a `superseded` event of the group hands it back: the method and the arguments of the writer. */
 export interface Command {
@@ -21,13 +22,6 @@ export interface AppliedWrite {
   readonly [argument: string]: unknown
 }
 
-/** A value that a merge removed although no caller had removed or overwritten it. */
-export interface DisplacedValue {
-  readonly key: unknown
-  readonly kept: unknown
-  readonly value: unknown
-}
-
 /** Is told synchronously, once the state has changed. Must not throw. */
 export interface MachineObserver {
   /**
@@ -46,7 +40,7 @@ export interface MachineObserver {
    * A snapshot or a merge has replaced the state. `dropped` counts the malformed items that were left out. A merge also passes what it
    * displaced; each function returns a copy.
    */
-  replaced(dropped: number, displaced?: readonly (() => DisplacedValue)[]): void
+  replaced(dropped: number, displaced?: readonly (() => Displaced)[]): void
 }
 
 export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'

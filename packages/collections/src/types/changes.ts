@@ -1,14 +1,29 @@
 import type { Version } from './collection.ts'
 import type { PriorityEntry, PriorityRange } from './priority-queue.ts'
 
-/** Another state is here as a whole: read it. After catching up by snapshot, and when this member's history has lost. */
+/** A snapshot or a merge has replaced the whole state. Read it again. */
 export type Reset = { readonly type: 'reset'; readonly version: Version }
+
+/** A value that a merge removed, although no caller had removed or overwritten it. It is a copy. */
+export type Displaced<K = unknown, V = unknown> = {
+  /** Undefined in a Cell or Once. */
+  readonly key: K
+  /** The value that won the conflict. Undefined if `value` exceeded a queue's capacity. */
+  readonly kept: V | undefined
+  readonly value: V
+}
+
+/** A reset of a kind whose merges can displace values. `displaced` is missing if there are none. Its first use copies the values. */
+type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
 
 /** The reader was too slow for this many changes. */
 export type Lagged = { readonly type: 'lagged'; readonly missed: number }
 
 /** Any collection's change. Every `write` has the `method` of the writer, its arguments by name, and its `result`; also when nothing changed. */
-export type Change = { readonly type: 'write'; readonly version: Version; readonly [detail: string]: unknown } | Reset | Lagged
+export type Change =
+  | { readonly type: 'write'; readonly version: Version; readonly [detail: string]: unknown }
+  | DisplacingReset<unknown, unknown>
+  | Lagged
 
 type Wrote<Method extends string, Detail, Result> = {
   readonly type: 'write'
@@ -24,7 +39,7 @@ export type MapChange<K, V> =
   | Wrote<'removeMany', { keys: readonly K[] }, number>
   | Wrote<'compareExchange', { key: K; expected: V | undefined; next: V | undefined }, boolean>
   | Wrote<'clear', unknown, number>
-  | Reset
+  | DisplacingReset<K, V>
   | Lagged
 
 export type VecChange<T> =
@@ -51,10 +66,10 @@ export type CellChange<T> =
   | Wrote<'write', { value: T }, T | undefined>
   | Wrote<'compareExchange', { expected: T | undefined; next: T | undefined }, boolean>
   | Wrote<'clear', unknown, T | undefined>
-  | Reset
+  | DisplacingReset<undefined, T>
   | Lagged
 
-export type OnceChange<T> = Wrote<'write', { value: T }, boolean> | Reset | Lagged
+export type OnceChange<T> = Wrote<'write', { value: T }, boolean> | DisplacingReset<undefined, T> | Lagged
 
 export type PriorityQueueChange<P, K, V> =
   | Wrote<'insert', { priority: P; key: K; value: V }, PriorityEntry<P, K, V> | undefined>
@@ -67,5 +82,5 @@ export type PriorityQueueChange<P, K, V> =
   | Wrote<'removeRange', { range: PriorityRange<P> }, number>
   | Wrote<'popMin' | 'popMax', unknown, PriorityEntry<P, K, V> | undefined>
   | Wrote<'clear', unknown, number>
-  | Reset
+  | DisplacingReset<K, PriorityEntry<P, K, V>>
   | Lagged

@@ -1,5 +1,5 @@
 export type {
-  CellChange, Change, Lagged, MapChange, OnceChange, PriorityQueueChange, Reset, SetChange, VecChange,
+  CellChange, Change, Displaced, Lagged, MapChange, OnceChange, PriorityQueueChange, Reset, SetChange, VecChange,
 } from './changes.ts' // prettier-ignore
 export type { CellReader, CellWriter, OnceReader, OnceWriter } from './cell.ts'
 export type {

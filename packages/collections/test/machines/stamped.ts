@@ -1,5 +1,6 @@
 import type { ApplyContext, Coverage, PreparedMerge, Steps } from '@mosaik/raft'
-import type { CollectionMachine, DisplacedValue } from '../../src/machines/index.ts'
+import type { Displaced } from '../../src/index.ts'
+import type { CollectionMachine } from '../../src/machines/index.ts'
 import { hexOf, Replica } from './kit.ts'
 
 /** A coverage that forgets nothing by itself. Stamps are written as `session:number`. */
@@ -40,7 +41,7 @@ export class Stamped<State = unknown> {
   readonly machine: CollectionMachine<State>
   coverage: SetCoverage = new SetCoverage()
   /** What the last snapshot or merge reported. */
-  report: { readonly dropped: number; readonly displaced: DisplacedValue[] } | undefined
+  report: { readonly dropped: number; readonly displaced: Displaced[] } | undefined
   readonly misfits: string[] = []
   readonly #create: () => CollectionMachine<State>
 

@@ -93,12 +93,13 @@ export class Reporter {
     }
   }
 
-  #collection({ name, isOnline, options, ...collection }: CollectionDescription): CollectionReport {
+  #collection({ name, isOnline, options, displaced, ...collection }: CollectionDescription): CollectionReport {
     const { version, consensus, sync, capacity, secret, requireTicket } = options
     return {
       ...collection,
       name: secret === undefined ? this.#named(name) : undefined,
       isCurrent: isOnline,
+      ...(displaced !== undefined && { displaced: this.#areNamesShown ? displaced : { count: displaced.count, latest: [] } }),
       definition: {
         options: {
           ...(version !== undefined && { version }),

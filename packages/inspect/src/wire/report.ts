@@ -1,3 +1,4 @@
+import type { DisplacedText } from '@mosaik/collections'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_ITEMS, MAX_PEERS, MAX_TEXT, withinLimits } from '../logic/limits.ts'
 import type {
@@ -10,6 +11,7 @@ import { MAX_REPORT_BYTES } from './protocol.ts'
 const MAX_NAME = 64
 const MAX_OPTIONS = 32
 const MAX_ADDRESSES = 32
+const MAX_DISPLACED = 5
 const STANDINGS = ['voter', 'learner', 'observer'] as const
 const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'priority-queue'] as const
 
@@ -143,6 +145,8 @@ function readCollection(collection: Fields): CollectionReport | undefined {
   const consensus = options.oneOf('consensus', ['fast']) ?? options.scalars('consensus', MAX_OPTIONS)
   const sync = options.scalars('sync', MAX_OPTIONS)
   const [version, capacity] = [options.number('version'), options.number('capacity')]
+  const displaced = collection.record('displaced')
+  const count = displaced.amount('count')
   return {
     id,
     name: collection.text('name', MAX_NAME),
@@ -151,6 +155,7 @@ function readCollection(collection: Fields): CollectionReport | undefined {
     size: collection.amount('size'),
     version: { lineage, index: collection.record('version').amount('index') },
     isCurrent: collection.flag('isCurrent'),
+    ...(count > 0 && { displaced: { count, latest: displaced.list('latest', MAX_DISPLACED, readDisplaced) } }),
     definition: {
       options: {
         ...(version !== undefined && { version }),
@@ -162,6 +167,11 @@ function readCollection(collection: Fields): CollectionReport | undefined {
       validators: definition.amount('validators'),
     },
   }
+}
+
+function readDisplaced(displaced: Fields): DisplacedText | undefined {
+  const value = displaced.text('value', MAX_TEXT)
+  return value === undefined ? undefined : { key: displaced.text('key', MAX_TEXT), kept: displaced.text('kept', MAX_TEXT), value }
 }
 
 function readWarning(warning: Fields): WarningReport | undefined {

@@ -181,7 +181,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   {
     name: 'reset-not-reported',
     file: 'collections/src/driver/replica.ts',
-    find: "this.#changes.publish(() => ({ type: 'reset', version: { ...version } }))",
+    find: "this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))",
     replacement: '',
     invariant: 'changes-tell-all',
     seed: 2,

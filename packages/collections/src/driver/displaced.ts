@@ -1,0 +1,63 @@
+import { inspect } from 'node:util'
+import { shortId } from '@mosaik/core'
+import type { Logger, StoreId } from '@mosaik/core'
+import type { CollectionOptions, Displaced } from '../types/index.ts'
+
+/** Displaced values that a warning and a summary show. */
+const MAX_SHOWN = 5
+const MAX_TEXT = 100
+const FORMAT = { breakLength: Number.POSITIVE_INFINITY, compact: true, maxArrayLength: 20, maxStringLength: MAX_TEXT }
+
+/** A displaced value, for people to read. Each part is cut to 100 characters. */
+export interface DisplacedText {
+  /** Undefined in a Cell or Once. */
+  readonly key: string | undefined
+  /** Undefined if `value` exceeded a queue's capacity. */
+  readonly kept: string | undefined
+  readonly value: string
+}
+
+/** What merges have displaced on a node since it opened the collection. */
+export interface DisplacedSummary {
+  readonly count: number
+  /** The last five, oldest first. Empty for a collection with a secret or tickets. */
+  readonly latest: readonly DisplacedText[]
+}
+
+/** Warns of displaced values and remembers the latest. Other nodes can read both through inspect, so a protected collection shows no content. */
+export class DisplacedLog {
+  summary: DisplacedSummary | undefined
+  readonly #logger: Logger
+  readonly #name: string
+  readonly #isProtected: boolean
+
+  constructor(logger: Logger, { id, name }: { readonly id: StoreId; readonly name: string }, { secret, requireTicket }: CollectionOptions) {
+    this.#logger = logger
+    this.#name = secret === undefined ? name : shortId(id)
+    this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
+  }
+
+  /** Takes the values that one merge displaced. */
+  add(displaced: readonly (() => Displaced)[]): void {
+    const shown = this.#isProtected ? [] : displaced.slice(-MAX_SHOWN).map((copy) => textsOf(copy()))
+    const { count = 0, latest = [] } = this.summary ?? {}
+    this.summary = { count: count + displaced.length, latest: [...latest, ...shown].slice(-MAX_SHOWN) }
+    // The keys get a line of their own, because inspect reports the first line of a warning even where a node withholds names.
+    const keys = shown.flatMap(({ key }) => key ?? [])
+    this.#logger.warn(
+      'collection %s: a merge displaced %d of its values; a program gets them in the `reset` of changes(), and `quorum` prevents conflicting writes%s',
+      this.#name,
+      displaced.length,
+      keys.length === 0 ? '' : `\nkeys: ${displaced.length > keys.length ? '…, ' : ''}${keys.join(', ')}`,
+    )
+  }
+}
+
+function textsOf({ key, kept, value }: Displaced): DisplacedText {
+  return { key: key === undefined ? undefined : textOf(key), kept: kept === undefined ? undefined : textOf(kept), value: textOf(value) }
+}
+
+function textOf(value: unknown): string {
+  const text = inspect(value, { ...FORMAT, customInspect: false }) // a value's own method could throw while a merge is applied
+  return text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT - 1).toWellFormed()}…`
+}
