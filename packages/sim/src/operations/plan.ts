@@ -74,7 +74,7 @@ function drawSystem(draw: Draw, givenWriters: number | undefined): SystemPlan {
   const quorum = givenWriters === undefined && draw.chance(0.15) ? draw.pick([2, 2, 3]) : undefined
   const writers = givenWriters ?? (quorum === undefined ? draw.pick([0, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 4, 5]) : quorum + 1)
   const isLarge = writers > 0 && writers <= 3 && draw.chance(0.03)
-  const hasLargeValues = isLarge && draw.chance(0.3)
+  const hasLargeValues = isLarge && writers <= 2 && draw.chance(0.3)
   const kinds: readonly Kind[] = isLarge
     ? [draw.pick(['map', 'vec', 'queue'] as const)]
     : draw.some([...KINDS, 'map', 'vec', 'vec', 'queue'] as const, draw.pick([1, 1, 1, 1, 2, 2, 3]))

@@ -139,16 +139,18 @@ export class Replica {
         this.#run.violate('changes-tell-all', `${this.name} reports a reset to ${key}, a version that it never had`)
       else this.#replace(version, this.#states.get(key), displaced)
     } else if (!this.#hasLagged) {
-      const { type: _type, result: _result, version, method, ...named } = change
+      const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
-      const effect = this.content.apply(write.method, write.args)
+      // The content has only the number of a padded value, so it cannot compare it.
+      const isMismatch = result === false && write.method.startsWith('compareExchange')
+      const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)
       this.oracle.applied(this.copy, write, version, effect, this.#isCurrent && this.handle.isOnline)
     }
   }
 
   #replace(version: Version, snapshot: unknown, displaced: Displaced): void {
-    // A queue reports a priority with each value.
-    const valueOf = (side: unknown): number => numberOf(typeof side === 'object' ? Object.values(side as object).at(-1) : side)
+    // A queue reports whole entries, whose value comes last.
+    const valueOf = (side: unknown): number => numberOf(Array.isArray(side) ? side.at(-1) : side)
     const pairs = displaced.map(({ kept, value: loser }) =>
       kept === undefined ? ([valueOf(loser)] as const) : ([valueOf(loser), valueOf(kept)] as const),
     )

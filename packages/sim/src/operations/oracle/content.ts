@@ -122,7 +122,6 @@ class Table implements Content {
         return void this.#effect.touched.push(slot.value)
       case 'compareExchange':
       case 'compareExchangeValue':
-        // A large value never equals the number that the caller expects.
         return slot?.value === second ? this.#put(key, third) : undefined
       default:
         for (const each of this.#keysToRemove(method, first)) this.#put(each, undefined)
