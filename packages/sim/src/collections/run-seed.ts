@@ -25,6 +25,10 @@ export async function runCollectionsSeed(seed: string, options: CollectionsRunOp
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })
     },
     goals: [allOnline(sim), allTold(sim)],
-    counts: () => ({ 'writes told': sim.told.writes, 'resets told': sim.told.resets }),
+    counts: () => ({
+      'writes told': sim.told.writes,
+      'resets told': sim.told.resets,
+      merges: sim.truths.reduce((sum, { merges }) => sum + merges.size, 0),
+    }),
   })
 }

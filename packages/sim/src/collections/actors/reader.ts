@@ -36,6 +36,7 @@ async function readOn(sim: CollectionsSim, reader: ChangeReader): Promise<void> 
   const { run } = reader
   for await (const change of run.handle.changes()) {
     if (!run.isOpen) return
+    if (change.type === 'write' && run.tail.has(`${change.version.lineage} ${change.version.index}`)) continue
     if (change.type === 'write') sim.told.writes += 1
     else sim.told.resets += 1
     sim.tell((probe) => probe.onTold?.(reader, change))

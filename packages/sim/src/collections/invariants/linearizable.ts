@@ -52,8 +52,13 @@ interface Part {
 
 function operationsOf(sim: CollectionsSim, { plan, lineage, key, calls }: Part): Operation<Held>[] {
   const truth = sim.truths[plan.index]
-  return [...(truth?.lineOf(lineage) ?? [])].flatMap(({ change, entry }) => {
-    const call = calls.get(change.id)
+  return [...(truth?.histories.get(lineage)?.committed.values() ?? [])].flatMap((entry): Operation<Held>[] => {
+    const merge = truth?.merges.get(entry)
+    if (merge !== undefined) {
+      const value = merge.values.get(plan.kind === 'map' ? key : undefined) as Value | undefined
+      return [{ calledAt: 0, endedAt: Number.POSITIVE_INFINITY, step: () => ({ value }) }]
+    }
+    const call = calls.get(entry.applied[0]?.change.id ?? 0)
     if (call === undefined || !isOf(call, plan, key)) return []
     const reply = truth?.placeOf(call)?.entry === entry ? call.reply : undefined
     return [

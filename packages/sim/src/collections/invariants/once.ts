@@ -12,7 +12,7 @@ export const onceForEver: Invariant = {
     const seen = new Map<string, string>()
     return {
       onRead: ({ run, version, shown }) => {
-        if (run.plan.kind !== 'once') return
+        if (run.plan.kind !== 'once' || run.isLeaving) return
         const isEmpty = shown.startsWith('[true')
         const of = `${run.plan.index} ${version.lineage}`
         const value = seen.get(of)

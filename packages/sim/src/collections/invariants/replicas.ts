@@ -8,6 +8,7 @@ export const replicas: Invariant = {
   rule: 'the same version is the same state on every member (README of @mosaik/collections, reading)',
   watch: (_sim, fail) => ({
     onRead: ({ run, version, shown }) => {
+      if (run.isLeaving) return
       const expected = shownAt(run, version)
       if (shown !== expected) fail(`${run.name} shows ${shown} at ${inWords(version)}, where the state was ${expected}`)
     },

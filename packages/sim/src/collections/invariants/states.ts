@@ -13,6 +13,9 @@ export function shownAt({ truth, kind, plan }: Pick<CollectionRun, 'truth' | 'ki
   for (let at = index; at > 0; at--) {
     const write = writeAt(truth, { lineage, index: at })
     if (write !== undefined) return String(write.chain)
+    const entry = truth.histories.get(lineage)?.committed.get(at)
+    const merge = entry && truth.merges.get(entry)
+    if (merge !== undefined) return merge.chain
   }
   return textOf(kind.model(plan).shown())
 }

@@ -9,7 +9,7 @@ import { KINDS_BY_NAME } from '../kinds/kinds.ts'
 import type { CollectionPlan } from '../plan/types.ts'
 import type { CollectionsSim } from './collections-sim.ts'
 import { textOf } from './text.ts'
-import type { NumberedWrite, Witness, WriteReply } from './watched.ts'
+import type { NumberedWrite, Stamp, Witness, WriteReply } from './watched.ts'
 
 /** What a handle shows at one moment, and which version it says that is. */
 export interface Reading {
@@ -27,7 +27,15 @@ export class CollectionRun extends MemberRun implements Witness {
   handle!: Collection<unknown>
   /** What reads on and on, and ends with the handle. */
   readonly following: Promise<void>[] = []
+  /**
+   * It is about to leave its lineage, and has added its uncommitted entries or an earlier contribution to its state. Until the next position,
+   * that state belongs to no version.
+   */
+  isLeaving = false
+  /** Writes that it applied while leaving, as `lineage index`. */
+  readonly tail = new Set<string>()
   readonly #sim: CollectionsSim
+  #isCovered: ((stamp: Stamp) => boolean) | undefined
 
   constructor(sim: CollectionsSim, life: Life, plan: CollectionPlan, inner: LogStore | undefined) {
     super(sim, life, plan, inner)
@@ -55,7 +63,7 @@ export class CollectionRun extends MemberRun implements Witness {
     })
     const options = { storage: this.store }
     this.handle = this.mayWrite ? collections.writer(definition, options) : collections.reader(definition, options)
-    mapWatch(this.group.position, () => this.#sim.tell((probe) => probe.onRead?.(this.read())))
+    mapWatch(this.group.position, ({ index }) => this.#onPosition(index))
   }
 
   read(): Reading {
@@ -71,7 +79,31 @@ export class CollectionRun extends MemberRun implements Witness {
     this.group = group
   }
 
-  wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext): void {
-    this.onApplied({ change: write, reply: textOf(reply), chain: this.digest }, context)
+  wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void {
+    if (stamp === undefined) this.truth.refused.add(write.id)
+    else this.#sim.stamps.set(write.id, stamp)
+    if (context.index > Math.max(this.group.committed.value, this.asked.state?.commit ?? 0)) {
+      this.isLeaving = true
+      this.tail.add(`${this.lineage} ${context.index}`)
+    } else this.onApplied({ change: write, reply: textOf(reply), chain: this.digest }, context)
+  }
+
+  merged(isCovered: (stamp: Stamp) => boolean): void {
+    this.#isCovered = isCovered
+    this.isLeaving = true // unless the position of a last piece follows at once
+  }
+
+  #onPosition(index: number): void {
+    const [entry, isCovered] = [this.asked.log.at(index), this.#isCovered]
+    this.#isCovered = undefined
+    this.isLeaving = false
+    if (isCovered !== undefined && entry?.data.kind === 'piece' && !this.truth.merges.has(entry)) {
+      const changes = new Set([...this.#sim.stamps].filter(([, stamp]) => isCovered(stamp)).map(([id]) => id))
+      const state = this.handle.snapshot()
+      const values = new Map(this.plan.kind === 'map' ? (state as ReadonlyMap<unknown, unknown>) : [[undefined, state]])
+      this.markCommitted(index)
+      this.truth.merges.set(entry, { chain: this.digest, changes, values })
+    }
+    this.#sim.tell((probe) => probe.onRead?.(this.read()))
   }
 }

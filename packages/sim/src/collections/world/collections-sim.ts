@@ -9,6 +9,7 @@ import type { CollectionsPlan } from '../plan/types.ts'
 import { CollectionRun } from './collection-run.ts'
 import type { ChangeReader, Probe } from './probe.ts'
 import { watched } from './watched.ts'
+import type { Stamp } from './watched.ts'
 
 /** Nodes that hold collections. */
 export class CollectionsSim extends MembersSim<CollectionRun, Probe> {
@@ -16,6 +17,8 @@ export class CollectionsSim extends MembersSim<CollectionRun, Probe> {
   readonly calls: CollectionCall[] = []
   /** The number of the call that is being made in this step; 0: none. */
   calling = 0
+  /** The stamp of each call that a machine has accepted. */
+  readonly stamps = new Map<number, Stamp>()
   readonly readers: ChangeReader[] = []
   /** How often things were told. */
   readonly told = { writes: 0, resets: 0 }

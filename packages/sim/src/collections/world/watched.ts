@@ -1,5 +1,5 @@
 import { datumCodec } from '@mosaik/core'
-import type { ApplyContext, Group, Groups, JoinOptions, KeyedStateMachine } from '@mosaik/raft'
+import type { ApplyContext, Group, Groups, JoinOptions, MergingStateMachine, StateMerging } from '@mosaik/raft'
 import type { Numbered } from '../../groups/world/truth.ts'
 import type { Write } from '../kinds/kind.ts'
 
@@ -7,10 +7,12 @@ export type NumberedWrite = Write & Numbered
 
 export type WriteReply = { readonly result: unknown } | { readonly refused: string }
 
+export type Stamp = readonly [session: string, number: number]
+
 /** As the machines of collections reply: a result that is no object stands for itself. */
 type Reply = WriteReply | null | boolean | number | bigint | string | undefined
 
-type Machine = KeyedStateMachine<Write, unknown, unknown, Reply>
+type Machine = MergingStateMachine<Write, unknown, unknown, Reply>
 type Any = Group<unknown, unknown, unknown, unknown>
 
 const NUMBER_BYTES = 4
@@ -22,7 +24,10 @@ export interface Witness {
   /** The number of the call that is being made. */
   calling(): number
   joined(group: Any): void
-  wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext): void
+  /** `stamp` is given if the write has entered the coverage, so that a merge carries it. */
+  wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void
+  /** The machine has merged a state that covers the stamps for which `isCovered` holds. */
+  merged(isCovered: (stamp: Stamp) => boolean): void
 }
 
 /**
@@ -39,7 +44,7 @@ export function watched(groups: Groups, witness: () => Witness): Groups {
   return { endpoint: groups.endpoint, join, close: () => groups.close() } as unknown as Groups
 }
 
-function watchedMachine(machine: Machine, witness: Witness): KeyedStateMachine<NumberedWrite, unknown, unknown, Reply> {
+function watchedMachine(machine: Machine, witness: Witness): MergingStateMachine<NumberedWrite, unknown, unknown, Reply> {
   const commands = datumCodec(machine.codecs?.command)
   return {
     name: machine.name,
@@ -53,13 +58,41 @@ function watchedMachine(machine: Machine, witness: Witness): KeyedStateMachine<N
     },
     apply: (write, context) => {
       const reply = machine.apply(write, context)
-      witness.wrote(write, typeof reply === 'object' && reply !== null ? reply : { result: reply }, context)
+      witness.wrote(write, outcomeOf(reply), context)
       return reply
     },
     query: (query) => machine.query(query),
     source: () => machine.source(),
     receiver: () => machine.receiver(),
+    merging: watchedMerging(machine.merging, witness),
   }
+}
+
+function watchedMerging(merging: StateMerging<Write, Reply>, witness: Witness): StateMerging<NumberedWrite, Reply> {
+  return {
+    apply: (write, context, session, number, coverage) => {
+      const reply = merging.apply(write, context, session, number, coverage)
+      witness.wrote(write, outcomeOf(reply), context, coverage.has(session, number) ? [session, number] : undefined)
+      return reply
+    },
+    restamp: () => merging.restamp(),
+    stamps: () => merging.stamps(),
+    receiver: (stamps) => merging.receiver(stamps),
+    records: () => merging.records(),
+    abridge: (record) => merging.abridge(record),
+    *merge(records, coverages) {
+      const prepared = yield* merging.merge(records, coverages)
+      const commit = (): void => {
+        prepared.commit()
+        witness.merged((stamp) => coverages.theirs.has(...stamp))
+      }
+      return { isChanged: prepared.isChanged, commit }
+    },
+  }
+}
+
+function outcomeOf(reply: Reply): WriteReply {
+  return typeof reply === 'object' && reply !== null ? reply : { result: reply }
 }
 
 function numbered(id: number, bytes: Uint8Array): Uint8Array {

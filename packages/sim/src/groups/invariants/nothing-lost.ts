@@ -68,12 +68,12 @@ export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (
 function problemOf(sim: MembersSim, { truth, plan }: MemberRun, id: number, passages: readonly Passage[]): string | undefined {
   const goesOn = sim.runsOf(plan.index)[0]?.lineage
   const places = truth.places.get(id) ?? []
-  if (goesOn === undefined || places.some(({ entry }) => truth.isOnLine(goesOn, entry))) return undefined
+  if (goesOn === undefined || truth.refused.has(id) || truth.includes(goesOn, id)) return undefined
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
     if (run.truth !== truth) continue
     // Once it is there, what becomes of it is for those who go on from there.
-    if (places.some(({ entry }) => truth.isOnLine(to, entry))) continue
+    if (truth.includes(to, id)) continue
     const hadIt = places.some(({ entry }) => entry.index <= upTo && truth.isOnLine(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
     const [here, there] = [from.slice(0, 8), to.slice(0, 8)]

@@ -53,7 +53,7 @@ export abstract class MemberRun {
       writing: (write) => this.#onWriting(write),
       saving: (snapshot, also) => this.#onSaving(snapshot, also),
       pruning: (upTo) => {
-        this.#markCommitted(upTo) // only what has been applied is pruned
+        this.markCommitted(upTo) // only what has been applied is pruned
         sim.tell((probe) => probe.onPrune?.(this, upTo))
         return this.#change((holding) => holding.log.prune(upTo))
       },
@@ -107,7 +107,7 @@ export abstract class MemberRun {
     this.durable = { log: log.copy(), state, snapshot }
     this.#sim.tell((probe) => probe.onOpened?.(this, before))
     this.life.machine.before.set(this.plan.index, this)
-    if (state !== undefined) this.#markCommitted(state.commit)
+    if (state !== undefined) this.markCommitted(state.commit)
   }
 
   #onWriting({ reset, truncateFrom, entries = [], hardState }: LogWrite): () => void {
@@ -146,7 +146,7 @@ export abstract class MemberRun {
       for (const entry of added) holding.log.push(entry)
       if (state !== undefined) holding.state = state
     })
-    if (state !== undefined) this.#markCommitted(state.commit)
+    if (state !== undefined) this.markCommitted(state.commit)
     return () => {
       if (!this.isOpen && this.life.state !== 'leaving') return
       done()
@@ -205,7 +205,7 @@ export abstract class MemberRun {
       const problem = `${this.name} applied change ${what.change.id} at ${index} of term ${term}, where its log has ${entry === undefined ? 'nothing' : `term ${entry.term}`}`
       return this.#sim.fail('one-order', 'every member applies what is in its log (docs/consistency.md, promise 1)', problem)
     }
-    this.#markCommitted(index)
+    this.markCommitted(index)
     const applied = { ...what, entry, offset }
     const first = entry.applied[offset]
     if (first === undefined) this.truth.apply(applied)
@@ -214,7 +214,7 @@ export abstract class MemberRun {
   }
 
   /** Whoever applies an entry, or says that it is committed, says so of everything before it. */
-  #markCommitted(upTo: Index): void {
+  protected markCommitted(upTo: Index): void {
     const { log } = this.asked
     for (let index = Math.max(this.#marked, log.boundary.index) + 1; index <= upTo; index++) {
       const entry = log.at(index)

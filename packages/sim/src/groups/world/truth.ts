@@ -24,6 +24,16 @@ export interface Applied {
   readonly offset: number
 }
 
+/** A merge of another lineage's state, as it was first applied. */
+export interface Merge {
+  /** The state that it made. */
+  readonly chain: string
+  /** The changes that the other state included. */
+  readonly changes: ReadonlySet<number>
+  /** The value of each key afterwards, where the machine has keys. */
+  readonly values: ReadonlyMap<unknown, unknown>
+}
+
 /** An entry that was in somebody's log: the same object for everyone who has it. */
 export interface SeenEntry {
   readonly lineage: LineageId
@@ -53,6 +63,16 @@ export class Truth {
   readonly histories = new Map<LineageId, History>()
   /** Where each change was applied. */
   readonly places = new Map<number, Applied[]>()
+  /** Merges of states, by the entry of their last piece. */
+  readonly merges = new Map<SeenEntry, Merge>()
+  /** Changes that a merge of states does not carry, because the machine refused them. */
+  readonly refused = new Set<number>()
+
+  /** Whether a lineage has applied a change, or merged a state that included it. */
+  includes(lineage: LineageId, id: number): boolean {
+    if (this.places.get(id)?.some(({ entry }) => this.isOnLine(lineage, entry)) === true) return true
+    return this.merges.entries().some(([entry, { changes }]) => changes.has(id) && this.isOnLine(lineage, entry))
+  }
 
   learn(lineage: Lineage): History {
     const known = this.histories.get(lineage.id)
