@@ -46,8 +46,8 @@ export class Cluster implements AsyncDisposable {
     this.#onFailure = onFailure
   }
 
-  /** Starts a member with the disk and the key that it had before. */
-  start(member: number): void {
+  /** Starts a member with the disk and the key that it had before. Resolves when it accepts calls, or has ended. */
+  async start(member: number): Promise<void> {
     const directory = join(this.#directory, hostOf(member))
     const bootstrap = this.members.filter((other) => other !== member).map(addressOf)
     const options: MemberOptions = { directory, listen: addressOf(member), bootstrap, quorum: this.quorum }
@@ -67,6 +67,7 @@ export class Cluster implements AsyncDisposable {
       for (const settle of running.pending.values()) settle({ error: 'killed' })
       ended.resolve()
     })
+    await Promise.race([new Promise((resolve) => child.once('message', resolve)), ended.promise])
   }
 
   async kill(member: number): Promise<void> {

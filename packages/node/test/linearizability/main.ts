@@ -21,8 +21,8 @@ import type { Round, Scenario } from './scenarios.ts'
 /** A scenario causes at least this many faults, however short `--seconds` is. */
 const MIN_FAULTS = 4
 const CALM_MS = 3_000
-/** Time for all processes to start and become voters. */
-const FORM_MS = 180_000
+/** Time for all members to become voters after their processes have started. */
+const FORM_MS = 60_000
 
 interface Run {
   readonly seconds: number
@@ -51,7 +51,9 @@ async function causeFaults({ name, fault }: Scenario, cluster: Cluster, history:
     return sleep(seconds * 1_000, undefined, { signal })
   }
   for (let number = 0; ; number++) {
+    const undoneAt = elapsed()
     await history.resumed(signal)
+    console.log(`${name}: all members write after ${(elapsed() - undoneAt).toFixed(1)} s`)
     await sleep(CALM_MS, undefined, { signal })
     if (number >= MIN_FAULTS && elapsed() >= run.seconds) return
     const leader = cluster.leaderOf(prng.float() < 0.5 ? 'map' : 'registers')
@@ -65,7 +67,7 @@ async function record(scenario: Scenario, run: Run, directory: string): Promise<
   const failed = new AbortController()
   const signal = AbortSignal.any([failed.signal, run.interruption])
   await using cluster = await Cluster.create(scenario.size, directory, (error) => failed.abort(error))
-  for (const member of cluster.members) cluster.start(member)
+  await Promise.all(cluster.members.map((member) => cluster.start(member)))
   const history = new History(cluster, seededPrng(`${run.seed} ${scenario.name} clients`))
   try {
     await formed(cluster, signal)

@@ -23,7 +23,7 @@ async function kill({ cluster, number, order, hold }: Round): Promise<void> {
   const victims = [order.slice(0, 1), order.slice(-1), order.slice(0, cluster.quorum), order][number % 4] as readonly number[]
   await Promise.all(victims.map((member) => cluster.kill(member)))
   await hold(`SIGKILL ${victims.join()}`, 1, 8)
-  for (const member of victims) cluster.start(member)
+  await Promise.all(victims.map((member) => cluster.start(member)))
 }
 
 /** Stops the leader until it is replaced. The second fault stops all others for a minute, twice the `recoveryTimeout`. */
