@@ -72,6 +72,10 @@ class PartyMembership implements Membership {
     return this.#node.findPair(peer)?.bond?.send(this.#party, bytes, bulk) ?? false
   }
 
+  lastPieceAt(peer: PeerId): number | undefined {
+    return this.#party.pieceTimes.get(peer)
+  }
+
   want(peers: Iterable<PeerId>): void {
     if (this.#party.left) return
     const before = this.#party.configured

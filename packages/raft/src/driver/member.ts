@@ -124,6 +124,7 @@ export class GroupMember {
       sync: settings.sync,
       store,
       send: (peer, bytes) => this.#life?.sendFrame(peer, bytes) ?? false,
+      lastPieceAt: (peer) => this.#life?.membership.lastPieceAt(peer),
       incarnation: () => this.#life?.incarnation,
       peers: () => [...(this.#life?.core.state.peers.keys() ?? [])],
       leader: () => this.outlook.leader.value,

@@ -32,6 +32,8 @@ export interface SnapshotExchangeInit {
   readonly sync: SyncSettings
   readonly store: LogStore
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
+  /** When a piece of any bulk frame last arrived from the peer, by the monotonic clock. */
+  readonly lastPieceAt: (peer: PeerId) => number | undefined
   /** Whose snapshots these are: another life of this node must not go on from them. */
   readonly incarnation: () => string | undefined
   /** Who may have a snapshot. */

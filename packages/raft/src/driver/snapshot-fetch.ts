@@ -30,6 +30,8 @@ export interface FetchInit {
   readonly turns: Turns
   readonly sync: SyncSettings
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
+  /** When a piece of any bulk frame last arrived from the peer, by the monotonic clock. */
+  readonly lastPieceAt: (peer: PeerId) => number | undefined
   readonly peers: () => readonly PeerId[]
   /** Whether it is given up when nobody is there whom it could ask. */
   readonly isImpatient: boolean
@@ -165,22 +167,35 @@ export class Fetch {
   }
 
   #ask(): void {
-    const { clock, meta, isAnnex, send, sync } = this.#init
+    const { clock, meta, isAnnex, send } = this.#init
     this.#cancelWait()
     for (let part = this.#nextPart(); part !== undefined && !this.#isOver; part = this.#nextPart()) {
-      const wanted = part
       const peer = this.#sources.pick(clock.monotonic())
       if (peer === undefined) return this.#wait()
-      const cancel = clock.after(sync.fetchTimeout, () => {
-        this.#asked.delete(wanted)
-        this.#window = Math.max(1, this.#window / 2)
-        this.#late.set(wanted, (this.#late.get(wanted) ?? new Set()).add(peer))
-        this.#failed(peer, wanted, `has not answered for ${sync.fetchTimeout} ms`, false)
-      })
-      this.#asked.set(wanted, { peer, cancel })
+      this.#expect(part, peer)
       // What is lost on the way is noticed by the silence that follows.
-      send(peer, encodeSnapshotFrame({ type: 'ask', index: meta.index, part: wanted, ...(isAnnex === true && { annexOf: meta.root }) }))
+      send(peer, encodeSnapshotFrame({ type: 'ask', index: meta.index, part, ...(isAnnex === true && { annexOf: meta.root }) }))
     }
+  }
+
+  /**
+   * Starts the timeout of a request. It starts again while the peer's bytes keep arriving, since a second request would only put a copy into the
+   * same narrow link. A slow peer is still replaced once others have overtaken it by a whole window.
+   */
+  #expect(part: number, peer: PeerId): void {
+    const { clock, lastPieceAt, sync } = this.#init
+    const since = clock.monotonic()
+    const cancel = clock.after(sync.fetchTimeout, () => {
+      if ((lastPieceAt(peer) ?? since) > since && this.#ready.size < WINDOW) {
+        this.#bePatient()
+        return this.#expect(part, peer)
+      }
+      this.#asked.delete(part)
+      this.#window = Math.max(1, this.#window / 2)
+      this.#late.set(part, (this.#late.get(part) ?? new Set()).add(peer))
+      this.#failed(peer, part, `has not answered for ${sync.fetchTimeout} ms`, false)
+    })
+    this.#asked.set(part, { peer, cancel })
   }
 
   /** The first that is neither here nor on its way, if there is room for it. */

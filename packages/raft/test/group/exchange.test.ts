@@ -97,6 +97,7 @@ describe('a fetch', () => {
         if (said !== undefined) world.clock.after(said.after, () => latest.answer(peer, { ...said.frame, index, part } as never))
         return true
       },
+      lastPieceAt: () => undefined,
       peers: () => peers,
       isImpatient,
       leader: () => LEADER,

@@ -22,3 +22,20 @@ it.each([
   await world.run(world.until(() => slow.journal.lines.length === LINES, 'the slow one has caught up', 1.2 * leastMs + 2_000))
   expect(leader.group.isLeader && leader.group.term).toBe(term)
 })
+
+it.each([1, 3])(
+  'a state arrives at nearly the rate of links on which a chunk takes longer than fetchTimeout, from %d members',
+  async (count) => {
+    const [lines, rate] = [500, 40_000]
+    const options = { consensus: {}, retention: { entries: 10 } }
+    await using world = new GroupWorld(`narrow links ${count}`)
+    const nodes = await world.voters(count, options)
+    await world.run(nodes[0]!.group.executeMany(Array.from({ length: lines }, (_, i) => `${i} `.padEnd(LINE_BYTES, 'x'))))
+    for (let i = 0; i < 30; i++) await world.run(nodes[0]!.group.execute('so that a snapshot is taken'))
+    await world.run(world.pass(1_000)) // until it is settled, the leader would send the log
+    const late = await world.node({ ...options, preference: 'observer' })
+    for (const node of nodes) world.sim.shapePath(node.endpoint, late.endpoint, { bandwidth: rate })
+    const leastMs = (lines * LINE_BYTES * 1000) / rate / Math.max(1, count - 1) // the leader serves only if nobody else does
+    await world.run(world.until(() => late.journal.lines.length > lines, 'the state has arrived', 1.2 * leastMs))
+  },
+)

@@ -26,6 +26,8 @@ export class Party {
   configured: ReadonlySet<PeerId> = new Set()
   /** Nothing is told any more. */
   left = false
+  /** Arrival time of the last piece of a bulk frame, for each bonded peer. */
+  readonly pieceTimes: Map<PeerId, number> = new Map()
   /** Why peers were kept out, when that was told last. */
   readonly #told = new Map<PeerId, string>()
   readonly #options: BondingOptions
@@ -78,6 +80,7 @@ export class Party {
   }
 
   down(peer: PeerId, reason: CloseReason): void {
+    this.pieceTimes.delete(peer)
     this.bonds.set(this.bonds.value.filter(({ peerId }) => peerId !== peer))
     this.#guard(() => this.#options.onDown(peer, reason))
   }

@@ -11,7 +11,10 @@ const MAX_SOURCES = 8
 /** Pause before the sources are listed again while a peer has not announced its version, ms. */
 const ANNOUNCEMENT_MS = 50
 
-export interface AnnexFetcherInit extends Pick<FetchInit, 'clock' | 'logger' | 'turns' | 'sync' | 'send' | 'meta' | 'onVerified'> {
+export interface AnnexFetcherInit extends Pick<
+  FetchInit,
+  'clock' | 'logger' | 'turns' | 'sync' | 'send' | 'lastPieceAt' | 'meta' | 'onVerified'
+> {
   /** Members that may have the annex, the best first. Undefined while the version of a peer is not known. */
   readonly sources: () => readonly PeerId[] | undefined
   /** Called once, with undefined if no member has the annex. */
