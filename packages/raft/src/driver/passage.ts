@@ -11,7 +11,7 @@ import { isLiving } from '../logic/reach.ts'
 import { standpointOf } from '../logic/standpoint.ts'
 import type { State } from '../logic/state.ts'
 import { isStuck } from '../logic/stuck.ts'
-import type { Cursor, LineageId } from '../logic/types.ts'
+import type { LineageId } from '../logic/types.ts'
 import type { LogEntry } from '../storage/types.ts'
 import type { GroupEvent } from '../types.ts'
 import type { Contribution } from '../wire/annex.ts'
@@ -30,7 +30,7 @@ import type { Intake } from './snapshot-intake.ts'
 
 /** Entries decoded in a turn of the event loop. */
 const AT_ONCE = 4_096
-/** Ended lineages that one contribution names. A store keeps no more than this many. */
+/** Ended lineages that a member has not handed over yet. A store keeps no more than this many. */
 const MAX_NAMED = 16
 
 export interface PassageInit {
@@ -50,15 +50,17 @@ export interface PassageInit {
   readonly onFailed: (error: Error) => void
 }
 
-/** What a member had when it had to begin anew. */
+/** What a member had in a lineage, until it has caught up with its next one and can tell how to hand that over. */
 interface Remains {
   readonly line: readonly Lineage[]
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
-  /** Its state, if that has stamps and can be trusted. */
+  /** Its state, if that can be merged. */
   readonly contribution: Contribution | undefined
-  readonly former: unknown
-  readonly directory: string | undefined
+  /** Whether the state had stamps. Otherwise the contribution has stamps from its content. */
+  readonly hadStamps: boolean
+  /** Undefined if the event `superseded` has been emitted. */
+  readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
 
 type Successor = Extract<Wanted, { type: 'need-successor' }>
@@ -71,7 +73,10 @@ export class Passage {
   readonly #init: PassageInit
   #mustResume = true
   #isMoving = false
-  #remains: Remains | undefined
+  /** Oldest first. */
+  readonly #remains: Remains[] = []
+  /** Index that the current incarnation must have applied before it hands over what remains. */
+  #caughtUpAt: { readonly life: Life; readonly index: number } | undefined
 
   constructor(init: PassageInit) {
     this.#init = init
@@ -79,7 +84,7 @@ export class Passage {
 
   /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
   get isHandingOver(): boolean {
-    return this.#remains !== undefined || this.#init.resubmission.isBusy || this.#init.contributor.pending !== undefined
+    return this.#remains.length > 0 || this.#init.resubmission.isBusy || this.#init.contributor.pending !== undefined
   }
 
   /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
@@ -91,7 +96,7 @@ export class Passage {
     const isForked = state?.peers
       .values()
       .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
-    const isUnderWay = this.#isMoving || this.#remains !== undefined || (isForked === true && state?.lineage !== undefined)
+    const isUnderWay = this.#isMoving || this.#remains.length > 0 || (isForked === true && state?.lineage !== undefined)
     return isUnderWay ? "this member's lineage has not merged with another one" : undefined
   }
 
@@ -109,34 +114,39 @@ export class Passage {
     })
   }
 
-  /** The member begins anew. What `life` had and the lineage lacks is given back, once that can be told. `isSound`: its state has not diverged. */
+  /** The member begins anew. What `life` had and its next lineage lacks is handed over. `isSound`: its state has not diverged. */
   async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
-    const { member, applier, outlook } = this.#init
+    const { member, applier } = this.#init
+    const { mergesStates, hasStamps: hadStamps } = applier.merger
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
-    const entries = await this.#held(state, state.commit)
-    const contribution =
-      isSound && applier.merger.hasStamps ? await this.#contribution(state.lineage.id, outlook.position.value) : undefined
-    const coverage = applier.merger.coverage.ranges()
-    this.#remains = { line, entries, coverage, contribution, former: member.host.state(), directory: undefined }
+    const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
+    const contribution = isSound && mergesStates ? await this.#wholeState(state, state.lineage.id, undefined) : undefined
+    const unreported = { former: member.host.state(), directory: undefined }
+    this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, hadStamps, unreported })
   }
 
   /** Where the store keeps what is remembered. */
   isKeptIn(directory: string): void {
-    if (this.#remains !== undefined) this.#remains = { ...this.#remains, directory }
+    const unreported = this.#remains.at(-1)?.unreported
+    if (unreported !== undefined) unreported.directory = directory
   }
 
-  /** What the present history has of the ended ones is known once all that it had before this term is applied here. */
+  /** What the current lineage has of the ended ones is known once this member has applied all that it had when the member joined. */
   tick(): void {
-    if (!this.#mustResume && this.#remains === undefined) return
-    const state = this.#init.life()?.core.state
-    if (state?.leader === undefined || !standpointOf(state).isCurrent) return
-    const { log } = state
-    const by: Descent = { line: log.binding.line, terms: log.termsUpTo(log.lastIndex) }
-    if (this.#remains !== undefined) this.#giveBack(this.#remains, by, state)
-    if (this.#mustResume) this.#done(this.#resume(by, this.#remains?.line.map(({ id }) => id) ?? []))
-    this.#remains = undefined
+    const life = this.#init.life()
+    if ((!this.#mustResume && this.#remains.length === 0) || life === undefined) return
+    const { state } = life.core
+    const { isCurrent, reached } = standpointOf(state)
+    if (state.leader === undefined || !isCurrent) return
+    if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
+    if (state.applied < this.#caughtUpAt.index) return
+    const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
+    if (this.#mustResume) this.#done(this.#resume(by))
     this.#mustResume = false
+    const remains = this.#init.contributor.pending === undefined ? this.#remains.shift() : undefined
+    if (remains !== undefined) this.#handOver(remains, by, state)
+    if (this.#remains.length === 0) this.#caughtUpAt = undefined
   }
 
   /** Marks ended lineages in the store as handed over. */
@@ -147,28 +157,41 @@ export class Passage {
     this.#done(mark())
   }
 
-  #giveBack({ line, entries, coverage, contribution, former, directory }: Remains, by: Descent, state: State): void {
-    const { member, outlook, resubmission, contributor } = this.#init
-    const legacy = this.#uncovered(legacyOf(line, by, entries))
+  #keep(remains: Remains): void {
+    const { logger, groupId } = this.#init.member
+    if (this.#remains.push(remains) <= MAX_NAMED) return
+    const lineage = this.#remains.shift()?.line.at(-1)?.id
+    logger.warn('group %s: this member has left %d lineages without a leader, and gives up what it held of %s', groupId, MAX_NAMED, lineage)
+  }
+
+  #handOver({ line, entries, coverage, contribution, hadStamps, unreported }: Remains, by: Descent, state: State): void {
+    const { member, outlook, applier, resubmission, contributor } = this.#init
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
-    if (contribution !== undefined && !hasOlderVoter(state, heir)) {
+    const all = legacyOf(line, by, entries)
+    // If the lineage has stamps for commands in this log, it would take the same entries with stamps from their content for new ones.
+    const covered =
+      hadStamps || contribution === undefined
+        ? undefined
+        : entries.findLast(({ data }) => data.kind === 'commands' && applier.merger.covers(data))
+    const legacy = this.#uncovered(all, covered?.index)
+    if (contribution !== undefined && covered === undefined && !hasOlderVoter(state, heir) && (hadStamps || addsToLineage(all, entries))) {
       contributor.hold(contribution)
       contributor.start()
-    } else if (member.settings.resubmit && legacy.entries.length > 0) {
+    } else if (member.settings.resubmit) {
       resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
-    if (legacy.entries.length === 0) return
-    const event = supersededEvent(member, { lineage, by: heir, legacy, directory, former })
+    if (unreported === undefined || legacy.entries.length === 0) return
+    const event = supersededEvent(member, { lineage, by: heir, legacy, ...unreported })
     member.meters.count('raft.superseded', event.entries.length)
     outlook.events.publish(event)
   }
 
-  /** Proposes the commands of ended lineages that a restart has kept this member from handing over. `taken` are being handed over already. */
-  async #resume(by: Descent, taken: readonly string[]): Promise<void> {
+  /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
+  async #resume(by: Descent): Promise<void> {
     const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
-    const skipped = [...taken, ...(contributor.pending?.lineages ?? [])]
+    const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...(contributor.pending?.lineages ?? [])]
     for (const { name, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
       else if (!skipped.includes(name)) {
@@ -195,7 +218,9 @@ export class Passage {
     await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const all = legacyOf(state.log.binding.line, descent, held)
-    const contribution = mergesStates && addsToLineage(all, held) ? await this.#wholeState(state, own.id) : undefined
+    const hadStamps = applier.merger.hasStamps
+    const pending = hadStamps ? contributor.pending : undefined
+    const contribution = mergesStates && addsToLineage(all, held) ? await this.#wholeState(state, own.id, pending) : undefined
     const former = all.isComplete ? undefined : member.host.state()
     const coverage = applier.merger.coverage.ranges()
     await exchange.reset()
@@ -203,8 +228,10 @@ export class Passage {
     // State, history and position change together: whoever reads one reads the others.
     const views = intake.commit()
     const legacy = this.#uncovered(all)
-    if (contribution !== undefined) contributor.hold(contribution)
-    else if (member.settings.resubmit) {
+    if (contribution !== undefined && hadStamps) contributor.hold(contribution)
+    else if (contribution !== undefined) {
+      this.#keep({ line: state.log.binding.line, entries: held, coverage: [], contribution, hadStamps, unreported: undefined })
+    } else if (member.settings.resubmit) {
       const proposals = mergesStates ? [] : legacy.proposals
       resubmission.moveOn(nativesOf(descent), proposals, () => this.handedOver([own.id]), legacy.isComplete ? [] : coverage)
     }
@@ -229,29 +256,25 @@ export class Passage {
     this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
   }
 
-  /** Applies the rest of the log, which may hold acknowledged writes, and returns the state as a contribution. */
-  async #wholeState({ log, commit, ended }: State, lineage: LineageId): Promise<Contribution> {
+  /**
+   * Applies the rest of the log, which may hold acknowledged writes, and returns the state with stamps. It includes `pending`, an earlier
+   * contribution that the lineage has not merged.
+   */
+  async #wholeState({ log, commit, ended }: State, lineage: LineageId, pending: Contribution | undefined): Promise<Contribution> {
     const { member, applier } = this.#init
+    const { merger } = applier
     const last = ended?.last ?? log.lastIndex
     await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
-    return this.#contribution(lineage, { term: log.termAt(last) ?? 0, index: last })
-  }
-
-  /** Returns the state, which is that of `lineage` at a position, with stamps and with an earlier contribution that is still pending. */
-  async #contribution(lineage: LineageId, { term, index }: Cursor): Promise<Contribution> {
-    const { member, applier, contributor } = this.#init
-    const { merger } = applier
-    const { pending } = contributor
-    const id = deriveId(lineage, `${term} ${index} ${merger.hasStamps} ${pending?.id ?? ''}`)
+    const id = deriveId(lineage, `${log.termAt(last)} ${last} ${merger.hasStamps} ${pending?.id ?? ''}`)
     if (!merger.hasStamps) await member.turns.run(merger.beginStamps())
     if (pending !== undefined && !merger.isMerged(pending.id)) await member.turns.run(merger.merge(pending.id, pending))
     return { id, lineages: [...(pending?.lineages ?? []), lineage].slice(-MAX_NAMED), ...merger.records() }
   }
 
-  /** Removes the commands that the current state covers. Ancestry alone does not always tell. */
-  #uncovered({ entries, proposals, isComplete }: Legacy): Legacy {
+  /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
+  #uncovered({ entries, proposals, isComplete }: Legacy, after = 0): Legacy {
     const { merger } = this.#init.applier
-    const isMissing = proposals.map((data) => !merger.covers(data))
+    const isMissing = proposals.map((data, i) => (entries[i] as Entry).index > after && !merger.covers(data))
     return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
   }
 

@@ -29,11 +29,16 @@ const MAX_REFUSING = 4_096
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
-  const reason =
-    obstacle(s) ?? (leading?.refusing.has(data.session) === true || (data.kind === 'piece' && !everyVoterHasStamps(s)) ? 'busy' : undefined)
+  const reason = obstacle(s) ?? (leading?.refusing.has(data.session) === true || isPremature(s, data) ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
   refuseSession(leading, data.session)
   return reason
+}
+
+/** Whether a proposal that belongs to a merge must wait: a piece for voters without stamps, or a command whose effect a state will bring. */
+function isPremature(s: State, data: ProposedData): boolean {
+  if (data.kind === 'piece') return !everyVoterHasStamps(s)
+  return data.kind === 'commands' && data.caller !== undefined && s.now < s.meeting.expectsStateUntil
 }
 
 /** A session that the log has opened already stays as it is, open or ended. */

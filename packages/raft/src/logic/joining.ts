@@ -17,13 +17,14 @@ export function adopt(s: State, lineage: Lineage): void {
   s.hasNews = true
 }
 
-/** Whoever meets a history joins it: one with a leader, or at least with entries. */
+/** Whoever meets a history joins it: one with a leader, or else the one with the longest log. */
 export function joinSomebody(s: State): void {
   let found: Lineage | undefined
+  let longest = 0
   for (const { introduction } of s.peers.values()) {
     if (introduction?.origin === undefined) continue
     if (introduction.led) return adopt(s, introduction.origin)
-    if (introduction.last.index > 0) found ??= introduction.origin
+    if (introduction.last.index > longest) [found, longest] = [introduction.origin, introduction.last.index]
   }
   if (found !== undefined) adopt(s, found)
 }

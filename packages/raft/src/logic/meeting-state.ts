@@ -22,6 +22,8 @@ export interface Meeting {
   bridgedAt: number
   /** Lineages in `heard` with which a merge waits for an upgrade. */
   readonly postponed: Set<LineageId>
+  /** Until when this leader refuses commands that are proposed again, because the state of their lineage is expected. */
+  expectsStateUntil: number
 }
 
 export interface Heard {
@@ -43,5 +45,6 @@ export function noMeeting(): Meeting {
     markedAt: -Infinity,
     bridgedAt: -Infinity,
     postponed: new Set(),
+    expectsStateUntil: -Infinity,
   }
 }

@@ -23,6 +23,8 @@ const MEMORY = 4
 const MIN_PATIENCE = 4
 const PATIENCE_SPREAD = 8
 const GRACE = 3
+/** Periods for which the state of a lineage that has yielded is expected. */
+const STATE_PATIENCE = 30
 
 /** Half an election timeout: between two messages to a history that says nothing. */
 function periodOf(s: State): number {
@@ -179,6 +181,9 @@ function answer(s: State, { claim, stance, echo }: MergeContent): void {
   const { bound } = log.binding
   const own = claimOf(s, lineage.id)
   if (bound === other) {
+    // Observers of an earlier version propose the commands again, which must not overtake the state. They stop at its first piece.
+    if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
+      meeting.expectsStateUntil = s.now + STATE_PATIENCE * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
     // Both have bound themselves to take the other one in, and the higher id gives that up; or the other one has come to outrank this one.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) release(s)

@@ -10,11 +10,17 @@ import type { StateMerger } from './state-merger.ts'
 
 /** Bytes of pieces that may be proposed and not yet applied. A larger piece goes alone. */
 const WINDOW_BYTES = 1024 * 1024
-/** Multiples of `forwardTimeout` without progress after which a member sends its pieces again, or takes over from another sender. */
-const [RESEND_AFTER, TAKE_OVER_AFTER] = [5, 1]
+/** Multiples of `forwardTimeout` without progress after which a member sends a piece again that was lost, or of which it has heard nothing. */
+const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
 /** Time without progress after which the leader drops the pieces of a contribution, ms. */
 const ABANDONED_MS = 60_000
 const NO_RECORD = new Uint8Array()
+
+/** The next pieces that the lineage lacks, and how many of them have been proposed. */
+interface Window {
+  readonly pieces: PieceData[]
+  sent: number
+}
 
 export interface ContributorInit {
   readonly member: MemberInit
@@ -29,7 +35,7 @@ export interface ContributorInit {
 
 /**
  * Proposes the state that this member had in another lineage to its current one, in numbered pieces, until it has applied and stored the
- * merge. Members with the same state produce the same numbers, so that any of them can continue. The one with the lowest peer id sends.
+ * merge. Members with the same state produce the same numbers, so that any of them can continue. The one whose piece was accepted last sends.
  */
 export class Contributor {
   readonly #init: ContributorInit
@@ -38,9 +44,14 @@ export class Contributor {
   #news = Promise.withResolvers<void>()
   /** Whether pieces under way may have been lost. */
   #isLost = false
-  /** When a piece of the pending contribution was last accepted or sent again. */
+  /**
+   * Whether only one piece may be under way, as at the start and after a loss. Copies of a whole window would fill a narrow link, and every
+   * member's log.
+   */
+  #isProbing = true
+  /** When a piece of the pending contribution was last accepted or sent as a probe. */
   #progressAt = 0
-  /** When a piece from a member with a lower peer id was last accepted. */
+  /** When the latest piece was accepted, if another member sent it. */
   #rivalAt = Number.NEGATIVE_INFINITY
   /** On the leader: for each contribution that waits, its number of pieces and since when that has not changed. */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
@@ -76,7 +87,7 @@ export class Contributor {
     this.#news.resolve()
   }
 
-  /** Proposals were refused or lost. They go out again on the next tick. */
+  /** Proposals were refused or lost. The first of them goes out again soon. */
   lost(): void {
     this.#isLost = true
   }
@@ -85,7 +96,8 @@ export class Contributor {
   accepted({ session, sender }: PieceData): void {
     if (session !== this.#pending?.id) return
     this.#progressAt = this.#now
-    if (sender < this.#init.member.me) this.#rivalAt = this.#now
+    this.#isProbing = sender !== this.#init.member.me
+    this.#rivalAt = this.#isProbing ? this.#now : Number.NEGATIVE_INFINITY
     this.wake()
   }
 
@@ -127,51 +139,48 @@ export class Contributor {
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
     const { merger, member } = this.#init
     const { id } = contribution
-    let window: PieceData[] = []
-    let staged = 0
-    /** Waits until `isReady`, and sends again what is lost meanwhile. Returns false if this pass over the pieces is over. */
-    const awaitWindow = async (isReady: () => boolean): Promise<boolean> => {
-      for (;;) {
-        if (merger.isMerged(id) || merger.piecesOf(id) < staged) return false
-        staged = merger.piecesOf(id)
-        window = window.filter(({ number }) => number >= staged)
-        if (this.#maySend()) {
-          if (window.length === 0 || this.#isLost || this.#now - this.#progressAt >= RESEND_AFTER * member.settings.forwardTimeout) {
-            this.#resend(window)
-          }
-          if (isReady()) return true
-        }
-        await this.#next(signal)
+    const pieces = this.#pieces(contribution)
+    const window: Window = { pieces: [], sent: 0 }
+    this.#isProbing = true
+    for (let staged = 0; !merger.isMerged(id) && merger.piecesOf(id) >= staged;) {
+      staged = merger.piecesOf(id)
+      for (; (window.pieces[0]?.number ?? staged) < staged; window.sent = Math.max(0, window.sent - 1)) window.pieces.shift()
+      if (this.#maySend()) this.#flush(window)
+      const hasRoom = window.pieces.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
+      const piece = hasRoom && merger.hasStamps ? pieces.next().value : undefined
+      if (piece === undefined) await this.#next(signal)
+      else {
+        if (piece.number >= staged)
+          window.pieces.push(piece.part === 'entries' ? { ...piece, record: merger.abridge(piece.record) } : piece)
+        await member.turns.next()
+        signal.throwIfAborted()
       }
     }
-    const hasRoom = (): boolean => window.reduce((bytes, { record }) => bytes + record.length, 0) < WINDOW_BYTES
-    for (const piece of this.#pieces(contribution)) {
-      if (!(await awaitWindow(hasRoom))) return
-      if (piece.number >= staged) {
-        const data = piece.part === 'entries' ? { ...piece, record: merger.abridge(piece.record) } : piece
-        this.#init.propose([{ id: 0, data, ...(window.length === 0 && { again: true }) }])
-        window.push(data)
-      }
-      await member.turns.next()
-      signal.throwIfAborted()
-    }
-    await awaitWindow(() => false)
   }
 
-  /** Whether there is a leader, no merge is being applied, and no other member sends the same state. */
+  /** Whether there is a leader, and no other member has sent a piece of the same state within `forwardTimeout`. */
   #maySend(): boolean {
     const state = this.#init.state()
-    if (state?.leader === undefined || state.installing !== undefined || !this.#init.merger.hasStamps) return false
-    return this.#now - this.#rivalAt >= TAKE_OVER_AFTER * this.#init.member.settings.forwardTimeout
+    if (state?.leader === undefined || state.installing !== undefined) return false
+    return this.#now - this.#rivalAt >= this.#init.member.settings.forwardTimeout
   }
 
-  #resend(window: readonly PieceData[]): void {
-    this.#isLost = false
-    this.#progressAt = this.#now
-    this.#init.propose(window.map((data, i) => ({ id: 0, data, ...(i === 0 && { again: true }) })))
+  /** Proposes the pieces of the window that may be under way now. */
+  #flush(window: Window): void {
+    const timeout = (this.#isLost ? LOST_AFTER : SILENT_AFTER) * this.#init.member.settings.forwardTimeout
+    if (window.sent > 0 && this.#now - this.#progressAt >= timeout) {
+      window.sent = 0
+      this.#isProbing = true
+    }
+    const due = window.pieces.slice(window.sent, this.#isProbing ? 1 : undefined)
+    if (due.length === 0) return
+    const isFirst = window.sent === 0
+    if (isFirst) [this.#isLost, this.#progressAt] = [false, this.#now]
+    window.sent += due.length
+    this.#init.propose(due.map((data, i) => ({ id: 0, data, ...(isFirst && i === 0 && { again: true }) })))
   }
 
-  *#pieces({ id, coverage, entries }: Contribution): Generator<PieceData, void, undefined> {
+  *#pieces({ id, coverage, entries }: Contribution): Generator<PieceData, undefined, undefined> {
     let number = 0
     const parts = [['coverage', coverage], ['entries', entries], ['end', [NO_RECORD]]] as const // prettier-ignore
     for (const [part, records] of parts) {

@@ -4,6 +4,7 @@ import type { Ancestry } from '../claim.ts'
 import type { StateOffer } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { isLiving, reachesEnoughMembers } from '../reach.ts'
+import { hasQuorumOf } from '../state.ts'
 import type { State } from '../state.ts'
 import { isDue, isStuck } from '../stuck.ts'
 import type { Index } from '../types.ts'
@@ -19,6 +20,7 @@ const OFFER_TIMEOUT = 3
 export function driveRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isLiving(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
+  if (living.length === 0 && isOutgrown(s)) return abandonLineage(s)
   if (living.length === 0 || s.ended !== undefined || s.log.lastIndex === 0) {
     s.recovery.rejoin = undefined
     return false
@@ -65,4 +67,26 @@ function canContinueAlone(s: State): boolean {
   return (
     s.options.preference !== 'observer' || s.peers.values().some((peer) => peer.mayVote && peer.introduction?.lineage === s.lineage?.id)
   )
+}
+
+/**
+ * Whether `quorum` members are connected, but spread over lineages of which this one lacks the quorum for a leader and another one has a longer
+ * log. Without a leader nobody offers a state, so the members gather in the lineage with the longest log.
+ */
+function isOutgrown(s: State): boolean {
+  if (s.options.preference === 'observer' || reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isDue(s, 0)) return false
+  let longest = { index: s.log.lastIndex, lineage: s.lineage?.id ?? '' }
+  for (const { introduction, mayVote } of s.peers.values()) {
+    if (!mayVote || introduction?.lineage === undefined) continue
+    const { last, lineage } = introduction
+    if (last.index > longest.index || (last.index === longest.index && lineage < longest.lineage)) longest = { index: last.index, lineage }
+  }
+  return longest.lineage !== s.lineage?.id
+}
+
+/** The member returns as a new incarnation, and hands over what it holds once its next lineage has a leader. */
+function abandonLineage(s: State): true {
+  s.halted = `its lineage has fewer than ${s.options.quorum} members (quorum), and the other members are in another one`
+  s.out.emit({ type: 'breach', reason: s.halted })
+  return true
 }

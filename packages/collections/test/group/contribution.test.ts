@@ -1,0 +1,210 @@
+import { format } from 'node:util'
+import { fileLog, memoryLog } from '@mosaik/raft'
+import { expect, it } from 'vitest'
+import { defineMap, defineVec } from '../../src/index.ts'
+import type { Collection, MapWriter } from '../../src/index.ts'
+import { CollectionWorld, outcome } from './world.ts'
+import type { Node } from './world.ts'
+
+const Files = defineMap<string, string>('files', undefined, { consensus: 'fast' })
+/** The log forgets almost at once, so that only a merge of states can bring the writes. */
+const retention = { entries: 8, resubmitBytes: 0 }
+/** A state of `FILES` values has as many pieces, and needs four seconds on a narrow link. */
+const FILES = 40
+const VALUE = 'x'.repeat(70_000)
+const NARROW = { bandwidth: 700_000 }
+
+type Writer = MapWriter<string, string>
+
+async function fill(world: CollectionWorld, files: Writer, prefix: string, count: number, value = 'small'): Promise<void> {
+  for (let i = 0; i < count; i++) await world.run(files.insert(`${prefix} ${i}`, value))
+}
+
+function narrow(world: CollectionWorld, from: readonly Node[], to: Node): void {
+  for (const { endpoint } of from) world.sim.shapePath(endpoint, to.endpoint, NARROW)
+}
+
+/** Returns a lineage of one member that continues, and one of `others` with a large state that yields to it. */
+async function forked(
+  world: CollectionWorld,
+  main: Node,
+  others: readonly Node[],
+  open = (node: Node) => node.collections.writer(Files, { retention }),
+) {
+  const heal = world.partition(...others)
+  const continuing = open(main)
+  const ending = others.map(open)
+  await world.together(...ending)
+  await fill(world, continuing, 'main', 2 * FILES)
+  await fill(world, ending[0]!, 'other', FILES, VALUE)
+  await world.level(ending[0]!, ...ending)
+  narrow(world, others, main)
+  heal()
+  return { continuing, ending }
+}
+
+/** Waits until `member` has joined the lineage of `continuing`, and that has appended a quarter of the pieces. */
+async function halfway(world: CollectionWorld, continuing: Collection<unknown>, member: Collection<unknown>): Promise<void> {
+  await world.until(
+    () => member.group.lineage === continuing.group.lineage,
+    () => 'the member joins',
+  )
+  const { index } = continuing.version
+  await world.until(
+    () => continuing.version.index >= index + FILES / 4,
+    () => 'pieces arrive',
+  )
+}
+
+it('pieces stay unseen until the last one, and the contributor waits for it', async () => {
+  await using world = new CollectionWorld('unseen')
+  const [main, other] = await world.some(2)
+  const { continuing, ending } = await forked(world, main!, [other!])
+  await halfway(world, continuing, ending[0]!)
+  expect([continuing.size, ending[0]!.isOnline]).toEqual([2 * FILES, false])
+  expect(ending[0]!.group.status().missing).toBeUndefined()
+  const sizes = new Set<number>()
+  const merged = continuing.group.position.until(() => sizes.add(continuing.size).has(3 * FILES - 1))
+  expect((await world.run(ending[0]!.remove('other 0'))).result).toBe(VALUE)
+  await world.run(merged)
+  expect([...sizes]).toEqual([2 * FILES, 3 * FILES, 3 * FILES - 1])
+})
+
+it.each([0, 1])('of two members with the same state one sends, and either finishes when the other is killed (%d)', async (killed) => {
+  await using world = new CollectionWorld('resume')
+  const [main, ...others] = await world.some(3)
+  const storage = memoryLog()
+  const open = (node: Node): Writer => node.collections.writer(Files, node === main ? { storage } : { retention })
+  const { continuing, ending } = await forked(world, main!, others, open)
+  await halfway(world, continuing, ending[0]!)
+  await halfway(world, continuing, ending[1]!)
+  world.crash(others[killed]!)
+  await world.until(
+    () => continuing.size === 3 * FILES,
+    () => `the merge; the sizes are ${[continuing, ...ending].map(({ size }) => size).join(', ')}`,
+  )
+  const log = await storage.entries(1, storage.last.index)
+  expect(log.filter(({ bytes }) => Buffer.from(bytes).includes('other 11'))).toHaveLength(1) // a key of the first half
+})
+
+it('a member on disk that is killed during its contribution finishes it after the restart', async () => {
+  await using world = new CollectionWorld('restart')
+  const [main, other] = await world.some(2)
+  const open = (node: Node): Writer => {
+    const disk = world.sim.disk(node.id).mount({ clock: node.endpoint.clock })
+    return node.collections.writer(Files, { retention, storage: fileLog('/files', { disk }) })
+  }
+  const { continuing, ending } = await forked(world, main!, [other!], open)
+  await halfway(world, continuing, ending[0]!)
+  world.crash(other!)
+  world.sim.disk(other!.id).cutPower()
+  const again = open(await world.restart(other!))
+  await world.together(continuing, again)
+  expect([continuing.size, again.size]).toEqual([3 * FILES, 3 * FILES])
+})
+
+it('a member that joins by a snapshot during a contribution merges as the others do', async () => {
+  await using world = new CollectionWorld('joiner')
+  const [main, other] = await world.some(2)
+  const { continuing, ending } = await forked(world, main!, [other!])
+  await halfway(world, continuing, ending[0]!)
+  await world.run(Promise.all(Array.from({ length: 30 }, (_, i) => continuing.insert(`more ${i}`, 'small'))))
+  await world.pass(200)
+  const node = await world.node()
+  const late = node.collections.reader(Files, { retention })
+  await world.run(late.when.online())
+  expect(late.size).toBe(2 * FILES + 30)
+  const incarnationOf = (): unknown => late.group.members.value.find(({ peerId }) => peerId === node.id)?.incarnation
+  const incarnation = incarnationOf()
+  await world.together(continuing, ending[0]!)
+  await world.level(continuing, late)
+  expect([...late.keys()]).toEqual([...continuing.keys()])
+  expect(incarnationOf()).toBe(incarnation) // without the pieces it would have returned as a new member
+})
+
+it('the leader drops the pieces of a state whose only holder has died', async () => {
+  await using world = new CollectionWorld('abandoned')
+  const warnings: string[] = []
+  const ignore = (): void => {}
+  const warn = (...args: unknown[]): void => void warnings.push(format(...args))
+  const main = await world.node({ logger: { debug: ignore, info: ignore, warn, error: warn } })
+  const other = await world.node()
+  const { continuing, ending } = await forked(world, main, [other])
+  await halfway(world, continuing, ending[0]!)
+  world.crash(other)
+  await world.pass(200_000)
+  expect(warnings.filter((line) => line.includes('pieces of a state are dropped'))).toHaveLength(1)
+  expect(continuing.size).toBe(2 * FILES)
+})
+
+it('a member starts again in a third lineage when the second one ends before the merge', async () => {
+  await using world = new CollectionWorld('third')
+  const [main, other, third] = await world.some(3)
+  const rejoin = world.partition(third!)
+  const last = third!.collections.writer(Files, { retention })
+  await fill(world, last, 'third', 4 * FILES)
+  const { continuing, ending } = await forked(world, main!, [other!])
+  await halfway(world, continuing, ending[0]!)
+  world.crash(main!)
+  rejoin()
+  await world.together(last, ending[0]!)
+  await world.until(
+    () => last.size === 7 * FILES,
+    () => `all three states, not ${last.size} entries`,
+  )
+})
+
+it('values that the lineage holds are not sent, and a state that adds nothing is not sent at all', async () => {
+  await using world = new CollectionWorld('abridged')
+  const nodes = await world.some(3)
+  const [a, , c] = nodes.map((node) => node.collections.writer(Files, { retention }))
+  await fill(world, a!, 'shared', FILES, VALUE)
+  await world.pass(3_000)
+  const entriesOfMerge = async (write: () => Promise<unknown>): Promise<number> => {
+    const heal = world.partition(nodes[2]!)
+    await world.until(
+      () => c!.isOnline && c!.group.lineage !== a!.group.lineage,
+      () => 'a fork',
+    )
+    await write()
+    heal()
+    await world.until(
+      () => c!.group.lineage === a!.group.lineage,
+      () => 'the member joins',
+    )
+    for (const node of nodes.slice(0, 2)) narrow(world, [nodes[2]!], node)
+    const [index, since] = [a!.version.index, world.sim.now]
+    await world.together(a!, c!)
+    expect(world.sim.now - since).toBeLessThan(2_000)
+    const entries = a!.version.index - index
+    await world.pass(3_000)
+    return entries
+  }
+  expect(await entriesOfMerge(async () => {})).toBeLessThan(3)
+  await entriesOfMerge(() => world.run(c!.insert('new', 'value')))
+  expect(a!.get('new')).toBe('value')
+})
+
+it('quorum members that are spread over two lineages without a leader gather in one, with the writes of both', async () => {
+  await using world = new CollectionWorld('gather')
+  const Lines = defineVec<string>('lines', undefined, { consensus: 'fast' })
+  const nodes = await world.some(3)
+  const open = (node: Node, quorum: number) => {
+    const disk = world.sim.disk(node.id).mount({ clock: node.endpoint.clock })
+    return node.collections.writer(Lines, { quorum, storage: fileLog('/lines', { disk }) })
+  }
+  const heal = world.partition(nodes[2]!)
+  const before = nodes.map((node) => open(node, 1))
+  await world.run(Promise.all([before[0]!.pushBack('left'), before[2]!.pushBack('right')]))
+  await world.level(before[0]!, before[1]!)
+  await world.run(Promise.all(before.map((lines) => lines.close())))
+  const after = nodes.map((node) => open(node, 3))
+  expect(await world.run(outcome(after[0]!.pushBack('refused', { timeout: '2s' })))).toBe('ERR_OFFLINE')
+  heal()
+  await world.together(...after)
+  await world.until(
+    () => after.every(({ length }) => length === 2),
+    () => 'both lines',
+  )
+  expect([...after[0]!].sort()).toEqual(['left', 'right'])
+})

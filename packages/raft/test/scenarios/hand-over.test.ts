@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { simGroup } from '../../src/testing/index.ts'
+import type { SimGroupOptions } from '../../src/testing/index.ts'
+import { Journal } from '../group/world.ts'
+
+const lines = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix} ${i}`)
+
+function start(options: Partial<SimGroupOptions<Journal>>) {
+  return simGroup({ seed: 1, machine: () => new Journal(), consensus: 'fast', resubmit: true, ...options })
+}
+
+it.each([1, 2, 3, 4])("a session's commands arrive in order when one member has only the end of the log (seed %d)", async (seed) => {
+  await using cluster = await start({ seed, retention: { entries: 8 } })
+  const [a, b, c] = cluster.members
+  cluster.partition([a!, b!])
+  await cluster.run(c!.group.execute('forked', { timeout: '30s' }))
+  for (const line of lines('line', 600)) await cluster.run(c!.group.execute(line))
+  const late = await cluster.add()
+  await cluster.run(late.group.position.until(({ index }) => index > 600))
+  await cluster.run(c!.group.execute('last'))
+  cluster.heal()
+  await cluster.until(() => a!.machine.lines.length >= 602, 'the merge')
+  expect((await cluster.converged()).machine.lines).toEqual(['forked', ...lines('line', 600), 'last'])
+})
+
+it('a child whose log no longer reaches back to the fork continues, and its parent hands over', async () => {
+  await using cluster = await start({ seed: 'direction', retention: { entries: 8, resubmitBytes: 0 } })
+  const [a, , c] = cluster.members
+  cluster.partition(c!)
+  await cluster.run(a!.group.execute('parent', { timeout: '30s' }))
+  for (const line of lines('child', 100)) await cluster.run(c!.group.execute(line, { timeout: '30s' }))
+  await cluster.pass('1s')
+  cluster.heal()
+  await cluster.until(() => c!.machine.lines.includes('parent'), 'the merge')
+  expect((await cluster.converged()).machine.lines).toEqual([...lines('child', 100), 'parent'])
+})
+
+it('a survivor that could not hand over its commands founds a child instead of joining an empty lineage', async () => {
+  await using cluster = await start({ seed: 'survivor', resubmit: false })
+  const [a, b, c] = cluster.members
+  await cluster.run(c!.group.execute('kept'))
+  cluster.partition(c!)
+  for (const member of [a!, b!]) cluster.crash(member)
+  const fresh = await cluster.add()
+  await cluster.run(fresh.group.when.online())
+  cluster.heal()
+  await cluster.until(() => fresh.group.lineage === c!.group.lineage, 'the merge')
+  expect((await cluster.converged()).machine.lines).toEqual(['kept'])
+})
