@@ -73,6 +73,18 @@ it.each(['memory', 'durable'] as const)('a minority with the majority of the vot
   expect(leader.group.term).toBeGreaterThan(term)
 })
 
+it('a minority with the majority of the voters joins the lineage in which the others have continued', async () => {
+  await using cluster = await start({ quorum: 2, consensus: ONE_VOTER })
+  const leader = await cluster.leader()
+  const other = cluster.members.find((member) => member !== leader)!
+  cluster.partition(leader)
+  await cluster.run(other.group.execute('majority', { timeout: LONG }))
+  expect(other.group.lineage).not.toBe(leader.group.lineage)
+  expect(await cluster.run(outcome(leader.group.execute('minority', BRIEFLY)))).toBe('ERR_OFFLINE')
+  cluster.heal()
+  expect((await cluster.converged()).machine.lines).toEqual(['majority'])
+})
+
 it('recovery waits for quorum members; a newcomer counts and an observer does not', async () => {
   await using cluster = await start({ members: 5, observers: 1, quorum: 3 })
   const [a, b, ...lost] = cluster.members.slice(0, 5) as [Member, Member, ...Member[]]
