@@ -1,4 +1,5 @@
 import { MosaikError } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
 import type { PieceData } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import { standpointOf } from '../../logic/standpoint.ts'
@@ -51,8 +52,8 @@ export class Contributor {
   #isProbing = true
   /** When a piece of the pending contribution was last accepted or sent as a probe. */
   #progressAt = 0
-  /** When the latest piece was accepted, if another member sent it. */
-  #rivalAt = Number.NEGATIVE_INFINITY
+  /** The sender of the latest accepted piece, if that is another member. */
+  #rival: PeerId | undefined
   /** On the leader: for each contribution that waits, its number of pieces and since when that has not changed. */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
@@ -76,6 +77,7 @@ export class Contributor {
     this.hold()
     const contribution = this.#pending
     if (contribution === undefined) return
+    this.#rival = undefined
     const { signal } = (this.#running = new AbortController())
     this.#contribute(contribution, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#init.onFailed(error as Error)
@@ -97,7 +99,7 @@ export class Contributor {
     if (session !== this.#pending?.id) return
     this.#progressAt = this.#now
     this.#isProbing = sender !== this.#init.member.me
-    this.#rivalAt = this.#isProbing ? this.#now : Number.NEGATIVE_INFINITY
+    this.#rival = this.#isProbing ? sender : undefined
     this.wake()
   }
 
@@ -158,11 +160,12 @@ export class Contributor {
     }
   }
 
-  /** Whether there is a leader, and no other member has sent a piece of the same state within `forwardTimeout`. */
+  /** Whether there is a leader, and no other member is sending the same state. A sender without a bond is given less time. */
   #maySend(): boolean {
     const state = this.#init.state()
     if (state?.leader === undefined || state.installing !== undefined) return false
-    return this.#now - this.#rivalAt >= this.#init.member.settings.forwardTimeout
+    if (this.#rival === undefined) return true
+    return this.#now - this.#progressAt >= (state.peers.has(this.#rival) ? SILENT_AFTER : 1) * this.#init.member.settings.forwardTimeout
   }
 
   /** Proposes the pieces of the window that may be under way now. */
