@@ -214,7 +214,7 @@ export class Operator {
     if (ending === undefined) return
     await run.until(() => merging().length > 0 || !isSplit(), withinMs, 4)
     this.#load.write(this.#draw.int(0, 10))
-    await run.pass(this.#draw.pick([0, 0, 2, 5]) * run.plan.system.maxLatencyMs)
+    await run.pass(this.#draw.pick([0, 0, 0, 1, 3]) * run.plan.system.maxLatencyMs)
     if (merging().length === 0) return
     run.count(ending === 'kill' ? 'kills during a merge' : 'closes during a merge')
     await this.#restart(this.#draw.pick(this.#draw.chance(0.6) ? merging() : cluster.running), ending, false)

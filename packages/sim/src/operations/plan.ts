@@ -61,12 +61,12 @@ export interface Plan {
 export function drawPlan(seed: string, writers?: number): Plan {
   const draw = createDraw(`operations ${seed}`)
   const system = drawSystem(draw.under('system'), writers)
-  const isFaulty = system.writers > 0 && draw.chance(0.5)
+  const isFaulty = system.writers > 0 && draw.chance(system.writers === 1 ? 0.3 : 0.6)
   const isLarge = system.retention === undefined
-  const operations = Array.from({ length: isLarge ? 1 : draw.int(1, 3) }, (): Operation => drawDeployment(draw, system))
+  const operations = Array.from({ length: isLarge ? 1 : draw.pick([1, 1, 1, 2, 2, 3]) }, (): Operation => drawDeployment(draw, system))
   if (isFaulty) operations.splice(draw.int(0, operations.length - 1), draw.int(0, 1), drawFault(draw, system))
   if (isFaulty && !isLarge && draw.chance(0.2)) operations.push(drawFault(draw, system))
-  if (draw.chance(0.5)) operations.unshift({ type: 'idle', ms: 12_000 })
+  if (draw.chance(0.4)) operations.unshift({ type: 'idle', ms: 12_000 })
   return { seed, system, operations }
 }
 
@@ -109,8 +109,8 @@ function drawDeployment(draw: Draw, { writers, quorum }: SystemPlan): Deployment
 
 function drawFault(draw: Draw, system: SystemPlan): Operation {
   const during = draw.chance(0.35) ? drawDeployment(draw, system) : undefined
-  const interruption = draw.pick([undefined, undefined, 'kill', 'kill', 'close'] as const)
-  if (draw.chance(0.25)) return { type: 'sleep', ms: draw.pick([2_000, 8_000, 40_000]), during, interruption }
+  const interruption = draw.pick([undefined, 'kill', 'kill', 'close'] as const)
+  if (draw.chance(0.2)) return { type: 'sleep', ms: draw.pick([2_000, 8_000, 40_000]), during, interruption }
   const recover = draw.chance(system.storage === 'memory' ? 0.5 : 0.8)
   return {
     type: 'partition',
