@@ -88,6 +88,7 @@ export const PARTS: readonly Part[] = [
     command: (_, seed) => node('packages/node/test/linearizability/main.ts', { seed }),
     covered: /^(checked .+)$/m,
   },
+  { name: 'large-merge', least: 90, weight: 0, command: () => node('packages/node/test/large-merge/main.ts'), covered: /^(merged .+)$/m },
   { name: 'latency', least: 300, weight: 0, command: () => vitest('latency'), covered: TESTS },
   {
     name: 'properties',
