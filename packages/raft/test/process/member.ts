@@ -3,12 +3,14 @@
  * command, `?` asks for the state. Its one argument is a `MemberArguments`.
  */
 import { createInterface } from 'node:readline'
+import type { CollectionGroup } from '@mosaik/collections'
 import { MosaikError, secretKey } from '@mosaik/core'
 import * as discoveries from '@mosaik/discovery'
 import { createEndpoint } from '@mosaik/libp2p'
 import * as sources from '../../src/index.ts'
 import { Journal } from '../group/world.ts'
 import { release } from '../releases/released.ts'
+import type { Release } from '../releases/released.ts'
 import type { MemberArguments, Told } from './processes.ts'
 
 const {
@@ -21,25 +23,59 @@ const {
   consensus,
   inMemory,
   isObserver,
+  isCollection,
   resubmit,
   release: commit,
 } = JSON.parse(process.argv[2] as string) as MemberArguments
-const { createDiscovery, createGroups, fileLog, groupKey } = commit === undefined ? { ...discoveries, ...sources } : release(commit)
+const program = commit === undefined ? { ...discoveries, ...sources } : release(commit)
 const say = (what: Told): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 const codeOf = (error: unknown): string => (MosaikError.is(error) ? error.code : String(error))
 
 const endpoint = await createEndpoint(network, { listen: [listen], secretKey: secretKey(directory) })
-const discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: '1s' })
-const journal = new Journal()
-const group = createGroups(discovery).join({
-  key: groupKey('journal'),
-  machine: journal,
-  consensus: consensus ?? 'fast',
-  ...(inMemory !== true && { storage: fileLog(directory) }),
+const discovery = await program.createDiscovery(endpoint, { bootstrap, announceInterval: '1s' })
+const groups = program.createGroups(discovery)
+const own = {
+  ...(inMemory !== true && { storage: program.fileLog(directory) }),
   ...(isObserver === true && { preference: 'observer' as const }),
-  ...(resubmit === true && { resubmit }),
-  ...(retention !== undefined && { retention: { entries: retention } }),
-})
+}
+
+interface Lines {
+  readonly group: CollectionGroup
+  write(line: string): Promise<unknown>
+  /** Sees everything that was acknowledged before. */
+  read(): Promise<readonly string[]>
+}
+
+function openJournal(): Lines {
+  const joined = groups.join({
+    ...own,
+    key: program.groupKey('journal'),
+    machine: new Journal(),
+    consensus: consensus ?? 'fast',
+    ...(resubmit === true && { resubmit }),
+    ...(retention !== undefined && { retention: { entries: retention } }),
+  })
+  return {
+    group: joined,
+    write: (line) => joined.execute(line, { timeout }),
+    read: async () => (await joined.query('all', { timeout })).result as readonly string[],
+  }
+}
+
+async function openVec(): Promise<Lines> {
+  const collections = commit === undefined ? await import('@mosaik/collections') : (program as Release) // most tests need not load it
+  const vec = collections
+    .createCollections(groups)
+    .writer(collections.defineVec<string>('journal', undefined, { consensus: consensus ?? 'fast' }), own)
+  // A write that changes nothing orders the read behind all earlier writes.
+  return {
+    group: vec.group,
+    write: (line) => vec.pushBack(line, { timeout }),
+    read: () => vec.swap(0, 0, { timeout }).then(() => [...vec]),
+  }
+}
+
+const { group, write, read } = isCollection === true ? await openVec() : openJournal()
 say({ started: endpoint.id, address: endpoint.addresses[0] as string })
 
 async function tell(): Promise<void> {
@@ -62,12 +98,12 @@ void follow()
 
 for await (const line of createInterface({ input: process.stdin })) {
   if (line === '?') {
-    void group.query('all', { timeout }).then(
-      ({ result }) => say({ lines: result as readonly string[], term: group.term, leader: group.leader ?? null }),
+    void read().then(
+      (lines) => say({ lines, term: group.term, leader: group.leader ?? null }),
       (error: unknown) => say({ lines: null, code: codeOf(error) }),
     )
   } else {
-    void group.execute(line, { timeout }).then(
+    void write(line).then(
       () => say({ done: line }),
       (error: unknown) => say({ failed: line, code: codeOf(error) }),
     )

@@ -29,6 +29,8 @@ export interface MemberArguments {
   readonly isObserver?: boolean
   /** What was written in a history that gives way is written again in the other. */
   readonly resubmit?: boolean
+  /** Keeps its lines in a Vec instead of a raw group. */
+  readonly isCollection?: boolean
   /** Commit of the release that it runs. Default: the sources. */
   readonly release?: string
 }
@@ -177,7 +179,7 @@ function parse(line: string): Told | undefined {
 }
 
 /** What makes members of a group differ. */
-type Character = Pick<MemberArguments, 'inMemory' | 'isObserver' | 'release'>
+type Character = Pick<MemberArguments, 'inMemory' | 'isObserver' | 'isCollection' | 'release'>
 
 interface Home {
   readonly directory: string

@@ -2,22 +2,24 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { compileFunction, constants } from 'node:vm'
 import { brotliDecompressSync } from 'node:zlib'
-import type { Collections, defineMap } from '@mosaik/collections'
+import type * as collections from '@mosaik/collections'
+import type { Collections } from '@mosaik/collections'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import type { Endpoint } from '@mosaik/core'
 import type { fileLog, groupKey, Groups, memoryLog } from '../../src/index.ts'
 import type * as entries from '../../src/wire/entry-codec.ts'
 import type * as messages from '../../src/wire/message-codec.ts'
 
-/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. */
-export interface Release {
+type Definers = Pick<typeof collections, `define${'Cell' | 'Map' | 'Once' | 'PriorityQueue' | 'Set' | 'Vec'}`>
+
+/** What tests use of a release. Its objects are its own: nothing but an endpoint, stores and plain data goes in or out. The bundle of c52e8b1 defines only Maps. */
+export interface Release extends Definers {
   createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery>
   createGroups(discovery: Discovery): Groups
   createCollections(groups: Groups): Collections
   readonly groupKey: typeof groupKey
   readonly memoryLog: typeof memoryLog
   readonly fileLog: typeof fileLog
-  readonly defineMap: typeof defineMap
   readonly entries: typeof entries
   readonly messages: typeof messages
   /** State machines of collections: the functions of `machines/index.ts`. */

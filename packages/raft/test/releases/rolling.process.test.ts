@@ -4,11 +4,14 @@ import { assertHeld } from '../process/held.ts'
 import { ProcessGroup } from '../process/processes.ts'
 import type { Fate, MemberProcess } from '../process/processes.ts'
 
-it(
-  'processes of the last release are killed one by one under writes, and processes of this version continue from their logs',
-  async () => {
+it.each([
+  { release: 'c52e8b1', what: 'a raw group', isCollection: false },
+  { release: '5ff6c4d', what: 'a Vec', isCollection: true },
+])(
+  'processes of $release with $what are killed one by one under writes, and processes of this version continue from their logs',
+  async ({ release, isCollection }) => {
     await using group = new ProcessGroup()
-    for (let i = 0; i < 3; i++) await group.add({ release: 'c52e8b1' })
+    for (let i = 0; i < 3; i++) await group.add({ release, isCollection })
     await Promise.all(group.members.map((member) => member.that(({ voters }) => voters === 3)))
     const fates = new Map<string, Fate>()
     let isOver = false
@@ -19,7 +22,7 @@ it(
     for (const [i, member] of group.members.entries()) writers.push(writeFrom(member, `old ${i}`))
     for (let i = 0; i < 3; i++) {
       await group.members[i]!.kill()
-      const member = await group.launch(i, {})
+      const member = await group.launch(i, { isCollection })
       expect(await member.execute(`new ${i}`)).toBe('done')
       fates.set(`new ${i}`, 'done')
       writers.push(writeFrom(member, `new ${i}`))

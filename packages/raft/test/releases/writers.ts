@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import type { MixedGroup, Place } from './mixed.ts'
 
 /** Writes all the time, fastest around a replacement, wherever a program runs that may, and remembers what was acknowledged. */
@@ -19,9 +20,29 @@ export class Writers {
     this.#work = Promise.all(group.places.filter(({ reads }) => !reads).map((place) => this.#write(place)))
   }
 
-  async stop(): Promise<void> {
+  /** Stops writing, and checks that every member has each acknowledged line once. `before`: the lines from before these writers. */
+  async finish(before: readonly string[] = []): Promise<void> {
     this.#isOver = true
     await this.#work
+    const lines = (await this.#group.settled()).lines()
+    const kept = new Set(lines)
+    assert.equal(kept.size, lines.length, 'something was applied twice')
+    assert.deepEqual(this.doubled, [])
+    assert.deepEqual(
+      [...before, ...this.acknowledged].filter((line) => !kept.has(line)),
+      [],
+    )
+    assert.deepEqual(
+      lines.filter((line) => !this.given.has(line) && !before.includes(line)),
+      [],
+    )
+    for (const run of this.#group.runs) {
+      assert.deepEqual(run.lines(), lines)
+      assert.deepEqual(
+        run.events.map(({ type }) => type).filter((type) => type === 'diverged' || type === 'superseded'),
+        [],
+      )
+    }
   }
 
   async #write(place: Place): Promise<void> {

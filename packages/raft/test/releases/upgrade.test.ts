@@ -1,0 +1,36 @@
+import { describe, it } from 'vitest'
+import { KINDS } from './kinds.ts'
+import { current, journal, unstamped } from './mixed.ts'
+import * as scenarios from './scenarios.ts'
+import { play } from './upgrade.ts'
+
+describe('a rolling upgrade from 5ff6c4d under writes, and a client of 5ff6c4d that joins afterwards', () => {
+  it.each([
+    ['a Vec', 'memory', 'killed', KINDS.Vec],
+    ['a Map', 'disk', 'closed', KINDS.Map],
+    ['a raw group', 'memory', 'closed', journal],
+    ['a raw group', 'disk', 'killed', journal],
+  ] as const)('%s, %s, programs are %s', (what, storage, how, join) =>
+    play(`${what} ${storage}`, storage, join, (group) => scenarios.upgradeAndJoin(group, how)),
+  )
+})
+
+it.each([
+  ['a fork after an upgrade merges states', 'PriorityQueue', 'memory', scenarios.forkAfterUpgrade],
+  ['lineages that forked before the upgrade merge states', 'Vec', 'disk', scenarios.forkBeforeUpgrade],
+  ['a fork after a rollback on the same directories and a second upgrade merges states', 'Vec', 'disk', scenarios.forkAfterRollback],
+  ['stamps survive a brief rollback', 'Vec', 'disk', scenarios.forkAfterBriefRollback],
+  ['a member that was rolled back alone gets stamps again', 'Vec', 'disk', scenarios.forkAfterRollbackOfOne],
+  ['an observer that is upgraded late can carry a lineage that merges', 'Vec', 'disk', scenarios.lateObserver],
+  ['a merge of states stops a member of 5ff6c4d until it is upgraded', 'Vec', 'disk', scenarios.stoppedByMerge],
+  ['a lineage that cannot hand over its commands waits for the upgrade of the other', 'Vec', 'disk', scenarios.apartUntilUpgrade],
+] as const)('%s', (what, kind, storage, scenario) => play(what, storage, KINDS[kind], (group) => scenario(group, 'closed')))
+
+describe.each([
+  ['a new node that has written meets a group of 5ff6c4d', current],
+  ['a node of 5ff6c4d that has written meets a new group', unstamped],
+])('%s', (what, version) => {
+  it.each(['group', 'node'] as const)('the %s continues, and gets the commands of the other', (continues) =>
+    play(`${what} ${continues}`, 'memory', KINDS.Vec, (group) => scenarios.newcomer(group, version, continues)),
+  )
+})
