@@ -104,6 +104,20 @@ export async function lateObserver(group: Upgrade, how: Ending): Promise<void> {
   await group.merged()
 }
 
+/** Needs disks. An observer of 5ff6c4d is down while its lineage is merged into another one, and returns upgraded. */
+export async function absentObserver(group: Upgrade, how: Ending): Promise<void> {
+  const [a, , c] = await group.begin(current)
+  const observer = await group.add(unstamped, true)
+  const heal = await group.fork([c, observer])
+  await diverge(group, [c, a])
+  await group.settled([c, observer])
+  await group.stop(observer, how)
+  heal()
+  await group.merged()
+  await group.start(observer, current)
+  await group.merged()
+}
+
 /** An observer of 5ff6c4d in the lineage that continues stops at the merge, and continues after its upgrade. */
 export async function stoppedByMerge(group: Upgrade, how: Ending): Promise<void> {
   const voters = await group.begin(current)
@@ -123,6 +137,22 @@ export async function stoppedByMerge(group: Upgrade, how: Ending): Promise<void>
   await group.merged()
 }
 
+/** An observer of 5ff6c4d in the lineage that yields proposes commands again that the merge of states brings, too. */
+export async function yieldingObserver(group: Upgrade, how: Ending): Promise<void> {
+  const voters = await group.begin(current)
+  const [a, , c] = voters
+  const observer = await group.add(unstamped, true)
+  const heal = await group.fork([c, observer])
+  await diverge(group, [c, a])
+  await group.settled([c, observer])
+  heal()
+  const { events } = running(observer)
+  await group.until('moved', () => events.some(({ type }) => type === 'superseded'))
+  await group.merged(voters)
+  await group.replace(observer, current, how)
+  await group.merged()
+}
+
 /** Needs disks. A lone member is rolled back and upgraded again before it takes a snapshot, so its annex counts again. */
 export async function forkAfterBriefRollback(group: Upgrade, how: Ending): Promise<void> {
   const [a, , c] = await group.begin(current)
@@ -136,6 +166,25 @@ export async function forkAfterBriefRollback(group: Upgrade, how: Ending): Promi
   await diverge(group, [c, a])
   heal()
   await group.merged()
+}
+
+/**
+ * Needs disks. A member of 5ff6c4d forks from a lineage that has stamps, and is upgraded while it is alone. The writes that it applied without
+ * their stamps may count twice, which is a limit of merges.
+ */
+export async function forkDuringUpgrade(group: Upgrade, how: Ending): Promise<void> {
+  const [a, b, c] = await group.begin(unstamped)
+  for (const place of [a, b]) await group.replace(place, current, how)
+  await group.settled()
+  if (running(c).group.isLeader) await running(c).group.transferLeadership()
+  await group.world.run('1s')
+  await group.write(a, 'stamped', MANY)
+  const heal = await group.fork([c])
+  await group.roll([c], current, how)
+  await group.write(c, 'child', 3)
+  await group.write(a, 'parent', 3)
+  heal()
+  await group.merged(group.places, /^stamped /)
 }
 
 /** A node founds a lineage and writes before it meets a group of the other version. The side with more commands continues. */

@@ -42,7 +42,10 @@ describe.each([
   { scenario: scenarios.forkAfterRollback, storages: ['disk'] },
   { scenario: scenarios.forkAfterRollbackOfOne, storages: BOTH },
   { scenario: scenarios.forkAfterBriefRollback, storages: ['disk'] },
+  { scenario: scenarios.forkDuringUpgrade, storages: ['disk'] },
+  { scenario: scenarios.yieldingObserver, storages: BOTH },
   { scenario: scenarios.lateObserver, storages: BOTH },
+  { scenario: scenarios.absentObserver, storages: ['disk'] },
   { scenario: scenarios.stoppedByMerge, storages: BOTH },
   { scenario: scenarios.apartUntilUpgrade, storages: ['disk'] },
 ] as const)('$scenario.name', ({ scenario, storages }) => {

@@ -20,8 +20,11 @@ it.each([
   ['lineages that forked before the upgrade merge states', 'Vec', 'disk', scenarios.forkBeforeUpgrade],
   ['a fork after a rollback on the same directories and a second upgrade merges states', 'Vec', 'disk', scenarios.forkAfterRollback],
   ['stamps survive a brief rollback', 'Vec', 'disk', scenarios.forkAfterBriefRollback],
+  ['a member that forks during the upgrade loses nothing', 'Vec', 'disk', scenarios.forkDuringUpgrade],
+  ['an observer of 5ff6c4d in the lineage that yields adds nothing twice', 'Vec', 'disk', scenarios.yieldingObserver],
   ['a member that was rolled back alone gets stamps again', 'Vec', 'disk', scenarios.forkAfterRollbackOfOne],
   ['an observer that is upgraded late can carry a lineage that merges', 'Vec', 'disk', scenarios.lateObserver],
+  ['an observer that missed a merge and returns upgraded adds nothing', 'Vec', 'disk', scenarios.absentObserver],
   ['a merge of states stops a member of 5ff6c4d until it is upgraded', 'Vec', 'disk', scenarios.stoppedByMerge],
   ['a lineage that cannot hand over its commands waits for the upgrade of the other', 'Vec', 'disk', scenarios.apartUntilUpgrade],
 ] as const)('%s', (what, kind, storage, scenario) => play(what, storage, KINDS[kind], (group) => scenario(group, 'closed')))
