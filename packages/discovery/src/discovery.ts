@@ -69,6 +69,10 @@ class DiscoveryHandle implements Discovery {
     return this.#node.isHidden
   }
 
+  get isBootstrapping(): boolean {
+    return this.#node.connector.isBootstrapping
+  }
+
   get me(): PeerEntry {
     return this.#keeper.own.entry
   }

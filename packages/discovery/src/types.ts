@@ -155,6 +155,8 @@ export interface Discovery extends AsyncDisposable {
   readonly catalog: Watch<Catalog>
   /** As the option `hidden` says. */
   readonly isHidden?: boolean
+  /** Whether the first dial of a bootstrap address, or the comparison of catalogs that follows it, is still pending. */
+  readonly isBootstrapping?: boolean
   /** The own entry as it is now. A new object with a later version after each change, the same one otherwise. */
   readonly me: PeerEntry
   /**

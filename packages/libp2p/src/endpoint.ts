@@ -18,6 +18,7 @@ import type {
   Gossip,
   Labels,
   LoggedWarning,
+  LocalProcesses,
   Logger,
   Metrics,
   NetworkId,
@@ -28,7 +29,7 @@ import type {
   WaitOptions,
   Watch,
 } from '@mosaik/core'
-import { systemClock, systemPrng, systemProgram } from '@mosaik/core/system'
+import { systemClock, systemPrng, systemProcesses, systemProgram } from '@mosaik/core/system'
 import type { Connection, Stream } from '@libp2p/interface'
 import { watchAddresses, type OwnAddresses } from './addresses.ts'
 import { Connections } from './connections.ts'
@@ -86,6 +87,7 @@ class Libp2pEndpoint implements Endpoint {
   readonly clock: Clock = systemClock
   readonly prng: Prng = systemPrng
   readonly program: ProgramInfo = systemProgram()
+  readonly processes: LocalProcesses | undefined = systemProcesses()
   readonly logger: Logger
   readonly metrics: Metrics
   readonly warnings: () => readonly LoggedWarning[]

@@ -14,6 +14,9 @@ import type { Streams, StreamsOptions } from '@mosaik/streams'
 import { expectOthers } from './lonely.ts'
 import { closeTimeout, discoveryOptions, groupsOptions, inspectorOptions, NETWORK, quorumVariable } from './options.ts'
 
+/** Part of a close's timeout that groups leave for goodbyes: a fifth, and at most this much, ms. */
+const GOODBYE_MS = 1_000
+
 /** Options of `createNetwork`. Everything is optional; by default nothing leaves the machine but what you dial or listen on. */
 export interface NetworkOptions {
   /** Identity of the node. Default: a fresh random key, so a new peer id at each start. */
@@ -70,7 +73,8 @@ export interface Network extends AsyncDisposable {
   readonly collections: Collections
   /**
    * Delivers what was sent, leaves groups, says goodbye, and ends everything that belongs to this node; every wait rejects with
-   * `ERR_CLOSED`. Takes at most `timeout` (default 5 s), whatever others do. Idempotent.
+   * `ERR_CLOSED`. Takes at most `timeout` (default 5 s, at most 10 min), whatever others do. Groups use that time to hand over
+   * leadership and state, so a large state needs a longer timeout. Idempotent.
    */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }
@@ -165,7 +169,8 @@ export async function networkOn(
     // A floor that does not finish in time is cut off by the end of the floor below it.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
-    await Promise.all([streams, collections, groups].map((floor) => atMost(endpoint, left(), floor.close())))
+    const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]
+    await Promise.all(leaving.map((work) => atMost(endpoint, left(), work)))
     for (const floor of [discovery, endpoint]) await atMost(endpoint, left(), floor.close())
   }
   const close: Network['close'] = async (closeOptions) => {

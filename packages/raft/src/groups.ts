@@ -115,8 +115,10 @@ class NodeGroups implements Groups {
     return [...this.#joined.values()].map(({ member }) => member.describe())
   }
 
-  close(): Promise<void> {
-    return this.#closing.run(() => this.#close())
+  async close(options?: { readonly timeout?: Duration }): Promise<void> {
+    const { timeout } = check.options('options', options)
+    const ms = timeout === undefined ? undefined : check.duration('timeout', timeout, { min: 0, max: '10m' })
+    await this.#closing.run(() => this.#close(ms))
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -142,6 +144,8 @@ class NodeGroups implements Groups {
       prng: endpoint.prng,
       logger,
       bonds: this.#bonds,
+      processes: endpoint.processes,
+      isBootstrapping: () => this.#discovery.isBootstrapping === true,
       turns: this.#turns,
       ticker: this.#ticker,
       store,
@@ -177,12 +181,12 @@ class NodeGroups implements Groups {
     await joined.closing
   }
 
-  async #close(): Promise<void> {
+  async #close(timeout: number | undefined): Promise<void> {
     this.#steering.close()
     const members = [...this.#joined.values()].map(({ member }) => member)
     // A node that closes within a timeout closes its discovery without waiting for this.
     this.#discovery.catalog.until(() => false).catch(() => members.forEach((member) => member.cutOff()))
-    await Promise.all([...this.#stopping.values(), ...members.map((member) => member.close())])
+    await Promise.all([...this.#stopping.values(), ...members.map((member) => member.close(timeout))])
     await this.#bonds.close()
   }
 }

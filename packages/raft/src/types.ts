@@ -265,7 +265,10 @@ export interface Group<Command, Query, Result, Reply> extends AsyncDisposable {
    * return merges with the others. Does nothing while there is a leader. Resolves when one is known; otherwise `ERR_TIMEOUT`.
    */
   recover(): Promise<void>
-  /** Leaves, with the last handle of this node. Idempotent. */
+  /**
+   * Leaves the group, with the last handle of this node: hands over leadership and state, and waits until this member's vote is removed. Waits
+   * at most 5 s, and logs a warning that names what remains; `network.close({ timeout })` allows more. Idempotent.
+   */
   close(): Promise<void>
 }
 
@@ -297,7 +300,8 @@ export interface Groups extends AsyncDisposable {
   join(options: JoinOptions): Group<never, never, never, never>
   /** Every group that this node is in. */
   describe(): readonly GroupDescription[]
-  close(): Promise<void>
+  /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
+  close(options?: { readonly timeout?: Duration }): Promise<void>
 }
 
 export interface GroupsOptions {

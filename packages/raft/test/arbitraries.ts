@@ -100,6 +100,19 @@ const content = fc.oneof(
   fc.record({ type: fc.constant('transfer' as const), to: maybe(fc.constantFrom(...peers)) }),
   fc.constant({ type: 'timeout-now' as const }),
   fc.record({ type: fc.constant('departure' as const), isLeaving: fc.boolean() }),
+  fc.constant({ type: 'departure-answer' as const }),
+  fc.record({
+    type: fc.constant('absences' as const),
+    voters: fc.array(
+      fc.record({
+        peerId: fc.constantFrom(...peers),
+        incarnation: fc.constant('00112233aabbccdd'),
+        silence: counts,
+        isForGood: fc.boolean(),
+      }),
+      { maxLength: 3 },
+    ),
+  }),
   fc.record({ type: fc.constant('snapshot-offer' as const), snapshot: snapshots }),
   fc.record({ type: fc.constant('snapshot-report' as const), mark: counts, root: sessions }),
   fc.record({ type: fc.constant('founding' as const), lineageToBe: ids, parent: maybe(ids), last: cursors }),

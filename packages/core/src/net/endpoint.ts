@@ -60,6 +60,14 @@ export interface ProgramInfo {
   readonly platform: string
 }
 
+/** The processes that this one can observe: those with the same boot and pid namespace. */
+export interface LocalProcesses {
+  /** Id of this process, at most 32 bytes. No later process has the same. */
+  readonly self: Uint8Array
+  /** Returns a check of whether the process with this id has ended, or undefined if that process cannot be seen running now. */
+  watch(id: Uint8Array): (() => boolean) | undefined
+}
+
 /** A verified connection. */
 export interface ConnectionInfo {
   /** The peer's address on this connection, without its id. */
@@ -83,6 +91,8 @@ export interface Endpoint extends AsyncDisposable {
   readonly online: Watch<boolean>
   /** Missing where the endpoint belongs to no program, as in the simulated world. */
   readonly program?: ProgramInfo
+  /** Undefined where the system cannot prove that a process has ended. */
+  readonly processes?: LocalProcesses | undefined
   /** What its logger has written as warnings and errors in the last hour, the latest first. */
   warnings?(): readonly LoggedWarning[]
   /** The verified connection to a peer. Undefined while there is none. */

@@ -30,8 +30,8 @@ const FAILURES = { burst: 16, everyMs: 1000 }
 
 /** Keeps this node connected: dials what it is told, the neighbours it should have, and what it lost when it is lonely. */
 export class Connector {
-  /** Called with a peer that this node has dialled. */
-  onDialled: (peer: PeerId) => void = () => {}
+  /** Called with a peer that this node has dialled. Resolves when catalogs have been compared, or that has failed. */
+  onDialled: (peer: PeerId) => Promise<void> = () => Promise.resolve()
   /** Called with a peer that this node has dialled in vain. */
   onUndialable: (peer: PeerId) => void = () => {}
   readonly #node: NodeContext
@@ -44,6 +44,8 @@ export class Connector {
   readonly #lonely: WatchSource<boolean> = createWatch(true)
   /** Connected peers that nothing here needed when last looked at. */
   #idle: ReadonlySet<PeerId> = new Set()
+  /** Bootstrap addresses whose first dial and comparison of catalogs are pending. */
+  readonly #firstDials = new Set<string>()
   #planned = false
   /** Whom this node wanted as neighbours, and of whom it chose: everybody is looked at for that. */
   #lastWanted: { readonly census: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] } | undefined
@@ -58,6 +60,7 @@ export class Connector {
     this.#dialler = new Dialler(node)
     this.#dialler.onReached = (to, peer) => this.#reached(to, peer)
     this.#dialler.onUnreachable = (to) => {
+      this.#firstDials.delete(to)
       if (!isPeerId(to)) return
       this.#avoid(to)
       this.onUndialable(to)
@@ -68,11 +71,18 @@ export class Connector {
     return this.#lonely.value
   }
 
+  get isBootstrapping(): boolean {
+    return this.#firstDials.size > 0
+  }
+
   start(): void {
     this.#node.scope.add(() => this.#retry())
     this.#node.scope.spawn((signal) => follow(this.#node.endpoint.connections, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => this.#redial(signal))
-    for (const address of this.#lost().bootstrap) this.#dialler.dial(address)
+    for (const address of this.#lost().bootstrap) {
+      this.#firstDials.add(address)
+      this.#dialler.dial(address)
+    }
   }
 
   /** Tries once now, and again with everything else that is remembered while the node is lonely. */
@@ -220,7 +230,7 @@ export class Connector {
   #reached(to: string, peer: PeerId): void {
     if (to !== peer) this.#book.answered(to, peer)
     this.#failed.delete(peer)
-    this.onDialled(peer)
+    this.#node.scope.spawn(() => this.onDialled(peer).finally(() => this.#firstDials.delete(to)))
   }
 
   #avoid(peer: PeerId): void {

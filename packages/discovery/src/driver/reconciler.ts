@@ -61,10 +61,10 @@ export class Reconciler {
   }
 
   /** This node has dialled a peer. A stranger may lead to a network of which nothing is known here. */
-  dialled(peer: PeerId): void {
-    const { keeper, scope } = this.#node
+  async dialled(peer: PeerId): Promise<void> {
+    const { keeper } = this.#node
     if (this.#putOff !== undefined && keeper.store.entryOf(peer) !== undefined) this.#compareWith(peer)
-    else scope.spawn(() => this.#syncer.trySync(peer))
+    else await this.#syncer.trySync(peer)
   }
 
   tick(): void {

@@ -1,5 +1,6 @@
 import { canonical, CloseReasons, decodeCanonical, MosaikError } from '@mosaik/core'
-import type { CloseReason, Clock, GroupId, Logger, PeerId, Prng } from '@mosaik/core'
+import type { CloseReason, Clock, GroupId, LocalProcesses, Logger, PeerId, Prng } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
 import type { Bonds, GroupLabel, Membership } from '../bond/types.ts'
 import type { GroupSettings } from '../config.ts'
 import type { GroupKey } from '../group-key.ts'
@@ -20,6 +21,7 @@ import { life as lifeShape, record } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { decodeStatus, encodeStatus } from '../wire/status.ts'
 import { decodeStoredState, LogWriter } from './log-writer.ts'
+import { ProcessWatch } from './process-watch.ts'
 import { Runner } from './runner.ts'
 import { decodeStored, unreadable } from './stored.ts'
 
@@ -36,7 +38,7 @@ const NEWS_MS = 200
 const SMALL_BYTES = 32 * 1024
 
 /** Beside writes and sends, which the life does itself. */
-export type Wanted = Exclude<Effect, SendEffect | { type: 'persist' | 'prune' | 'tick-in' }>
+export type Wanted = Exclude<Effect, SendEffect | { type: 'persist' | 'prune' | 'tick-in' | 'store-stalled' }>
 
 export interface LifeInit {
   readonly me: PeerId
@@ -50,6 +52,10 @@ export interface LifeInit {
   readonly prng: Prng
   readonly logger: Logger
   readonly bonds: Bonds
+  /** For proof that a member on this machine has ended. */
+  readonly processes: LocalProcesses | undefined
+  /** Whether the node's first contact with a bootstrap address is pending. */
+  readonly isBootstrapping: () => boolean
   /** Open. */
   readonly store: LogStore
   readonly perform: (effect: Wanted) => void
@@ -78,6 +84,7 @@ export class Life {
   readonly #gaps = new Gaps()
   #holdings: Holdings | undefined
   #isObserver: boolean
+  readonly #processes: ProcessWatch
   #tickedAt: number
   #cancelElection = (): void => {}
   readonly #newsAt: number
@@ -87,6 +94,7 @@ export class Life {
     const { me, groupId, settings, preference, clock, prng, store } = init
     this.#init = init
     this.incarnation = incarnation
+    this.#processes = new ProcessWatch(init.processes)
     this.#isObserver = preference === 'observer'
     this.core = createCore(
       {
@@ -144,7 +152,13 @@ export class Life {
   /** An observer announces the quorum 0, since its value decides nothing. */
   #announce(): void {
     const quorum = this.#isObserver ? 0 : this.#init.settings.quorum
-    this.membership.setStatus(encodeStatus({ hasStamps: this.#holdings?.hasStamps === true, quorum }))
+    this.membership.setStatus(encodeStatus({ hasStamps: this.#holdings?.hasStamps === true, quorum, process: this.#init.processes?.self }))
+  }
+
+  /** Begins to leave; with `force`, says goodbye at once. */
+  close(force: boolean): void {
+    this.#passNow()
+    this.runner.submit({ type: 'close', force })
   }
 
   /** It is more eligible than it was. */
@@ -159,6 +173,7 @@ export class Life {
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void {
     const elapsed = now - this.#tickedAt
     const { state } = this.core
+    for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isIdle) {
       const { heartbeatInterval } = this.#init.settings.timing
       if (elapsed < WARY_PACE * heartbeatInterval) return
@@ -170,8 +185,22 @@ export class Life {
   }
 
   #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {
-    this.runner.submit({ type: 'tick', elapsed: now - this.#tickedAt, heard })
+    this.runner.submit({ type: 'tick', elapsed: now - this.#tickedAt, heard, isContactPending: this.#isContactPending() })
     this.#tickedAt = now
+  }
+
+  /** Whether a node that may have a lineage has not answered yet: a bootstrap node, or a member in the catalog that is not known to be lost. */
+  #isContactPending(): boolean {
+    const { leader, absences } = this.core.state
+    if (leader !== undefined) return false
+    const isAwaited = ({ peerId, unreachableSince }: PeerEntry): boolean =>
+      unreachableSince === undefined && absences.get(peerId)?.isWitnessed !== true
+    return this.#init.isBootstrapping() || this.membership.unbonded().some(isAwaited)
+  }
+
+  /** Brings the core's time up to date before an event that starts a wait. */
+  #passNow(): void {
+    this.#pass(this.#init.clock.monotonic(), this.#init.bonds.heard())
   }
 
   /** While bonds are heard on time, and nothing happens, time means little to this member. */
@@ -190,7 +219,7 @@ export class Life {
    */
   #foundEarly(now: number): void {
     const { lineage, options } = this.core.state
-    if (lineage !== undefined || options.preference === 'observer' || now < this.#newsAt) return
+    if (lineage !== undefined || options.preference === 'observer' || now < this.#newsAt || this.#init.isBootstrapping()) return
     if (this.membership.hasMetAll(options.minMembers > 1 ? NEWS_MS : options.timing.bootstrapDelay)) this.runner.submit({ type: 'all-met' })
   }
 
@@ -211,7 +240,7 @@ export class Life {
   }
 
   #bond(): Membership {
-    const { groupId, key, label, settings, preference, clock, bonds, logger } = this.#init
+    const { groupId, key, label, settings, preference, bonds, logger } = this.#init
     return bonds.join({
       groupId,
       key,
@@ -222,6 +251,7 @@ export class Life {
       hello: () => canonical({ incarnation: this.incarnation }),
       onUp: (peerId, hello) => {
         const { incarnation } = helloShape(decodeCanonical(hello), 'hello')
+        this.#processes.onBondUp({ peerId, incarnation })
         this.runner.submit({ type: 'bond-up', member: { peerId, incarnation } })
         this.#init.onBonds()
       },
@@ -229,7 +259,7 @@ export class Life {
         logger.debug('the bond with %s is gone: %s', peerId, reason.name)
         if (peerId === this.core.state.leader) {
           this.#init.onForwardLost()
-          this.#pass(clock.monotonic(), bonds.heard()) // what it waits for begins now
+          this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
         this.#init.onBonds()
@@ -239,10 +269,12 @@ export class Life {
         if (announced === undefined) return
         this.runner.submit({ type: 'peer-version', peerId, ...announced })
         this.#init.onQuorum(peerId, announced.quorum)
+        if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)
       },
       onFrame: (from, bytes) => {
         if (isSnapshotFrame(bytes)) return this.#init.onFrame(from, bytes)
         const message = readMessage(bytes)
+        if (message?.type === 'departure' || message?.type === 'absences') this.#passNow()
         this.runner.submit(message === undefined ? { type: 'unknown-message' } : { type: 'message', from, message })
       },
     })
@@ -274,7 +306,11 @@ export class Life {
       this.writer.persist(effect)
     } else if (effect.type === 'prune') this.writer.prune(effect.upTo)
     else if (effect.type === 'tick-in') this.#tickIn(effect.ms)
-    else this.#init.perform(effect)
+    else if (effect.type === 'store-stalled') {
+      const message =
+        'group %s: the store has not completed a write for %d ms; check the disk. A leader hands over if the other voters can continue'
+      this.#init.logger.warn(message, this.#init.groupId, Math.round(effect.ms))
+    } else this.#init.perform(effect)
   }
 }
 

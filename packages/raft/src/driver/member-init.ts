@@ -1,4 +1,4 @@
-import type { Clock, GroupId, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
+import type { Clock, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
 import type { Bonds, GroupLabel } from '../bond/types.ts'
 import type { GroupSettings } from '../config.ts'
 import type { GroupKey } from '../group-key.ts'
@@ -20,6 +20,10 @@ export interface MemberInit {
   readonly prng: Prng
   readonly logger: Logger
   readonly bonds: Bonds
+  /** For proof that a member on this machine has ended. */
+  readonly processes: LocalProcesses | undefined
+  /** Whether the node's first contact with a bootstrap address is pending. */
+  readonly isBootstrapping: () => boolean
   readonly ticker: Ticker
   /** For long work, of all groups of the node. */
   readonly turns: Turns

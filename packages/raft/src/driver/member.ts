@@ -1,4 +1,4 @@
-import { deadline, MosaikError } from '@mosaik/core'
+import { deadline, MosaikError, sleep } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
 import { annexSources } from '../logic/lineage/stamps.ts'
 import { patience } from '../logic/options.ts'
@@ -14,6 +14,7 @@ import { anew } from './anew.ts'
 import { Applier } from './applier.ts'
 import { fatesOf } from './fates.ts'
 import { Calls } from './calls.ts'
+import { Closing } from './closing.ts'
 import { Life, restoreFrom } from './life.ts'
 import { handOver } from './handover.ts'
 import { lineageEvent, storedLineages } from './histories.ts'
@@ -37,8 +38,6 @@ import type { Ticking } from './ticker.ts'
 const INCARNATION_BYTES = 8
 /** Within which survivors agree on how to go on: each has its turn. */
 const RECOVERY_ELECTIONS = 16
-/** Beside what leaving may take by itself: two election timeouts. */
-const CLOSE_MS = 1_000
 /** How often a leader looks whether there are others that it cannot reach. */
 const LOOK_MS = 5_000
 
@@ -61,7 +60,7 @@ export class GroupMember {
   /** Values of `quorum` that other members use and that have been warned of. */
   readonly #otherQuorums = new Set<number>()
   #ended: Error | undefined
-  readonly #departed = Promise.withResolvers<void>()
+  readonly #closing: Closing
   readonly #lease: StoreLease
   /** Resolves when the member has ended and its store is closed. */
   #stopped: Promise<void> | undefined
@@ -108,6 +107,7 @@ export class GroupMember {
     this.#exchange = this.#makeExchange()
     this.#repair = this.#makeRepair()
     this.#passage = this.#makePassage()
+    this.#closing = this.#makeClosing()
     this.#performer = this.#makePerformer()
     // Also while there is no life, between two of them or before the first: calls end in time.
     this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
@@ -149,7 +149,7 @@ export class GroupMember {
       life: () => this.#life,
       onForfeited: (reason, isSound) => this.#comeBack(reason, isSound),
       onReplaced: () => this.#report(),
-      onDeparted: () => this.#departed.resolve(),
+      onDeparted: () => this.#closing.end(),
       onFailed: (error) => this.fail(error),
     })
   }
@@ -211,6 +211,22 @@ export class GroupMember {
       newIncarnation: () => this.#newIncarnation(),
       isOver: () => this.#ended !== undefined,
       onFailed: (error) => this.fail(error),
+    })
+  }
+
+  #makeClosing(): Closing {
+    const { clock, settings } = this.init
+    return new Closing({
+      ...this.init,
+      life: () => this.#life,
+      finishMerges: async (signal) => {
+        while (this.#passage.unfinished() !== undefined) await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
+      },
+      unfinishedMerges: () => this.#passage.unfinished(),
+      onLeaving: ({ runner }) => {
+        const farewell = this.calls.farewell()
+        if (farewell !== undefined) runner.propose([farewell])
+      },
     })
   }
 
@@ -294,24 +310,16 @@ export class GroupMember {
     }
   }
 
-  /** Hands over, asks to be removed, says goodbye. Bounded. */
-  async close(): Promise<void> {
+  /** Finishes merges, hands over, sees its removal committed and says goodbye, within `timeout` ms (default 5 s). */
+  async close(timeout?: number): Promise<void> {
     await this.init.after // a successor waits for this call, and must not overtake the predecessor
-    if (this.#ended === undefined && this.#life !== undefined) {
-      const farewell = this.calls.farewell()
-      if (farewell !== undefined) this.#life.runner.propose([farewell])
-      this.#life.runner.submit({ type: 'close' })
-      const { promise: timeout, resolve } = Promise.withResolvers<void>()
-      const cancel = this.init.clock.after(2 * this.init.settings.timing.electionTimeout + CLOSE_MS, resolve)
-      await Promise.race([this.#departed.promise, timeout])
-      cancel()
-    }
+    await this.#closing.run(timeout)
     await this.#end(new MosaikError('ERR_CLOSED', 'the group was closed'))
   }
 
   /** Makes `close` stop waiting for the group's answer, which can no longer arrive. */
   cutOff(): void {
-    this.#departed.resolve()
+    this.#closing.end()
   }
 
   /** It cannot go on here; nobody else is disturbed. */
@@ -331,7 +339,7 @@ export class GroupMember {
     this.#ended = error
     this.#ticking.cancel()
     this.#looking.cancel()
-    this.#departed.resolve()
+    this.#closing.end()
     this.calls.fail(error)
     this.reads.fail(error)
     this.#resubmission.close()

@@ -144,8 +144,9 @@ export class Runner {
   }
 
   #send(effect: SendEffect): void {
-    // Nothing overtakes what is held for the same peer: messages keep their order.
-    if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
+    // Nothing overtakes what is held for the same peer: messages keep their order. A departure does, since the member may stop right after it.
+    if (effect.message.type === 'departure') this.#init.send(effect)
+    else if (effect.after > this.#durable || this.#held.some(({ to }) => to === effect.to)) this.#held.push(effect)
     else this.#init.send(effect)
   }
 

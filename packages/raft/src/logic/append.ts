@@ -1,7 +1,9 @@
+import { forgetFormerVoters } from './absence.ts'
 import type { EntryData } from './entry.ts'
 import type { Entry } from './entry.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
+import { noteVacancy } from './vacancy.ts'
 
 /** Appends an entry of this leader's term. It is sent to the others while it is written here. */
 export function appendOwn(s: State, data: EntryData): Index {
@@ -13,9 +15,13 @@ export function appendOwn(s: State, data: EntryData): Index {
 
 /** Appends an entry, whoever wrote it; a configuration holds from this moment on. */
 export function appendEntry(s: State, entry: Entry): void {
+  const before = s.log.configuration
   s.log.append(entry)
   s.out.appended(entry.index)
-  if (entry.data.kind === 'configuration' || entry.data.kind === 'founding') announceConfiguration(s)
+  if (entry.data.kind !== 'configuration' && entry.data.kind !== 'founding') return
+  noteVacancy(s, before)
+  forgetFormerVoters(s)
+  announceConfiguration(s)
 }
 
 export function announceConfiguration(s: State): void {

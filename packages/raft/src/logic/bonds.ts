@@ -1,6 +1,8 @@
 import type { PeerId } from '@mosaik/core'
+import { forgetAbsence, noteAbsences, witnessAbsence } from './absence.ts'
 import { followChild } from './child.ts'
-import { voterOf } from './configuration.ts'
+import { sameMember, voterOf } from './configuration.ts'
+import { probeFollowers } from './health.ts'
 import { wake } from './idle.ts'
 import { sendHello } from './hello.ts'
 import { greet } from './meeting.ts'
@@ -15,9 +17,10 @@ import type { MemberId } from './types.ts'
 export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
-  if (voter?.incarnation === member.incarnation) s.absences.delete(member.peerId)
-  else if (voter !== undefined) s.absences.set(member.peerId, { incarnation: voter.incarnation, since: s.now, isForGood: true })
+  forgetAbsence(s, member)
+  if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
+  if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')
 }
 
 export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
@@ -30,21 +33,20 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
     if (isBroken) loseLeader(s)
   }
   s.leading?.reports.delete(peerId)
+  if (witnessAbsence(s, peer.id) !== undefined) probeFollowers(s)
   noteAbsences(s)
 }
 
-/** Notes since when each voter has had no bond; forgets who is no voter. */
-export function noteAbsences(s: State): void {
-  const { configuration } = s.log
-  for (const [peerId, absence] of s.absences) {
-    if (voterOf(configuration, peerId)?.incarnation !== absence.incarnation) s.absences.delete(peerId)
-  }
-  for (const voter of configuration.voters) {
-    if (voter.peerId === s.options.me.peerId || s.absences.has(voter.peerId)) continue
-    const peer = s.peers.get(voter.peerId)
-    if (peer?.id.incarnation === voter.incarnation) continue
-    s.absences.set(voter.peerId, { incarnation: voter.incarnation, since: s.now, isForGood: peer !== undefined })
-  }
+/**
+ * A member has said goodbye (`hasLeft`), or its process has ended. A voter in memory is then gone for good. One with a disk may return as the
+ * same member, and others that continued without it would fork the lineage.
+ */
+export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
+  if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
+  const absence = witnessAbsence(s, member)
+  if (absence === undefined) return
+  absence.hasLeft ||= hasLeft
+  absence.isForGood ||= voterOf(s.log.configuration, member.peerId)?.durable === false
 }
 
 /** What a member says of itself. A leader feeds whoever has its lineage, or none. */

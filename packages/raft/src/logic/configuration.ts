@@ -29,6 +29,11 @@ export function majorityOf(configuration: Configuration): number {
   return Math.floor(configuration.voters.length / 2) + 1
 }
 
+/** Number of durable voters. */
+export function disksOf(configuration: Configuration): number {
+  return configuration.voters.filter(({ durable }) => durable).length
+}
+
 export function withVoter(configuration: Configuration, voter: Voter): Configuration {
   const voters = [...configuration.voters, voter]
   return { voters: voters.sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) }

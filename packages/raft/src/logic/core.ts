@@ -1,7 +1,8 @@
 import type { Prng } from '@mosaik/core'
-import { onBondDown, onBondUp } from './bonds.ts'
+import { sendAbsences } from './absence.ts'
+import { onBondDown, onBondUp, onPeerGone } from './bonds.ts'
 import { advanceCommit, applyCommitted } from './commit.ts'
-import { beginClosing } from './departure.ts'
+import { beginClosing, driveClosing, releaseLeavers } from './departure.ts'
 import type { Effect, Restored } from './effects.ts'
 import type { Event } from './events.ts'
 import { onSnapshotInstalled } from './follower.ts'
@@ -11,6 +12,7 @@ import { sendHellos } from './hello.ts'
 import { beginStamps } from './lineage/stamps.ts'
 import { greet } from './meeting.ts'
 import { noMeeting } from './meeting-state.ts'
+import { isInTransition, reviewMembership } from './membership.ts'
 import type { CoreOptions } from './options.ts'
 import { prefer } from './preference.ts'
 import { recoverNow } from './recovery.ts'
@@ -50,7 +52,7 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
     step(event) {
       if (state.halted === undefined) {
         happen(state, event)
-        // A leader that has just left still tells the others how far the log is committed.
+        // A leader that has just stopped still tells the others how far the log is committed.
         if (state.halted !== undefined) feedAll(state)
         else settle(state)
       }
@@ -62,6 +64,7 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
 function happen(s: State, event: Event): void {
   switch (event.type) {
     case 'tick':
+      s.founding.isContactPending = event.isContactPending === true
       return onTick(s, event.elapsed, event.heard)
     case 'message':
       return receive(s, event.from, event.message)
@@ -79,8 +82,11 @@ function happen(s: State, event: Event): void {
       return onBondUp(s, event.member)
     case 'bond-down':
       return onBondDown(s, event.peerId, event.broken === true)
+    case 'process-ended':
+      return onPeerGone(s, event.member, false)
     case 'peer-version':
       onPeerVersion(s, event.peerId, event)
+      if (s.absences.size > 0) sendAbsences(s, event.peerId)
       return greet(s, event.peerId)
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)
@@ -107,7 +113,7 @@ function happen(s: State, event: Event): void {
     case 'all-met':
       return onAllMet(s)
     case 'close':
-      return beginClosing(s)
+      return beginClosing(s, event.force === true)
     default:
       event satisfies never
   }
@@ -116,18 +122,27 @@ function happen(s: State, event: Event): void {
 /** What every step ends with. */
 function settle(s: State): void {
   beginStamps(s)
+  if (s.leading !== undefined && isInTransition(s)) {
+    reviewMembership(s)
+    releaseLeavers(s)
+  }
   driveReads(s)
+  if (s.hasAbsenceNews) {
+    s.hasAbsenceNews = false
+    for (const peerId of s.peers.keys()) sendAbsences(s, peerId)
+  }
   if (s.hasNews) {
     s.hasNews = false
     sendHellos(s)
   }
   if (s.mustReplicate) feedAll(s)
   driveTransfer(s)
+  driveClosing(s)
   // A step may append at most one write; it ends where the log ends now.
   const write = s.out.currentWrite
   if (write > s.lastWrite) {
     s.lastWrite = write
-    s.writes.push({ write, last: s.log.lastIndex })
+    s.writes.push({ write, last: s.log.lastIndex, at: s.now })
   }
 }
 
@@ -173,6 +188,7 @@ function blankState(options: CoreOptions, prng: Prng): State {
     quickTurns: 0,
     stored: 0,
     writes: [],
+    isStoreStalled: false,
     lastWrite: 0,
     commit: 0,
     applying: 0,
@@ -181,6 +197,8 @@ function blankState(options: CoreOptions, prng: Prng): State {
     votes: new Map(),
     peers: new Map(),
     absences: new Map(),
+    hasAbsenceNews: false,
+    vacancy: undefined,
     reads: noReads(),
     snapshot: undefined,
     taken: [],
@@ -195,6 +213,7 @@ function blankState(options: CoreOptions, prng: Prng): State {
     holdings: undefined,
     ended: undefined,
     closing: undefined,
+    isReleased: false,
     ignored: 0,
     halted: undefined,
     heard: undefined,

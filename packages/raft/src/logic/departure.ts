@@ -1,61 +1,95 @@
-import { voterOf } from './configuration.ts'
-import { reviewMembership } from './membership.ts'
-import { isForeign } from './reach.ts'
-import { hearsLeader } from './role.ts'
+import { onPeerGone } from './bonds.ts'
+import { isVoter } from './configuration.ts'
+import { probeFollowers } from './health.ts'
+import { STAMPS } from './peer.ts'
 import type { Peer } from './peer.ts'
-import { standingOf } from './state.ts'
+import { reachesEnoughMembers, reachesQuorum } from './reach.ts'
+import { sendHeartbeats } from './replication.ts'
+import { isVoterPeer, standingOf } from './state.ts'
 import type { State } from './state.ts'
-import { transferLeadership } from './transfer.ts'
+import { isShuttingDown, stayingPeers, successorsOf } from './successors.ts'
+import type { MemberId } from './types.ts'
 
-/** Leaving takes no longer than this many election timeouts. */
-const PATIENCE = 2
-
-export function beginClosing(s: State): void {
-  if (s.closing !== undefined) return
-  s.closing = s.now
-  driveClosing(s)
-}
-
-/** Hands over leadership, waits until it is no longer a voter, says goodbye. Alone or without a leader it just goes. */
-export function driveClosing(s: State): void {
-  if (s.closing === undefined || s.halted !== undefined) return
-  const isOver = s.now - s.closing >= PATIENCE * s.options.timing.electionTimeout
-  // A leader that is the only voter makes a successor of somebody who is here.
-  if (s.leading !== undefined && s.log.configuration.voters.length === 1) reviewMembership(s)
-  const isAlone = s.log.configuration.voters.length === 1
-  if (isAlone && !isOver && hasMoreThanOthers(s)) return
-  const mustWait = standingOf(s) === 'voter' && hearsLeader(s) && !isAlone
-  if (isOver || !mustWait) return depart(s)
-  if (s.leading === undefined) {
-    if (s.leader !== undefined && s.peers.has(s.leader)) s.out.send(s.leader, { type: 'departure', isLeaving: true }, 'nothing')
-  } else if (s.leading.transfer === undefined) transferLeadership(s, undefined)
-}
-
-/** Whether a leader in memory takes something with it that is on its way to members who do not vote. */
-function hasMoreThanOthers(s: State): boolean {
-  if (s.leading === undefined || s.options.durable) return false
-  const lacks = (peer: Peer): boolean => {
-    const { progress, isLeaving } = peer
-    return (
-      !isLeaving && !isForeign(s, peer) && (progress === undefined || progress.match < s.log.lastIndex || progress.commitSent < s.commit)
-    )
+/** Announces the departure to all members. `force`: the time is up, and the member leaves whatever remains. */
+export function beginClosing(s: State, force: boolean): void {
+  if (s.closing === undefined) {
+    s.closing = s.now
+    for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+    if (successorsOf(s).length > 0) probeFollowers(s)
   }
-  return [...s.peers.values()].some(lacks)
+  if (force) depart(s)
+}
+
+/** On a tick: repeats the announcement to the leader, since it or the response may be lost. */
+export function remindLeader(s: State): void {
+  if (s.closing === undefined || s.leader === undefined || !s.peers.has(s.leader)) return
+  s.out.send(s.leader, { type: 'departure', isLeaving: true }, 'nothing')
+}
+
+/** After every step: a closing member says goodbye once it has nothing to wait for. The driver limits the wait. */
+export function driveClosing(s: State): void {
+  if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
+}
+
+function mustStay(s: State): boolean {
+  if (s.leading !== undefined) return successorsOf(s).length > 0 || laggingPeers(s).length > 0
+  if (s.isReleased || s.options.preference === 'observer' || s.log.yieldIndex !== undefined || !reachesEnoughMembers(s)) return false
+  const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
+  // A learner waits for the leader, too: its promotion may be in flight. Earlier versions do not respond.
+  if (leader !== undefined) return leader.version >= STAMPS || holdsVote(s, s.options.me)
+  // This member's vote may be needed to elect the leader that finishes the job.
+  return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? successorsOf(s) : stayingPeers(s)).length > 0
+}
+
+/** Whether the member is a voter, or its removal is not committed yet. */
+function holdsVote({ log, commit }: State, member: MemberId): boolean {
+  return isVoter(log.configuration, member) || (log.configurationIndex > commit && isVoter(log.formerConfiguration, member))
+}
+
+/** Staying members that lack entries which would end with this leader's memory. */
+export function laggingPeers(s: State): Peer[] {
+  if (s.leading === undefined || s.options.durable) return []
+  return stayingPeers(s).filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
+}
+
+/** Whether this member has left, or would leave, with a vote that staying members depend on. */
+export function leavesVoteBehind(s: State): boolean {
+  return !s.isReleased && standingOf(s) === 'voter' && successorsOf(s).length > 0
 }
 
 function depart(s: State): void {
+  if (s.leading !== undefined) {
+    sendHeartbeats(s) // the last commit index
+    if (isShuttingDown(s)) for (const peer of s.peers.values()) release(s, peer)
+  }
   for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: false }, 'nothing')
   s.halted = 'left'
   s.out.emit({ type: 'departed' })
 }
 
-/**
- * A member asks to be removed, or has said goodbye. One that still has its vote then, since nobody could take its place, is gone for good
- * unless it has a disk: with that the same member comes back, and others that went on without it would fork the history.
- */
+/** The leader tells each leaver that it may go: it holds no vote, or keeps it because no other disk stays. */
+export function releaseLeavers(s: State): void {
+  for (const peer of s.peers.values()) {
+    if (!peer.isLeaving || peer.isReleased) continue
+    if (!holdsVote(s, peer.id) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
+  }
+}
+
+function release(s: State, peer: Peer): void {
+  if (!peer.isLeaving || peer.version < STAMPS) return
+  peer.isReleased = true
+  s.out.send(peer.id.peerId, { type: 'departure-answer' }, 'nothing')
+}
+
+export function onDepartureResponse(s: State): void {
+  s.isReleased = s.closing !== undefined
+}
+
+/** A member announces that it leaves, or says goodbye. */
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
-  peer.isLeaving = true
-  const voter = voterOf(s.log.configuration, peer.id.peerId)
-  if (isLeaving || voter?.incarnation !== peer.id.incarnation) return
-  s.absences.set(peer.id.peerId, { incarnation: peer.id.incarnation, since: s.now, isForGood: !voter.durable })
+  if (!isLeaving) return onPeerGone(s, peer.id, true)
+  peer.isReleased = false
+  if (peer.isLeaving) return
+  peer.leavingSince = s.now
+  if (isVoterPeer(s, peer)) probeFollowers(s)
 }

@@ -61,6 +61,8 @@ export type Effect =
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
   /** The next tick is needed in so many ms, and not with the next beat. */
   | { readonly type: 'tick-in'; readonly ms: number }
+  /** The store has not completed a write for `ms`. */
+  | { readonly type: 'store-stalled'; readonly ms: number }
   /** No way out: the group stops on this node. */
   | { readonly type: 'fatal'; readonly reason: string }
   /** Everything that leaving takes has been tried. */

@@ -14,7 +14,7 @@ import type { Cursor } from './types.ts'
 
 /** Whether this node may stand at all: not before it knows the voters of this very lineage, which its founding entry names. */
 export function mayStand(s: State): boolean {
-  if (s.lineage === undefined || s.installing !== undefined || s.closing !== undefined) return false
+  if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
   // A member that its newest entry removes may still be the only one that has this entry: it stands until that is committed (th. 4.2.2).

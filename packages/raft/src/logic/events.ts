@@ -11,9 +11,10 @@ export type Event =
   /**
    * Time has passed, ms. At most one heartbeat interval of it counts: time in which the node itself stood still is
    * nobody's silence. `heard`: how many ms ago the bond with each peer was last alive; the map may be shared by all
-   * groups of a node. Only with it does a group in which nothing happens cease its heartbeats.
+   * groups of a node. Only with it does a group in which nothing happens cease its heartbeats. `isContactPending`: a node that may
+   * have a lineage has not answered yet.
    */
-  | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number> }
+  | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
   /** A message came that only a later version knows: it is dropped and counted. */
   | { readonly type: 'unknown-message' }
@@ -27,6 +28,8 @@ export type Event =
   | { readonly type: 'bond-up'; readonly member: MemberId }
   /** `broken`: the connection broke without a word, as it does when the process of the peer is gone. */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
+  /** The operating system reports that the process of this member has ended. */
+  | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A bonded peer has announced the protocol version that it speaks. */
   | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
   /** The snapshot that `take-snapshot` asked for is there. `chunks`: how much work that was; the more, the longer until the next. */
@@ -53,5 +56,5 @@ export type Event =
    * lineage it founds one now.
    */
   | { readonly type: 'all-met' }
-  /** Leave: hand over leadership, ask for removal, say goodbye. `departed` follows. */
-  | { readonly type: 'close' }
+  /** Leave: hand over leadership, ask for removal, say goodbye. `departed` follows, with `force` at once. */
+  | { readonly type: 'close'; readonly force?: boolean }

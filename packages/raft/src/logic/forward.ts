@@ -7,13 +7,14 @@ import type { ForwardAnswer, Proposal } from './messages.ts'
 import { Openings } from './openings.ts'
 import type { Peer } from './peer.ts'
 import type { Leadership, State } from './state.ts'
+import { isShuttingDown } from './successors.ts'
 import type { Index } from './types.ts'
 
 /** Why nothing can be appended right now. */
 function obstacle(s: State): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
-  if (s.leading.transfer !== undefined || s.closing !== undefined) return 'leaving'
+  if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
   const { log } = s
   const { uncommittedEntries, uncommittedBytes } = s.options.limits
   // Others may have committed what waits for this node's disk yet, and that holds only so much.

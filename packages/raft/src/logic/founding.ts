@@ -30,20 +30,25 @@ export interface Founding {
   retryAt: number
   /** Somebody has declined: from now on it does not insist on founding itself. */
   wasDeclined: boolean
+  /** As of the last tick: whether a bootstrap node or a member in the catalog has not answered. */
+  isContactPending: boolean
 }
 
 export function noFounding(): Founding {
-  return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false }
+  return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false }
 }
 
 const NONCE_BYTES = 16
 /** A promise is kept for so many election timeouts. */
 const PROMISE = 2
+/** Longest wait for nodes that have not answered, in ms of ticked time from joining: stalls of the event loop do not count. */
+const CONTACT_MS = 10_000
 
 /** On a tick, while there is no lineage: waits, asks, founds. */
 export function driveFounding(s: State): void {
   if (isHeldUp(s)) return
-  if (s.founding.ask !== undefined) return concludeFounding(s, s.now - s.founding.ask.at >= s.options.timing.electionTimeout)
+  const { ask } = s.founding
+  if (ask !== undefined) return concludeFounding(s, s.now - ask.at >= s.options.timing.electionTimeout && !isYoung(s))
   // Counted from the moment it joined, whoever comes meanwhile.
   if (s.now - s.founding.startedAt >= s.options.timing.bootstrapDelay * patience(s.options.preference)) askToFound(s)
 }
@@ -51,6 +56,15 @@ export function driveFounding(s: State): void {
 /** Everybody who is known to be in the group is bonded: there is nothing to wait for. */
 export function onAllMet(s: State): void {
   if (!isHeldUp(s) && s.founding.ask === undefined) askToFound(s)
+}
+
+function isYoung(s: State): boolean {
+  return s.now - s.founding.startedAt < CONTACT_MS
+}
+
+/** Whether a member that has just joined still waits for a node that may have a lineage, before it founds one or a child. */
+export function awaitsContact(s: State): boolean {
+  return isYoung(s) && (s.founding.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
 /** There is a lineage, or this node founds none now. */
@@ -64,10 +78,9 @@ function isHeldUp(s: State): boolean {
   return false
 }
 
-/** Bonded, without a lineage, and not an observer. */
+/** Bonded, without a lineage, not an observer and not leaving. */
 function isFounder(peer: Peer): boolean {
-  const { introduction } = peer
-  return introduction !== undefined && introduction.lineage === undefined && introduction.preference !== 'observer'
+  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined
 }
 
 /** What decides on who founds: a disk first, then the best preference, then the lowest peer id. */
@@ -99,7 +112,7 @@ function precedes(a: Claim, b: Claim): boolean {
 function askToFound(s: State): void {
   const { heartbeatInterval } = s.options.timing
   const peers = [...s.peers.values()]
-  if (s.now < s.founding.retryAt) return
+  if (s.now < s.founding.retryAt || awaitsContact(s)) return
   if (peers.some((peer) => peer.introduction === undefined && s.now - peer.since < heartbeatInterval)) return
   const asked = peers.filter(isFounder).map((peer) => peer.id.peerId)
   if (1 + asked.length < s.options.minMembers) return
@@ -199,7 +212,9 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options
   const founder = { ...ownClaim(s), ...me, durable, isLeader: true, isVoter: true }
-  const others = granters.map((peer) => ({ ...claimOf(peer), ...peer.id, isLeader: false, isVoter: false }))
+  const others = granters
+    .filter((peer) => !peer.isLeaving)
+    .map((peer) => ({ ...claimOf(peer), ...peer.id, isLeader: false, isVoter: false }))
   const chosen = electorateOf([founder, ...others], maxVoters).filter((member) => member !== founder)
   const [second] = chosen
   if (chosen.length === 1 && second !== undefined && !durable && !second.durable && isNew(s, second.peerId)) chosen.pop()

@@ -1,15 +1,18 @@
 import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
-import { isVoter, withVoter, withoutVoter } from './configuration.ts'
+import { withVoter, withoutVoter } from './configuration.ts'
 import type { Configuration, Voter } from './configuration.ts'
 import { byClaim, electorateOf } from './electorate.ts'
 import type { Eligible } from './electorate.ts'
+import { canCommitWithout, isCaughtUp, isSilent, peerOf } from './health.ts'
 import { patience } from './options.ts'
 import type { Peer } from './peer.ts'
 import { isGoneForGood } from './reach.ts'
 import { isVoterPeer } from './state.ts'
 import type { State } from './state.ts'
-import { transferLeadership } from './transfer.ts'
+import { isShuttingDown, successorsOf } from './successors.ts'
+import { byReadiness, transferLeadership } from './transfer.ts'
+import { fillVacancy } from './vacancy.ts'
 
 /** Most voters that an entry can name. */
 const MAX_NAMED = 255
@@ -23,9 +26,16 @@ export function mayReconfigure({ leading, commit, log }: State): boolean {
   return commit >= leading.start && log.configurationIndex <= commit && log.yieldIndex === undefined
 }
 
+/** Whether a voter is leaving, absent or to be replaced. The leader then reviews the voters after every event, and not only on ticks. */
+export function isInTransition(s: State): boolean {
+  if (s.closing !== undefined || s.vacancy !== undefined || s.absences.size > 0) return true
+  for (const peer of s.peers.values()) if (peer.isLeaving) return true
+  return false
+}
+
 /** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. */
 export function reviewMembership(s: State): void {
-  if (!mayReconfigure(s)) return
+  if (!mayReconfigure(s) || handOverToSuccessor(s)) return
   const next = nextConfiguration(s)
   if (next === undefined) return handOverToElectorate(s)
   appendOwn(s, { kind: 'configuration', configuration: next })
@@ -33,73 +43,112 @@ export function reviewMembership(s: State): void {
 }
 
 /**
- * The same voters but for one; undefined while all is well. Whoever is missing is added before anybody makes room, so for a moment there
- * may be one more than `maxVoters`.
+ * The same voters but for one; undefined while all is well. A voter that does not respond is removed before its replacement is added. Otherwise
+ * additions come first, so for a moment there may be more than `maxVoters`.
  */
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
-  const gone = configuration.voters.find((voter) => isToBeRemoved(s, voter))
+  const { voters } = configuration
+  const gone = voters.find((voter) => isGone(s, voter))
   if (gone !== undefined) return withoutVoter(configuration, gone.peerId)
-  const eligible = eligibleMembers(s)
+  const leavers = voters.filter((voter) => leavingSince(s, voter) !== undefined)
+  if (leavers.some((voter) => mayBeShuttingDown(s, voter)) || isShuttingDown(s)) return undefined
+  const learners = [...s.peers.values()].filter((peer) => isPromotable(s, peer)).sort((a, b) => a.since - b.since)
+  const isReplaceable = (voter: Voter): boolean => leavers.length > 0 || learners.some((peer) => isDurable(peer) || !voter.durable)
+  const suspect = voters.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
+  if (suspect !== undefined) return withoutVoter(configuration, suspect.peerId)
+  const eligible = eligibleMembers(s, learners)
   const electorate = electorateOf(eligible, s.options.maxVoters)
-  const missing = electorate.find((member) => !member.isVoter)
-  if (missing !== undefined && configuration.voters.length < MAX_NAMED) {
+  const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
+  if (missing !== undefined && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
     return withVoter(configuration, { peerId, incarnation, durable })
   }
   const surplus = eligible.filter((member) => member.isVoter && !member.isLeader && !electorate.includes(member))
-  const last = surplus.toSorted(byClaim).at(-1)
-  return last === undefined ? undefined : withoutVoter(configuration, last.peerId)
+  const removed =
+    leavers.length === 0
+      ? surplus.toSorted(byClaim).at(-1)
+      : leavers.find((voter) => voter.peerId !== s.options.me.peerId && canCommitWithout(s, voter))
+  return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
 }
 
-/** Gone for good, leaving, or silent for longer than the grace. */
-function isToBeRemoved(s: State, voter: Voter): boolean {
-  if (voter.peerId === s.options.me.peerId) return voter.incarnation !== s.options.me.incarnation
-  const peer = s.peers.get(voter.peerId)
-  if (peer !== undefined) return peer.isLeaving || isGoneForGood(s, voter)
+/** Gone for good, or without a bond for longer than the grace. */
+function isGone(s: State, voter: Voter): boolean {
+  if (isGoneForGood(s, voter)) return true
   const absence = s.absences.get(voter.peerId)
-  if (absence === undefined) return false
-  return isGoneForGood(s, voter) || s.now - absence.since >= s.options.timing.memberGrace
+  return absence !== undefined && s.now - absence.since >= s.options.timing.memberGrace
+}
+
+function isSuspect(s: State, voter: Voter): boolean {
+  if (voter.peerId === s.options.me.peerId) return false
+  const peer = peerOf(s, voter)
+  return peer === undefined || isSilent(s, peer)
+}
+
+/** When the voter announced that it leaves, or said goodbye. */
+function leavingSince(s: State, voter: Voter): number | undefined {
+  if (voter.peerId === s.options.me.peerId) return s.closing
+  const absence = s.absences.get(voter.peerId)
+  return absence?.hasLeft === true ? absence.since : peerOf(s, voter)?.leavingSince
+}
+
+/** Members that are closed together learn of each other one by one. A durable leaver keeps its vote until the others have had time to announce it. */
+function mayBeShuttingDown(s: State, voter: Voter): boolean {
+  return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
+}
+
+function isPromotable(s: State, peer: Peer): boolean {
+  return peer.mayVote && !peer.isLeaving && !isVoterPeer(s, peer) && isCaughtUp(s, peer)
+}
+
+function isDurable(peer: Peer): boolean {
+  return peer.introduction?.durable === true
 }
 
 type Candidate = Eligible & Voter
 
-/** The voters, and the learners that may become one now. */
-function eligibleMembers(s: State): Candidate[] {
-  const { me, preference } = s.options
-  const members: Candidate[] = s.log.configuration.voters.map((voter) => {
+/** The voters that stay, and those of `learners` (longest-staying first) that may become one now. */
+function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
+  const { me, preference, timing } = s.options
+  const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined)
+  const voters = staying.map((voter): Candidate => {
     const isLeader = voter.peerId === me.peerId
-    const peer = s.peers.get(voter.peerId)
-    return { ...voter, isLeader, isVoter: true, patience: isLeader ? patience(preference) : patienceOf(peer) }
+    return { ...voter, isLeader, isVoter: true, patience: isLeader ? patience(preference) : patienceOf(s.peers.get(voter.peerId)) }
   })
-  for (const peer of s.peers.values()) {
-    if (!isCaughtUp(s, peer) || !hasStayed(s, peer)) continue
-    const durable = peer.introduction?.durable === true
-    members.push({ ...peer.id, durable, isLeader: false, isVoter: false, patience: patienceOf(peer) })
-  }
-  return members
+  // A program that writes once and ends must hold nobody up, so a newcomer waits unless a place is vacant.
+  const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
+  const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
+  const newcomers = learners.filter(isNew).map(candidateOf)
+  const early = fillVacancy(s, stayed, newcomers)
+  // Of two voters either one can stop the other, so a lone voter promotes newcomers only in pairs. A leaver's place is about to be free.
+  const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
+  return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
+}
+
+function candidateOf(peer: Peer): Candidate {
+  return { ...peer.id, durable: isDurable(peer), isLeader: false, isVoter: false, patience: patienceOf(peer) }
 }
 
 function patienceOf(peer: Peer | undefined): number {
   return peer?.introduction === undefined ? Infinity : patience(peer.introduction.preference)
 }
 
-/** A learner that lacks next to nothing. */
-function isCaughtUp(s: State, peer: Peer): boolean {
-  const { progress, introduction } = peer
-  if (progress === undefined || introduction === undefined || peer.isLeaving || isVoterPeer(s, peer)) return false
-  if (introduction.preference === 'observer' || progress.feeding !== 'replicate') return false
-  if (s.now - peer.heardAt >= s.options.timing.electionTimeout) return false
-  return progress.match >= (s.leading?.start ?? Infinity) && s.log.lastIndex - progress.match <= s.options.limits.promotionLag
+/** The learner that a leaving leader promotes, however new it is, when no voter stays. */
+function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
+  const successors = successorsOf(s)
+  if (successors.some((peer) => isVoterPeer(s, peer))) return undefined
+  const ready = learners.filter((peer) => successors.includes(peer))
+  const best = ready.find(isDurable) ?? ready[0]
+  return best && candidateOf(best)
 }
 
-/**
- * Whether a newcomer has been here for long enough to vote: a program that writes once and ends must hold nobody up. A leader that leaves
- * alone takes whom it finds, unless that means to leave a disk for a memory.
- */
-function hasStayed(s: State, peer: Peer): boolean {
-  if (!peer.isNewcomer(s.now, s.options.timing.newcomerDelay)) return true
-  return s.closing !== undefined && (!s.options.durable || peer.introduction?.durable === true)
+/** A leaving leader transfers leadership to a voter that stays and has caught up. Returns whether it has begun to. */
+function handOverToSuccessor(s: State): boolean {
+  if (s.closing === undefined) return false
+  const ready = successorsOf(s).filter((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer) && !peer.isProbed)
+  const [best] = ready.sort(byReadiness)
+  if (best !== undefined) transferLeadership(s, best.id.peerId)
+  return best !== undefined
 }
 
 /** A leader in memory beside those who should decide without it: the first of them that has everything takes over. */
@@ -108,16 +157,19 @@ function handOverToElectorate(s: State): void {
   if (leading === undefined || leading.transfer !== undefined || s.closing !== undefined) return
   // Meanwhile nothing is appended, so a successor that does not take over is not asked all the time.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
-  const electorate = electorateOf(eligibleMembers(s), options.maxVoters)
+  const electorate = electorateOf(
+    eligibleMembers(
+      s,
+      [...s.peers.values()].filter((peer) => isPromotable(s, peer)),
+    ),
+    options.maxVoters,
+  )
   if (electorate.length === 0 || electorate.some((member) => member.isLeader)) return
-  const heir = electorate.find(({ peerId }) => isReadyToLead(s, s.peers.get(peerId)))
+  const heir = electorate.find((member) => {
+    const peer = peerOf(s, member)
+    return member.isVoter && peer !== undefined && isCaughtUp(s, peer)
+  })
   if (heir === undefined) return
   leading.offeredAt = s.now
   transferLeadership(s, heir.peerId)
-}
-
-function isReadyToLead(s: State, peer: Peer | undefined): boolean {
-  if (peer?.progress === undefined || !isVoter(s.log.configuration, peer.id)) return false
-  if (s.now - peer.heardAt >= s.options.timing.electionTimeout) return false
-  return s.log.lastIndex - peer.progress.match <= s.options.limits.promotionLag
 }

@@ -5,7 +5,7 @@ import type { Entry, ProposedData } from './entry.ts'
 import type { Lineage, LineageFacts } from './lineage.ts'
 import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot.ts'
-import type { Cursor, Index, LineageId, Term } from './types.ts'
+import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
 /** What every message says of its sender. Who that is, the bond knows. */
 export interface Envelope {
@@ -35,6 +35,8 @@ export type Content =
   | SnapshotOffer
   | SnapshotReport
   | DepartureContent
+  | DepartureResponse
+  | AbsencesContent
   | FoundingAsk
   | FoundingAnswer
   | AuditContent
@@ -184,10 +186,28 @@ export interface SnapshotReport {
   readonly root: string
 }
 
-/** To the leader: remove me from the voters, I am leaving. To all, at the end: I have left for good, do not wait for me. */
+/** To all members. First with `isLeaving`: remove me from the voters, and do not promote me. Then without: goodbye. */
 export interface DepartureContent {
   readonly type: 'departure'
   readonly isLeaving: boolean
+}
+
+/** From the leader to a member that is leaving: it need not wait any longer. Since version 3. */
+export interface DepartureResponse {
+  readonly type: 'departure-answer'
+}
+
+/** The voters that the sender knows to be absent. Since version 3. */
+export interface AbsencesContent {
+  readonly type: 'absences'
+  readonly voters: readonly AbsenceReport[]
+}
+
+export interface AbsenceReport extends MemberId {
+  /** Time since the last contact that the sender knows of, ms. */
+  readonly silence: number
+  /** Whether there is proof that this incarnation will not return. */
+  readonly isForGood: boolean
 }
 
 /** May I found a lineage with you in it? With `parent`, a child of it: a recovery. */

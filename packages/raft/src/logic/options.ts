@@ -39,8 +39,6 @@ export interface Limits {
   readonly uncommittedBytes: number
   /** Strong reads that wait; beyond it they are refused. */
   readonly reads: number
-  /** Entries a learner may lack and still count as caught up. */
-  readonly promotionLag: number
 }
 
 export interface CoreOptions {
@@ -82,7 +80,6 @@ export const DEFAULT_LIMITS: Limits = {
   uncommittedEntries: 65_536,
   uncommittedBytes: 64 * MIB,
   reads: 65_536,
-  promotionLag: 256,
 }
 
 /** How many times longer than others this node waits before it stands or founds. */

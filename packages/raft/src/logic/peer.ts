@@ -1,3 +1,5 @@
+import type { PeerId } from '@mosaik/core'
+import type { Absence } from './absence.ts'
 import type { HelloContent } from './messages.ts'
 import type { Window } from './in-flight.ts'
 import { Progress } from './progress.ts'
@@ -39,8 +41,14 @@ export class Peer {
   readRound = 0
   /** It goes by the bond now, instead of heartbeats. */
   isIdle = false
-  /** It wants to be removed from the voters. */
-  isLeaving = false
+  /** When it announced that it leaves. */
+  leavingSince: number | undefined
+  /** Whether this leader has told it that it may leave. */
+  isReleased = false
+  /** Whether this leader awaits a sign of life from it. */
+  isProbed = false
+  /** The absent voters that it has reported, with the last contact in this member's ticked time. */
+  readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
   /** Since when it has said that it is of this history and has no leader. */
   unledSince: number | undefined
   /** Protocol version that it has announced; 1 until then, and for members that announce none. */
@@ -57,6 +65,10 @@ export class Peer {
     this.heardAt = now
   }
 
+  get isLeaving(): boolean {
+    return this.leavingSince !== undefined
+  }
+
   /** Whether it is a voter or could become one: it has introduced itself, and not as an observer. */
   get mayVote(): boolean {
     return this.introduction !== undefined && this.introduction.preference !== 'observer'
@@ -71,6 +83,7 @@ export class Peer {
   feed(next: number, window: Window): void {
     this.progress = new Progress(next, window)
     this.readRound = 0
+    this.isProbed = true
     this.offeredAt = -Infinity
   }
 }

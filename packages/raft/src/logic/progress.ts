@@ -29,6 +29,10 @@ export class Progress {
   /** What it had when it last answered a heartbeat. */
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
+  /** Send time of the newest acknowledged frame that reached the commit index of that time. */
+  currentAt: number = -Infinity
+  /** The oldest such frame that is in flight. */
+  #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: Window
   readonly #inFlight: InFlight
   #probed = false
@@ -74,10 +78,19 @@ export class Progress {
     }
   }
 
+  /** The frame just sent, which ends at `last`, has everything that is committed. */
+  sentCurrent(last: Index, now: number): void {
+    this.#current ??= { last, at: now }
+  }
+
   /** The follower has everything up to `index`. True if that is news. */
   matched(index: Index, now: number): boolean {
     this.#inFlight.acknowledge(index, now)
     this.#patience = 1
+    if (this.#current !== undefined && index >= this.#current.last) {
+      this.currentAt = this.#current.at
+      this.#current = undefined
+    }
     this.next = Math.max(this.next, index + 1)
     const isNews = index > this.match
     if (isNews) this.match = index

@@ -1,6 +1,7 @@
+import { onAbsences } from './absence.ts'
 import { onAudit } from './audit.ts'
 import { onHello } from './bonds.ts'
-import { onDeparture } from './departure.ts'
+import { onDeparture, onDepartureResponse } from './departure.ts'
 import { onVote, onVoteAnswer } from './election.ts'
 import { onFetch, onFetched, onSurvivorSnapshot } from './fetch.ts'
 import { hearLeader, onAppend, onHeartbeat, onSnapshotOffer } from './follower.ts'
@@ -51,6 +52,9 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
       return true
     case 'departure':
       onDeparture(s, peer, m.isLeaving)
+      return true
+    case 'absences':
+      onAbsences(s, peer, m)
       return true
     case 'founding':
       if (m.parent === undefined) onFoundingAsk(s, peer, m)
@@ -112,6 +116,7 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
     case 'heartbeat-answer':
     case 'read-answer':
     case 'forward-answer':
+    case 'departure-answer':
     case 'timeout-now':
       return true
     case 'forward':
@@ -126,6 +131,7 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
       return false
     case 'hello':
     case 'departure':
+    case 'absences':
     case 'founding':
     case 'founding-answer':
     case 'meet':
@@ -181,8 +187,11 @@ function handle(s: State, peer: Peer, m: Message): void {
       return onAudit(s, peer, m)
     case 'sighting':
       return onSighting(s, peer, m)
+    case 'departure-answer':
+      return isFromLeader(s, peer) ? onDepartureResponse(s) : undefined
     case 'hello':
     case 'departure':
+    case 'absences':
     case 'founding':
     case 'founding-answer':
     case 'meet':

@@ -3,7 +3,7 @@ import { isUpToDate } from './election.ts'
 import { followChild } from './child.ts'
 import { forsake } from './joining.ts'
 import { abandonFetch, fetchFrom } from './fetch.ts'
-import { drawLineage, found } from './founding.ts'
+import { awaitsContact, drawLineage, found } from './founding.ts'
 import { driveRejoin } from './lineage/rejoin.ts'
 import type { FoundingAnswer, FoundingAsk } from './messages.ts'
 import { patience } from './options.ts'
@@ -35,7 +35,7 @@ export function driveRecovery(s: State): void {
   if (recovery.fetching !== undefined) {
     if (s.now - recovery.fetching.at >= electionTimeout) abandonFetch(s)
   } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
-  else if (s.now >= recovery.retryAt) askSurvivors(s)
+  else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
 
 function calmDown(s: State): void {
@@ -81,7 +81,7 @@ function turnOf(s: State): number {
 
 /** Of this lineage, and able to lead it. */
 function isSurvivor(s: State, peer: Peer): boolean {
-  return peer.introduction !== undefined && peer.introduction.lineage === s.lineage?.id && peer.introduction.preference !== 'observer'
+  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === s.lineage?.id
 }
 
 /** Who has a log comes before who has none; then the best preference, then the lowest peer id. */
@@ -114,7 +114,7 @@ export function onRecoveryAsk(s: State, peer: Peer, m: FoundingAsk): void {
   const isFree = rival === undefined || rival === peer || precedes(peer, rival)
   const stuck = isStuck(s)
   if (stuck && m.forced === true) recovery.isForced = true
-  const stands = s.options.preference !== 'observer' && s.log.lastIndex > 0 && stuck && isDue(s, 0)
+  const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
   // Who is ahead knows newer voters: what this node thinks of its majority is out of date.
   const isAhead = !isUpToDate(s.log.last, m.last)

@@ -48,6 +48,7 @@ function sendFrame(s: State, peer: Peer, progress: Progress): void {
   const end = next > s.log.lastIndex ? index : s.log.frameEnd(next, frameEntries, Math.min(frameBytes, progress.room))
   s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.slice(next, end), commit: s.commit })
   progress.sent(end, s.log.bytesBetween(index, end), s.now)
+  if (end >= s.commit) progress.sentCurrent(end, s.now)
   progress.commitSent = Math.min(s.commit, end)
 }
 
@@ -70,6 +71,7 @@ function offerSnapshot(s: State, peer: Peer, progress: Progress): void {
 export function onAppendAnswer(s: State, peer: Peer, m: AppendAnswer): void {
   const { progress } = peer
   if (s.leading === undefined || progress === undefined) return
+  peer.isProbed = false
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
@@ -85,6 +87,7 @@ export function onAppendAnswer(s: State, peer: Peer, m: AppendAnswer): void {
 export function onHeartbeatAnswer(s: State, peer: Peer, m: HeartbeatAnswer): void {
   const { progress } = peer
   if (s.leading === undefined || progress === undefined) return
+  peer.isProbed = false
   confirmRound(s, peer, m.round)
   peer.isIdle = m.idle
   if (m.idle && !s.isIdle) agreeToIdle(s)

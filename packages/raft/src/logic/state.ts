@@ -1,4 +1,5 @@
 import type { PeerId, Prng } from '@mosaik/core'
+import type { Absence } from './absence.ts'
 import type { Audit } from './audit.ts'
 import { isVoter } from './configuration.ts'
 import type { Role, Standing } from './effects.ts'
@@ -16,6 +17,7 @@ import type { Recovery } from './recovery-state.ts'
 import type { Ended } from './succession.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'
+import type { Vacancy } from './vacancy.ts'
 
 /** What only a leader has. */
 export interface Leadership {
@@ -51,18 +53,12 @@ export interface Holdings {
   readonly first: Index
 }
 
-/** A voter that has no bond: since when. */
-export interface Absence {
-  readonly incarnation: string
-  readonly since: number
-  /** It said goodbye, or its peer has come back as somebody else. */
-  readonly isForGood: boolean
-}
-
 /** Where a write ends, until it is durable. */
 export interface PendingWrite {
   readonly write: number
   last: Index
+  /** When it was requested. */
+  readonly at: number
 }
 
 /** The whole state of a core. Owned by one core; only the functions beside it change it, within a step. */
@@ -88,6 +84,8 @@ export interface State {
   /** Durable up to here. */
   stored: Index
   readonly writes: PendingWrite[]
+  /** Whether a hanging write has been reported. */
+  isStoreStalled: boolean
   /** The newest write that has been asked for. */
   lastWrite: number
   commit: Index
@@ -98,6 +96,9 @@ export interface State {
   readonly votes: Map<PeerId, Verdict>
   readonly peers: Map<PeerId, Peer>
   readonly absences: Map<PeerId, Absence>
+  /** Whether `absences` has changed in a way that peers should learn. */
+  hasAbsenceNews: boolean
+  vacancy: Vacancy | undefined
   readonly reads: Reads
   /** The settled snapshot, which is the boundary of what may be pruned. */
   snapshot: SnapshotMeta | undefined
@@ -119,6 +120,8 @@ export interface State {
   ended: Ended | undefined
   /** Leaving: since when. */
   closing: number | undefined
+  /** Whether the leader has confirmed that this member may leave. */
+  isReleased: boolean
   /** Messages that were dropped: of another life, or of somebody who claims to lead and does not. */
   ignored: number
   /** Nothing is done any more, and why. */

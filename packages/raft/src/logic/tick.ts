@@ -1,11 +1,11 @@
+import { noteAbsences } from './absence.ts'
 import { forgetAudit } from './audit.ts'
 import { driveBridge } from './bridge.ts'
 import type { PeerId } from '@mosaik/core'
 import { hearByBonds, isQuiet, wake } from './idle.ts'
 import { isVoter, majorityOf } from './configuration.ts'
-import { driveClosing } from './departure.ts'
+import { remindLeader } from './departure.ts'
 import { mayStand, preCampaign } from './election.ts'
-import { noteAbsences } from './bonds.ts'
 import { driveFounding } from './founding.ts'
 import { driveMeeting } from './meeting.ts'
 import { driveRecovery } from './recovery.ts'
@@ -15,12 +15,15 @@ import { retryReads } from './read-index.ts'
 import { sendHeartbeats } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
 import { proposeMark } from './snapshots.ts'
+import { watchStore } from './stall.ts'
 import { hasQuorumOf, isVoterPeer } from './state.ts'
 import type { Leadership, State } from './state.ts'
+import { ageVacancy } from './vacancy.ts'
 
 /** Time passes. A node that stood still for long has not been left alone for long. */
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
+  ageVacancy(s, elapsed)
   hearByBonds(s, heard)
   if (s.leading !== undefined) lead(s, s.leading)
   else if (s.lineage !== undefined) follow(s)
@@ -30,7 +33,8 @@ export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, num
   driveRecovery(s)
   retryReads(s)
   forgetAudit(s)
-  driveClosing(s)
+  watchStore(s)
+  remindLeader(s)
 }
 
 function lead(s: State, leading: Leadership): void {

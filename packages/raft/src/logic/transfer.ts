@@ -23,24 +23,25 @@ function mostAdvanced(s: State): Peer | undefined {
   for (const peer of s.peers.values()) {
     if (peer.progress === undefined || !isVoterPeer(s, peer) || peer.isLeaving) continue
     if (s.now - peer.heardAt >= s.options.timing.electionTimeout) continue
-    if (best === undefined || compare(peer, best) < 0) best = peer
+    if (best === undefined || byReadiness(peer, best) < 0) best = peer
   }
   return best
 }
 
-function compare(a: Peer, b: Peer): number {
+/** Orders candidates for leadership: the most willing first, then the most advanced. */
+export function byReadiness(a: Peer, b: Peer): number {
   const gladness = (peer: Peer): number => patience(peer.introduction?.preference ?? 'normal')
   return gladness(a) - gladness(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
 }
 
 /**
  * Meanwhile nothing is appended, neither for others nor of the leader's own: the target catches up and is told to stand, and whoever had
- * more than the target would not vote for it. Given up after an election timeout.
+ * more than the target would not vote for it. Given up after an election timeout, or when the target leaves.
  */
 export function driveTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
-  if (s.now >= transfer.until) {
+  if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
     return reportSnapshot(s) // a root that a majority has agreed on meanwhile
   }
@@ -50,5 +51,5 @@ export function driveTransfer(s: State): void {
 }
 
 export function onTimeoutNow(s: State): void {
-  if (mayStand(s) && s.role !== 'leader') campaign(s, true)
+  if (mayStand(s) && s.closing === undefined && s.role !== 'leader') campaign(s, true)
 }

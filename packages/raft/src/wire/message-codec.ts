@@ -3,7 +3,7 @@ import type { CanonicalValue } from '@mosaik/core'
 import { FrameWriter } from './bytes.ts'
 import type { Entry } from '../logic/entry.ts'
 import type { LineageFacts } from '../logic/lineage.ts'
-import type { Content, Envelope, Message } from '../logic/messages.ts'
+import type { AbsenceReport, Content, Envelope, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Claim, Handover } from '../logic/claim.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot.ts'
@@ -34,6 +34,8 @@ const PLAIN = 1
 const MAX_MET = 64
 /** Terms whose beginning a snapshot may tell. */
 const MAX_TERMS = 4_096
+/** As many as a configuration has voters. */
+const MAX_ABSENT = 255
 const factsShape: Shape<LineageFacts> = record<LineageFacts>({
   id: uniqueIdShape,
   parent: optional(uniqueIdShape),
@@ -106,6 +108,10 @@ const SHAPES: { readonly [K in Exclude<Content['type'], Frequent>]: Shape<Of<K>>
   'snapshot-offer': record<Of<'snapshot-offer'>>({ snapshot: snapshotShape, fetched: optional(flag) }),
   'snapshot-report': record<Of<'snapshot-report'>>({ mark: count, root: text }),
   departure: record<Of<'departure'>>({ isLeaving: flag }),
+  'departure-answer': record<Of<'departure-answer'>>({}),
+  absences: record<Of<'absences'>>({
+    voters: listOf(record<AbsenceReport>({ peerId: peerIdShape, incarnation: life, silence: count, isForGood: flag }), MAX_ABSENT),
+  }),
   founding: record<Of<'founding'>>({ lineageToBe: uniqueIdShape, parent: maybe(uniqueIdShape), last: cursorShape, forced: optional(flag) }),
   'founding-answer': record<Of<'founding-answer'>>({
     lineageToBe: uniqueIdShape,

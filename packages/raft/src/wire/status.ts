@@ -8,12 +8,24 @@ export const VERSION = 3
 
 const HAS_STAMPS = 1
 
-/** Encodes what a member announces on each bond with its heartbeat: version, flags and quorum, a u8 each. Later versions may append to it. */
-export function encodeStatus({ hasStamps, quorum }: Required<Omit<PeerStatus, 'version'>>): Uint8Array {
-  return Uint8Array.of(VERSION, hasStamps ? HAS_STAMPS : 0, quorum)
+/** What a member announces on each bond with its heartbeat. */
+export interface Status extends Required<PeerStatus> {
+  /** Id of its process, where the system has one. */
+  readonly process: Uint8Array | undefined
+}
+
+/** Encodes version, flags, quorum and the length of the process id, a u8 each, then that id. Later versions may append to it. */
+export function encodeStatus({ hasStamps, quorum, process: id = new Uint8Array(0) }: Omit<Status, 'version'>): Uint8Array {
+  return Uint8Array.of(VERSION, hasStamps ? HAS_STAMPS : 0, quorum, id.length, ...id)
 }
 
 /** Returns undefined if the peer announces no version. */
-export function decodeStatus([version = 0, flags = 0, quorum = 1]: Uint8Array): Required<PeerStatus> | undefined {
-  return version === 0 ? undefined : { version, hasStamps: (flags & HAS_STAMPS) !== 0, quorum }
+export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): Status | undefined {
+  if (version === 0) return undefined
+  return {
+    version,
+    hasStamps: (flags & HAS_STAMPS) !== 0,
+    quorum,
+    process: length === 0 ? undefined : Uint8Array.from(rest.slice(0, length)),
+  }
 }

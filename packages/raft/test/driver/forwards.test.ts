@@ -49,6 +49,8 @@ async function follower() {
       prng: seededPrng('forwards'),
       logger: silentLogger,
       bonds,
+      processes: undefined,
+      isBootstrapping: () => false,
       store,
       perform: () => {},
       onBonds: () => {},

@@ -129,5 +129,5 @@ it('the status tells who can be reached and, at the leader, who lags and who is 
   await world.run(leader.group.bonds.until((bonds) => bonds.length === 1))
   await world.run(world.pass(1_000))
   expect(of(leader, other)).toMatchObject({ standing: 'voter', isReachable: false })
-  expect(of(leader, other)?.silence).toBeGreaterThanOrEqual(1_000)
+  expect(of(leader, other)?.silence).toBeGreaterThanOrEqual(950) // as of the last tick
 })

@@ -101,10 +101,12 @@ test('observers found nothing, and the reluctant only when nobody else is there'
   expect(votersOf(cluster.node('c'))).toEqual(['b', 'c'])
 })
 
-test('a silent founder is passed over', () => {
+test('a silent founder is passed over after 10 s', () => {
   const cluster = start(['a', 'b', 'c'])
   cluster.node('a').isUp = false
-  cluster.tick(6_000)
+  cluster.tick(9_000)
+  expect(cluster.node('b').core.state.lineage).toBeUndefined()
+  cluster.tick(3_000)
   expect(cluster.node('b').core.state.lineage?.id).toBeDefined()
   expect(cluster.node('b').core.state.lineage?.id).toBe(cluster.node('c').core.state.lineage?.id)
 })

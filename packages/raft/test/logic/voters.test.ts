@@ -39,13 +39,13 @@ describe('in a group that exists, voters that should not vote are removed one at
   ])('%s becomes %s', (names, expected) => {
     const cluster = existing(names)
     cluster.propose(names[0] as string, 'x')
-    let before = names.length
-    for (let i = 0; i < 40; i++) {
-      cluster.tick(50)
-      const { length } = cluster.leader()?.core.state.log.configuration.voters ?? []
-      expect(before - (length ?? 0)).toBeLessThanOrEqual(1)
-      before = length ?? 0
+    cluster.watch = ({ core: { state } }, { type }) => {
+      if (type !== 'membership' || state.leading === undefined) return
+      const { configuration, formerConfiguration, configurationIndex } = state.log
+      expect(formerConfiguration.voters.length - configuration.voters.length).toBe(1)
+      expect(state.log.describe(state.commit).configuration, `committed before ${configurationIndex}`).toBe(formerConfiguration)
     }
+    cluster.tick(2_000)
     expect(votersOf(cluster)).toBe(expected)
     cluster.propose(expected[0] as string, 'y')
     cluster.tick(200)
@@ -121,10 +121,10 @@ it('a strong read is answered when a learner that has confirmed it becomes the v
   const isAnswered = (): boolean => leader.events.some(({ type }) => type === 'read-ready')
   cluster.add('c', { timing })
   cluster.tick(200)
-  cluster.crash('b')
+  cluster.blocked.add('b>a')
   cluster.step(leader, { type: 'read', id: 1 })
   cluster.tick(200)
   expect([votersOf(cluster), isAnswered()]).toEqual(['a: ab', false])
-  cluster.tick(600)
+  cluster.tick(300)
   expect([votersOf(cluster), isAnswered()]).toEqual(['a: abc', true])
 })

@@ -1,0 +1,57 @@
+import { createHash } from 'node:crypto'
+import { readFileSync, readlinkSync } from 'node:fs'
+import type { LocalProcesses } from '../net/endpoint.ts'
+
+/** An id is a hash of boot id and pid namespace, the pid (u32) and the start time in clock ticks (u64). */
+const SCOPE_BYTES = 16
+const ID_BYTES = SCOPE_BYTES + 4 + 8
+/** Of `/proc/<pid>/stat`, counted from the field behind the command name. */
+const START_TIME_FIELD = 19
+
+let known: { readonly processes: LocalProcesses | undefined } | undefined
+
+/** The processes with this boot and pid namespace. Undefined without Linux's `/proc`. */
+export function systemProcesses(): LocalProcesses | undefined {
+  known ??= { processes: open() }
+  return known.processes
+}
+
+function open(): LocalProcesses | undefined {
+  try {
+    const scope = `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')} ${readlinkSync('/proc/self/ns/pid')}`
+    // A `/proc` of another pid namespace describes other processes under the same numbers.
+    const start = readlinkSync('/proc/self') === String(process.pid) ? startOf(process.pid) : undefined
+    if (typeof start !== 'bigint') return undefined
+    const self = Buffer.alloc(ID_BYTES)
+    createHash('sha256').update(scope).digest().copy(self, 0, 0, SCOPE_BYTES)
+    self.writeUInt32BE(process.pid, SCOPE_BYTES)
+    self.writeBigUInt64BE(start, SCOPE_BYTES + 4)
+    return { self, watch: (id) => watch(self, Buffer.from(id)) }
+  } catch {
+    return undefined
+  }
+}
+
+function watch(self: Buffer, id: Buffer): (() => boolean) | undefined {
+  if (id.length !== ID_BYTES || id.equals(self) || self.compare(id, 0, SCOPE_BYTES, 0, SCOPE_BYTES) !== 0) return undefined
+  const pid = id.readUInt32BE(SCOPE_BYTES)
+  const start = id.readBigUInt64BE(SCOPE_BYTES + 4)
+  // A process that is hidden from this one (`hidepid`) would look like one that has ended.
+  if (startOf(pid) !== start) return undefined
+  return () => {
+    const found = startOf(pid)
+    return found !== undefined && found !== start // another start time: the pid has been reused
+  }
+}
+
+/** Returns undefined if the kernel does not tell, as when file descriptors have run out. */
+function startOf(pid: number): bigint | 'ended' | undefined {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    return fields[0] === 'Z' || fields[0] === 'X' ? 'ended' : BigInt(fields[START_TIME_FIELD] as string)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    return code === 'ENOENT' || code === 'ESRCH' ? 'ended' : undefined
+  }
+}
