@@ -12,13 +12,14 @@ const WITHIN_MS = 3_600_000
 export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<Outcome> {
   const run = new OperationsRun(drawPlan(seed, options.nodes), options)
   const { world } = run
+  const cluster = new Cluster(run)
   const plan = [run.plan.system, ...run.plan.operations].map(describe)
   const surprise = (error: unknown): void => run.surprise(error)
   let healedInMs: number | undefined
   options.onLine?.(plan.join('\n'))
   process.on('unhandledRejection', surprise)
   try {
-    await world.run(() => Promise.race([play(run).then((ms) => (healedInMs = ms)), run.failed]), { within: WITHIN_MS })
+    await world.run(() => Promise.race([play(run, cluster).then((ms) => (healedInMs = ms)), run.failed]), { within: WITHIN_MS })
   } catch (error) {
     surprise(error)
   } finally {
@@ -39,12 +40,13 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   }
   run.isOver = true
   await world.close()
+  // Node keeps a combined AbortSignal, and with it the whole run, until it aborts. These closes abort them, but never finish without time.
+  for (const { network } of cluster.processes) network.close().catch(() => {})
   return outcome
 }
 
 /** Returns how long the replicas took to converge after the last operation. */
-async function play(run: OperationsRun): Promise<number> {
-  const cluster = new Cluster(run)
+async function play(run: OperationsRun, cluster: Cluster): Promise<number> {
   const load = new Load(run, cluster)
   const operator = new Operator(run, cluster, load)
   const observe = (): void => {
