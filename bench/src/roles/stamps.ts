@@ -41,6 +41,7 @@ interface Kind {
 }
 
 const id = uniqueId('bench')
+const CLEAR: Command = { method: 'clear', args: [] }
 const CONTEXT = {} as ApplyContext
 const SESSIONS = ['a', 'b', 'c'].map((letter) => letter.repeat(32))
 /** The two machines take turns of this many calls, so that a busy moment slows both. */
@@ -86,11 +87,11 @@ export async function run({ kind: name, entries }: StampOptions): Promise<void> 
     },
   )
   const [merge, step] = mergeInto(kind.create(current), stamped)
-  const clear = { method: 'clear', args: [] }
+  collectGarbage() // one collection may not free all that the merge has left
   const heaps = [heapAfterCollection()]
-  machines[0]?.apply(clear, CONTEXT)
+  machines[0]?.apply(CLEAR, CONTEXT)
   heaps.push(heapAfterCollection())
-  const clearMs = cpuMs(() => stamped.merging.apply(clear, CONTEXT, 'last', 1, NOTHING))
+  const clearMs = cpuMs(() => stamped.merging.apply(CLEAR, CONTEXT, 'last', 1, NOTHING))
   heaps.push(heapAfterCollection())
   const bytes = [0, 1].map((side) => ((heaps[side] as number) - (heaps[side + 1] as number)) / entries)
   tell({ type: 'measured', bytes, insert, read, merge, step, clear: clearMs })
@@ -113,6 +114,7 @@ function mergeInto(empty: CollectionMachine<unknown>, full: Machine): [number, n
   const steps = empty.merging.merge([...full.merging.records()], { ours: NOTHING, theirs: NOTHING, merged: NOTHING })
   const times: number[] = []
   while (empty.size === 0) times.push(cpuMs(() => steps.next().value?.commit()))
+  empty.apply(CLEAR, CONTEXT)
   return [times.reduce((sum, ms) => sum + ms), times.toSorted((a, b) => a - b)[Math.floor(times.length * 0.99)] as number]
 }
 

@@ -160,7 +160,9 @@ export class Node<V> {
 
   #insertKey(at: number, key: string): void {
     this.keys.splice(at, 0, key)
-    this.heads.splice(at, 0, headOf(key, this.skip))
+    const { heads } = this
+    for (let i = heads.push(0) - 1; i > at; i--) heads[i] = heads[i - 1] as number // faster than `splice`
+    heads[at] = headOf(key, this.skip)
   }
 
   /** Makes the heads anew. */

@@ -137,6 +137,7 @@ class KeyedMerge<V> {
     const stamp = this.#merge.table.unpack(this.#ours.stamp)
     if (this.#merge.keepsLone(stamp)) return
     this.#draft.delete(this.#ours.key)
+    this.#merge.pace.countEdit()
     this.#merge.drop(stamp)
     this.#changes++
   }
@@ -166,6 +167,7 @@ class KeyedMerge<V> {
     const decoded = this.#decode(key, value as Uint8Array)
     if (decoded === undefined) return false
     this.#draft.set(key, decoded.value, this.#merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
+    this.#merge.pace.countEdit()
     this.#changes++
     return true
   }
@@ -182,6 +184,7 @@ class KeyedMerge<V> {
     this.#displace(key, undefined, tree.get(key) as V)
     this.#merge.drop(this.#merge.table.unpack(stamp))
     this.#draft.delete(key)
+    this.#merge.pace.countEdit()
   }
 
   #displace(key: string, kept: V | undefined, value: V): void {

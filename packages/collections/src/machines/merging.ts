@@ -10,6 +10,8 @@ import type { EntryView } from '../wire/views.ts'
 import type { Command, MachineObserver, Reply } from './types.ts'
 
 const STEP_ENTRIES = 2_000
+/** Editing a tree takes about as long as comparing this many entries. */
+const ENTRIES_PER_EDIT = 4
 const STEP_BYTES = 256 * 1024
 
 /** The part of merging that differs between a Vec and the kinds with keys. */
@@ -28,6 +30,10 @@ export interface Mergeable<V> {
 export class Pace {
   #entries = 0
   #bytes = 0
+
+  countEdit(): void {
+    this.#entries += ENTRIES_PER_EDIT
+  }
 
   /** Counts one entry. Returns true if the step should end. */
   isDue(bytes: number = 0): boolean {

@@ -35,8 +35,13 @@ export class TwoTrees<P, V> {
   put(priority: P, text: string, value: V, stamp: PackedStamp): Slot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : priorityText(priority) + text
-    const slot = { priority, text, order, value }
-    this.byKey.set(text, slot, stamp)
+    return this.set({ priority, text, order, value }, stamp)
+  }
+
+  /** Like `put`, for a slot that exists. */
+  set(slot: Slot<P, V>, stamp: PackedStamp): Slot<P, V> | undefined {
+    const { text, order } = slot
+    const previous = this.byKey.set(text, slot, stamp)
     if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
     this.byOrder.set(order, slot)
     return previous

@@ -45,7 +45,7 @@ export function priorityQueueMachine<P, K, V>(
     receiver: (replaced, misfit, stamps) => {
       const aside = new TwoTrees<P, V>()
       return treeReceiver<Slot<P, V>>(
-        (_, text, bytes, stamp) => aside.put(...decodeSlot(text, bytes, elements, misfit), stamp),
+        (_, text, bytes, stamp) => aside.set(decodeSlot(text, bytes, elements, misfit), stamp),
         (_, dropped) => {
           state.trees = aside
           replaced(dropped)
@@ -67,17 +67,14 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
       const trees = state.trees.clone()
       return {
         tree: trees.byKey,
-        set: (text, { priority, value }, stamp) => void trees.put(priority, text, value, stamp),
+        set: (_, slot, stamp) => void trees.set(slot, stamp),
         delete: (text) => void trees.take(text),
         surplus: () => (trees.byKey.size > capacity ? trees.lowest()?.text : undefined),
         commit: () => void (state.trees = trees),
       }
     },
     encode: (slot) => encodeSlot(slot, elements),
-    decode: (text, bytes, misfit) => {
-      const [priority, , value] = decodeSlot(text, bytes, elements, misfit)
-      return { priority, text, order: priorityText(priority) + text, value }
-    },
+    decode: (text, bytes, misfit) => decodeSlot(text, bytes, elements, misfit),
     displaced: (text, kept, slot) => ({ key: keyOf(text), kept: kept && copy(kept), value: copy(slot) }),
   }
 }
@@ -216,11 +213,12 @@ function encodeSlot<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, 
   return canonicalPooled([priority.dataOf(slot.priority), value.dataOf(slot.value)])
 }
 
-function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): [P, string, V] {
+function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): Slot<P, V> {
   const [priority, value] = list(decodeCanonical(bytes), 'entry', 2, 2)
   receiveElement(elements.key, keyOfText(text), misfit)
   const received = receiveElement(elements.priority, priority as CanonicalValue, misfit)
-  return [received, text, receiveElement(elements.value, value as CanonicalValue, misfit)]
+  const order = priorityText(received) + text
+  return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
 }
 
 /** Of entries as results. */

@@ -41,6 +41,8 @@ describe('a history that has lost', () => {
       }),
     )
     expect(changes[0]).toMatchObject({ type: 'reset', version: { lineage: one.group.lineage } })
+    expect(Object.fromEntries(one)).toEqual({ BTC: 1, ETH: 2, SOL: 1 })
+    expect(changes.filter(({ type }) => type !== 'reset')).toEqual([]) // the state was merged, and no command ran again
   })
 })
 

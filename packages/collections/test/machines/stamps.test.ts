@@ -3,7 +3,7 @@ import type { SnapshotItem } from '@mosaik/raft'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { StampTable } from '../../src/logic/stamp-table.ts'
-import { mapMachine, vecMachine } from '../../src/machines/index.ts'
+import { mapMachine, priorityQueueMachine, vecMachine } from '../../src/machines/index.ts'
 import type { MapState, VecState } from '../../src/machines/index.ts'
 import { hexOf, id } from './kit.ts'
 import { finish, SetCoverage, Stamped } from './stamped.ts'
@@ -141,6 +141,18 @@ it('clear covers a run of equal stamps once, and 65 536 content stamps at most',
 
 it('a malformed command covers nothing', () => {
   expect(newMap().deliver('a:1', canonical(['insert', 'only a key']))).toEqual([])
+})
+
+it.each([
+  [0, false, [0, 'theirs', 0]],
+  [2, true, [1, 'ours', 0]],
+])('an incoming entry of priority %i that overfills a queue changes it: %s', (priority, isChanged, value) => {
+  const ours = new Stamped(() => priorityQueueMachine({ id, capacity: 1 }))
+  const theirs = ours.fork()
+  ours.write('a:1', 'insert', 1, 'ours', 0)
+  theirs.write('b:1', 'insert', priority, 'theirs', 0)
+  expect(ours.merge(theirs.contribution()).isChanged).toBe(isChanged)
+  expect(ours.report?.displaced).toEqual([{ key: value[1], kept: undefined, value }])
 })
 
 it('a merge reports misfits at its commit', () => {
