@@ -110,6 +110,7 @@ it('@mosaik/core/system', async () => {
     systemHttp
     systemLogger
     systemPrng
+    systemProcesses
     systemProgram
     systemVariable"
   `)

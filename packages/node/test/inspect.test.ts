@@ -109,6 +109,7 @@ test('a group says how many more voters it may lose', async () => {
   })
 
   const victim = groups[0]!.members.value.find(({ peerId, standing }) => standing === 'voter' && peerId !== leader)!.peerId
+  await world.run(groups[all.indexOf(reader)]!.close()) // a learner would take the victim's place
   world.crash(all.find(({ local }) => local.id === victim)!)
   await world.run('2s')
   expect(await read()).toMatchObject({

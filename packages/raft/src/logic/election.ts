@@ -103,6 +103,8 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
+  // The asker may have denied this member a moment ago, when it still trusted the leader. It cannot win itself, so this member asks again.
+  if (m.pre && s.role === 'pre-candidate' && s.quickTurns === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 
 function judge(s: State, peer: Peer, m: VoteRequest): Verdict {

@@ -43,8 +43,8 @@ export function reviewMembership(s: State): void {
 }
 
 /**
- * The same voters but for one; undefined while all is well. A voter that does not respond is removed before its replacement is added. Otherwise
- * additions come first, so for a moment there may be more than `maxVoters`.
+ * The same voters but for one; undefined while all is well. A voter that leaves or does not respond is removed before its replacement is added.
+ * A surplus voter is removed afterwards, so for a moment there may be more than `maxVoters`.
  */
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
@@ -60,7 +60,9 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = electorateOf(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  if (missing !== undefined && voters.length < MAX_NAMED) {
+  // The first leaver is removed before any addition, so that newcomers are considered for its place.
+  const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
+  if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
     return withVoter(configuration, { peerId, incarnation, durable })
   }

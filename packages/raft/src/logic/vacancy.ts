@@ -18,12 +18,13 @@ export interface Vacancy {
 /** Opens or closes the vacancy after the log's newest configuration has replaced `before`. */
 export function noteVacancy(s: State, before: Configuration): void {
   const count = before.voters.length
-  const { length } = s.log.configuration.voters
+  const { configuration } = s.log
+  const { length } = configuration.voters
   if (length < count) {
     const places = Math.max(3, count - 1 + (count % 2), s.vacancy?.places ?? 0)
     s.vacancy = { places, disks: Math.max(disksOf(before), s.vacancy?.disks ?? 0), left: VACANCY_MS }
   }
-  if (s.vacancy !== undefined && length >= s.vacancy.places) s.vacancy = undefined
+  if (s.vacancy !== undefined && length >= s.vacancy.places && disksOf(configuration) >= s.vacancy.disks) s.vacancy = undefined
 }
 
 export function ageVacancy(s: State, elapsed: number): void {
@@ -32,11 +33,20 @@ export function ageVacancy(s: State, elapsed: number): void {
   if (s.vacancy.left <= 0) s.vacancy = undefined
 }
 
-/** Those of `newcomers`, in order, for which a place is vacant after `stayed` have theirs. A member in memory never takes the place of a disk. */
+/**
+ * Those of `newcomers`, in order, for which a place is vacant after `stayed` have theirs. The place of a disk stays open to a durable
+ * newcomer, and a newcomer in memory never takes it.
+ */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []
+  const { places, disks } = s.vacancy
   const taken = [...s.log.configuration.voters, ...stayed]
-  let places = s.vacancy.places - taken.length
-  let inMemory = s.vacancy.places - s.vacancy.disks - taken.filter(({ durable }) => !durable).length
-  return newcomers.filter(({ durable }) => places > 0 && (durable || inMemory-- > 0) && places-- > 0)
+  let onDisk = taken.filter(({ durable }) => durable).length
+  let inMemory = taken.length - onDisk
+  return newcomers.filter(({ durable }) => {
+    if (inMemory + Math.max(onDisk, disks) >= places && !(durable && onDisk < disks)) return false
+    if (durable) onDisk++
+    else inMemory++
+    return true
+  })
 }

@@ -128,3 +128,17 @@ it('a strong read is answered when a learner that has confirmed it becomes the v
   cluster.tick(300)
   expect([votersOf(cluster), isAnswered()]).toEqual(['a: abc', true])
 })
+
+it('a voter that stood too early asks again as soon as one with a shorter log stands', () => {
+  const cluster = existing('abc')
+  const [b, c] = [cluster.node('b'), cluster.node('c')]
+  cluster.blocked.add('a>c')
+  cluster.propose('a', 'x')
+  cluster.stabilize()
+  cluster.crash('a')
+  for (const node of [b, c]) {
+    while (node.core.state.role === 'follower') cluster.pass(node, 50)
+    cluster.stabilize()
+  }
+  expect(cluster.leader()).toBe(b)
+})

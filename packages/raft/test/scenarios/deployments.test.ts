@@ -183,6 +183,17 @@ it('a newcomer in memory does not take the place of a disk early', async () => {
   expect(votersOf(leader)).toEqual(idsOf([leader, stayer]))
 })
 
+it('a durable newcomer takes the place of a disk, although a member in memory has stayed longer', async () => {
+  await using world = new Deployment('disks', { storage: 'durable' })
+  const [leader, stayer, leaver] = (await world.found(3)) as [Member, Member, Member]
+  await world.start(1, { storage: 'memory' })
+  await world.pass('11s')
+  await world.leave(leaver)
+  const next = await world.start(1)
+  await world.pass('1s')
+  expect(votersOf(leader)).toEqual(idsOf([leader, stayer, ...next]))
+})
+
 it('a lone voter promotes newcomers early only in pairs, and only for a minute', async () => {
   await using world = new Deployment('pairs')
   const [leader, leaver] = (await world.found(2)) as [Member, Member]
