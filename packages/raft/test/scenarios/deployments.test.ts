@@ -118,7 +118,7 @@ describe('close()', () => {
     await world.start(1, { storage: 'memory' })
     const leaving = members.map(async (_, i) => {
       await world.pass(50 * i)
-      await world.leave(members[(absent + i) % 3] as Member)
+      await world.leave(members[(absent + 1 + i) % 3] as Member) // the absent one is the last
     })
     expect(await world.timed(Promise.all(leaving))).toBeLessThan(500)
     const resumed = members.toSpliced(absent, 1)
