@@ -34,13 +34,15 @@ const PROMOTED_MS = 12_000
 /** A vacated vote is filled this long after a kill, by a writer that has been online for `CAUGHT_UP_MS`. */
 const REFILLED_MS = 5_000
 const CAUGHT_UP_MS = 1_000
+/** A killed voter has lost its vote after this long, also if no learner replaces it. */
+const REMOVED_MS = 30_000
 /** A little less than the minute for which a vacancy lasts. */
 const VACANCY_MS = 50_000
 
 /** The processes of a run. Starts and ends them, and tells the oracles what each end may cost. */
 export class Cluster {
   readonly processes: Process[] = []
-  /** A voter's disk is gone without a handover, so the group may wait until an operator calls `recover()`. */
+  /** A voter's disk is gone without a handover, so the group may wait until an operator calls `recover()`. Holds until the system settles. */
   mayNeedRecovery = false
   /** Number of sides of the current partition. */
   sides = 1
@@ -48,6 +50,7 @@ export class Cluster {
   #machines = 0
   #addresses = 0
   #lastFaultAt = -Infinity
+  #diskKilledAt = -Infinity
   #hadThreeVotersAt = -Infinity
 
   constructor(run: OperationsRun) {
@@ -127,6 +130,7 @@ export class Cluster {
   /** Checks every running replica. */
   observe(): void {
     for (const { replicas } of this.running) for (const replica of replicas) replica.observe()
+    if (!this.#run.availability.isCalm && this.#run.now < this.#diskKilledAt + REMOVED_MS) this.mayNeedRecovery = true
     const hasThree = ({ replicas }: Process): boolean => replicas.every((replica) => votersOf(replica).length >= 3)
     if (!this.#run.availability.isCalm) this.#hadThreeVotersAt = -Infinity
     else if (this.writers.length >= 3 && this.writers.every(hasThree)) this.#hadThreeVotersAt = this.#run.now
@@ -183,7 +187,7 @@ export class Cluster {
       }
     }
     const discardsDisk = !returns && victims.some(({ machine }) => machine.disk !== undefined)
-    if (discardsDisk && !availability.isCalm) this.mayNeedRecovery = true
+    if (discardsDisk) this.#diskKilledAt = now
     for (const [i, oracle] of oracles.entries()) {
       const keeps = (peers: readonly Process[]): boolean =>
         victims.every(({ replicas }) => !replicas[i]?.isMerging) &&
@@ -194,7 +198,6 @@ export class Cluster {
       if (!isStored || !availability.isCalm) oracle.forfeitOrphans()
       if (keeps(this.running) || isMajorityDue) continue
       availability.allow(isStored ? 'pause' : 'lineage', 'the kill leaves no majority')
-      if (discardsDisk) this.mayNeedRecovery = true
     }
   }
 
@@ -215,6 +218,7 @@ export class Cluster {
     const began = run.now
     const neighbours = replicas.map((_, i) => this.running.filter((other) => areConnected(process, other, i)))
     if (machine.role === 'writer') for (const [i, each] of neighbours.entries()) this.#allowForClose(process, each, i, returns)
+    const isStranded = replicas.map(({ isMerging, handle }, i) => isMerging && !this.#hasLeader(handle.group.lineage, i))
     for (const { oracle } of replicas) oracle.blindUntil = Infinity
     await network.close()
     process.state = 'ended'
@@ -223,8 +227,13 @@ export class Cluster {
       if (!this.processes.some(({ state }) => state === 'closing')) oracle.blindUntil = run.now
       copy.isAlive = returns && machine.disk !== undefined
       const hasHeir = this.#lastFaultAt < began && neighbours[i]?.some(({ state }) => state === 'running') === true
-      if (!hasHeir) oracle.forfeitOrphans()
+      if (hasHeir && isStranded[i] === true) run.count('excused: closed in a merge without a leader')
+      if (!hasHeir || isStranded[i] === true) oracle.forfeitOrphans()
     }
+  }
+
+  #hasLeader(lineage: string | undefined, i: number): boolean {
+    return this.running.some(({ replicas }) => replicas[i]?.handle.group.isLeader === true && replicas[i].handle.group.lineage === lineage)
   }
 
   /** A close costs nothing if a writer can take over, and the voters that are left can commit. */

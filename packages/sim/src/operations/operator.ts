@@ -80,6 +80,7 @@ export class Operator {
     })
     if (!run.availability.isCalm) run.log('settled')
     run.availability.settled()
+    cluster.mayNeedRecovery = false
   }
 
   /** Waits until all replicas have the same version, and gives their state to the oracles. */

@@ -32,6 +32,7 @@ export const COUNTS = [
   'closes during a merge',
   'recoveries by hand',
   'excused: every copy was lost',
+  'excused: closed in a merge without a leader',
   'excused: a call with an unknown outcome ran',
   'excused: a call ran unobserved',
   'excused: a call in flight ran on both sides',
