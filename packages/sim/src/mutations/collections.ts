@@ -64,7 +64,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'toInclusive ? afterPriority(to) : priorityText(to)',
     replacement: 'afterPriority(to)',
     invariant: 'as-a-plain-one',
-    seed: 34,
+    seed: 44,
   },
   {
     name: 'removed-entry-keeps-priority',
@@ -152,7 +152,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'state.tree = tree\n',
     replacement: 'for (const [text, each] of tree.entries()) state.tree.set(text, each, tree.stampOf(text))\n',
     invariant: 'same-version-same-state',
-    seed: 24,
+    seed: 9,
   },
   {
     name: 'snapshot-follows-later-writes',
@@ -242,7 +242,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: "'swap', [i, j],",
     replacement: "'swap', [i, i],",
     invariant: 'applied-as-written',
-    seed: 2,
+    seed: 11,
   },
   {
     name: 'version-reached-in-any-lineage',
@@ -250,7 +250,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
     find: 'this.#shared(wanted.lineage, here.lineage)',
     replacement: 'Infinity',
     invariant: 'versions-are-reached',
-    seed: 36,
+    seed: 44,
   },
   {
     name: 'online-before-caught-up',

@@ -2,9 +2,11 @@ import { COLLECTIONS_FAULTS } from './collections.ts'
 import { GROUPS_FAULTS } from './groups.ts'
 import type { Mutation } from './mutation.ts'
 import { NETWORK_FAULTS } from './network.ts'
+import { OPERATIONS_FAULTS } from './operations.ts'
 
 export const MUTATIONS: readonly Mutation[] = [
   ...GROUPS_FAULTS.map((fault) => ({ ...fault, world: 'groups' as const })),
   ...COLLECTIONS_FAULTS.map((fault) => ({ ...fault, world: 'collections' as const })),
   ...NETWORK_FAULTS.map((fault) => ({ ...fault, world: 'network' as const })),
+  ...OPERATIONS_FAULTS.map((fault) => ({ ...fault, world: 'operations' as const })),
 ]
