@@ -2,6 +2,7 @@ import type { Coverage } from '../../merging.ts'
 
 /** Ranges that a coverage keeps. One more evicts the range that was used least recently. */
 export const MAX_RANGES = 65_536
+const BUCKET_SIZE = 256
 
 /** The stamps of one session from `from` to `to`, both included. */
 export interface StampRange {
@@ -24,8 +25,7 @@ interface Link {
 
 /** The stamps that a state has applied or merged, as exact ranges. The same calls give the same ranges on every member. */
 export class CoverageSet implements Coverage {
-  /** Ranges of each session in ascending order. They neither overlap nor touch. */
-  readonly #sessions = new Map<string, Link[]>()
+  readonly #sessions = new Map<string, RangeList>()
   readonly #limit: number
   #oldest: Link | undefined
   #newest: Link | undefined
@@ -35,8 +35,8 @@ export class CoverageSet implements Coverage {
   /** Creates the union of `ranges`, which may overlap. */
   constructor(ranges: readonly StampRange[] = [], limit: number = MAX_RANGES) {
     this.#limit = limit
-    for (const [session, own] of Map.groupBy(ranges, (range) => range.session)) this.#sessions.set(session, coalesce(own))
-    const all = [...this.#sessions.values()].flat()
+    const all = [...Map.groupBy(ranges, (range) => range.session).values()].flatMap(coalesce)
+    for (const link of all) this.#insert(link)
     all.sort((a, b) => a.usedAt - b.usedAt || (a.session === b.session ? a.from - b.from : a.session < b.session ? -1 : 1))
     for (const link of all) this.#append(link)
     this.#clock = this.#newest?.usedAt ?? 0
@@ -44,22 +44,18 @@ export class CoverageSet implements Coverage {
   }
 
   has(session: string, number: number): boolean {
-    const links = this.#sessions.get(session)
-    return links !== undefined && (links[firstReaching(links, number)]?.from ?? Infinity) <= number
+    return (this.#sessions.get(session)?.reaching(number)?.from ?? Infinity) <= number
   }
 
   add(session: string, number: number): void {
-    let links = this.#sessions.get(session)
-    if (links === undefined) this.#sessions.set(session, (links = []))
-    const at = firstReaching(links, number - 1)
-    let link = links[at]
+    let link = this.#sessions.get(session)?.reaching(number - 1)
     if (link === undefined || link.from > number + 1) {
       link = { session, from: number, to: number, usedAt: 0, older: undefined, newer: undefined }
-      links.splice(at, 0, link)
+      this.#insert(link)
     } else {
       this.#unlink(link)
       if (number < link.from) link.from = number
-      else if (number > link.to) this.#extend(links, at)
+      else if (number > link.to) this.#extend(link)
     }
     link.usedAt = ++this.#clock
     this.#append(link)
@@ -79,10 +75,9 @@ export class CoverageSet implements Coverage {
   countMissing(ranges: readonly StampRange[]): number {
     let missing = 0
     for (const { session, from, to } of ranges) {
-      const links = this.#sessions.get(session) ?? []
+      const links = this.#sessions.get(session)
       let left = to - from + 1
-      for (let at = firstReaching(links, from); (links[at]?.from ?? Infinity) <= to; at++) {
-        const link = links[at] as Link
+      for (let link = links?.reaching(from); link !== undefined && link.from <= to; link = links?.reaching(link.to + 1)) {
         left -= Math.min(to, link.to) - Math.max(from, link.from) + 1
       }
       missing += left
@@ -91,24 +86,29 @@ export class CoverageSet implements Coverage {
   }
 
   /** Extends a range by the next number, and joins it with the following range if that closes the gap. */
-  #extend(links: Link[], at: number): void {
-    const link = links[at] as Link
-    const next = at + 1 < links.length ? links[at + 1] : undefined
-    link.to++
-    if (next?.from !== link.to + 1) return
-    link.to = next.to
-    links.splice(at + 1, 1)
-    this.#unlink(next)
+  #extend(link: Link): void {
+    const next = this.#sessions.get(link.session)?.reaching(link.to + 1)
+    if (next?.from === link.to + 2) {
+      this.#remove(next)
+      link.to = next.to
+    } else link.to++
   }
 
   #evict(): void {
-    while (this.#size > this.#limit) {
-      const link = this.#oldest as Link
-      const links = this.#sessions.get(link.session) as Link[]
-      this.#unlink(link)
-      if (links.length === 1) this.#sessions.delete(link.session)
-      else links.splice(firstReaching(links, link.to), 1)
-    }
+    while (this.#size > this.#limit) this.#remove(this.#oldest as Link)
+  }
+
+  #insert(link: Link): void {
+    const links = this.#sessions.get(link.session)
+    if (links === undefined) this.#sessions.set(link.session, new RangeList(link))
+    else links.insert(link)
+  }
+
+  #remove(link: Link): void {
+    const links = this.#sessions.get(link.session) as RangeList
+    this.#unlink(link)
+    links.remove(link)
+    if (links.isEmpty) this.#sessions.delete(link.session)
   }
 
   #append(link: Link): void {
@@ -126,6 +126,55 @@ export class CoverageSet implements Coverage {
     if (newer === undefined) this.#newest = older
     else newer.older = older
     this.#size--
+  }
+}
+
+/**
+ * The ranges of one session in ascending order. They neither overlap nor touch. They are kept in buckets, because one session can have all ranges,
+ * and `splice` takes 0.1 ms in an array of that size.
+ */
+class RangeList {
+  /** No bucket is empty. */
+  readonly #buckets: Link[][]
+
+  constructor(first: Link) {
+    this.#buckets = [[first]]
+  }
+
+  get isEmpty(): boolean {
+    return this.#buckets.length === 0
+  }
+
+  /** Returns the first range that ends at `number` or later. */
+  reaching(number: number): Link | undefined {
+    const bucket = this.#buckets[this.#bucketOf(number)] as Link[]
+    return bucket[firstReaching(bucket, number)]
+  }
+
+  insert(link: Link): void {
+    const at = this.#bucketOf(link.to)
+    const bucket = this.#buckets[at] as Link[]
+    bucket.splice(firstReaching(bucket, link.to), 0, link)
+    if (bucket.length > BUCKET_SIZE) this.#buckets.splice(at + 1, 0, bucket.splice(BUCKET_SIZE / 2))
+  }
+
+  remove(link: Link): void {
+    const at = this.#bucketOf(link.to)
+    const bucket = this.#buckets[at] as Link[]
+    bucket.splice(firstReaching(bucket, link.to), 1)
+    if (bucket.length === 0) this.#buckets.splice(at, 1)
+  }
+
+  /** Returns the position of the first bucket that reaches `number`, or of the last one. */
+  #bucketOf(number: number): number {
+    let low = 0
+    let high = this.#buckets.length - 1
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (((this.#buckets[middle] as Link[]).at(-1) as Link).to < number) low = middle + 1
+      else high = middle
+    }
+    return low
   }
 }
 
