@@ -122,6 +122,7 @@ export class Replica<State> {
   }
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
+    if (index <= this.group.position.value.index) return // a member that has fetched stamps applies entries again
     this.#tellReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))

@@ -1,5 +1,7 @@
 import { format } from 'node:util'
+import { MosaikError } from '@mosaik/core'
 import { fileLog, memoryLog } from '@mosaik/raft'
+import type { LogStore } from '@mosaik/raft'
 import { expect, it } from 'vitest'
 import { defineMap, defineVec } from '../../src/index.ts'
 import type { Collection, MapWriter } from '../../src/index.ts'
@@ -7,6 +9,7 @@ import { CollectionWorld, outcome } from './world.ts'
 import type { Node } from './world.ts'
 
 const Files = defineMap<string, string>('files', undefined, { consensus: 'fast' })
+const Lines = defineVec<string>('lines', undefined, { consensus: 'fast' })
 /** The log forgets almost at once, so that only a merge of states can bring the writes. */
 const retention = { entries: 8, resubmitBytes: 0 }
 /** A state of `FILES` values has as many pieces, and needs four seconds on a narrow link. */
@@ -18,6 +21,14 @@ type Writer = MapWriter<string, string>
 
 async function fill(world: CollectionWorld, files: Writer, prefix: string, count: number, value = 'small'): Promise<void> {
   for (let i = 0; i < count; i++) await world.run(files.insert(`${prefix} ${i}`, value))
+}
+
+function diskOf(world: CollectionWorld, node: Node): LogStore {
+  return fileLog('/data', { disk: world.sim.disk(node.id).mount({ clock: node.endpoint.clock }) })
+}
+
+async function superseded({ group }: Collection<unknown>): Promise<void> {
+  for await (const event of group.events()) if (event.type === 'superseded') return
 }
 
 function narrow(world: CollectionWorld, from: readonly Node[], to: Node): void {
@@ -90,10 +101,7 @@ it.each([0, 1])('of two members with the same state one sends, and either finish
 it('a member on disk that is killed during its contribution finishes it after the restart', async () => {
   await using world = new CollectionWorld('restart')
   const [main, other] = await world.some(2)
-  const open = (node: Node): Writer => {
-    const disk = world.sim.disk(node.id).mount({ clock: node.endpoint.clock })
-    return node.collections.writer(Files, { retention, storage: fileLog('/files', { disk }) })
-  }
+  const open = (node: Node): Writer => node.collections.writer(Files, { retention, storage: diskOf(world, node) })
   const { continuing, ending } = await forked(world, main!, [other!], open)
   await halfway(world, continuing, ending[0]!)
   world.crash(other!)
@@ -187,12 +195,8 @@ it('values that the lineage holds are not sent, and a state that adds nothing is
 
 it('quorum members that are spread over two lineages without a leader gather in one, with the writes of both', async () => {
   await using world = new CollectionWorld('gather')
-  const Lines = defineVec<string>('lines', undefined, { consensus: 'fast' })
   const nodes = await world.some(3)
-  const open = (node: Node, quorum: number) => {
-    const disk = world.sim.disk(node.id).mount({ clock: node.endpoint.clock })
-    return node.collections.writer(Lines, { quorum, storage: fileLog('/lines', { disk }) })
-  }
+  const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
   const heal = world.partition(nodes[2]!)
   const before = nodes.map((node) => open(node, 1))
   await world.run(Promise.all([before[0]!.pushBack('left'), before[2]!.pushBack('right')]))
@@ -207,4 +211,120 @@ it('quorum members that are spread over two lineages without a leader gather in 
     () => 'both lines',
   )
   expect([...after[0]!].sort()).toEqual(['left', 'right'])
+})
+
+it('a member on disk that has abandoned its lineage for lack of a quorum merges its state after a restart', async () => {
+  await using world = new CollectionWorld('abandoned and restarted')
+  const [a, b] = await world.some(2)
+  const open = (node: Node, quorum: number) => node.collections.writer(Lines, { quorum, storage: diskOf(world, node) })
+  const heal = world.partition(b!)
+  const [long, short] = [open(a!, 1), open(b!, 1)]
+  for (const line of ['a0', 'a1', 'a2', 'a3', 'a4', 'a5']) await world.run(long.pushBack(line))
+  await world.run(short.extend(['b0', 'b1']).then(() => short.popFront()))
+  await world.run(Promise.all([long.close(), short.close()]))
+  const [stayer, leaver] = [open(a!, 2), open(b!, 2)]
+  heal()
+  await world.run(leaver.group.position.until(({ index }) => index > 0).then(() => leaver.group.position.until(({ index }) => index === 0)))
+  world.crash(b!)
+  world.sim.disk(b!.id).killAll()
+  await world.together(stayer, open(await world.restart(b!), 2))
+  await world.until(
+    () => stayer.includes('b1'),
+    () => 'the merge',
+  )
+  expect([...stayer]).toEqual(['a0', 'a1', 'a2', 'a3', 'a4', 'a5', 'b1'])
+})
+
+it('a member keeps its writes until it has caught up, although the log of the lineage that it joins has them', async () => {
+  await using world = new CollectionWorld('older snapshot')
+  const [a, b] = await world.some(2)
+  const [sleeper, server] = [a!, b!].map((node) => node.collections.writer(Files, { retention }))
+  await fill(world, sleeper!, 'in the snapshot', 16)
+  await world.pass(2_000)
+  await fill(world, sleeper!, 'in the log', 3)
+  await world.level(sleeper!, server!)
+  const { lineage } = sleeper!.group
+  world.sim.pause(a!.endpoint)
+  await world.until(
+    () => server!.group.lineage !== lineage,
+    () => 'a recovery',
+  )
+  const moved = superseded(sleeper!)
+  world.sim.resume(a!.endpoint)
+  await world.run(moved)
+  expect(sleeper!.size).toBeLessThan(19)
+  world.crash(b!)
+  await world.run(sleeper!.when.online())
+  expect(sleeper!.size).toBe(19)
+})
+
+it('a newcomer whose connection breaks while it fetches the stamps does not take the state without them', async () => {
+  await using world = new CollectionWorld('flap')
+  const [a, b] = await world.some(2)
+  const first = a!.collections.writer(Lines, { retention })
+  await world.run(first.extend(Array.from({ length: 10_000 }, () => '')))
+  for (let i = 0; i < 30; i++) await world.run(first.truncate(10_000))
+  await world.pass(500)
+  world.sim.shapePath(a!.endpoint, b!.endpoint, { bandwidth: 50_000 })
+  const late = b!.collections.writer(Lines, { retention })
+  await world.run(late.group.when.online())
+  await world.pass(200)
+  const reconnect = world.partition(b!)
+  await world.pass(2_000)
+  world.sim.shapePath(a!.endpoint, b!.endpoint, { bandwidth: 100_000_000 })
+  reconnect()
+  await world.run(late.group.position.until(({ index }) => index > 0))
+  const heal = world.partition(b!)
+  await world.run(late.pushBack('late', { timeout: '30s' }))
+  heal()
+  await world.until(
+    () => first.back() === 'late',
+    () => 'the merge',
+  )
+  expect(first.length).toBe(10_001)
+})
+
+it('a disk that fails while its member joins another lineage ends the collection on that node', async () => {
+  await using world = new CollectionWorld('full')
+  const [a, b] = await world.some(2)
+  const heal = world.partition(b!)
+  const storage = diskOf(world, b!)
+  storage.succeed = () => Promise.reject(new MosaikError('ERR_STORAGE', 'the disk is full'))
+  const [continuing, ending] = [a!.collections.writer(Files, { storage: diskOf(world, a!) }), b!.collections.writer(Files, { storage })]
+  await fill(world, continuing, 'main', 2)
+  await fill(world, ending, 'other', 1)
+  heal()
+  expect(await world.run(outcome(ending.group.position.until(() => false)))).toBe('ERR_STORAGE')
+})
+
+it('a reader whose only voter on disk is gone joins the lineage of the next writer', async () => {
+  await using world = new CollectionWorld('stranded')
+  const [a, b, c] = await world.some(3)
+  const [writer, reader] = [a!.collections.writer(Files, { storage: diskOf(world, a!) }), b!.collections.reader(Files)]
+  await fill(world, writer, 'old', 1)
+  await world.level(writer, reader)
+  world.crash(a!)
+  const heal = world.partition(c!)
+  const next = c!.collections.writer(Files)
+  await fill(world, next, 'new', 1)
+  heal()
+  await world.together(reader, next)
+  expect([...reader.keys()]).toEqual(['new 0', 'old 0'])
+})
+
+it('close() hands the writes of a member without a majority to a leader in reach', async () => {
+  await using world = new CollectionWorld('last chance')
+  const [a, b, c] = await world.some(3)
+  const heal = world.partition(c!)
+  const [lost, survivor, other] = [a!, b!, c!].map((node) => node.collections.writer(Files))
+  await world.pass(3_000)
+  await fill(world, lost!, 'kept', 1)
+  await fill(world, other!, 'other', 1)
+  world.crash(a!)
+  await world.run(survivor!.when.offline())
+  heal()
+  await world.run(survivor!.group.bonds.until((bonds) => bonds.some(({ peerId }) => peerId === c!.id)))
+  await world.pass(100)
+  await world.run(survivor!.close())
+  expect([...other!.keys()]).toEqual(['kept 0', 'other 0'])
 })

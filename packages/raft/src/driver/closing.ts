@@ -37,6 +37,10 @@ export class Closing {
     this.#init = init
   }
 
+  get hasBegun(): boolean {
+    return this.#running !== undefined
+  }
+
   /** Resolves when the member has said goodbye. A `timeout` (ms from now) replaces the deadline of an earlier call. */
   run(timeout?: number): Promise<void> {
     if (!this.#isOver && (timeout !== undefined || this.#running === undefined)) this.#limit(timeout ?? DEFAULT_TIMEOUT_MS)

@@ -143,7 +143,7 @@ export class Life {
   /** Tells the core and the peers what this member could hand over, if that has changed. */
   report(holdings: Holdings): void {
     const before = this.#holdings
-    if (before?.hasStamps === holdings.hasStamps && before.first === holdings.first) return
+    if (before?.hasStamps === holdings.hasStamps && before.first === holdings.first && before.isClosing === holdings.isClosing) return
     this.#holdings = holdings
     this.runner.submit({ type: 'holdings', holdings })
     if (before?.hasStamps !== holdings.hasStamps) this.#announce()

@@ -220,6 +220,7 @@ export class GroupMember {
       ...this.init,
       life: () => this.#life,
       finishMerges: async (signal) => {
+        this.#ticking.wake()
         while (this.#passage.unfinished() !== undefined) await sleep(clock, settings.timing.heartbeatInterval / 10, { signal })
       },
       unfinishedMerges: () => this.#passage.unfinished(),
@@ -369,6 +370,9 @@ export class GroupMember {
       if (this.ended !== undefined) return
       this.outlook.lineage = stored.restored.hardState.lineage?.id // first: who hears of the position asks of which history it is
       this.outlook.position.set({ term, index })
+    } else if (store.snapshot?.at.index === 0) {
+      this.#contributor.hold(await this.#exchange.storedContribution())
+      if (this.ended !== undefined) return
     }
     this.#begin(stored?.incarnation ?? this.#newIncarnation(), stored?.restored)
   }
@@ -403,7 +407,13 @@ export class GroupMember {
   #report(): void {
     const { settings, store } = this.init
     const { mergesStates, hasStamps, hasMerged } = this.#applier.merger
-    this.#life?.report({ mergesStates, hasStamps, resubmits: settings.resubmit, first: hasMerged ? Number.MAX_SAFE_INTEGER : store.first })
+    this.#life?.report({
+      mergesStates,
+      hasStamps,
+      resubmits: settings.resubmit,
+      isClosing: this.#closing.hasBegun,
+      first: hasMerged ? Number.MAX_SAFE_INTEGER : store.first,
+    })
   }
 
   /** What it acknowledged is no longer here, or counts no longer: it comes back as another member, with nothing. */
@@ -437,7 +447,7 @@ export class GroupMember {
     const incarnation = this.#newIncarnation()
     // At once with the log: who restarts without it must not pass for the one that had it.
     const hardState = encodeStoredState({ incarnation, lineage: undefined, term: 0, vote: undefined, commit: 0 })
-    const directory = await anew(store, hardState, life?.core.state.lineage?.id)
+    const directory = await anew(store, hardState, life?.core.state.lineage?.id, await this.#exchange.contributionChunks())
     if (this.#ended !== undefined) return
     if (directory !== undefined) {
       logger.warn('what it had is kept in %s', directory)

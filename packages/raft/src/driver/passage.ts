@@ -5,8 +5,8 @@ import type { Entry } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage.ts'
 import type { StampRange } from '../logic/lineage/coverage.ts'
 import { hasOlderVoter } from '../logic/lineage/stamps.ts'
-import { legacyOf, nativesOf } from '../logic/parting.ts'
-import type { Descent, Legacy } from '../logic/parting.ts'
+import { lastWriteOf, legacyOf, nativesOf } from '../logic/parting.ts'
+import type { Descent, Legacy, Name } from '../logic/parting.ts'
 import { isLiving } from '../logic/reach.ts'
 import { standpointOf } from '../logic/standpoint.ts'
 import type { State } from '../logic/state.ts'
@@ -55,10 +55,8 @@ interface Remains {
   readonly line: readonly Lineage[]
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
-  /** Its state, if that can be merged. */
-  readonly contribution: Contribution | undefined
-  /** Whether the state had stamps. Otherwise the contribution has stamps from its content. */
-  readonly hadStamps: boolean
+  /** Its state with stamps from the content, if that can be merged and had no stamps; `pending` if its state is being contributed already. */
+  readonly contribution: Contribution | 'pending' | undefined
   /** Undefined if the event `superseded` has been emitted. */
   readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
@@ -108,7 +106,10 @@ export class Passage {
     const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
     exchange.fetchAside(successor.snapshot, {
       peers: () => [...life.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
-      onFetched: (intake) => this.#move(life, successor, intake).finally(() => (this.#isMoving = false)),
+      onFetched: (intake) =>
+        this.#move(life, successor, intake)
+          .catch((error: unknown) => onFailed(asFailure(error)))
+          .finally(() => (this.#isMoving = false)),
       onGivenUp: () => life.runner.submit({ type: 'successor-failed' }),
       onError: onFailed,
     })
@@ -117,13 +118,13 @@ export class Passage {
   /** The member begins anew. What `life` had and its next lineage lacks is handed over. `isSound`: its state has not diverged. */
   async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
     const { member, applier } = this.#init
-    const { mergesStates, hasStamps: hadStamps } = applier.merger
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
-    const contribution = isSound && mergesStates ? await this.#wholeState(state, state.lineage.id, undefined) : undefined
+    const mergesStates = isSound && applier.merger.mergesStates && !hasOlderVoter(state, state.lineage.id)
+    const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
     const unreported = { former: member.host.state(), directory: undefined }
-    this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, hadStamps, unreported })
+    this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
   }
 
   /** Where the store keeps what is remembered. */
@@ -164,21 +165,20 @@ export class Passage {
     logger.warn('group %s: this member has left %d lineages without a leader, and gives up what it held of %s', groupId, MAX_NAMED, lineage)
   }
 
-  #handOver({ line, entries, coverage, contribution, hadStamps, unreported }: Remains, by: Descent, state: State): void {
+  #handOver({ line, entries, coverage, contribution, unreported }: Remains, by: Descent, state: State): void {
     const { member, outlook, applier, resubmission, contributor } = this.#init
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = legacyOf(line, by, entries)
     // If the lineage has stamps for commands in this log, it would take the same entries with stamps from their content for new ones.
-    const covered =
-      hadStamps || contribution === undefined
-        ? undefined
-        : entries.findLast(({ data }) => data.kind === 'commands' && applier.merger.covers(data))
+    const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
+    const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
     const legacy = this.#uncovered(all, covered?.index)
-    if (contribution !== undefined && covered === undefined && !hasOlderVoter(state, heir) && (hadStamps || addsToLineage(all, entries))) {
+    const isMissing = !all.isComplete || all.entries.length > 0
+    if (typeof contribution === 'object' && isMissing && covered === undefined && !hasOlderVoter(state, heir)) {
       contributor.hold(contribution)
       contributor.start()
-    } else if (member.settings.resubmit) {
+    } else if (contribution !== 'pending' && member.settings.resubmit) {
       resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return
@@ -206,7 +206,7 @@ export class Passage {
   }
 
   async #move(life: Life, { by: descent, snapshot }: Successor, intake: Intake): Promise<void> {
-    const { member, outlook, calls, applier, resubmission, contributor, exchange, isOver } = this.#init
+    const { member, outlook, calls, applier, resubmission, exchange, isOver } = this.#init
     const { state } = life.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
@@ -217,10 +217,9 @@ export class Passage {
     const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
     await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
-    const all = legacyOf(state.log.binding.line, descent, held)
-    const hadStamps = applier.merger.hasStamps
-    const pending = hadStamps ? contributor.pending : undefined
-    const contribution = mergesStates && addsToLineage(all, held) ? await this.#wholeState(state, own.id, pending) : undefined
+    const { line } = state.log.binding
+    const all = legacyOf(line, descent, held)
+    const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
     const former = all.isComplete ? undefined : member.host.state()
     const coverage = applier.merger.coverage.ranges()
     await exchange.reset()
@@ -228,12 +227,10 @@ export class Passage {
     // State, history and position change together: whoever reads one reads the others.
     const views = intake.commit()
     const legacy = this.#uncovered(all)
-    if (contribution !== undefined && hadStamps) contributor.hold(contribution)
-    else if (contribution !== undefined) {
-      this.#keep({ line: state.log.binding.line, entries: held, coverage: [], contribution, hadStamps, unreported: undefined })
-    } else if (member.settings.resubmit) {
-      const proposals = mergesStates ? [] : legacy.proposals
-      resubmission.moveOn(nativesOf(descent), proposals, () => this.handedOver([own.id]), legacy.isComplete ? [] : coverage)
+    resubmission.moveOn(nativesOf(descent), [], () => {})
+    // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
+    if (contribution !== 'pending' && (contribution !== undefined || member.settings.resubmit)) {
+      this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
     outlook.lineage = by.id
     outlook.committed.set(snapshot.index)
@@ -243,7 +240,6 @@ export class Passage {
     const next = { hardState: encodeStoredState({ ...hardState, incarnation }), name: own.id }
     const directory = await exchange.succeed(snapshot, views, { incarnation, ...next })
     if (isOver()) return
-    if (mergesStates && contribution === undefined) this.handedOver([own.id])
     const event = supersededEvent(member, { lineage: own.id, by: by.id, legacy, directory, former })
     member.meters.count('raft.returns')
     member.meters.count('raft.superseded', event.entries.length)
@@ -257,18 +253,24 @@ export class Passage {
   }
 
   /**
-   * Applies the rest of the log, which may hold acknowledged writes, and returns the state with stamps. It includes `pending`, an earlier
-   * contribution that the lineage has not merged.
+   * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the pending contribution, together with an
+   * earlier one. A state without stamps gets them from its content, and is returned.
    */
-  async #wholeState({ log, commit, ended }: State, lineage: LineageId, pending: Contribution | undefined): Promise<Contribution> {
-    const { member, applier } = this.#init
+  async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: Name | undefined): Promise<Contribution | 'pending'> {
+    const { member, applier, contributor } = this.#init
     const { merger } = applier
     const last = ended?.last ?? log.lastIndex
     await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
-    const id = deriveId(lineage, `${log.termAt(last)} ${last} ${merger.hasStamps} ${pending?.id ?? ''}`)
-    if (!merger.hasStamps) await member.turns.run(merger.beginStamps())
-    if (pending !== undefined && !merger.isMerged(pending.id)) await member.turns.run(merger.merge(pending.id, pending))
-    return { id, lineages: [...(pending?.lineages ?? []), lineage].slice(-MAX_NAMED), ...merger.records() }
+    const { hasStamps } = merger
+    const earlier = hasStamps ? contributor.pending : undefined
+    const id = deriveId(lineage, `${log.termAt(last)} ${last} ${hasStamps} ${earlier?.id ?? ''}`)
+    if (!hasStamps) await member.turns.run(merger.beginStamps())
+    if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.turns.run(merger.merge(earlier.id, earlier))
+    const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
+    const contribution = { id, lineages, ...(earlier === undefined && lastWrite !== undefined && { lastWrite }), ...merger.records() }
+    if (!hasStamps) return contribution
+    contributor.hold(contribution)
+    return 'pending'
   }
 
   /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
@@ -301,9 +303,9 @@ export class Passage {
   }
 }
 
-/** Whether a state may hold anything that the other lineage lacks. It does not if the other lineage's log has all its commands and merges. */
-function addsToLineage({ isComplete, entries }: Legacy, held: readonly Entry[]): boolean {
-  return !isComplete || entries.length > 0 || held.some(({ data }) => data.kind === 'piece')
+function asFailure(cause: unknown): MosaikError {
+  if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
+  return new MosaikError('ERR_GROUP_FAILED', `this member could not join another lineage: ${String(cause)}`, { cause })
 }
 
 /**

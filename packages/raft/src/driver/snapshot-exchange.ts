@@ -14,11 +14,13 @@ import type { ApplyOptions } from './applier.ts'
 import { holdState } from './held-state.ts'
 import type { HeldState } from './held-state.ts'
 import { AnnexFetcher } from './lineage/annex-fetcher.ts'
+import type { AnnexFetcherInit } from './lineage/annex-fetcher.ts'
 import { Fetch } from './snapshot-fetch.ts'
 import type { Progress } from './snapshot-fetch.ts'
 import { Intake } from './snapshot-intake.ts'
 import type { StateReceiver } from './snapshot-intake.ts'
 import { SnapshotServer } from './snapshot-server.ts'
+import { unreadable } from './stored.ts'
 import type { Turns } from './turns.ts'
 
 /** Own snapshots kept while their root is not settled, and views that wait to be hashed. */
@@ -49,6 +51,8 @@ export interface SnapshotExchangeInit {
   /** Returns this member's state that has not been merged yet. Every stored snapshot includes it. */
   readonly contribution: () => Contribution | undefined
 }
+
+export type StoredChunks = Pick<NewSnapshot, 'chunks' | 'annexChunks'>
 
 /** A state at a mark. */
 interface Snapshot {
@@ -218,13 +222,33 @@ export class SnapshotExchange {
     return undefined
   }
 
+  /** Returns the chunks of a snapshot of nothing, which holds only this member's pending contribution. */
+  contributionChunks(): Promise<StoredChunks> {
+    return this.#chunksOf(undefined)
+  }
+
+  /** Returns the contribution in a stored snapshot of nothing. Throws `ERR_STORAGE`. */
+  async storedContribution(): Promise<Contribution | undefined> {
+    const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
+    try {
+      for await (const chunk of this.#init.store.readSnapshot()) {
+        const { section, items } = unchunker.read(chunk)
+        annex.add(section, items)
+      }
+      return annex.contribution()
+    } catch (cause) {
+      throw unreadable('unfinished merge', cause)
+    }
+  }
+
   /** Builds the state of the newest snapshot again, with the stamps of another member. Returns undefined if none has them now. */
   async rebuildWithAnnex(): Promise<Rebuilt | undefined> {
     const { peers, receiver, sync, turns } = this.#init
     if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
     const { meta, state } = this.#newest
     const { promise, resolve } = Promise.withResolvers<ReceivedAnnex | undefined>()
-    this.#fetchAnnex(meta, peers, resolve, () => resolve(undefined))
+    const giveUp = (): void => resolve(undefined)
+    this.#fetchAnnex(meta, { peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
     const annex = await promise
     if (annex?.stamps === undefined) return undefined
     const intake = new Intake(receiver(annex, { isQuiet: true }), sync.fetchBatchSize)
@@ -245,29 +269,29 @@ export class SnapshotExchange {
     const { sync, receiver } = this.#init
     const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
     if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isImpatient)
-    this.#fetchAnnex(meta, listener.peers, (annex) => {
+    const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
         this.#fetchState(meta, { intake: new Intake(receiver(annex), sync.fetchBatchSize), hashes: undefined }, listener, isImpatient)
       } catch (error) {
         listener.onError(failure(meta, error))
       }
-    })
+    }
+    this.#fetchAnnex(meta, { ...listener, onDone })
   }
 
-  #fetchAnnex(
-    meta: SnapshotMeta,
-    peers: () => readonly PeerId[],
-    onDone: (annex: ReceivedAnnex | undefined) => void,
-    onStopped = (): void => {},
-  ): void {
+  #fetchAnnex(meta: SnapshotMeta, listener: Pick<AnnexFetcherInit, 'peers' | 'onDone' | 'onGivenUp'>, onStopped = (): void => {}): void {
     const fetcher = new AnnexFetcher({
       ...this.#init,
       meta,
-      sources: () => this.#init.annexSources(peers()),
+      peers: listener.peers,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
       onDone: (annex) => {
         this.#annexFetch = undefined
-        onDone(annex)
+        listener.onDone(annex)
+      },
+      onGivenUp: () => {
+        this.#annexFetch = undefined
+        listener.onGivenUp()
       },
     })
     this.#annexFetch = { root: meta.root, fetcher, onStopped }
@@ -370,17 +394,17 @@ export class SnapshotExchange {
   }
 
   /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
-  async #chunksOf({ state, annex }: Snapshot, signal?: AbortSignal): Promise<Pick<NewSnapshot, 'chunks' | 'annexChunks'>> {
+  async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
     const { store, turns, sync, contribution } = this.#init
     if (!store.durable) return { chunks: [] }
-    const chunker = new Chunker(annexSections(annex, contribution()), sync.fetchBatchSize)
+    const chunker = new Chunker(annexSections(snapshot?.annex, contribution()), sync.fetchBatchSize)
     const leading: Uint8Array[] = []
     for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
       leading.push(chunk.bytes)
       await turns.next()
       signal?.throwIfAborted()
     }
-    return { annexChunks: leading.length, chunks: until(signal, leading, state.chunks(turns)) }
+    return { annexChunks: leading.length, chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(turns)) }
   }
 
   /** One after the other, as the store wants it. */

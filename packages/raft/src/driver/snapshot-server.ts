@@ -115,8 +115,9 @@ export class SnapshotServer {
 
   async #annexPart({ index, part, annexOf }: Question): Promise<Uint8Array | undefined> {
     const offered = this.#offered.get(index)
-    const annex = offered?.state.root === annexOf ? await offered?.annex?.() : undefined
-    return part === 0 ? annex?.hashes : annex?.chunk(part - 1)
+    if (offered === undefined || offered.state.root !== annexOf) return undefined
+    const annex = await offered.annex?.()
+    return part === 0 ? (annex?.hashes ?? new Uint8Array()) : annex?.chunk(part - 1)
   }
 
   #waitingOf(peer: PeerId): number {

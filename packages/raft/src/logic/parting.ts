@@ -50,7 +50,14 @@ export function legacyOf(own: readonly Lineage[], by: Descent, entries: readonly
   return { entries: left, proposals, isComplete }
 }
 
-type Name = Pick<CommandsData, 'session' | 'number'>
+/** Names an entry alike on every member, for `nativesOf`. */
+export type Name = Pick<CommandsData, 'session' | 'number'>
+
+/** Names an entry of a log after which no entry has changed the state. A lineage whose log has that entry has all of the state. */
+export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): Name | undefined {
+  const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
+  return last && new Names(line).of(last)
+}
 
 const NAME = /^[0-9a-f]{64}$/
 

@@ -49,6 +49,8 @@ export interface Holdings {
   readonly hasStamps: boolean
   /** Whether it proposes the commands of an ended lineage again. */
   readonly resubmits: boolean
+  /** Whether it is about to leave, and hands over what it can before that. */
+  readonly isClosing: boolean
   /** Index from which on its store has the commands that made its state. */
   readonly first: Index
 }

@@ -1,8 +1,9 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { StampRange } from '../logic/lineage/coverage.ts'
+import type { Name } from '../logic/parting.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
-import { count, flag, listOf, malformed, record, text, Unknown } from './shape.ts'
+import { count, flag, listOf, malformed, optional, plain, record, text, Unknown } from './shape.ts'
 import type { Shape } from './shape.ts'
 
 // The annex of a snapshot holds what merges need. It is not under the snapshot's root, so members of earlier versions compute the same root.
@@ -34,6 +35,8 @@ export interface Contribution extends Records {
   readonly id: string
   /** Names of the ended lineages whose writes it holds. */
   readonly lineages: readonly string[]
+  /** The entry that changed the state last, if the state is that of one log. */
+  readonly lastWrite?: Name
 }
 
 /** `Stamps` is a view of the machine's stamps, or the items of one. */
@@ -60,9 +63,10 @@ const headShape: Shape<Head> = record<Head>({
   merged: listOf(text, MAX_IDS),
   staged: listOf(record<Head['staged'][number]>({ id: text, coverage: count, entries: count }), MAX_IDS),
 })
-const contributionShape = record<{ id: string; lineages: readonly string[]; coverage: number }>({
+const contributionShape = record<Omit<Contribution, keyof Records> & { coverage: number }>({
   id: text,
   lineages: listOf(text, MAX_IDS),
+  lastWrite: optional(record<Name>({ session: text, number: count })),
   coverage: count,
 })
 
@@ -114,12 +118,12 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
 }
 
 /** A section that is only ever read from its beginning, so that its length need not be known. */
-function contributionSource({ id, lineages, coverage, entries }: Contribution): SnapshotSource {
+function contributionSource({ coverage, entries, ...head }: Contribution): SnapshotSource {
   return {
     count: Number.NaN,
     *items() {
       let at = 0
-      for (const values of [[canonical({ id, lineages, coverage: coverage.length })], coverage, entries]) {
+      for (const values of [[canonical(plain({ ...head, coverage: coverage.length }))], coverage, entries]) {
         for (const value of values) yield [keyOf(at++), value]
       }
     },
@@ -170,7 +174,7 @@ export class AnnexReceiver {
   contribution(): Contribution | undefined {
     const [head, ...records] = this.#contribution
     if (head === undefined) return undefined
-    const { id, lineages, coverage } = contributionShape(decodeCanonical(head), 'contribution')
-    return { id, lineages, coverage: records.slice(0, coverage), entries: records.slice(coverage) }
+    const { coverage, ...names } = contributionShape(decodeCanonical(head), 'contribution')
+    return { ...names, coverage: records.slice(0, coverage), entries: records.slice(coverage) }
   }
 }

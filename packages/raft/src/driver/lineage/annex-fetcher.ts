@@ -15,16 +15,22 @@ export interface AnnexFetcherInit extends Pick<
   FetchInit,
   'clock' | 'logger' | 'turns' | 'sync' | 'send' | 'lastPieceAt' | 'meta' | 'onVerified'
 > {
-  /** Members that may have the annex, the best first. Undefined while the version of a peer is not known. */
-  readonly sources: () => readonly PeerId[] | undefined
-  /** Called once, with undefined if no member has the annex. */
+  /** Members that may have the snapshot. */
+  readonly peers: () => readonly PeerId[]
+  /** Returns those of `peers` that may have the annex, the best first; undefined while the version of one is not known. */
+  readonly annexSources: (peers: readonly PeerId[]) => readonly PeerId[] | undefined
+  /** Gets undefined if the snapshot is only to be had without an annex. */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
+  /** No member has delivered the annex, although the snapshot may have one. */
+  readonly onGivenUp: () => void
 }
 
 /** Fetches the annex of a snapshot. No majority has agreed on its root, so all its parts come from one member. */
 export class AnnexFetcher {
   readonly #init: AnnexFetcherInit
   readonly #tried = new Set<PeerId>()
+  /** Whether a member has the snapshot without an annex that this member can read. */
+  #isAbsent = false
   #fetch: Fetch | undefined
   #cancel: () => void
 
@@ -43,15 +49,23 @@ export class AnnexFetcher {
   }
 
   #tryNext(): void {
-    const { clock, logger, meta, sync, sources, onDone } = this.#init
-    const listed = sources()
-    if (listed === undefined) return void (this.#cancel = clock.after(ANNOUNCEMENT_MS, () => this.#tryNext()))
-    const peer = listed.find((each) => !this.#tried.has(each))
-    if (peer === undefined || this.#tried.size === MAX_SOURCES) return onDone(undefined)
+    const { clock, peers, annexSources, onDone, onGivenUp } = this.#init
+    const all = peers()
+    const sources = annexSources(all)
+    if (sources === undefined) return void (this.#cancel = clock.after(ANNOUNCEMENT_MS, () => this.#tryNext()))
+    const peer = sources.find((each) => !this.#tried.has(each))
+    if (peer !== undefined && this.#tried.size < MAX_SOURCES) this.#ask(peer)
+    else if (this.#isAbsent || all.length > sources.length) onDone(undefined)
+    else onGivenUp()
+  }
+
+  #ask(peer: PeerId): void {
+    const { clock, logger, meta, sync, peers, onDone } = this.#init
     this.#tried.add(peer)
     const receiver = new AnnexReceiver()
-    const fail = (why: unknown): void => {
+    const fail = (why: unknown, isAbsent: boolean): void => {
       logger.debug('the annex of the snapshot at %d was not fetched from %s: %s', meta.index, peer, why)
+      this.#isAbsent ||= isAbsent
       this.#cancel = clock.after(0, () => this.#tryNext())
     }
     this.#fetch = new Fetch({
@@ -59,16 +73,20 @@ export class AnnexFetcher {
       logger: silentLogger,
       isAnnex: true,
       isImpatient: true,
-      peers: () => (sources()?.includes(peer) === false ? [] : [peer]),
+      peers: () => peers().filter((each) => each === peer),
       leader: () => undefined,
       progress: {
         intake: new Intake({ add: (section, items) => receiver.add(section, items), commit: () => [] }, sync.fetchBatchSize),
         hashes: undefined,
       },
       onRefused: () => {},
-      onDone: () => onDone(receiver.annex()),
-      onGivenUp: () => fail('it is not available there'),
-      onError: fail,
+      onDone: () => {
+        const annex = receiver.annex()
+        if (annex === undefined) fail('it has none', true)
+        else onDone(annex)
+      },
+      onGivenUp: () => fail('it does not serve that snapshot', false),
+      onError: (error) => fail(error, true),
     })
   }
 }

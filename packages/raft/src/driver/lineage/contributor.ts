@@ -2,6 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { PieceData } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
+import { nativesOf } from '../../logic/parting.ts'
 import { standpointOf } from '../../logic/standpoint.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
@@ -116,7 +117,7 @@ export class Contributor {
     const { merger, member, state, onMerged } = this.#init
     const isDone = (): boolean => merger.isMerged(contribution.id)
     await this.#catchUp(signal)
-    if (!isDone() && (await member.turns.run(merger.isChangedBy(contribution), signal))) {
+    if (!isDone() && !this.#isInLog(contribution) && (await member.turns.run(merger.isChangedBy(contribution), signal))) {
       member.logger.info('group %s: this member contributes the state of lineage %s', member.groupId, contribution.lineages.join(', '))
       while (!isDone()) await this.#send(contribution, signal)
     }
@@ -124,6 +125,13 @@ export class Contributor {
     await this.#until((s) => s.stored >= merged, signal)
     this.#pending = undefined
     onMerged(contribution)
+  }
+
+  /** Whether the lineage has applied the very log that made the state. That holds even where its coverage has forgotten the stamps. */
+  #isInLog({ lastWrite }: Contribution): boolean {
+    const state = this.#init.state()
+    if (lastWrite === undefined || state === undefined || lastWrite.number > state.applied) return false
+    return nativesOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
   }
 
   /** Waits until this member has stamps and what the lineage had when it joined, which may be all that it would contribute. */

@@ -42,10 +42,14 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   if (rejoin === undefined || rejoin.isMoving || other === undefined || s.lineage === undefined) return
   if (!isStuck(s) || !isLiving(s, peer) || s.closing !== undefined || s.installing !== undefined) return
   const target = ancestryOf(other, line, bindingOf(snapshot).took)
-  if (!losesNothing(s, target) && canContinueAlone(s)) return void (rejoin.awaitsUntil = s.now)
+  const isLossless = losesNothing(s, target)
+  if (!isLossless && canContinueAlone(s)) return void (rejoin.awaitsUntil = s.now)
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
-  if (!isDescendant && !isDue(s, 0)) return
+  const isLastChance = s.holdings?.isClosing === true && !s.options.durable
+  // Voters on disk are awaited without limit, but not beside a living lineage: if they return, their lineage merges with it.
+  const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
+  if (!isDescendant && !isLastChance && !isOverdue && !isDue(s, 0)) return
   rejoin.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
