@@ -224,7 +224,11 @@ it('a member on disk that has abandoned its lineage for lack of a quorum merges 
   await world.run(Promise.all([long.close(), short.close()]))
   const [stayer, leaver] = [open(a!, 2), open(b!, 2)]
   heal()
-  await world.run(leaver.group.position.until(({ index }) => index > 0).then(() => leaver.group.position.until(({ index }) => index === 0)))
+  await world.until(
+    () => leaver.group.lineage !== undefined && leaver.group.lineage === stayer.group.lineage,
+    () => 'one lineage',
+  )
+  expect(stayer.includes('b1')).toBe(false)
   world.crash(b!)
   world.sim.disk(b!.id).killAll()
   await world.together(stayer, open(await world.restart(b!), 2))
@@ -237,18 +241,18 @@ it('a member on disk that has abandoned its lineage for lack of a quorum merges 
 
 it('a member keeps its writes until it has caught up, although the log of the lineage that it joins has them', async () => {
   await using world = new CollectionWorld('older snapshot')
-  const [a, b] = await world.some(2)
-  const [sleeper, server] = [a!, b!].map((node) => node.collections.writer(Files, { retention }))
+  const nodes = await world.some(2)
+  const Patient = defineMap<string, string>('files')
+  const handles = nodes.map((node) => node.collections.writer(Patient, { retention }))
+  await world.together(...handles)
+  if (handles[0]!.group.leader === nodes[0]!.id) for (const list of [nodes, handles]) list.reverse() // a leader would continue alone
+  const [[a, b], [sleeper, server]] = [nodes, handles]
   await fill(world, sleeper!, 'in the snapshot', 16)
-  await world.pass(2_000)
+  await world.pass(15_000)
   await fill(world, sleeper!, 'in the log', 3)
   await world.level(sleeper!, server!)
-  const { lineage } = sleeper!.group
   world.sim.pause(a!.endpoint)
-  await world.until(
-    () => server!.group.lineage !== lineage,
-    () => 'a recovery',
-  )
+  await world.pass(45_000)
   const moved = superseded(sleeper!)
   world.sim.resume(a!.endpoint)
   await world.run(moved)
@@ -327,4 +331,18 @@ it('close() hands the writes of a member without a majority to a leader in reach
   await world.pass(100)
   await world.run(survivor!.close())
   expect([...other!.keys()]).toEqual(['kept 0', 'other 0'])
+})
+
+it('a piece that needs longer than all timeouts arrives over a narrow link', async () => {
+  await using world = new CollectionWorld('slow piece')
+  const Patient = defineMap<string, string>('files', undefined, { consensus: { maxVoters: 1 } })
+  const [a, b] = await world.some(2)
+  const heal = world.partition(b!)
+  const [continuing, ending] = [a!.collections.writer(Patient), b!.collections.writer(Patient)]
+  await fill(world, continuing, 'main', 2)
+  await fill(world, ending, 'other', 1, 'x'.repeat(3_000_000))
+  world.sim.shapePath(b!.endpoint, a!.endpoint, { bandwidth: 40_000 })
+  heal()
+  await world.run(continuing.group.position.until(() => continuing.size === 3))
+  expect(continuing.get('other 0')).toHaveLength(3_000_000)
 })

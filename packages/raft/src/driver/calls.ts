@@ -241,11 +241,20 @@ export class Calls {
 
   /**
    * Their history has ended. Calls of which it certainly has nothing go on in the next one. `mayHave` tells of those that have been sent, by session
-   * and number.
+   * and number. With `keepsStamps` the session continues, so that a call adds once even if a deposed leader contributes a copy of it later.
    */
-  supersede(error: Error, mayHave: (session: string, number: number) => boolean): void {
+  supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
     for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
-    for (const call of this.#beginSession()) call.reject(error)
+    for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) call.reject(error)
+  }
+
+  /** Continues the session in another lineage with the calls that have never been sent. Returns the others. */
+  #reopenSession(): readonly Call[] {
+    const sent = [...this.#calls.values()].filter((call) => call.sent)
+    for (const { data } of sent) this.#calls.delete(data.number)
+    this.#session = new OwnSession(this.#session.name)
+    this.#requeue()
+    return sent
   }
 
   /** Takes along what has never been sent. Returns the others. */

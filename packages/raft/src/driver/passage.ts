@@ -247,6 +247,7 @@ export class Passage {
     calls.supersede(
       new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
       whatMayBeIn(state, held),
+      contribution === 'pending',
     )
     outlook.events.publish(lineageEvent(by))
     this.#init.begin(incarnation, { hardState, snapshot, entries: [] })

@@ -94,7 +94,6 @@ export class Performer {
     outlook.led(leader)
     life()?.runner.withdraw()
     for (const waiting of [calls, resubmission, reads]) waiting.led(leader !== undefined)
-    this.#init.contributor.lost()
     this.#init.contributor.wake()
   }
 

@@ -14,8 +14,10 @@ import type { StateMerger } from './state-merger.ts'
 const WINDOW_BYTES = 1024 * 1024
 /** Multiples of `forwardTimeout` without progress after which a member sends a piece again that was lost, or of which it has heard nothing. */
 const [LOST_AFTER, SILENT_AFTER] = [0.125, 5]
-/** Time without progress after which the leader drops the pieces of a contribution, ms. */
-const ABANDONED_MS = 60_000
+/** A piece of which a member has heard nothing may still be on a link of this many bytes per ms. */
+const NARROW_LINK = 10
+/** Time without progress after which the leader drops the pieces of a contribution, ms: without a bond to its sender, and with one. */
+const [ABANDONED_MS, STALLED_MS] = [60_000, 3_600_000]
 const NO_RECORD = new Uint8Array()
 
 /** The next pieces that the lineage lacks, and how many of them have been proposed. */
@@ -46,6 +48,10 @@ export class Contributor {
   #news = Promise.withResolvers<void>()
   /** Whether pieces under way may have been lost. */
   #isLost = false
+  /** Term in which the pieces under way were sent. */
+  #term = 0
+  /** The last sender of each contribution whose pieces wait. */
+  readonly #senders = new Map<string, PeerId>()
   /**
    * Whether only one piece may be under way, as at the start and after a loss. Copies of a whole window would fill a narrow link, and every
    * member's log.
@@ -97,6 +103,7 @@ export class Contributor {
 
   /** The lineage has accepted a piece. */
   accepted({ session, sender }: PieceData): void {
+    this.#senders.set(session, sender)
     if (session !== this.#pending?.id) return
     this.#progressAt = this.#now
     this.#isProbing = sender !== this.#init.member.me
@@ -178,7 +185,10 @@ export class Contributor {
 
   /** Proposes the pieces of the window that may be under way now. */
   #flush(window: Window): void {
-    const timeout = (this.#isLost ? LOST_AFTER : SILENT_AFTER) * this.#init.member.settings.forwardTimeout
+    const { forwardTimeout } = this.#init.member.settings
+    const term = this.#init.state()?.term ?? 0
+    const transfer = (window.pieces[0]?.record.length ?? 0) / NARROW_LINK
+    const timeout = this.#isLost || term !== this.#term ? LOST_AFTER * forwardTimeout : SILENT_AFTER * forwardTimeout + transfer
     if (window.sent > 0 && this.#now - this.#progressAt >= timeout) {
       window.sent = 0
       this.#isProbing = true
@@ -186,7 +196,7 @@ export class Contributor {
     const due = window.pieces.slice(window.sent, this.#isProbing ? 1 : undefined)
     if (due.length === 0) return
     const isFirst = window.sent === 0
-    if (isFirst) [this.#isLost, this.#progressAt] = [false, this.#now]
+    if (isFirst) [this.#isLost, this.#term, this.#progressAt] = [false, term, this.#now]
     window.sent += due.length
     this.#init.propose(due.map((data, i) => ({ id: 0, data, ...(isFirst && i === 0 && { again: true }) })))
   }
@@ -204,6 +214,7 @@ export class Contributor {
 
   #dropAbandoned(): void {
     const { merger, member, state, propose } = this.#init
+    for (const id of this.#senders.keys()) if (merger.piecesOf(id) === 0) this.#senders.delete(id)
     const before = this.#waiting
     const ids = state()?.leading === undefined ? [] : [...merger.stagedIds]
     if (ids.length === 0 && before.size === 0) return
@@ -211,14 +222,11 @@ export class Contributor {
     for (const id of ids) {
       const pieces = merger.piecesOf(id)
       const known = before.get(id)
+      const patience = state()?.peers.has(this.#senders.get(id) as PeerId) === true ? STALLED_MS : ABANDONED_MS
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
-      else if (this.#now - known.since < ABANDONED_MS) this.#waiting.set(id, known)
+      else if (this.#now - known.since < patience) this.#waiting.set(id, known)
       else {
-        member.logger.warn(
-          'group %s: %d pieces of a state are dropped, since no member has continued them for a minute',
-          member.groupId,
-          pieces,
-        )
+        member.logger.warn('group %s: %d pieces of a state are dropped, since no member continues them', member.groupId, pieces)
         propose([
           { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: member.me }, again: true },
         ])
