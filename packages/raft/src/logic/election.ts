@@ -98,7 +98,7 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     s.quickTurns = 0
     waitForLeader(s)
   }
-  if (verdict === 'granted' && s.quickTurns > 0) {
+  if (verdict === 'granted' && (s.quickTurns > 0 || isJustStanding(s))) {
     s.quickTurns = 0 // the other one replaces the leader: this member no longer stands
     becomeFollower(s, s.term, undefined)
   }
@@ -118,7 +118,13 @@ function judge(s: State, peer: Peer, m: VoteRequest): Verdict {
 
 /** Of two that ask at once after losing their leader, one gives way; otherwise both would be told yes, and split the votes. */
 function goesFirst(s: State, peer: Peer, m: VoteRequest): boolean {
-  return s.quickTurns > 0 && s.role === 'pre-candidate' && isUpToDate(s.log.last, m.last) && !standsBefore(s, peer.id.peerId)
+  const isRival = s.quickTurns > 0 ? s.role === 'pre-candidate' : isJustStanding(s) && !s.votes.has(peer.id.peerId)
+  return isRival && isUpToDate(s.log.last, m.last) && !standsBefore(s, peer.id.peerId)
+}
+
+/** Whether this member has asked for pre-votes so recently that the responses may still be under way. */
+function isJustStanding(s: State): boolean {
+  return s.role === 'pre-candidate' && s.now - s.heardAt < s.options.timing.heartbeatInterval
 }
 
 export function onVoteAnswer(s: State, peer: Peer, m: VoteAnswer): void {

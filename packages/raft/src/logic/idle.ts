@@ -53,5 +53,10 @@ export function hearByBonds(s: State, heard: ReadonlyMap<PeerId, number> | undef
   if (!s.isIdle || heard === undefined) return
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.heardAt = Math.max(peer.heardAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
-  } else if (s.leader !== undefined) s.heardAt = Math.max(s.heardAt, s.now - (heard.get(s.leader) ?? Infinity))
+  } else if (s.leader !== undefined) {
+    // Ticked time runs slowly in an idle group, so the bond may know of a longer silence. Beyond half a timeout that may be this member's own stall.
+    const silence = heard.get(s.leader) ?? Infinity
+    const counted = Math.max(s.now - s.heardAt, s.options.timing.electionTimeout / 2)
+    s.heardAt = s.now - Math.min(silence, counted)
+  }
 }
