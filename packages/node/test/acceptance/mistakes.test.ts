@@ -48,7 +48,7 @@ it('names unknown options wherever options are taken, once', async () => {
       'streams.consume has no option "maxConsumers"; maxConsumers is an option of streams.produce',
       'an object of types has no option "version"; write it in the third argument: (name, {}, { version: … })',
       'the definition of a collection has no option "secrets"; did you mean secret?',
-      'collections.writer and collections.reader has no option "store"; it has storage, preference, retention',
+      'collections.writer and collections.reader has no option "store"; it has storage, preference, retention, quorum',
       'consensus has no option "electionTimeOut"; did you mean electionTimeout?',
       'retention has no option "entry"; it has entries, bytes, resubmitBytes',
       'a wait has no option "timeout"; write signal: AbortSignal.timeout(ms)',

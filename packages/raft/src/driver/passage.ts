@@ -1,5 +1,5 @@
 import { CloseReasons, deriveId, MosaikError } from '@mosaik/core'
-import type { CloseReason } from '@mosaik/core'
+import type { CloseReason, PeerId } from '@mosaik/core'
 import type { Restored } from '../logic/effects.ts'
 import type { Entry } from '../logic/entry.ts'
 import type { Lineage } from '../logic/lineage.ts'
@@ -7,7 +7,8 @@ import type { StampRange } from '../logic/lineage/coverage.ts'
 import { hasOlderVoter } from '../logic/lineage/stamps.ts'
 import { lastWriteOf, legacyOf, nativesOf } from '../logic/parting.ts'
 import type { Descent, Legacy, Name } from '../logic/parting.ts'
-import { isLiving } from '../logic/reach.ts'
+import { MERGES } from '../logic/peer.ts'
+import { isForeign, isLiving } from '../logic/reach.ts'
 import { standpointOf } from '../logic/standpoint.ts'
 import type { State } from '../logic/state.ts'
 import { isStuck } from '../logic/stuck.ts'
@@ -71,6 +72,8 @@ export class Passage {
   readonly #init: PassageInit
   #mustResume = true
   #isMoving = false
+  /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
+  readonly #expected = new Map<PeerId, number>()
   /** Oldest first. */
   readonly #remains: Remains[] = []
   /** Index that the current incarnation must have applied before it hands over what remains. */
@@ -95,7 +98,23 @@ export class Passage {
       .values()
       .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
     const isUnderWay = this.#isMoving || this.#remains.length > 0 || (isForked === true && state?.lineage !== undefined)
-    return isUnderWay ? "this member's lineage has not merged with another one" : undefined
+    if (isUnderWay) return "this member's lineage has not merged with another one"
+    this.#noteExpected()
+    return this.#expected.size > 0 ? 'members of another lineage have not fetched the state of this one' : undefined
+  }
+
+  #noteExpected(): void {
+    const { clock, settings } = this.#init.member
+    const state = this.#init.life()?.core.state as State | undefined
+    if (state?.leading === undefined) return this.#expected.clear()
+    for (const [peerId, peer] of state.peers) {
+      const lineage = peer.introduction?.lineage
+      const mayJoin =
+        isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !state.meeting.postponed.has(lineage as LineageId)
+      if (mayJoin) this.#expected.set(peerId, clock.monotonic())
+      else if (peer.introduction !== undefined) this.#expected.delete(peerId)
+    }
+    for (const [peerId, at] of this.#expected) if (clock.monotonic() - at >= settings.timing.electionTimeout) this.#expected.delete(peerId)
   }
 
   begin(successor: Successor): void {
@@ -135,6 +154,7 @@ export class Passage {
 
   /** What the current lineage has of the ended ones is known once this member has applied all that it had when the member joined. */
   tick(): void {
+    this.#noteExpected()
     const life = this.#init.life()
     if ((!this.#mustResume && this.#remains.length === 0) || life === undefined) return
     const { state } = life.core

@@ -2,6 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { forgetAbsence, noteAbsences, witnessAbsence } from './absence.ts'
 import { followChild } from './child.ts'
 import { sameMember, voterOf } from './configuration.ts'
+import { abandonFetch } from './fetch.ts'
 import { probeFollowers } from './health.ts'
 import { wake } from './idle.ts'
 import { sendHello } from './hello.ts'
@@ -33,6 +34,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
     if (isBroken) loseLeader(s)
   }
   s.leading?.reports.delete(peerId)
+  if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)
   if (witnessAbsence(s, peer.id) !== undefined) probeFollowers(s)
   noteAbsences(s)
 }

@@ -1,6 +1,9 @@
 import { onPeerGone } from './bonds.ts'
 import { isVoter } from './configuration.ts'
+import { isUpToDate } from './election.ts'
+import { fetchFrom } from './fetch.ts'
 import { probeFollowers } from './health.ts'
+import { sendHello } from './hello.ts'
 import { STAMPS } from './peer.ts'
 import type { Peer } from './peer.ts'
 import { reachesEnoughMembers, reachesQuorum } from './reach.ts'
@@ -20,10 +23,12 @@ export function beginClosing(s: State, force: boolean): void {
   if (force) depart(s)
 }
 
-/** On a tick: repeats the announcement to the leader, since it or the response may be lost. */
+/** On a tick: repeats the announcement, since it or the response may be lost. Without a leader it goes to all members. */
 export function remindLeader(s: State): void {
-  if (s.closing === undefined || s.leader === undefined || !s.peers.has(s.leader)) return
-  s.out.send(s.leader, { type: 'departure', isLeaving: true }, 'nothing')
+  if (s.closing === undefined) return
+  for (const peerId of s.peers.keys()) {
+    if (s.leader === undefined || s.leader === peerId) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+  }
 }
 
 /** After every step: a closing member says goodbye once it has nothing to wait for. The driver limits the wait. */
@@ -33,12 +38,31 @@ export function driveClosing(s: State): void {
 
 function mustStay(s: State): boolean {
   if (s.leading !== undefined) return successorsOf(s).length > 0 || laggingPeers(s).length > 0
-  if (s.isReleased || s.options.preference === 'observer' || s.log.yieldIndex !== undefined || !reachesEnoughMembers(s)) return false
+  if (s.isReleased || s.log.yieldIndex !== undefined) return false
+  if (holdsLongestLog(s)) return true
+  if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
-  // A learner waits for the leader, too: its promotion may be in flight. Earlier versions do not respond.
+  // Members without a vote wait for the leader, too: a promotion may be in flight, or the leader may be dead. Earlier versions do not respond.
   if (leader !== undefined) return leader.version >= STAMPS || holdsVote(s, s.options.me)
   // This member's vote may be needed to elect the leader that finishes the job.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? successorsOf(s) : stayingPeers(s)).length > 0
+}
+
+/** Whether no leader is known, and this member has entries that all staying members lack. They fetch these when they learn that it leaves. */
+export function holdsLongestLog(s: State): boolean {
+  if (s.leader !== undefined) return false
+  const staying = stayingPeers(s).filter(({ introduction }) => introduction?.lineage === s.lineage?.id)
+  const lacksEntries = ({ version, introduction }: Peer): boolean =>
+    version >= STAMPS && introduction !== undefined && !isUpToDate(introduction.last, s.log.last)
+  return staying.length > 0 && staying.every(lacksEntries)
+}
+
+/** Tells a leaver without a leader how far this member's log reaches, and fetches what only the leaver has. */
+function relieve(s: State, { id, introduction }: Peer): void {
+  if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
+  sendHello(s, id.peerId)
+  const isFree = s.leader === undefined && s.closing === undefined && s.installing === undefined && s.recovery.fetching === undefined
+  if (isFree && s.ended === undefined && !isUpToDate(s.log.last, introduction.last)) fetchFrom(s, id.peerId)
 }
 
 /** Whether the member is a voter, or its removal is not committed yet. */
@@ -46,9 +70,9 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
   return isVoter(log.configuration, member) || (log.configurationIndex > commit && isVoter(log.formerConfiguration, member))
 }
 
-/** Staying members that lack entries which would end with this leader's memory. */
+/** Staying members that lack entries of this leader. They would end with its memory, or with a disk that is not used again. */
 export function laggingPeers(s: State): Peer[] {
-  if (s.leading === undefined || s.options.durable) return []
+  if (s.leading === undefined) return []
   return stayingPeers(s).filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
 }
 
@@ -89,6 +113,7 @@ export function onDepartureResponse(s: State): void {
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (!isLeaving) return onPeerGone(s, peer.id, true)
   peer.isReleased = false
+  if (peer.version >= STAMPS) relieve(s, peer)
   if (peer.isLeaving) return
   peer.leavingSince = s.now
   if (isVoterPeer(s, peer)) probeFollowers(s)

@@ -1,6 +1,6 @@
 import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
-import { withVoter, withoutVoter } from './configuration.ts'
+import { isVoter, withVoter, withoutVoter } from './configuration.ts'
 import type { Configuration, Voter } from './configuration.ts'
 import { byClaim, electorateOf } from './electorate.ts'
 import type { Eligible } from './electorate.ts'
@@ -33,13 +33,20 @@ export function isInTransition(s: State): boolean {
   return false
 }
 
-/** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. */
-export function reviewMembership(s: State): void {
+/** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. `responder` has just responded to a heartbeat. */
+export function reviewMembership(s: State, responder?: Peer): void {
   if (!mayReconfigure(s) || handOverToSuccessor(s)) return
   const next = nextConfiguration(s)
   if (next === undefined) return handOverToElectorate(s)
+  if (awaitsResponse(s, next, responder)) return
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
+}
+
+/** A dead second voter would stop the group, so a lone voter promotes a learner only at the moment when that responds. */
+function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
+  if (s.log.configuration.voters.length > 1 || s.isIdle || isInTransition(s)) return false
+  return responder === undefined || !isVoter(next, responder.id)
 }
 
 /**

@@ -9,6 +9,7 @@ import { onForward, onForwardAnswer, refuseStale } from './forward.ts'
 import { onFoundingAnswer, onFoundingAsk } from './founding.ts'
 import { adopt } from './joining.ts'
 import { onMerge, onSighting } from './meeting.ts'
+import { reviewMembership } from './membership.ts'
 import type { Message } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { onReadAnswer, onReadRequest } from './read-index.ts'
@@ -168,7 +169,8 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'append-answer':
       return onAppendAnswer(s, peer, m)
     case 'heartbeat-answer':
-      return onHeartbeatAnswer(s, peer, m)
+      onHeartbeatAnswer(s, peer, m)
+      return s.log.configuration.voters.length === 1 ? reviewMembership(s, peer) : undefined
     case 'read':
       return onReadRequest(s, peer, m)
     case 'read-answer':

@@ -115,6 +115,8 @@ it('a rolling restart adds quorum to a running group, whose members warn once wh
     await cluster.restart(member, { quorum: 2 })
     await cluster.run(member.group.execute(member.name))
     await cluster.settled()
+    await cluster.until(() => member.group.bonds.value.length === 2, 'bonds with both others')
+    await cluster.pass(200) // a heartbeat carries the value
     expect(member.group.id).toBe(id)
     warned.push(differences().sort())
   }
