@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { MUTATIONS } from '../src/mutations/list.ts'
-import { mutate, urlOf } from '../src/mutations/mutation.ts'
+import { editsOf, mutate, urlOf } from '../src/mutations/mutation.ts'
 import { judge } from '../src/mutations/verdict.ts'
 import type { Play } from '../src/mutations/verdict.ts'
 
-it.each(MUTATIONS)('$name applies to exactly one place of $file', (mutation) => {
-  const source = readFileSync(urlOf(mutation), 'utf8')
-  expect(mutate(source, mutation)).not.toBe(source)
+it.each(MUTATIONS)('$name applies to exactly one place of each file', (mutation) => {
+  for (const edit of editsOf(mutation)) {
+    const source = readFileSync(urlOf(edit), 'utf8')
+    expect(mutate(source, edit)).not.toBe(source)
+  }
 })
 
 it('gives each mutation its own name', () => {

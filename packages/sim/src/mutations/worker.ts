@@ -3,30 +3,32 @@ import { enableCompileCache, flushCompileCache, registerHooks } from 'node:modul
 import { fileURLToPath } from 'node:url'
 import { parentPort, workerData } from 'node:worker_threads'
 import type { Question } from '../campaign.ts'
-import { mutate, urlOf } from './mutation.ts'
+import { editsOf, mutate, urlOf } from './mutation.ts'
 import type { Fault } from './mutation.ts'
 
 const fault = workerData as Fault | undefined
-let isApplied = false
+const edits = fault === undefined ? [] : editsOf(fault)
+const unapplied = new Set(edits)
 
 // Every mutation loads all sources again, which costs more than its seed. Node checks cached code against the source that the hook returns.
 enableCompileCache(fileURLToPath(new URL('../../../../node_modules/.cache/mutations', import.meta.url)))
 if (fault !== undefined) {
-  const target = urlOf(fault).href
+  const editsByUrl = Map.groupBy(edits, (edit) => urlOf(edit).href)
   registerHooks({
     load: (url, context, nextLoad) => {
       const loaded = nextLoad(url, context)
-      if (url !== target) return loaded
-      isApplied = true
+      const own = editsByUrl.get(url)
+      if (own === undefined) return loaded
+      for (const edit of own) unapplied.delete(edit)
       const { source } = loaded
-      return { ...loaded, source: mutate(typeof source === 'string' ? source : new TextDecoder().decode(source), fault) }
+      return { ...loaded, source: own.reduce(mutate, typeof source === 'string' ? source : new TextDecoder().decode(source)) }
     },
   })
 }
 
 const { WORLDS } = await import('../worlds.ts')
 if (fault === undefined) flushCompileCache()
-else if (!isApplied) throw new Error(`the simulator does not load ${fault.file}; run Node with --conditions=@mosaik/source`)
+for (const { file } of unapplied) throw new Error(`the simulator does not load ${file}; run Node with --conditions=@mosaik/source`)
 
 parentPort?.on('message', ({ world, seed }: Question) => {
   void WORLDS[world](seed).then((outcome) => parentPort?.postMessage(outcome))

@@ -1,4 +1,5 @@
 import { format } from 'node:util'
+import type { Clock } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog, secretKey } from '@mosaik/node'
 import type { Logger, Network } from '@mosaik/node'
 import type { Copy } from './oracle/oracle.ts'
@@ -15,6 +16,8 @@ export interface Machine {
   readonly role: Role
   /** The copies on its disk, one for each collection. Undefined without a disk. */
   readonly disk: readonly Copy[] | undefined
+  /** What the calls of its disk wait on. Default: the clock of its process. */
+  readonly diskClock?: Clock
   address: string
   /** Its side of the current partition. */
   side: number
@@ -220,7 +223,8 @@ export class Cluster {
     if (machine.role === 'writer') for (const [i, each] of neighbours.entries()) this.#allowForClose(process, each, i, returns)
     const isStranded = replicas.map(({ isMerging, handle }, i) => isMerging && !this.#hasLeader(handle.group.lineage, i))
     for (const { oracle } of replicas) oracle.blindUntil = Infinity
-    await network.close()
+    const timeout = run.plan.system.closeTimeoutMs
+    await network.close(timeout === undefined ? {} : { timeout })
     process.state = 'ended'
     run.log(`  ${process.name} has closed after ${Math.round(run.now - began)} ms`)
     for (const [i, { copy, oracle }] of replicas.entries()) {
@@ -251,11 +255,11 @@ export class Cluster {
     if (hasDisk && !returns && !availability.isCalm) this.mayNeedRecovery = true
   }
 
-  #open(network: Network, { name, role, disk }: Machine, kind: Kind): Replica['handle'] {
+  #open(network: Network, { name, role, disk, diskClock }: Machine, kind: Kind): Replica['handle'] {
     const { world, plan } = this.#run
     const { retention, quorum, capacity } = plan.system
     const definition = DEFINE[kind](capacity) as ReturnType<typeof defineCell>
-    const mounted = disk && world.disk(name).mount({ clock: network.discovery.endpoint.clock })
+    const mounted = disk && world.disk(name).mount({ clock: diskClock ?? network.discovery.endpoint.clock })
     const options = {
       ...(mounted && { storage: fileLog(`/${kind}`, { disk: mounted }) }),
       ...(retention && { retention }),

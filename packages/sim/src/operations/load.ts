@@ -3,6 +3,7 @@ import type { Cluster, Process } from './cluster.ts'
 import type { Replica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 import { WriteSource } from './writes.ts'
+import type { Write } from './writes.ts'
 
 /** A burst makes this many writes every `BURST_STEP_MS`: 2 000 a second. */
 const BURST_STEP_WRITES = 10
@@ -68,6 +69,11 @@ export class Load {
       async (replica, i) => this.#isHeld(replica) || replica.call((this.#sources[i] as WriteSource).addition(valueBytes), timeout),
     )
     return (await Promise.all(calls)).every(Boolean)
+  }
+
+  /** Draws a write of a new value for a collection, without making it. */
+  addition(collection: number): Write {
+    return (this.#sources[collection] as WriteSource).addition(0)
   }
 
   stop(): void {

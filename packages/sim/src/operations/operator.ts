@@ -190,7 +190,7 @@ export class Operator {
     const end = run.now + ms
     const deployed = during && run.pass(this.#draw.int(0, ms)).then(() => this.#deploy(during))
     await run.pass(IMPATIENT_MS)
-    if (recover) this.#recover()
+    if (recover) this.recover()
     await run.until(() => cluster.writers.every(isOnline), end - run.now, 250)
     this.#load.holdsOnce = false
     // Each side writes more than its log retains, before and after the deployment.
@@ -265,13 +265,13 @@ export class Operator {
       if (await run.until(holds, IMPATIENT_MS)) return
       if (!this.#cluster.mayNeedRecovery) continue
       run.availability.allow('fork', 'an operator recovers the group')
-      this.#recover()
+      this.recover()
     }
     run.violate('replicas-converge', `${failure} within ${SETTLE_MS} ms; ${this.#status()}`)
   }
 
   /** Calls `recover()` on one writer without a leader of each side. */
-  #recover(): void {
+  recover(): void {
     for (const writers of Map.groupBy(this.#cluster.writers, ({ machine }) => machine.side).values()) {
       for (const all of this.#byCollection(writers)) {
         const stuck = all.filter(({ handle }) => handle.group.leader === undefined)

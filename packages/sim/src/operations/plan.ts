@@ -50,6 +50,8 @@ export interface SystemPlan {
   /** Writes of a burst, at 2 000 a second. Bursts begin just before processes end. */
   readonly burst: number
   readonly maxLatencyMs: number
+  /** Replaces the default timeout of `close()`. */
+  readonly closeTimeoutMs?: number
 }
 
 export interface Plan {

@@ -12,6 +12,8 @@ export const RULES = {
   'no-needless-lineage': 'deployments do not fork, and a lineage begins only when a majority is lost (docs/consistency.md)',
   'writes-continue':
     'writes pause for at most 1 s in a graceful operation, and 3 s after a kill that leaves a majority (docs/consistency.md)',
+  'roles-follow-health':
+    'a slow peer stays bonded, a learner that keeps pace gets a vote, and a leader whose disk hangs hands over (docs/consistency.md)',
   'quorum-excludes': 'with a sufficient quorum, only one lineage takes writes at a time (docs/consistency.md)',
   'no-surprises': 'calls fail only as their documentation says, and no rejection is unhandled',
 } as const

@@ -4,22 +4,26 @@ import { Load } from './load.ts'
 import { Operator } from './operator.ts'
 import { describe, drawPlan } from './plan.ts'
 import { OperationsRun } from './run.ts'
+import { planOf, scenarioOf } from './scenarios.ts'
+import type { Scenario } from './scenarios.ts'
 
 const OBSERVE_MS = 100
 const WITHIN_MS = 3_600_000
 
 /** Plays one seed of deployments, partitions and merges. `nodes` is the number of writers at the start. */
 export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<Outcome> {
-  const run = new OperationsRun(drawPlan(seed, options.nodes), options)
+  const drawn = drawPlan(seed, options.nodes)
+  const scenario = options.nodes === undefined ? scenarioOf(seed) : undefined
+  const run = new OperationsRun(scenario === undefined ? drawn : planOf(scenario, drawn), options)
   const { world } = run
   const cluster = new Cluster(run)
-  const plan = [run.plan.system, ...run.plan.operations].map(describe)
+  const plan = [run.plan.system, ...(scenario === undefined ? run.plan.operations : [{ scenario: scenario.play.name }])].map(describe)
   const surprise = (error: unknown): void => run.surprise(error)
   let healedInMs: number | undefined
   options.onLine?.(plan.join('\n'))
   process.on('unhandledRejection', surprise)
   try {
-    await world.run(() => Promise.race([play(run, cluster).then((ms) => (healedInMs = ms)), run.failed]), { within: WITHIN_MS })
+    await world.run(() => Promise.race([play(run, cluster, scenario).then((ms) => (healedInMs = ms)), run.failed]), { within: WITHIN_MS })
   } catch (error) {
     surprise(error)
   } finally {
@@ -46,7 +50,7 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
 }
 
 /** Returns how long the replicas took to converge after the last operation. */
-async function play(run: OperationsRun, cluster: Cluster): Promise<number> {
+async function play(run: OperationsRun, cluster: Cluster, scenario: Scenario | undefined): Promise<number> {
   const load = new Load(run, cluster)
   const operator = new Operator(run, cluster, load)
   const observe = (): void => {
@@ -58,6 +62,7 @@ async function play(run: OperationsRun, cluster: Cluster): Promise<number> {
   await load.preload()
   void load.writeSteadily()
   for (const operation of run.plan.operations) await operator.perform(operation)
+  await scenario?.play({ run, cluster, load, operator })
   const endedAt = run.now
   await operator.conclude()
   return run.now - endedAt

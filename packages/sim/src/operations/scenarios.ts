@@ -1,0 +1,291 @@
+import type { Cluster, Process, Role } from './cluster.ts'
+import type { Load } from './load.ts'
+import type { Operator } from './operator.ts'
+import type { Plan, SystemPlan } from './plan.ts'
+import type { Replica } from './replica.ts'
+import type { OperationsRun } from './run.ts'
+
+export interface Stage {
+  readonly run: OperationsRun
+  readonly cluster: Cluster
+  readonly load: Load
+  readonly operator: Operator
+}
+
+/** A situation that drawn operations reach too rarely. The seed still decides latencies and timing. */
+export interface Scenario {
+  readonly system?: Partial<SystemPlan>
+  play(stage: Stage): Promise<void>
+}
+
+/** The default timeout of a call. */
+const CALL_MS = 15_000
+const PATIENT_MS = 120_000
+/** A writer that has stayed for this long has a vote, if one is due. */
+const PROMOTED_MS = 12_000
+
+/** Snapshots are frequent, but each store keeps all entries that it has ever had. */
+const SYSTEM: Omit<SystemPlan, 'maxLatencyMs'> = {
+  kinds: ['vec'],
+  capacity: undefined,
+  storage: 'memory',
+  keepsIdentity: false,
+  writers: 0,
+  readers: 0,
+  quorum: undefined,
+  retention: { entries: 8, bytes: 65_536, resubmitBytes: 2 ** 24 },
+  preload: { writes: 0, valueBytes: 0 },
+  stallsAtStart: false,
+  writesPerSecond: 0,
+  burst: 0,
+}
+
+const SCENARIOS: readonly Scenario[] = [
+  { play: killedRollout, system: { writers: 3 } },
+  { play: killAfterRollout, system: { writers: 3, writesPerSecond: 2 } },
+  { play: jobsBesideReader, system: { retention: undefined } },
+  { play: hangingDisk, system: { storage: 'disk' } },
+  { play: narrowLink },
+  { play: closeDuringTransfer, system: { closeTimeoutMs: PATIENT_MS } },
+  { play: slowFirstDial },
+  { play: growthUnderLoad },
+  { play: sleepThroughTwoLineages },
+  { play: longAncestry },
+  { play: lateJoinersInFork },
+  { play: refusedLock, system: { kinds: ['map'] } },
+  { play: closeDuringMerge },
+]
+
+/** Of every 200 seeds, those from the 38th on play one scenario each, so that the gate plays them all. */
+export function scenarioOf(seed: string): Scenario | undefined {
+  return SCENARIOS[(Number(seed) % 200) - 38]
+}
+
+export function planOf(scenario: Scenario, { seed, system }: Plan): Plan {
+  return { seed, system: { ...SYSTEM, maxLatencyMs: system.maxLatencyMs, ...scenario.system }, operations: [] }
+}
+
+/** Each writer is killed a few seconds after its successor is online, long before the killed voter before it would expire. */
+async function killedRollout(stage: Stage): Promise<void> {
+  const { run, cluster, load } = stage
+  await run.pass(PROMOTED_MS)
+  for (const old of run.draw.some(cluster.writers, Infinity)) {
+    const successor = await start(stage)
+    await run.until(() => isOnline(successor), CALL_MS)
+    await run.pass(run.draw.int(3_000, 5_000))
+    await cluster.end([old], 'kill', false)
+    if (!(await load.add(successor, CALL_MS)))
+      run.violate('writes-continue', `${successor.name} cannot write after the kill of ${old.name}`)
+  }
+}
+
+/** The successors are too new for a vote, but fill the vacated places, so the kill leaves a majority. */
+async function killAfterRollout({ run, cluster, operator }: Stage): Promise<void> {
+  await run.pass(PROMOTED_MS)
+  await operator.perform({ type: 'rolling', ending: 'close', surge: true, gapMs: 2_000 })
+  await cluster.end(cluster.writers.filter(isLeader), 'kill', false)
+}
+
+async function hangingDisk(stage: Stage): Promise<void> {
+  const { run, cluster, load, operator } = stage
+  // A disk waits on the clock of its own endpoint, so pausing that endpoint makes it hang.
+  const drives = await Promise.all([1, 2, 3].map(() => run.world.endpoint('drives')))
+  for (const { clock } of drives) await cluster.start({ ...cluster.createMachine('writer', true, 0), diskClock: clock })
+  await operator.settle()
+  await run.pass(PROMOTED_MS)
+  const leader = cluster.writers.find(isLeader) as Process
+  const drive = drives[cluster.writers.indexOf(leader)] as (typeof drives)[number]
+  run.availability.allow('pause', `the disk of ${leader.name} hangs`)
+  run.world.pause(drive)
+  const others = cluster.writers.filter((writer) => writer !== leader)
+  load.write(5, others)
+  await load.add(run.draw.pick(others), CALL_MS)
+  if (!(await run.until(() => others.some(isLeader), CALL_MS)))
+    run.violate('roles-follow-health', `${leader.name} still leads, ${CALL_MS} ms after its disk began to hang`)
+  await add(stage, run.draw.pick(others), 3)
+  run.world.resume(drive)
+}
+
+/** The state takes longer to arrive than a silent bond lives. */
+async function narrowLink(stage: Stage): Promise<void> {
+  const { run } = stage
+  const [, reader] = await joinLargeState(stage, 'reader', run.draw.int(30_000, 50_000))
+  const isBonded = (): boolean => replicaOf(reader).handle.group.bonds.value.length > 0
+  await run.until(isBonded, CALL_MS)
+  await run.until(() => isOnline(reader) || !isBonded(), PATIENT_MS)
+  if (!isBonded()) run.violate('roles-follow-health', `the bond of ${reader.name} has ended while its state was arriving`)
+}
+
+async function closeDuringTransfer(stage: Stage): Promise<void> {
+  const { run, cluster } = stage
+  const [old, successor] = await joinLargeState(stage, 'writer', run.draw.int(100_000, 200_000))
+  await run.until(() => replicaOf(successor).handle.group.leader !== undefined, CALL_MS)
+  await run.pass(run.draw.int(0, 2_000))
+  await cluster.end([old], 'close', false)
+}
+
+/** The newcomer's first write must go to the lineage that exists. */
+async function slowFirstDial(stage: Stage): Promise<void> {
+  const { run, cluster, load, operator } = stage
+  const first = await start(stage)
+  await operator.settle()
+  run.availability.allow('pause', 'a dial is slow')
+  cluster.pause(first)
+  void run.pass(run.draw.int(3_500, 4_500)).then(() => cluster.resume(first))
+  await load.add(await start(stage), PATIENT_MS)
+}
+
+/** Writes follow each other faster than a round trip, so the learners never have the newest entry. */
+async function growthUnderLoad(stage: Stage): Promise<void> {
+  const { run, load, operator } = stage
+  const first = await start(stage)
+  await operator.settle()
+  for (const { network } of [await start(stage), await start(stage)])
+    run.world.shapePath(first.network, network, { latency: run.draw.int(80, 120) })
+  const voters = (): number => replicaOf(first).handle.group.members.value.filter(({ standing }) => standing === 'voter').length
+  for (const end = run.now + 2 * PROMOTED_MS; voters() < 3; await run.pass(50)) {
+    if (run.now > end) return run.violate('roles-follow-health', `${voters()} of three writers vote after ${2 * PROMOTED_MS} ms`)
+    load.write(1, [first])
+  }
+}
+
+/** The sleeper wakes beside the leader of its lineage's grandchild, and must join it without founding a child. */
+async function sleepThroughTwoLineages(stage: Stage): Promise<void> {
+  const { run, cluster, operator } = stage
+  const server = await start(stage)
+  await operator.settle()
+  const sleeper = await start(stage)
+  await run.pass(PROMOTED_MS)
+  run.availability.allow('lineage', 'a voter sleeps')
+  cluster.pause(sleeper)
+  await operator.settle()
+  await start(stage)
+  await operator.settle()
+  await cluster.end([server], 'kill', false)
+  await operator.settle()
+  run.availability.allow('pause', 'the sleeper wakes')
+  cluster.resume(sleeper)
+}
+
+/** The reader has heard each job's goodbye, so the next job gets in within the default timeout. */
+async function jobsBesideReader(stage: Stage): Promise<void> {
+  await start(stage, 'reader')
+  await runJobs(stage, 6, CALL_MS)
+}
+
+/** Each job continues in a child lineage, until there are more ancestors than a lineage remembers. Only the readers have the whole log. */
+async function longAncestry(stage: Stage): Promise<void> {
+  const { cluster, operator } = stage
+  await start(stage, 'reader')
+  await start(stage, 'reader')
+  await runJobs(stage, 18, PATIENT_MS)
+  // The second writer is only a learner, so only its side founds a child, and the two sides remember different ancestors.
+  for (let n = 0; n < 2; n++) {
+    await start(stage)
+    await operator.settle()
+  }
+  await fork(stage)
+  cluster.heal()
+}
+
+/** On each side one member has the whole log, and one only its end. The latter has the faster link to the other side. */
+async function lateJoinersInFork(stage: Stage): Promise<void> {
+  const { run, cluster, operator } = stage
+  const founders = [await start(stage), await start(stage)] as const
+  await operator.settle()
+  await fork(stage)
+  for (const founder of founders) {
+    await add(stage, founder, 30)
+    await replicaOf(founder).call({ method: 'popFront', args: [], values: [] })
+    const joiner = await start(stage, 'reader', founder.machine.side)
+    await run.until(() => isOnline(joiner), CALL_MS)
+    await add(stage, founder, 5)
+  }
+  run.world.shapePath(founders[0].network, founders[1].network, { latency: run.draw.int(100, 200) })
+  cluster.heal()
+}
+
+/** Each side is refused a lock that the other side releases. */
+async function refusedLock(stage: Stage): Promise<void> {
+  const { cluster, load, operator } = stage
+  const replicas = [replicaOf(await start(stage)), replicaOf(await start(stage))]
+  const take = (replica: Replica, lock: number): Promise<boolean> => {
+    const { values } = load.addition(0)
+    return replica.call({ method: 'compareExchange', args: [-1 - lock, undefined, ...values], values })
+  }
+  await operator.settle()
+  for (const [i, replica] of replicas.entries()) await take(replica, i)
+  await fork(stage)
+  for (const [i, replica] of replicas.entries()) {
+    await take(replica, 1 - i)
+    await replica.call({ method: 'remove', args: [-1 - i], values: [] })
+  }
+  cluster.heal()
+}
+
+/** The only member of the lineage that yields is closed as soon as it follows the other one's leader, with several pieces to send. */
+async function closeDuringMerge(stage: Stage): Promise<void> {
+  const { run, cluster, operator } = stage
+  const writers = [await start(stage), await start(stage)]
+  const merging = (): Process[] =>
+    writers.filter((writer) => replicaOf(writer).isMerging && replicaOf(writer).handle.group.leader !== undefined)
+  await operator.settle()
+  await fork(stage)
+  for (const writer of writers) await add(stage, writer, 20, 100_000)
+  cluster.heal()
+  await run.until(() => merging().length > 0, PATIENT_MS, 2)
+  await cluster.end(merging(), 'close', false)
+}
+
+/** Starts a writer with a state of 2 MB, and a second process behind a link of this many bytes a second. */
+async function joinLargeState(stage: Stage, role: Role, bandwidth: number): Promise<[Process, Process]> {
+  const { run, operator } = stage
+  const first = await start(stage)
+  await operator.settle()
+  await add(stage, first, 20, 100_000)
+  run.availability.allow('pause', 'a link is narrow')
+  const second = await start(stage, role)
+  run.world.shapePath(first.network, second.network, { bandwidth, latency: 40 })
+  return [first, second]
+}
+
+/** Puts the processes on two sides in turn, and waits until each side has a leader. */
+async function fork({ run, cluster, operator }: Stage): Promise<void> {
+  run.availability.allow('fork', 'the network is cut')
+  await run.pass(100)
+  for (const [i, { machine }] of cluster.running.entries()) machine.side = i % 2
+  cluster.partition(2)
+  await run.pass(6_000)
+  operator.recover()
+  await run.until(() => cluster.running.every(isOnline), PATIENT_MS)
+}
+
+async function runJobs(stage: Stage, runs: number, timeout: number): Promise<void> {
+  const { run, cluster, load } = stage
+  for (let n = 0; n < runs; n++) {
+    const job = await start(stage)
+    if (!(await load.add(job, timeout))) run.violate('replicas-converge', `the write of the job ${job.name} failed within ${timeout} ms`)
+    await run.pass(0)
+    await cluster.end([job], 'close', false)
+  }
+}
+
+async function add({ load }: Stage, process: Process, count: number, valueBytes = 0): Promise<void> {
+  for (let n = 0; n < count; n++) await load.add(process, CALL_MS, valueBytes)
+}
+
+function start({ cluster }: Stage, role: Role = 'writer', side = 0): Promise<Process> {
+  return cluster.start(cluster.createMachine(role, false, side))
+}
+
+function replicaOf({ replicas }: Process): Replica {
+  return replicas[0] as Replica
+}
+
+function isOnline(process: Process): boolean {
+  return replicaOf(process).handle.isOnline
+}
+
+function isLeader(process: Process): boolean {
+  return replicaOf(process).handle.group.isLeader
+}
