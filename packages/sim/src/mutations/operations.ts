@@ -53,6 +53,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/successors.ts',
     find: 'if (isForeign(s, peer)) return ',
     replacement: 'if (isForeign(s, peer)) return false && ',
+    also: [{ file: 'raft/src/driver/passage.ts', find: 'if (mayJoin) this.#expected', replacement: 'if (false) this.#expected' }],
     invariant: 'nothing-lost',
     seed: 47,
   },
