@@ -1,6 +1,6 @@
 import { shortId } from '@mosaik/core'
 import type { Clock, GroupId, Logger } from '@mosaik/core'
-import { holdsLongestLog, laggingPeers, leavesVoteBehind } from '../logic/departure.ts'
+import { laggingPeers, leavesVoteBehind, peersBehind } from '../logic/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { Life } from './life.ts'
 
@@ -93,9 +93,8 @@ export class Closing {
 }
 
 function remainingWork(s: State): string[] {
-  const lagging = laggingPeers(s).map(({ id }) => shortId(id.peerId))
+  const lagging = [...laggingPeers(s), ...peersBehind(s)].map(({ id }) => shortId(id.peerId))
   const remaining = lagging.length === 0 ? [] : [`the state has not fully reached ${lagging.join(', ')}`]
-  if (holdsLongestLog(s)) remaining.push('no other member has the end of its log')
   if (!leavesVoteBehind(s)) return remaining
   const effect = s.options.durable ? ', so the others may wait for its disk until group.recover() is called' : ''
   return [...remaining, `${s.leading === undefined ? 'this member is still a voter' : 'no member has taken over as leader'}${effect}`]

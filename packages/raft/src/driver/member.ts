@@ -1,6 +1,7 @@
 import { deadline, MosaikError, sleep } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
 import { annexSources } from '../logic/lineage/stamps.ts'
+import { snapshotSources } from '../logic/reach.ts'
 import { patience } from '../logic/options.ts'
 import type { Preference } from '../logic/options.ts'
 import { MERGES } from '../logic/peer.ts'
@@ -126,7 +127,7 @@ export class GroupMember {
       send: (peer, bytes) => this.#life?.sendFrame(peer, bytes) ?? false,
       lastPieceAt: (peer) => this.#life?.membership.lastPieceAt(peer),
       incarnation: () => this.#life?.incarnation,
-      peers: () => [...(this.#life?.core.state.peers.keys() ?? [])],
+      peers: () => (this.#life === undefined ? [] : snapshotSources(this.#life.core.state)),
       leader: () => this.outlook.leader.value,
       receiver: (annex, options) => this.#applier.receiver(annex, options),
       annex: () => this.#applier.merger.view(),

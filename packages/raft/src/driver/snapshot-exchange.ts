@@ -124,6 +124,8 @@ export class SnapshotExchange {
   #life = new AbortController()
   #fetch: Fetch | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
+  /** The latest request for a state. The core tracks requests within and across lineages apart, so it is told when one replaces the other. */
+  #requested: { readonly listener: AsideListener; readonly isImpatient: boolean } | undefined
   /** Of a fetch that was given up. */
   #left: { readonly meta: SnapshotMeta; readonly progress: Progress } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
@@ -246,6 +248,7 @@ export class SnapshotExchange {
     const { peers, receiver, sync, turns } = this.#init
     if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
     const { meta, state } = this.#newest
+    this.#requested = undefined
     const { promise, resolve } = Promise.withResolvers<ReceivedAnnex | undefined>()
     const giveUp = (): void => resolve(undefined)
     this.#fetchAnnex(meta, { peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
@@ -265,7 +268,10 @@ export class SnapshotExchange {
 
   /** Fetches the annex first: a state that has arrived then has its stamps, even if its source ends right afterwards. */
   #begin(meta: SnapshotMeta, listener: AsideListener, isImpatient: boolean): void {
+    const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
     this.#stopFetching()
+    if (replaced?.isImpatient === !isImpatient) replaced.listener.onGivenUp()
+    this.#requested = { listener, isImpatient }
     const { sync, receiver } = this.#init
     const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
     if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isImpatient)
@@ -354,6 +360,7 @@ export class SnapshotExchange {
     this.#stopFetching()
     this.#left = undefined
     this.#newest = undefined
+    this.#requested = undefined
     this.#held.clear()
     this.#server.close()
   }

@@ -10,6 +10,8 @@ import type { MemberId } from './types.ts'
 /** A voter without a bond. */
 export interface Absence {
   readonly incarnation: string
+  /** When this member first missed the voter, in ticked time. */
+  readonly notedAt: number
   /** When the voter was last in contact, in ticked time. */
   since: number
   /** Whether a member saw the contact end. Otherwise `since` is only when this member first missed the voter. */
@@ -27,7 +29,8 @@ export function noteAbsences(s: State): void {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    if (peer !== undefined) prove(s, absence)
+    // A bond that has been silent since then may be the dead one of an earlier incarnation.
+    if (peer !== undefined && (peer.since >= absence.notedAt || peer.heardAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
       if (report?.incarnation !== voter.incarnation) continue
@@ -47,7 +50,7 @@ export function forgetFormerVoters({ absences, log }: State): void {
 function absenceOf(s: State, { peerId, incarnation }: Voter): Absence {
   let absence = s.absences.get(peerId)
   if (absence?.incarnation !== incarnation) {
-    absence = { incarnation, since: s.now, isWitnessed: false, isForGood: false, hasLeft: false }
+    absence = { incarnation, notedAt: s.now, since: s.now, isWitnessed: false, isForGood: false, hasLeft: false }
     s.absences.set(peerId, absence)
   }
   return absence

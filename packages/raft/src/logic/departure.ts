@@ -39,7 +39,7 @@ export function driveClosing(s: State): void {
 function mustStay(s: State): boolean {
   if (s.leading !== undefined) return successorsOf(s).length > 0 || laggingPeers(s).length > 0
   if (s.isReleased || s.log.yieldIndex !== undefined) return false
-  if (holdsLongestLog(s)) return true
+  if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
   // Members without a vote wait for the leader, too: a promotion may be in flight, or the leader may be dead. Earlier versions do not respond.
@@ -48,13 +48,13 @@ function mustStay(s: State): boolean {
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? successorsOf(s) : stayingPeers(s)).length > 0
 }
 
-/** Whether no leader is known, and this member has entries that all staying members lack. They fetch these when they learn that it leaves. */
-export function holdsLongestLog(s: State): boolean {
-  if (s.leader !== undefined) return false
-  const staying = stayingPeers(s).filter(({ introduction }) => introduction?.lineage === s.lineage?.id)
-  const lacksEntries = ({ version, introduction }: Peer): boolean =>
-    version >= STAMPS && introduction !== undefined && !isUpToDate(introduction.last, s.log.last)
-  return staying.length > 0 && staying.every(lacksEntries)
+/** Staying members that lack entries of this one while no leader is known. They fetch these when they learn that it leaves. */
+export function peersBehind(s: State): Peer[] {
+  if (s.leader !== undefined) return []
+  return stayingPeers(s).filter(
+    ({ version, introduction }) =>
+      version >= STAMPS && introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
+  )
 }
 
 /** Tells a leaver without a leader how far this member's log reaches, and fetches what only the leaver has. */
@@ -73,7 +73,13 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
 /** Staying members that lack entries of this leader. They would end with its memory, or with a disk that is not used again. */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
-  return stayingPeers(s).filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
+  const disks = [...s.peers.values()].filter((peer) => peer.isLeaving && !peer.isReleased && outlivesLeader(s, peer))
+  return [...stayingPeers(s), ...disks].filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
+}
+
+/** Whether a leaver's disk may be the only copy that remains, because this leader is in memory and may be closed with it. */
+function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
+  return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
 
 /** Whether this member has left, or would leave, with a vote that staying members depend on. */
@@ -95,6 +101,8 @@ function depart(s: State): void {
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {
     if (!peer.isLeaving || peer.isReleased) continue
+    const needed = s.closing === undefined ? peer.leavingIndex : s.log.lastIndex
+    if (outlivesLeader(s, peer) && (peer.progress?.match ?? 0) < needed) continue
     if (!holdsVote(s, peer.id) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
   }
 }
@@ -116,5 +124,6 @@ export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (peer.version >= STAMPS) relieve(s, peer)
   if (peer.isLeaving) return
   peer.leavingSince = s.now
+  peer.leavingIndex = s.log.lastIndex
   if (isVoterPeer(s, peer)) probeFollowers(s)
 }

@@ -5,7 +5,7 @@ import { commitTo } from './commit.ts'
 import type { FetchContent, FetchedContent } from './messages.ts'
 import { MERGES } from './peer.ts'
 import type { Peer } from './peer.ts'
-import { setTerm } from './role.ts'
+import { becomeFollower, setTerm } from './role.ts'
 import { settledMeta } from './snapshots.ts'
 import type { State } from './state.ts'
 import type { SnapshotMeta } from './snapshot.ts'
@@ -72,6 +72,8 @@ function take(s: State, { previous, entries }: FetchedContent): boolean {
     if (s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) return false
+      // The leader of this term may be alive, and count on the entries that this member has acknowledged. A later term ends that.
+      if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       cut(s, entry.index)
     }
     if (entry.term > s.term) setTerm(s, entry.term)

@@ -43,6 +43,8 @@ export class Peer {
   isIdle = false
   /** When it announced that it leaves. */
   leavingSince: number | undefined
+  /** This member's last index when the peer announced that it leaves. */
+  leavingIndex = 0
   /** Whether this leader has told it that it may leave. */
   isReleased = false
   /** Whether this leader awaits a sign of life from it. */

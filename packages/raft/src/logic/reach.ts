@@ -1,3 +1,4 @@
+import type { PeerId } from '@mosaik/core'
 import { majorityOf } from './configuration.ts'
 import type { Voter } from './configuration.ts'
 import { MERGES } from './peer.ts'
@@ -11,8 +12,13 @@ export function missingVoters(s: State): Voter[] {
   return s.log.configuration.voters.filter((voter) => {
     const peer = s.peers.get(voter.peerId)
     const present = voter.peerId === me.peerId ? me : peer?.id
-    return present?.incarnation !== voter.incarnation || (peer !== undefined && isForeign(s, peer))
+    return present?.incarnation !== voter.incarnation || observes(s, voter) || (peer !== undefined && isForeign(s, peer))
   })
+}
+
+/** Whether a voter's store has been opened again by an observer, which has its log but never votes. */
+function observes({ options, peers }: State, { peerId }: Voter): boolean {
+  return (peerId === options.me.peerId ? options.preference : peers.get(peerId)?.introduction?.preference) === 'observer'
 }
 
 /** Of another history: this life of it does not come back to this one. */
@@ -39,9 +45,16 @@ export function reachesEnoughMembers(s: State): boolean {
 
 /** This life of the voter has ended for good: it said goodbye, or its peer is somebody else or elsewhere now. */
 export function isGoneForGood(s: State, voter: Voter): boolean {
+  if (observes(s, voter)) return true
   if (voter.peerId === s.options.me.peerId) return voter.incarnation !== s.options.me.incarnation
   const peer = s.peers.get(voter.peerId)
   if (peer !== undefined && (peer.id.incarnation !== voter.incarnation || isForeign(s, peer))) return true
   const absence = s.absences.get(voter.peerId)
   return absence?.incarnation === voter.incarnation && absence.isForGood
+}
+
+/** Returns the peers to ask for a snapshot of this lineage. A member of another one lacks it, and may take long to say so. */
+export function snapshotSources(s: State): PeerId[] {
+  const own = [...s.peers.values()].filter((peer) => !isForeign(s, peer))
+  return own.length > 0 ? own.map(({ id }) => id.peerId) : [...s.peers.keys()]
 }

@@ -14,7 +14,7 @@ import { isForeign } from './reach.ts'
 import { becomeFollower } from './role.ts'
 import { committedCursor } from './state.ts'
 import type { State } from './state.ts'
-import { isDue, isStuck } from './stuck.ts'
+import { isDue, isStuck, knowsVoters } from './stuck.ts'
 import type { Cursor } from './types.ts'
 
 const PROMISE = 2
@@ -31,11 +31,20 @@ export function driveRecovery(s: State): void {
   if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return forsake(s)
   for (const peer of s.peers.values()) if (followChild(s, peer)) return
   if (driveRejoin(s) || s.options.preference === 'observer') return
-  if (!isDue(s, turnOf(s))) return
+  if (!isDue(s, turnOf(s))) return learnVoters(s)
   if (recovery.fetching !== undefined) {
     if (s.now - recovery.fetching.at >= electionTimeout) abandonFetch(s)
   } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
+}
+
+/** A member whose log ends before the fork fetches the rest at once: the voters that it waits for may all have said goodbye. */
+function learnVoters(s: State): void {
+  if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
+  for (const [peerId, { introduction }] of s.peers) {
+    if (introduction === undefined || introduction.lineage !== s.lineage?.id || s.recovery.contradicted.has(peerId)) continue
+    if (!isUpToDate(s.log.last, introduction.last)) return fetchFrom(s, peerId)
+  }
 }
 
 function calmDown(s: State): void {

@@ -25,11 +25,14 @@ export function isDue(s: State, turn: number): boolean {
   // A member that has just begun has not met the others yet.
   if (s.now < Math.min(bootstrapDelay, recoveryTimeout)) return false
   const { since = s.now } = s.recovery
-  // A snapshot from before the fork names the voters of the parent: who is missing here is not known yet.
-  const knowsVoters = s.log.configurationIndex > (s.lineage?.fork?.index ?? 0)
   // Members that have no log know no voters.
-  const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters ? AT_ONCE * heartbeatInterval : recoveryTimeout
+  const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters(s) ? AT_ONCE * heartbeatInterval : recoveryTimeout
   return s.now >= Math.max(since + wait, hopeEnd(s)) + turn * electionTimeout
+}
+
+/** A snapshot from before the fork names the voters of the parent, so it does not tell who is missing. */
+export function knowsVoters({ log, lineage }: State): boolean {
+  return log.configurationIndex > (lineage?.fork?.index ?? 0)
 }
 
 /**

@@ -29,3 +29,52 @@ test('a survivor whose log contradicts what others keep only as a snapshot takes
   cluster.tick(500)
   for (const name of ['a', 'o']) expect(cluster.node(name).applied.map(({ text }) => text)).toEqual([...kept, 'later'])
 })
+
+test("a voter that fetches a leaver's older entries is no longer counted for those that it had acknowledged", () => {
+  const cluster = new Cluster('1')
+  const limits = { frameEntries: 2 }
+  for (const name of 'abco') cluster.versions.set(name, 3)
+  cluster.found(['a', 'b', 'c'], { limits })
+  cluster.add('o', { preference: 'observer', limits })
+  cluster.tick(4_000)
+  const stateOf = (name: string) => cluster.node(name).core.state
+  /** Delivers packets one by one, and lets time pass only for `awake`. */
+  const until = (holds: () => boolean, awake: string[]): void => {
+    for (let step = 0; !holds(); step++) {
+      expect(step).toBeLessThan(5_000)
+      const packet = cluster.packets.shift()
+      if (packet !== undefined) cluster.deliver(packet)
+      else for (const name of awake) cluster.pass(cluster.node(name), 50)
+    }
+  }
+  const leader = cluster.leader()!.name
+  const [rival, voter] = ['a', 'b', 'c'].filter((name) => name !== leader) as [string, string]
+
+  // The leader writes alone. The rival wins the next term, and its entries reach only the observer.
+  for (const name of [rival, voter, 'o']) cluster.unbond(leader, name)
+  for (let i = 0; i < 6; i++) cluster.propose(leader, `kept ${i}`)
+  until(() => stateOf(voter).leader === undefined && stateOf(leader).leading === undefined, [leader, voter, 'o'])
+  until(() => stateOf(rival).leading !== undefined, [rival])
+  cluster.unbond(rival, voter)
+  for (const text of ['lost 0', 'lost 1']) cluster.propose(rival, text)
+  cluster.stabilize()
+  cluster.unbond(rival, 'o')
+
+  // The leader is elected again. The voter acknowledges one frame, and then hears nothing until the observer has left.
+  cluster.bond(leader, voter)
+  until(() => stateOf(leader).leading !== undefined, [leader])
+  until(() => (stateOf(leader).peers.get(voter as never)?.progress?.match ?? 0) >= stateOf(leader).commit + 2, [leader])
+  cluster.blocked.add(`${leader}>${voter}`)
+  const delayed = cluster.discard(({ from, to }) => from === leader && to === voter)
+  cluster.bond(leader, rival)
+  cluster.tick(1_600)
+  cluster.step(cluster.node('o'), { type: 'close' })
+  cluster.stabilize()
+  cluster.blocked.clear()
+  cluster.packets.push(...delayed)
+  cluster.tick(5_000)
+
+  const textsOf = (name: string): string[] => cluster.node(name).applied.map(({ text }) => text)
+  expect(textsOf(voter)).toEqual(Array.from({ length: 6 }, (_, i) => `kept ${i}`))
+  expect(textsOf(leader)).toEqual(textsOf(voter))
+})

@@ -43,7 +43,7 @@ const SYSTEM: Omit<SystemPlan, 'maxLatencyMs'> = {
 const SCENARIOS: readonly Scenario[] = [
   { play: killedRollout, system: { writers: 3 } },
   { play: killAfterRollout, system: { writers: 3, writesPerSecond: 2 } },
-  { play: jobsBesideReader, system: { retention: undefined } },
+  { play: jobsBesideReader },
   { play: hangingDisk, system: { storage: 'disk' } },
   { play: narrowLink },
   { play: closeDuringTransfer, system: { closeTimeoutMs: PATIENT_MS } },

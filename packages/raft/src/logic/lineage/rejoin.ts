@@ -1,9 +1,12 @@
 import { bindingOf } from '../binding.ts'
 import { ancestryOf, sharedIndex } from '../claim.ts'
 import type { Ancestry } from '../claim.ts'
+import { adopt } from '../joining.ts'
+import type { Lineage } from '../lineage.ts'
 import type { StateOffer } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { isLiving, reachesEnoughMembers } from '../reach.ts'
+import { noRecovery } from '../recovery-state.ts'
 import { hasQuorumOf } from '../state.ts'
 import type { State } from '../state.ts'
 import { isDue, isStuck } from '../stuck.ts'
@@ -20,7 +23,8 @@ const OFFER_TIMEOUT = 3
 export function driveRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isLiving(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
-  if (living.length === 0 && isOutgrown(s)) return abandonLineage(s)
+  const longer = living.length === 0 ? longerLineage(s) : undefined
+  if (longer !== undefined) return abandonLineage(s, longer)
   if (living.length === 0 || s.ended !== undefined || s.log.lastIndex === 0) {
     s.recovery.rejoin = undefined
     return false
@@ -74,23 +78,30 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Whether `quorum` members are connected, but spread over lineages of which this one lacks the quorum for a leader and another one has a longer
- * log. Without a leader nobody offers a state, so the members gather in the lineage with the longest log.
+ * Returns the lineage to gather in, if `quorum` members are connected, this lineage has too few of them for a leader, and another one has the
+ * longest log. Without a leader nobody offers a state.
  */
-function isOutgrown(s: State): boolean {
-  if (s.options.preference === 'observer' || reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isDue(s, 0)) return false
-  let longest = { index: s.log.lastIndex, lineage: s.lineage?.id ?? '' }
+function longerLineage(s: State): Lineage | undefined {
+  if (s.lineage === undefined || s.options.preference === 'observer') return undefined
+  if (reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isDue(s, 0)) return undefined
+  let longest = { index: s.log.lastIndex, lineage: s.lineage }
   for (const { introduction, mayVote } of s.peers.values()) {
-    if (!mayVote || introduction?.lineage === undefined) continue
-    const { last, lineage } = introduction
-    if (last.index > longest.index || (last.index === longest.index && lineage < longest.lineage)) longest = { index: last.index, lineage }
+    if (!mayVote || introduction?.origin === undefined) continue
+    const { last, origin } = introduction
+    if (last.index > longest.index || (last.index === longest.index && origin.id < longest.lineage.id))
+      longest = { index: last.index, lineage: origin }
   }
-  return longest.lineage !== s.lineage?.id
+  return longest.lineage.id === s.lineage.id ? undefined : longest.lineage
 }
 
-/** The member returns as a new incarnation, and hands over what it holds once its next lineage has a leader. */
-function abandonLineage(s: State): true {
-  s.halted = `its lineage has fewer than ${s.options.quorum} members (quorum), and the other members are in another one`
-  s.out.emit({ type: 'breach', reason: s.halted })
+/** A member that holds anything returns as a new incarnation, and hands that over once its next lineage has a leader. */
+function abandonLineage(s: State, next: Lineage): true {
+  if (s.term === 0 && s.log.lastIndex === 0) {
+    s.recovery = noRecovery()
+    adopt(s, next)
+  } else {
+    s.halted = `its lineage has fewer than ${s.options.quorum} members (quorum), and the other members are in another one`
+    s.out.emit({ type: 'breach', reason: s.halted })
+  }
   return true
 }
