@@ -162,6 +162,38 @@ it('a member starts again in a third lineage when the second one ends before the
   )
 })
 
+it.each([2, 4])(
+  'a member on disk that passes through %d lineages before a merge brings all their states after a restart',
+  async (count) => {
+    await using world = new CollectionWorld('passage')
+    const [traveller, ...hosts] = await world.some(count + 1)
+    const open = (node: Node): Writer => node.collections.writer(Files, { retention, storage: diskOf(world, node) })
+    const heals = hosts.map((host) => world.partition(host))
+    const [own, ...lineages] = [traveller!, ...hosts].map(open) as [Writer, ...Writer[]]
+    await fill(world, own, 'own', FILES, VALUE)
+    for (const [i, files] of lineages.entries()) await fill(world, files, `host ${i}`, FILES * (i + 2))
+    for (const [i, files] of [own, lineages[0]!].entries()) await world.run(files.insert('contested', `side ${i}`))
+    for (const [i, host] of hosts.entries()) {
+      if (i > 0) world.crash(hosts[i - 1]!)
+      world.sim.shapePath(traveller!.endpoint, host.endpoint, { bandwidth: 20_000 })
+      heals[i]!()
+      await world.until(
+        () => own.group.lineage === lineages[i]!.group.lineage,
+        () => `the move to lineage ${i}`,
+      )
+      await world.pass(2_000)
+    }
+    world.crash(traveller!)
+    world.sim.disk(traveller!.id).cutPower()
+    const again = await world.restart(traveller!)
+    narrow(world, [again], hosts.at(-1)!)
+    await world.together(lineages.at(-1)!, open(again))
+    const last = lineages.at(-1)!
+    expect(last.size).toBe(1 + (FILES * ((count + 1) * (count + 2))) / 2)
+    expect([last.get('contested'), hosts.at(-1)!.collections.describe()[0]?.displaced?.count]).toEqual(['side 0', 1])
+  },
+)
+
 it('values that the lineage holds are not sent, and a state that adds nothing is not sent at all', async () => {
   await using world = new CollectionWorld('abridged')
   const nodes = await world.some(3)

@@ -132,7 +132,7 @@ export class GroupMember {
       receiver: (annex, options) => this.#applier.receiver(annex, options),
       annex: () => this.#applier.merger.view(),
       annexSources: (peers) => (this.#life === undefined ? [] : annexSources(this.#life.core.state, peers)),
-      contribution: () => this.#contributor.pending,
+      contributions: () => this.#contributor.pending,
     })
   }
 
@@ -372,7 +372,7 @@ export class GroupMember {
       this.outlook.lineage = stored.restored.hardState.lineage?.id // first: who hears of the position asks of which history it is
       this.outlook.position.set({ term, index })
     } else if (store.snapshot?.at.index === 0) {
-      this.#contributor.hold(await this.#exchange.storedContribution())
+      this.#contributor.hold(await this.#exchange.storedContributions())
       if (this.ended !== undefined) return
     }
     this.#begin(stored?.incarnation ?? this.#newIncarnation(), stored?.restored)

@@ -33,6 +33,8 @@ import type { Intake } from './snapshot-intake.ts'
 const AT_ONCE = 4_096
 /** Ended lineages that a member has not handed over yet. A store keeps no more than this many. */
 const MAX_NAMED = 16
+/** States that wait to be contributed. A member merges a further one with the latest itself, and only it reports what that displaces. */
+const MAX_PENDING = 3
 
 export interface PassageInit {
   readonly member: MemberInit
@@ -85,13 +87,13 @@ export class Passage {
 
   /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
   get isHandingOver(): boolean {
-    return this.#remains.length > 0 || this.#init.resubmission.isBusy || this.#init.contributor.pending !== undefined
+    return this.#remains.length > 0 || this.#init.resubmission.isBusy || this.#init.contributor.pending.length > 0
   }
 
   /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
   unfinished(): string | undefined {
     const { contributor, resubmission } = this.#init
-    if (contributor.pending !== undefined) return 'the state that this member had in another lineage has not been merged'
+    if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
     if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
     const state = this.#init.life()?.core.state as State | undefined
     const isForked = state?.peers
@@ -165,7 +167,7 @@ export class Passage {
     const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
     if (this.#mustResume) this.#done(this.#resume(by))
     this.#mustResume = false
-    const remains = this.#init.contributor.pending === undefined ? this.#remains.shift() : undefined
+    const remains = this.#init.contributor.pending.length === 0 ? this.#remains.shift() : undefined
     if (remains !== undefined) this.#handOver(remains, by, state)
     if (this.#remains.length === 0) this.#caughtUpAt = undefined
   }
@@ -196,7 +198,7 @@ export class Passage {
     const legacy = this.#uncovered(all, covered?.index)
     const isMissing = !all.isComplete || all.entries.length > 0
     if (typeof contribution === 'object' && isMissing && covered === undefined && !hasOlderVoter(state, heir)) {
-      contributor.hold(contribution)
+      contributor.hold([contribution])
       contributor.start()
     } else if (contribution !== 'pending' && member.settings.resubmit) {
       resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
@@ -211,7 +213,7 @@ export class Passage {
   async #resume(by: Descent): Promise<void> {
     const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
-    const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...(contributor.pending?.lineages ?? [])]
+    const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
     for (const { name, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
       else if (!skipped.includes(name)) {
@@ -274,8 +276,8 @@ export class Passage {
   }
 
   /**
-   * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the pending contribution, together with an
-   * earlier one. A state without stamps gets them from its content, and is returned.
+   * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the first pending contribution, since it
+   * may hold the earlier ones. A state without stamps gets them from its content, and is returned.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: Name | undefined): Promise<Contribution | 'pending'> {
     const { member, applier, contributor } = this.#init
@@ -283,14 +285,14 @@ export class Passage {
     const last = ended?.last ?? log.lastIndex
     await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
     const { hasStamps } = merger
-    const earlier = hasStamps ? contributor.pending : undefined
+    const earlier = hasStamps && contributor.pending.length >= MAX_PENDING ? contributor.pending[0] : undefined
     const id = deriveId(lineage, `${log.termAt(last)} ${last} ${hasStamps} ${earlier?.id ?? ''}`)
     if (!hasStamps) await member.turns.run(merger.beginStamps())
     if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.turns.run(merger.merge(earlier.id, earlier))
     const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
     const contribution = { id, lineages, ...(earlier === undefined && lastWrite !== undefined && { lastWrite }), ...merger.records() }
     if (!hasStamps) return contribution
-    contributor.hold(contribution)
+    contributor.hold([contribution, ...contributor.pending.filter((each) => each !== earlier)])
     return 'pending'
   }
 

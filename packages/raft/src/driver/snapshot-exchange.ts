@@ -49,7 +49,7 @@ export interface SnapshotExchangeInit {
   /** Returns those of `peers` that may have an annex, the best first; undefined while the version of one is not known. */
   readonly annexSources: (peers: readonly PeerId[]) => readonly PeerId[] | undefined
   /** Returns this member's state that has not been merged yet. Every stored snapshot includes it. */
-  readonly contribution: () => Contribution | undefined
+  readonly contributions: () => readonly Contribution[]
 }
 
 export type StoredChunks = Pick<NewSnapshot, 'chunks' | 'annexChunks'>
@@ -172,10 +172,10 @@ export class SnapshotExchange {
   }
 
   /**
-   * Installs the state that the store holds, a chunk in a turn, and returns the contribution that was stored with it. Throws `ERR_STORAGE` when
+   * Installs the state that the store holds, a chunk in a turn, and returns the contributions that were stored with it. Throws `ERR_STORAGE` when
    * the state is not what it was.
    */
-  async installStored(meta: SnapshotMeta): Promise<Contribution | undefined> {
+  async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
     const { store, turns, receiver, sync } = this.#init
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     let intake: Intake | undefined
@@ -191,7 +191,7 @@ export class SnapshotExchange {
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `it has the root ${root} instead of ${meta.root}`)
       this.#offer(meta, { state: begin().commit(), annex: this.#init.annex() })
-      return annex.contribution()
+      return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
       throw new MosaikError('ERR_STORAGE', `the snapshot at ${meta.index} in the store cannot be installed: ${String(cause)}`, { cause })
@@ -224,20 +224,20 @@ export class SnapshotExchange {
     return undefined
   }
 
-  /** Returns the chunks of a snapshot of nothing, which holds only this member's pending contribution. */
+  /** Returns the chunks of a snapshot of nothing, which holds only this member's pending contributions. */
   contributionChunks(): Promise<StoredChunks> {
     return this.#chunksOf(undefined)
   }
 
-  /** Returns the contribution in a stored snapshot of nothing. Throws `ERR_STORAGE`. */
-  async storedContribution(): Promise<Contribution | undefined> {
+  /** Returns the contributions in a stored snapshot of nothing. Throws `ERR_STORAGE`. */
+  async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     try {
       for await (const chunk of this.#init.store.readSnapshot()) {
         const { section, items } = unchunker.read(chunk)
         annex.add(section, items)
       }
-      return annex.contribution()
+      return annex.contributions()
     } catch (cause) {
       throw unreadable('unfinished merge', cause)
     }
@@ -402,9 +402,9 @@ export class SnapshotExchange {
 
   /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
-    const { store, turns, sync, contribution } = this.#init
+    const { store, turns, sync, contributions } = this.#init
     if (!store.durable) return { chunks: [] }
-    const chunker = new Chunker(annexSections(snapshot?.annex, contribution()), sync.fetchBatchSize)
+    const chunker = new Chunker(annexSections(snapshot?.annex, contributions()), sync.fetchBatchSize)
     const leading: Uint8Array[] = []
     for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
       leading.push(chunk.bytes)

@@ -96,8 +96,8 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
 }
 
 /** Returns the sections of an annex for a `Chunker`, with empty ones in place of the state's. */
-export function annexSections(annex: AnnexView | undefined, contribution?: Contribution): readonly SnapshotSource[] {
-  const own = contribution === undefined ? EMPTY : contributionSource(contribution)
+export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
+  const own = contributions.length === 0 ? EMPTY : contributionSource(contributions)
   if (annex === undefined) return [EMPTY, EMPTY, EMPTY, EMPTY, EMPTY, own]
   const { coverage, stamps, staged, merged } = annex
   const sizes = staged.map((each) => ({ id: each.id, coverage: each.coverage.length, entries: each.entries.length }))
@@ -117,14 +117,16 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
   }
 }
 
-/** A section that is only ever read from its beginning, so that its length need not be known. */
-function contributionSource({ coverage, entries, ...head }: Contribution): SnapshotSource {
+/** A section that is only ever read from its beginning, so that its length need not be known. A key begins with its contribution's number. */
+function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {
     count: Number.NaN,
     *items() {
-      let at = 0
-      for (const values of [[canonical(plain({ ...head, coverage: coverage.length }))], coverage, entries]) {
-        for (const value of values) yield [keyOf(at++), value]
+      for (const [number, { coverage, entries, ...head }] of contributions.entries()) {
+        let at = 0
+        for (const values of [[canonical(plain({ ...head, coverage: coverage.length }))], coverage, entries]) {
+          for (const value of values) yield [Uint8Array.of(number, ...keyOf(at++)), value]
+        }
       }
     },
   }
@@ -146,16 +148,16 @@ export class AnnexReceiver {
   readonly #coverage: StampRange[] = []
   readonly #stamps: SnapshotItem[] = []
   readonly #pieces: Uint8Array[] = []
-  readonly #contribution: Uint8Array[] = []
+  readonly #contributions = new Map<number | undefined, Uint8Array[]>()
 
   add(section: number, items: readonly SnapshotItem[]): void {
     for (const item of items) {
-      const [, value] = item
+      const [key, value] = item
       if (section === COVERAGE && this.#head === undefined) this.#head = headShape(decodeCanonical(value), 'annex')
       else if (section === COVERAGE) this.#coverage.push(...decodeCoverage(value))
       else if (section === STAMPS) this.#stamps.push(item)
       else if (section === STAGED) this.#pieces.push(value)
-      else if (section === CONTRIBUTION) this.#contribution.push(value)
+      else if (section === CONTRIBUTION) this.#recordsOf(key[0]).push(value)
       else throw new Unknown(`section ${section} of an annex`)
     }
   }
@@ -171,10 +173,16 @@ export class AnnexReceiver {
     return { coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged, merged }
   }
 
-  contribution(): Contribution | undefined {
-    const [head, ...records] = this.#contribution
-    if (head === undefined) return undefined
-    const { coverage, ...names } = contributionShape(decodeCanonical(head), 'contribution')
-    return { ...names, coverage: records.slice(0, coverage), entries: records.slice(coverage) }
+  contributions(): Contribution[] {
+    return [...this.#contributions.values()].map(([head, ...records]) => {
+      const { coverage, ...names } = contributionShape(decodeCanonical(head as Uint8Array), 'contribution')
+      return { ...names, coverage: records.slice(0, coverage), entries: records.slice(coverage) }
+    })
+  }
+
+  #recordsOf(contribution: number | undefined): Uint8Array[] {
+    const records = this.#contributions.get(contribution) ?? []
+    this.#contributions.set(contribution, records)
+    return records
   }
 }

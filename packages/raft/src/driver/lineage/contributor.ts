@@ -38,12 +38,12 @@ export interface ContributorInit {
 }
 
 /**
- * Proposes the state that this member had in another lineage to its current one, in numbered pieces, until it has applied and stored the
+ * Proposes the states that this member had in other lineages to its current one, in numbered pieces, until it has applied and stored each
  * merge. Members with the same state produce the same numbers, so that any of them can continue. The one whose piece was accepted last sends.
  */
 export class Contributor {
   readonly #init: ContributorInit
-  #pending: Contribution | undefined
+  #pending: readonly Contribution[] = []
   #running = new AbortController()
   #news = Promise.withResolvers<void>()
   /** Whether pieces under way may have been lost. */
@@ -68,21 +68,22 @@ export class Contributor {
     this.#init = init
   }
 
-  get pending(): Contribution | undefined {
+  /** The states that are not merged yet, in the order in which they are proposed. */
+  get pending(): readonly Contribution[] {
     return this.#pending
   }
 
-  /** Stops proposing, and keeps `contribution` until `start`. */
-  hold(contribution: Contribution | undefined = this.#pending): void {
+  /** Stops proposing, and keeps `contributions` until `start`. */
+  hold(contributions: readonly Contribution[] = this.#pending): void {
     this.#running.abort()
-    this.#pending = contribution
+    this.#pending = contributions
     this.wake()
   }
 
-  /** Begins to propose the pending contribution, if there is one, to the lineage of a new incarnation. */
+  /** Begins to propose the first pending contribution, if there is one. */
   start(): void {
     this.hold()
-    const contribution = this.#pending
+    const [contribution] = this.#pending
     if (contribution === undefined) return
     this.#rival = undefined
     const { signal } = (this.#running = new AbortController())
@@ -104,7 +105,7 @@ export class Contributor {
   /** The lineage has accepted a piece. */
   accepted({ session, sender }: PieceData): void {
     this.#senders.set(session, sender)
-    if (session !== this.#pending?.id) return
+    if (session !== this.#pending[0]?.id) return
     this.#progressAt = this.#now
     this.#isProbing = sender !== this.#init.member.me
     this.#rival = this.#isProbing ? sender : undefined
@@ -130,7 +131,8 @@ export class Contributor {
     }
     const merged = state()?.applying ?? 0
     await this.#until((s) => s.stored >= merged, signal)
-    this.#pending = undefined
+    this.#pending = this.#pending.filter((each) => each !== contribution)
+    if (!signal.aborted) this.start()
     onMerged(contribution)
   }
 
