@@ -202,6 +202,7 @@ export class Cluster {
       if (keeps(this.running) || isMajorityDue) continue
       availability.allow(isStored ? 'pause' : 'lineage', 'the kill leaves no majority')
     }
+    if (discardsDisk && !availability.isCalm) this.mayNeedRecovery = true
   }
 
   /** Whether enough writers have been there for long enough that the loss of any one must leave a majority. */
