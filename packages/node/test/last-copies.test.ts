@@ -1,3 +1,4 @@
+import { format } from 'node:util'
 import { expect, it } from 'vitest'
 import { defineVec, fileLog } from '../src/index.ts'
 import type { Network, VecWriter } from '../src/index.ts'
@@ -9,8 +10,11 @@ const Lines = defineVec<string>('lines')
 function deployment() {
   const world = simWorld({ seed: '1', latency: { min: 1, max: 5 } })
   const addresses: string[] = []
+  const warnings: string[] = []
+  const ignore = (): void => {}
+  const logger = { debug: ignore, info: ignore, error: ignore, warn: (...parts: unknown[]) => void warnings.push(format(...parts)) }
   const start = async (): Promise<Network> => {
-    const node = await world.node('example', { logger: false, discovery: { bootstrap: [...addresses] } })
+    const node = await world.node('example', { logger, discovery: { bootstrap: [...addresses] } })
     addresses.push(...node.local.addresses.slice(0, 1))
     return node
   }
@@ -21,7 +25,7 @@ function deployment() {
     world.run(async () => {
       for (let i = 0; i < count; i++) await lines.pushBack(`line ${i}`)
     })
-  return { world, start, onDisk, fill, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() }
+  return { world, warnings, start, onDisk, fill, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() }
 }
 
 it('a distant reader on disk gets every write of the member in memory that is closed with it', async () => {
@@ -153,4 +157,61 @@ it('a member that fetches another lineage gets online although a leaver hands it
   await world.run('3m')
   await fill(behind, 1)
   expect(behind.length).toBe(62)
+})
+
+it('a member without a leader hands on at close what it has fetched from an earlier leaver', async () => {
+  await using system = deployment()
+  const { world, start, fill } = system
+  const [leader, reader, carrier, staying] = [await start(), await start(), await start(), await start()]
+  reader.collections.reader(Lines)
+  await fill(leader.collections.writer(Lines), 10)
+  await world.run('1s')
+  world.crash(leader)
+  world.partition([staying], [reader])
+  carrier.collections.writer(Lines)
+  await world.run('4s')
+  const lines = staying.collections.writer(Lines)
+  await world.run('1s')
+
+  for (const node of [reader, carrier]) await world.run(() => node.close())
+  await world.run('2m')
+  expect(lines.length).toBe(10)
+})
+
+it('close() warns if it takes the last copy from beside another lineage that has no leader', async () => {
+  await using system = deployment()
+  const { world, warnings, start, fill } = system
+  const [first, leaver, second, staying] = [await start(), await start(), await start(), await start()]
+  const heal = world.partition([first, leaver], [second, staying])
+  for (const node of [first, second]) await fill(node.collections.writer(Lines), 1)
+  for (const node of [leaver, staying]) node.collections.writer(Lines)
+  await world.run('2s')
+  for (const node of [first, second]) world.crash(node)
+  heal()
+  await world.run('27s')
+
+  await world.run(() => leaver.close())
+  expect(warnings).toContainEqual(expect.stringMatching(/closed with work remaining: .*another lineage, which lacks its state/))
+})
+
+it('a lone voter does not fill a vacancy with a learner that was killed before its promotion', async () => {
+  await using system = deployment()
+  const { world, start, fill } = system
+  const lines = (await start()).collections.writer(Lines)
+  await fill(lines, 1)
+  const leaver = await start()
+  leaver.collections.writer(Lines)
+  await world.run('15s')
+  await world.run(() => leaver.close())
+  await world.run('2s')
+  const learner = await start()
+  const copy = learner.collections.writer(Lines)
+  await world.run(() => copy.group.position.until(() => copy.length === 1))
+  await world.run(9_300) // A learner is due after ten seconds.
+  expect(lines.group.members.value.map(({ standing }) => standing).sort()).toEqual(['learner', 'voter'])
+
+  world.crash(learner)
+  await world.run('3s')
+  await world.run(lines.pushBack('at once', { timeout: '1s' }))
+  expect(lines.length).toBe(2)
 })

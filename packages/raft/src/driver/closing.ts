@@ -1,6 +1,6 @@
 import { shortId } from '@mosaik/core'
 import type { Clock, GroupId, Logger } from '@mosaik/core'
-import { laggingPeers, leavesVoteBehind, peersBehind } from '../logic/departure.ts'
+import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { Life } from './life.ts'
 
@@ -95,6 +95,8 @@ export class Closing {
 function remainingWork(s: State): string[] {
   const lagging = [...laggingPeers(s), ...peersBehind(s)].map(({ id }) => shortId(id.peerId))
   const remaining = lagging.length === 0 ? [] : [`the state has not fully reached ${lagging.join(', ')}`]
+  if (leavesLastCopy(s))
+    remaining.push('its lineage has no leader, and the members that stay are in another lineage, which lacks its state')
   if (!leavesVoteBehind(s)) return remaining
   const effect = s.options.durable ? ', so the others may wait for its disk until group.recover() is called' : ''
   return [...remaining, `${s.leading === undefined ? 'this member is still a voter' : 'no member has taken over as leader'}${effect}`]

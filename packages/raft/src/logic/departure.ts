@@ -6,7 +6,7 @@ import { probeFollowers } from './health.ts'
 import { sendHello } from './hello.ts'
 import { STAMPS } from './peer.ts'
 import type { Peer } from './peer.ts'
-import { reachesEnoughMembers, reachesQuorum } from './reach.ts'
+import { isForeign, reachesEnoughMembers, reachesQuorum } from './reach.ts'
 import { sendHeartbeats } from './replication.ts'
 import { isVoterPeer, standingOf } from './state.ts'
 import type { State } from './state.ts'
@@ -85,6 +85,12 @@ function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
 /** Whether this member has left, or would leave, with a vote that staying members depend on. */
 export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && successorsOf(s).length > 0
+}
+
+/** Whether a state in memory ends with this member, because no leader is there and only members of other lineages stay. */
+export function leavesLastCopy(s: State): boolean {
+  if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
+  return s.peers.values().some((peer) => !peer.isLeaving && isForeign(s, peer))
 }
 
 function depart(s: State): void {

@@ -61,6 +61,7 @@ export function onFetched(s: State, peer: Peer, m: FetchedContent): void {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
+  s.hasNews = true // Other members decide by the end of this log.
   ask(s, peerId, s.log.last)
 }
 

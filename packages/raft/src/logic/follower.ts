@@ -129,5 +129,5 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   applyCommitted(s)
   if (s.leader !== undefined && s.peers.has(s.leader)) {
     s.out.send(s.leader, { type: 'append-answer', index: snapshot.index, hint: undefined }, 'log')
-  }
+  } else s.hasNews = true
 }

@@ -25,6 +25,8 @@ export function setLeader(s: State, leader: PeerId | undefined): void {
   if ((leader === undefined) !== (s.leader === undefined)) s.hasNews = true
   s.leader = leader
   if (leader !== undefined) s.quickTurns = 0
+  // A leader may make this log more advanced than the one that is being fetched, and a late response would then cut committed entries.
+  if (leader !== undefined) s.recovery.fetching = undefined
   // Quiet is what a leader and its followers agree on. Who waits for an election looks often, or all would stand at once.
   if (leader === undefined) s.isIdle = false
   s.out.emit({ type: 'leader', leader, term: s.term })

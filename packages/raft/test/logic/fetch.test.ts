@@ -4,6 +4,20 @@ import type { NodeOptions } from './cluster.ts'
 
 const IN_MEMORY: NodeOptions = { durable: false, timing: { recoveryTimeout: 20_000 }, limits: { snapshotEntries: 4, tailEntries: 2 } }
 
+function controlsOf(cluster: Cluster) {
+  /** Delivers packets one by one, and lets time pass only for `awake`. */
+  const until = (holds: () => boolean, awake: string[]): void => {
+    for (let step = 0; !holds(); step++) {
+      expect(step).toBeLessThan(5_000)
+      const packet = cluster.packets.shift()
+      if (packet !== undefined) cluster.deliver(packet)
+      else for (const name of awake) cluster.pass(cluster.node(name), 50)
+    }
+  }
+  const stateOf = (name: string) => cluster.node(name).core.state
+  return { until, stateOf, textsOf: (name: string): string[] => cluster.node(name).applied.map(({ text }) => text) }
+}
+
 test('a survivor whose log contradicts what others keep only as a snapshot takes the snapshot', () => {
   const cluster = new Cluster('fetch')
   for (const name of ['a', 'b', 'c']) cluster.add(name, IN_MEMORY)
@@ -37,16 +51,7 @@ test("a voter that fetches a leaver's older entries is no longer counted for tho
   cluster.found(['a', 'b', 'c'], { limits })
   cluster.add('o', { preference: 'observer', limits })
   cluster.tick(4_000)
-  const stateOf = (name: string) => cluster.node(name).core.state
-  /** Delivers packets one by one, and lets time pass only for `awake`. */
-  const until = (holds: () => boolean, awake: string[]): void => {
-    for (let step = 0; !holds(); step++) {
-      expect(step).toBeLessThan(5_000)
-      const packet = cluster.packets.shift()
-      if (packet !== undefined) cluster.deliver(packet)
-      else for (const name of awake) cluster.pass(cluster.node(name), 50)
-    }
-  }
+  const { stateOf, until, textsOf } = controlsOf(cluster)
   const leader = cluster.leader()!.name
   const [rival, voter] = ['a', 'b', 'c'].filter((name) => name !== leader) as [string, string]
 
@@ -74,7 +79,47 @@ test("a voter that fetches a leaver's older entries is no longer counted for tho
   cluster.packets.push(...delayed)
   cluster.tick(5_000)
 
-  const textsOf = (name: string): string[] => cluster.node(name).applied.map(({ text }) => text)
   expect(textsOf(voter)).toEqual(Array.from({ length: 6 }, (_, i) => `kept ${i}`))
   expect(textsOf(leader)).toEqual(textsOf(voter))
+})
+
+test("a leaver's late response does not cut what a leader has committed since the request", () => {
+  const cluster = new Cluster('1')
+  for (const name of 'abco') cluster.versions.set(name, 3)
+  cluster.found(['a', 'b', 'c'])
+  cluster.add('o', { preference: 'observer' })
+  cluster.tick(4_000)
+  const { stateOf, until, textsOf } = controlsOf(cluster)
+  const deposed = cluster.leader()!.name
+  const [next, voter] = ['a', 'b', 'c'].filter((name) => name !== deposed) as [string, string]
+
+  // The leader loses one voter after the other, and its last entries reach only the observer.
+  cluster.unbond(deposed, voter)
+  cluster.propose(deposed, 'early')
+  cluster.stabilize()
+  cluster.unbond(deposed, next)
+  for (const text of ['lost 0', 'lost 1']) cluster.propose(deposed, text)
+  cluster.stabilize()
+  cluster.unbond(next, 'o')
+  until(() => [deposed, voter, 'o'].every((name) => stateOf(name).leader === undefined), [deposed, voter, 'o'])
+  until(() => stateOf(next).role === 'candidate', [next])
+
+  // The voter asks the leaving observer for these entries. Before the response and its next tick, a new leader commits and is killed.
+  const votes = cluster.packets.splice(0)
+  cluster.step(cluster.node('o'), { type: 'close' })
+  until(() => cluster.packets.some(({ message }) => message.type === 'fetched'), [])
+  const late = cluster.discard(({ message }) => message.type === 'fetched')
+  cluster.packets.push(...votes)
+  until(() => stateOf(next).leading !== undefined, [])
+  cluster.propose(next, 'acknowledged')
+  until(() => textsOf(next).includes('acknowledged'), [])
+  cluster.packets.length = 0
+  cluster.step(cluster.node(voter), { type: 'bond-down', peerId: next as never, broken: true })
+  cluster.unbond(next, voter)
+  for (const packet of late) cluster.deliver(packet)
+
+  cluster.bond(deposed, voter)
+  until(() => [deposed, voter].some((name) => stateOf(name).leading !== undefined), [deposed, voter])
+  cluster.stabilize()
+  expect(textsOf(voter)).toEqual(['early', 'acknowledged'])
 })
