@@ -193,25 +193,3 @@ it('close() warns if it takes the last copy from beside another lineage that has
   await world.run(() => leaver.close())
   expect(warnings).toContainEqual(expect.stringMatching(/closed with work remaining: .*another lineage, which lacks its state/))
 })
-
-it('a lone voter does not fill a vacancy with a learner that was killed before its promotion', async () => {
-  await using system = deployment()
-  const { world, start, fill } = system
-  const lines = (await start()).collections.writer(Lines)
-  await fill(lines, 1)
-  const leaver = await start()
-  leaver.collections.writer(Lines)
-  await world.run('15s')
-  await world.run(() => leaver.close())
-  await world.run('2s')
-  const learner = await start()
-  const copy = learner.collections.writer(Lines)
-  await world.run(() => copy.group.position.until(() => copy.length === 1))
-  await world.run(9_300) // A learner is due after ten seconds.
-  expect(lines.group.members.value.map(({ standing }) => standing).sort()).toEqual(['learner', 'voter'])
-
-  world.crash(learner)
-  await world.run('3s')
-  await world.run(lines.pushBack('at once', { timeout: '1s' }))
-  expect(lines.length).toBe(2)
-})

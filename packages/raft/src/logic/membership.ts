@@ -45,7 +45,7 @@ export function reviewMembership(s: State, responder?: Peer): void {
 
 /** A dead second voter would stop the group, so a lone voter promotes a learner only at the moment when that responds. */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
-  if (s.log.configuration.voters.length > 1 || s.isIdle || s.closing !== undefined) return false
+  if (s.log.configuration.voters.length > 1 || s.isIdle || isInTransition(s)) return false
   return responder === undefined || !isVoter(next, responder.id)
 }
 
