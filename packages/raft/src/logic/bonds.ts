@@ -10,6 +10,7 @@ import { greet } from './meeting.ts'
 import type { Envelope, HelloContent } from './messages.ts'
 import { joinSomebody } from './joining.ts'
 import { Peer } from './peer.ts'
+import { forgetReadsOf } from './read-index.ts'
 import { beginFeeding } from './replication.ts'
 import { becomeFollower, loseLeader } from './role.ts'
 import type { State } from './state.ts'
@@ -34,6 +35,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
     if (isBroken) loseLeader(s)
   }
   s.leading?.reports.delete(peerId)
+  forgetReadsOf(s, peerId)
   if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)
   if (witnessAbsence(s, peer.id) !== undefined) probeFollowers(s)
   noteAbsences(s)

@@ -67,6 +67,13 @@ export function requeueReads(s: State): void {
   reads.asked = undefined
 }
 
+/** Drops the requests of a peer whose bond has ended. Its next process uses the same tickets again, and would accept an index from before its own read. */
+export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
+  const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
+  reads.waitingRemote = reads.waitingRemote.filter(isOfOther)
+  if (reads.round !== undefined) reads.round = { ...reads.round, remote: reads.round.remote.filter(isOfOther) }
+}
+
 /** At the end of every step: asks what can be asked. */
 export function driveReads(s: State): void {
   const { reads } = s

@@ -127,6 +127,24 @@ test('a strong read waits until the machine here has applied its position', () =
   expect(isReady()).toBe(true)
 })
 
+test('a leader does not answer the read of an earlier bond, whose ticket a new process may use again', () => {
+  const cluster = clusterWith([founding], 1)
+  cluster.add('o', { preference: 'observer' })
+  cluster.tick(4_000)
+  const leader = cluster.leader() as Node
+  cluster.step(cluster.node('o'), { type: 'read', id: 1 })
+  for (const packet of cluster.discard(({ message }) => message.type === 'read')) cluster.deliver(packet)
+  expect(leader.core.state.reads.round?.remote).toHaveLength(1)
+  cluster.unbond(leader.name, 'o')
+  cluster.bond(leader.name, 'o')
+  const sent: string[] = []
+  const transmit = cluster.transmit.bind(cluster)
+  cluster.transmit = (packet) => (sent.push(packet.message.type), transmit(packet))
+  cluster.stabilize()
+  expect(leader.core.state.reads.round).toBeUndefined()
+  expect(sent).not.toContain('read-answer')
+})
+
 test('a read that the leader does not answer is asked again after the query timeout, not before', () => {
   const cluster = new Cluster('query timeout')
   cluster.found(NAMES, { timing: { queryTimeout: 700 } })
