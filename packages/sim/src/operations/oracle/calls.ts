@@ -62,24 +62,21 @@ export class Calls {
    * Returns how many of these entries remain unexplained by calls that no replica has reported. A closing process has no `changes()`, so a
    * call that began before `blindUntil` may have run there alone and reached the others in a snapshot.
    */
-  unexplained(
-    missing: readonly { readonly key: number | undefined; readonly at: number }[],
-    blindUntil: number,
-    isBounded: boolean,
-  ): number {
+  unexplained(missing: readonly { readonly key: number; readonly at: number }[], blindUntil: number, isBounded: boolean): number {
     let rest = [...missing]
+    let removalsOfAny = 0
     for (const { calls, runs } of this.#alike.values()) {
       const sent = calls.filter(({ state }) => state !== 'unsent')
       const unobserved = sent.length - new Set(Array.from(runs.values(), ({ version }) => version.index)).size
       const candidates = unobserved > 0 ? sent.filter(({ at }) => at <= blindUntil).slice(-unobserved) : []
       for (const { method, args, endedAt, values } of candidates) {
         if (REMOVES_MANY.has(method)) rest = rest.filter(({ at }) => at > endedAt)
-        else if (REMOVES_ANY.has(method) || (this.#name === 'vec' && (method === 'remove' || method === 'set'))) rest.pop()
+        else if (REMOVES_ANY.has(method) || (this.#name === 'vec' && (method === 'remove' || method === 'set'))) removalsOfAny++
         else if (this.#name !== 'vec') rest = rest.filter(({ key }) => key !== 0 && !args.flat(2).includes(key))
-        if (isBounded) rest = rest.slice(values.length)
+        if (isBounded) removalsOfAny += values.length
       }
     }
-    return rest.length
+    return Math.max(0, rest.length - removalsOfAny)
   }
 
   /** Checks that each execution is the one that a caller was told of, or has an excuse. */

@@ -170,7 +170,12 @@ export class Oracle {
   }
 
   #checkLoss(missing: readonly number[], where: string): void {
-    const entries = missing.map((number) => this.#value(number)).map(({ key, calls }) => ({ key, at: calls[0]?.at ?? 0 }))
+    const entries = missing.map((number) => {
+      // No replica may have shown the value. It is missing because it was acknowledged, so it has a call.
+      const { key, calls } = this.#value(number)
+      const call = calls[0] as Call
+      return { key: key ?? this.#keyOf(call, number), at: call.at }
+    })
     if (this.calls.unexplained(entries, this.blindUntil, this.#isBounded) > 0) {
       const more = missing.length > 1 ? ` and ${missing.length - 1} more: ${missing.slice(1, 12).join()}` : ''
       return this.#reporter.violate('nothing-lost', `${where} lacks ${this.#describe(missing[0] as number)}${more}`)
