@@ -76,7 +76,7 @@ export interface Membership {
    * Throws `ERR_TOO_LARGE` above 64 KiB, for bulk above 16 MiB and 64 KiB.
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
-  /** When the last piece of a bulk frame arrived from this peer, by the monotonic clock. Undefined if none has on the present bond. */
+  /** When a piece from this peer last left a bulk frame incomplete, by the monotonic clock. Undefined if none has on the present bond. */
   lastPieceAt(peer: PeerId): number | undefined
   /** Peers to be bonded with even when their entries do not list the group, instead of those named before. */
   want(peers: Iterable<PeerId>): void

@@ -66,6 +66,7 @@ export interface LifeInit {
   readonly onNews: () => void
   /** What was on its way to the leader may not arrive. */
   readonly onForwardLost: () => void
+  readonly onBondDown: (peer: PeerId) => void
   /** This member leads, and has appended up to here. */
   readonly onAppended: (last: Index) => void
   /** A frame that is no message of the core's. */
@@ -262,6 +263,7 @@ export class Life {
           this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
+        this.#init.onBondDown(peerId)
         this.#init.onBonds()
       },
       onStatus: (peerId, status) => {

@@ -391,6 +391,7 @@ export class GroupMember {
           this.calls.heldUp()
           this.#contributor.lost()
         },
+        onBondDown: (peer) => this.#exchange.disconnected(peer),
         onFrame: (peer, bytes) => this.#exchange.receive(peer, bytes),
         onAppended: (index) => this.init.meters.commits.begin(index),
         onFailed: (error) => this.fail(error),

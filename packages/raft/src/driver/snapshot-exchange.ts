@@ -34,7 +34,7 @@ export interface SnapshotExchangeInit {
   readonly sync: SyncSettings
   readonly store: LogStore
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
-  /** When a piece of any bulk frame last arrived from the peer, by the monotonic clock. */
+  /** When a piece of a large frame last arrived from the peer, by the monotonic clock. */
   readonly lastPieceAt: (peer: PeerId) => number | undefined
   /** Whose snapshots these are: another life of this node must not go on from them. */
   readonly incarnation: () => string | undefined
@@ -346,6 +346,11 @@ export class SnapshotExchange {
     if (frame.type === 'ask') this.#server.ask(peer, frame.index, frame.part, frame.annexOf)
     else if (frame.annexOf === undefined) this.#fetch?.answer(peer, frame)
     else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
+  }
+
+  disconnected(peer: PeerId): void {
+    this.#fetch?.disconnected(peer)
+    this.#annexFetch?.fetcher.disconnected(peer)
   }
 
   /** Another life begins, with nothing. Resolves when nothing of this one is on its way to the store. */

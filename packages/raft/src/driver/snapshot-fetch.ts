@@ -30,7 +30,7 @@ export interface FetchInit {
   readonly turns: Turns
   readonly sync: SyncSettings
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
-  /** When a piece of any bulk frame last arrived from the peer, by the monotonic clock. */
+  /** When a piece of a large frame last arrived from the peer, by the monotonic clock. */
   readonly lastPieceAt: (peer: PeerId) => number | undefined
   readonly peers: () => readonly PeerId[]
   /** Whether it is given up when nobody is there whom it could ask. */
@@ -95,6 +95,17 @@ export class Fetch {
     this.#sources.answered(peer)
     this.#init.onVerified(frame.bytes.byteLength)
     this.#take(part, frame.bytes)
+  }
+
+  /** The bond with `peer` has ended, and its requests with it. They go to other members now, and not after their timeout. */
+  disconnected(peer: PeerId): void {
+    const lost = [...this.#asked].filter(([, asked]) => asked.peer === peer)
+    for (const [part, { cancel }] of lost) {
+      cancel()
+      this.#asked.delete(part)
+      this.#sources.failed(peer, this.#init.clock.monotonic(), false)
+    }
+    if (lost.length > 0) this.#ask()
   }
 
   stop(): void {

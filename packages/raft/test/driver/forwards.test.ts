@@ -56,6 +56,7 @@ async function follower() {
       onBonds: () => {},
       onQuorum: () => {},
       onNews: () => {},
+      onBondDown: () => {},
       onForwardLost: () => void rig.lost++,
       onAppended: () => {},
       onFrame: () => {},

@@ -73,6 +73,18 @@ it('goes on from where it was when a source dies, and when the leader changes', 
   await world.same()
 })
 
+it('asks another member at once when the bond with a source ends', SLOW, async () => {
+  await using world = new ShelfWorld('disconnect', { sync: { fetchTimeout: '10m', snapshotRequestTimeout: '10m' } })
+  await world.filled(3, 60_000)
+  const node = await late(world, 400_000)
+  let items = 0
+  node.shelf.onItem = () => items++
+  await world.until(() => items > 0, 'it has begun')
+  world.crash(world.nodes.find((each) => each !== world.leader && each !== node)!)
+  await world.until(() => node.shelf.size > 0, 'it has come')
+  expect(node.shelf.receivers).toBe(1)
+})
+
 it('goes on from where it was when it had to give up, and the same is offered again', SLOW, async () => {
   await using world = new ShelfWorld('given up')
   await world.filled(3, 60_000)

@@ -100,7 +100,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (line === '?') {
     void read().then(
       (lines) => say({ lines, term: group.term, leader: group.leader ?? null }),
-      (error: unknown) => say({ lines: null, code: codeOf(error) }),
+      (error: unknown) => say({ lines: null, code: codeOf(error), message: String(error) }),
     )
   } else {
     void write(line).then(

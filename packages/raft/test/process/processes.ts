@@ -47,6 +47,7 @@ export interface Told {
   readonly done?: string
   readonly failed?: string
   readonly code?: string
+  readonly message?: string
   readonly lines?: readonly string[] | null
   /** The group has ended on this node. */
   readonly ended?: string

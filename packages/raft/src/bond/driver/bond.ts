@@ -241,8 +241,8 @@ export class PeerBond implements HeartHost, OpeningHost {
   #assemble(session: Session, result: Uint8Array | string | undefined): void {
     if (!session.isUp) throw violation('a bulk frame before the handshake')
     if (typeof result === 'string') throw violation(result)
-    session.party.pieceTimes.set(this.peerId, this.#context.clock.monotonic())
-    if (result !== undefined) this.#deliver(session, result, 'bulk')
+    if (result === undefined) session.party.pieceTimes.set(this.peerId, this.#context.clock.monotonic())
+    else this.#deliver(session, result, 'bulk')
   }
 
   /** The group did not take what came. */

@@ -26,7 +26,7 @@ export class Party {
   configured: ReadonlySet<PeerId> = new Set()
   /** Nothing is told any more. */
   left = false
-  /** Arrival time of the last piece of a bulk frame, for each bonded peer. */
+  /** Arrival time of the latest piece that left a bulk frame incomplete, for each bonded peer. */
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** Why peers were kept out, when that was told last. */
   readonly #told = new Map<PeerId, string>()

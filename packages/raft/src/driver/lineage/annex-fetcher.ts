@@ -43,6 +43,10 @@ export class AnnexFetcher {
     this.#fetch?.answer(peer, frame)
   }
 
+  disconnected(peer: PeerId): void {
+    this.#fetch?.disconnected(peer)
+  }
+
   stop(): void {
     this.#cancel()
     this.#fetch?.stop()
