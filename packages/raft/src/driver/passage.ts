@@ -232,8 +232,8 @@ export class Passage {
     const { state } = life.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
-    // A lineage that was only stuck may have recovered while the state was fetched.
-    if (state.closing !== undefined || (state.ended === undefined && !isStuck(state)))
+    // A lineage that was only stuck may have recovered while the state was fetched, or this member may have followed it into that very child.
+    if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !isStuck(state)))
       return life.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
     const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
