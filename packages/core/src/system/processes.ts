@@ -5,7 +5,7 @@ import type { LocalProcesses } from '../net/endpoint.ts'
 /** An id is a hash of boot id and pid namespace, the pid (u32) and the start time in clock ticks (u64). */
 const SCOPE_BYTES = 16
 const ID_BYTES = SCOPE_BYTES + 4 + 8
-/** Of `/proc/<pid>/stat`, counted from the field behind the command name. */
+/** Field positions in `/proc/<pid>/stat`, counted from the field after the command name. */
 const START_TIME_FIELD = 19
 
 let known: { readonly processes: LocalProcesses | undefined } | undefined

@@ -110,7 +110,7 @@ export class GroupMember {
     this.#passage = this.#makePassage()
     this.#closing = this.#makeClosing()
     this.#performer = this.#makePerformer()
-    // Also while there is no life, between two of them or before the first: calls end in time.
+    // Calls must also time out before the first incarnation and between two of them.
     this.#ticking = init.ticker.every(settings.timing.heartbeatInterval / 2, (now, heard) => this.#onTick(now, heard))
     this.#looking = init.ticker.every(LOOK_MS, () => this.#lookAround())
     this.#start().catch((error: unknown) => this.fail(error as Error))

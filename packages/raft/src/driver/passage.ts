@@ -136,7 +136,7 @@ export class Passage {
     })
   }
 
-  /** The member begins anew. What `life` had and its next lineage lacks is handed over. `isSound`: its state has not diverged. */
+  /** Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` says that its state has not diverged. */
   async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
     const { member, applier } = this.#init
     const { line } = state.log.binding

@@ -30,7 +30,7 @@ export interface PerformerInit {
   readonly passage: Passage
   /** The one that is lived now. */
   readonly life: () => Life | undefined
-  /** What it acknowledged is no longer here, or counts no longer. `isSound`: its state is right for the log that it has. */
+  /** The entries that this member acknowledged are gone or no longer count. `isSound` says that its state matches its log. */
   readonly onForfeited: (reason: CloseReason, isSound: boolean) => void
   /** The state has been replaced, or has got stamps. */
   readonly onReplaced: () => void

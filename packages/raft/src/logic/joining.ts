@@ -17,7 +17,7 @@ export function adopt(s: State, lineage: Lineage): void {
   s.hasNews = true
 }
 
-/** Whoever meets a history joins it: one with a leader, or else the one with the longest log. */
+/** A member joins a lineage that it meets: one with a leader, or else the one with the longest log. */
 export function joinSomebody(s: State): void {
   let found: Lineage | undefined
   let longest = 0

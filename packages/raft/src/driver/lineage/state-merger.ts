@@ -20,7 +20,7 @@ interface Pieces {
  * stamps have the same at the same index.
  */
 export class StateMerger {
-  /** Of a machine that merges states, it is empty while the member has no stamps. Of another machine, it may lack older commands. */
+  /** The coverage is empty while a machine that merges states has no stamps. For any other machine, it may lack older commands. */
   coverage: CoverageSet = new CoverageSet()
   readonly #merging: StateMerging<unknown, unknown> | undefined
   #hasStamps = false
