@@ -33,8 +33,11 @@ export function takeSnapshot(s: State, mark: Index): void {
   s.out.emit({ type: 'take-snapshot', snapshot: metaOf(s, mark, '') })
 }
 
+/** A mark may lie before a fork. The snapshot then names the lineage of that time, since `bindingOf` takes it for the end of the line. */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
-  return { lineage: lineage as Lineage, root, ...log.describe(index), ...historyOf(log.bindingAt(index)), terms: log.termsUpTo(index) }
+  const binding = log.bindingAt(index)
+  const owner = binding.line.at(-1) ?? (lineage as Lineage)
+  return { lineage: owner, root, ...log.describe(index), ...historyOf(binding), terms: log.termsUpTo(index) }
 }
 
 /** The leader asks for a snapshot once the log has grown enough since the last, for how large the state is (th. 5.1.2). */

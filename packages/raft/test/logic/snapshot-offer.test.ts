@@ -62,3 +62,25 @@ test('what a survivor answers too late says nothing of who leads', () => {
   expect(offered(11, 1).some(({ type }) => type === 'leader')).toBe(true)
   expect(offered(11, 1, { fetched: true })).toEqual([])
 })
+
+test('a snapshot at a mark before the fork names the parent, so that its ancestry stays whole', () => {
+  const child = { id: uniqueId('a child'), parent: lineage.id, fork: { term: 1, index: 2 } }
+  const entries: Entry[] = [founding, { index: 2, term: 1, data: { kind: 'snapshot-mark' } }]
+  const core = createCore(
+    {
+      me: voters[1]!,
+      groupId: uniqueId('a group') as string as GroupId,
+      preference: 'normal',
+      durable: true,
+      timing: DEFAULT_TIMING,
+      maxVoters: 5,
+      minMembers: 1,
+      quorum: 1,
+      limits: DEFAULT_LIMITS,
+    },
+    seededPrng(1),
+    { hardState: { lineage: child, term: 2, vote: undefined, commit: 2 }, snapshot: undefined, entries },
+  )
+  const taken = core.step({ type: 'tick', elapsed: 0 }).find((effect) => effect.type === 'take-snapshot')
+  expect(taken?.snapshot.lineage).toEqual(lineage)
+})
