@@ -10,6 +10,8 @@ export interface Recovery {
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   /** From whom entries are fetched. */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
+  /** Requests for entries that have timed out. Each doubles the timeout, since a frame may need longer on a narrow link. */
+  lateFetches: number
   /** Whose log contradicts what somebody knows to be committed. */
   readonly contradicted: Set<PeerId>
   /** The operator has said that missing voters will not return. */
@@ -36,5 +38,14 @@ interface RecoveryAsk {
 }
 
 export function noRecovery(): Recovery {
-  return { since: undefined, ask: undefined, granted: undefined, fetching: undefined, contradicted: new Set(), isForced: false, retryAt: 0 }
+  return {
+    since: undefined,
+    ask: undefined,
+    granted: undefined,
+    fetching: undefined,
+    lateFetches: 0,
+    contradicted: new Set(),
+    isForced: false,
+    retryAt: 0,
+  }
 }

@@ -19,6 +19,9 @@ import type { Cursor } from './types.ts'
 
 const PROMISE = 2
 
+/** The timeout of a fetch grows to 64 election timeouts. A link that needs longer for one frame cannot carry a recovery. */
+const MAX_DOUBLINGS = 6
+
 /** On a tick: can this history go on by itself, and is it this node's turn to go on without those who are missing? */
 export function driveRecovery(s: State): void {
   const { recovery } = s
@@ -33,7 +36,9 @@ export function driveRecovery(s: State): void {
   if (driveRejoin(s) || s.options.preference === 'observer') return
   if (!isDue(s, turnOf(s))) return learnVoters(s)
   if (recovery.fetching !== undefined) {
-    if (s.now - recovery.fetching.at >= electionTimeout) abandonFetch(s)
+    if (s.now - recovery.fetching.at < electionTimeout * 2 ** recovery.lateFetches) return
+    recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
+    abandonFetch(s)
   } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
@@ -55,6 +60,7 @@ function calmDown(s: State): void {
   recovery.isForced = false
   recovery.rejoin = undefined
   abandonFetch(s)
+  recovery.lateFetches = 0
   recovery.contradicted.clear()
 }
 
