@@ -54,5 +54,5 @@ export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): re
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])
   const rank = ({ id, hasStamps }: Peer): number => (id.peerId === s.leader ? 0 : hasStamps ? 1 : 2)
   const sources = peers.filter(({ version }) => version >= STAMPS).sort((a, b) => rank(a) - rank(b))
-  return sources.length === 0 && peers.some((peer) => !hasAnnounced(s, peer)) ? undefined : sources.map(({ id }) => id.peerId)
+  return peers.some((peer) => !hasAnnounced(s, peer)) ? undefined : sources.map(({ id }) => id.peerId)
 }
