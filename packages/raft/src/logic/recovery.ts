@@ -159,7 +159,13 @@ export function onRecoveryAnswer(s: State, peer: Peer, m: FoundingAnswer): void 
 function conclude(s: State, isLate: boolean): void {
   const { ask, contradicted } = s.recovery
   if (ask === undefined || s.lineage === undefined) return
-  if (!isLate && ask.asked.some((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))) return
+  const { electionTimeout } = s.options.timing
+  const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
+  if (!isLate && silent.length > 0) return
+  // The answer of a member with a longer log may wait behind a frame of its entries.
+  const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
+  if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
+  for (const peerId of awaited) contradicted.add(peerId)
   s.recovery.ask = undefined
   const present = [...ask.answers].filter(([peerId]) => s.peers.has(peerId))
   const answers = present.filter(([, answer]) => answer.granted)
@@ -182,11 +188,16 @@ function conclude(s: State, isLate: boolean): void {
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
+  if (s.now - ask.at >= PROMISE * electionTimeout) return // The grants have expired, so it asks again.
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
   const parent = s.lineage.id
   found(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)
+}
+
+function hasLongerLog(s: State, { introduction }: Peer): boolean {
+  return introduction !== undefined && introduction.lineage === s.lineage?.id && !isUpToDate(s.log.last, introduction.last)
 }
 
 function has(s: State, cursor: Cursor): boolean {

@@ -124,7 +124,7 @@ test("a leaver's late response does not cut what a leader has committed since th
   expect(textsOf(voter)).toEqual(['early', 'acknowledged'])
 })
 
-test('a recovery ends although each frame of entries takes longer than an election timeout', () => {
+test.each([1_500, 20_000])('a recovery gets all entries although each frame of them takes %d ms', (frameMs) => {
   const cluster = new Cluster('narrow')
   const options = { durable: false, timing: { recoveryTimeout: 2_000 } }
   cluster.add('a', options)
@@ -134,12 +134,12 @@ test('a recovery ends although each frame of entries takes longer than an electi
   cluster.tick(500)
   cluster.crash('a')
   const newcomer = cluster.add('n', options)
-  // A frame of entries occupies the observer's link for 1.5 s, and everything else waits behind it.
+  // A frame of entries occupies the observer's link for longer than an election timeout, and everything else waits behind it.
   const link: { at: number; packet: (typeof cluster.packets)[number] }[] = []
-  for (let now = 0; now < 60_000; now += 50) {
+  for (let now = 0; now < 40 * frameMs; now += 50) {
     for (const node of cluster.live) cluster.pass(node, 50)
     for (const packet of cluster.packets.splice(0)) {
-      const ms = packet.message.type === 'fetched' && packet.message.entries.length > 0 ? 1_500 : 0
+      const ms = packet.message.type === 'fetched' && packet.message.entries.length > 0 ? frameMs : 0
       if (packet.from === 'o') link.push({ at: Math.max(now, link.at(-1)?.at ?? 0) + ms, packet })
       else cluster.deliver(packet)
     }
