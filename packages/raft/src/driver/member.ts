@@ -363,6 +363,7 @@ export class GroupMember {
     if (cut !== undefined)
       logger.warn('%d half-written bytes were cut from %s at %d; nothing of them was acknowledged', cut.bytes, cut.file, cut.offset)
     const stored = await restoreFrom(store)
+    await this.#passage.open()
     if (this.#ended !== undefined) return
     if (stored !== undefined) for (const lineage of storedLineages(stored.restored)) this.outlook.events.publish(lineageEvent(lineage))
     if (stored?.restored.snapshot !== undefined) {

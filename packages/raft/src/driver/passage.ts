@@ -73,6 +73,8 @@ type Successor = Extract<Wanted, { type: 'need-successor' }>
 export class Passage {
   readonly #init: PassageInit
   #mustResume = true
+  /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
+  #hasStoredRemains = false
   #isMoving = false
   /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
   readonly #expected = new Map<PeerId, number>()
@@ -87,7 +89,14 @@ export class Passage {
 
   /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
   get isHandingOver(): boolean {
-    return this.#remains.length > 0 || this.#init.resubmission.isBusy || this.#init.contributor.pending.length > 0
+    const { resubmission, contributor } = this.#init
+    return this.#hasStoredRemains || this.#remains.length > 0 || resubmission.isBusy || contributor.pending.length > 0
+  }
+
+  /** Finds out whether a restart has interrupted a handover. To be awaited before the first incarnation begins. */
+  async open(): Promise<void> {
+    const { store, settings } = this.#init.member
+    this.#hasStoredRemains = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 
   /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
@@ -165,7 +174,7 @@ export class Passage {
     if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
     if (state.applied < this.#caughtUpAt.index) return
     const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
-    if (this.#mustResume) this.#done(this.#resume(by))
+    if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredRemains &&= this.#mustResume)))
     this.#mustResume = false
     const remains = this.#init.contributor.pending.length === 0 ? this.#remains.shift() : undefined
     if (remains !== undefined) this.#handOver(remains, by, state)

@@ -47,3 +47,22 @@ it('a survivor that could not hand over its commands founds a child instead of j
   await cluster.until(() => fresh.group.lineage === c!.group.lineage, 'the merge')
   expect((await cluster.converged()).machine.lines).toEqual(['kept'])
 })
+
+it('after a restart in a handover, writes and strong reads wait for the commands of the ended lineage', async () => {
+  await using cluster = await start({ seed: 'restart', storage: 'durable' })
+  const [a, , c] = cluster.members
+  cluster.partition(c!)
+  await cluster.run(a!.group.execute('parent', { timeout: '30s' }))
+  await cluster.pass('5s')
+  await cluster.run(c!.group.recover())
+  await cluster.run(c!.group.execute('old'))
+  const moved = async (): Promise<void> => {
+    for await (const { type } of c!.group.events()) if (type === 'superseded') return cluster.crash(c!)
+  }
+  cluster.heal()
+  await cluster.run(moved)
+  const { group } = await cluster.restart(c!)
+  const [{ result }] = await cluster.run(Promise.all([group.query('all'), group.execute('new')]))
+  expect(result).toContain('old')
+  expect((await cluster.converged()).machine.lines).toEqual(['parent', 'old', 'new'])
+})
