@@ -75,6 +75,8 @@ export class Passage {
   #mustResume = true
   /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
   #hasStoredRemains = false
+  /** Ended lineages that were handed over before `#resume`. The store lists them until their marks are durable. */
+  readonly #handedOver: string[] = []
   #isMoving = false
   /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
   readonly #expected = new Map<PeerId, number>()
@@ -183,6 +185,7 @@ export class Passage {
 
   /** Marks ended lineages in the store as handed over. */
   handedOver(names: readonly string[]): void {
+    if (this.#mustResume) this.#handedOver.push(...names)
     const mark = async (): Promise<void> => {
       for (const ended of (await this.#init.member.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
     }
@@ -225,7 +228,7 @@ export class Passage {
     const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
     for (const { name, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
-      else if (!skipped.includes(name)) {
+      else if (!skipped.includes(name) && !this.#handedOver.includes(name)) {
         const left = await this.#decode(await entries(first, last.index))
         // In another history meanwhile: `by` does not tell what that has.
         if (this.#init.life() !== life) return void (this.#mustResume = true)
