@@ -20,6 +20,8 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
+  // A recovery's question or its answer may have been lost with the former bond, so the recovery asks again.
+  if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
   if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')

@@ -147,3 +147,23 @@ test.each([1_500, 20_000])('a recovery gets all entries although each frame of t
   }
   expect(newcomer.applied.map(({ text }) => text)).toEqual(['kept'])
 })
+
+test('a recovery asks a member again whose bond was replaced before it answered', () => {
+  const cluster = new Cluster('replaced')
+  const options = { durable: false, timing: { recoveryTimeout: 2_000 } }
+  const { until } = controlsOf(cluster)
+  cluster.add('a', options)
+  for (const name of ['n', 'o']) cluster.add(name, { ...options, preference: 'observer' })
+  cluster.tick(3_000)
+  cluster.unbond('a', 'n')
+  cluster.propose('a', 'kept')
+  cluster.tick(500)
+  cluster.crash('a')
+  cluster.step(cluster.node('n'), { type: 'preference', preference: 'normal' })
+  cluster.bond('n', 'o')
+  until(() => cluster.packets.some(({ message }) => message.type === 'founding'), ['n', 'o'])
+  cluster.unbond('n', 'o')
+  cluster.bond('n', 'o')
+  cluster.tick(5_000)
+  expect(cluster.node('n').applied.map(({ text }) => text)).toEqual(['kept'])
+})
