@@ -28,6 +28,7 @@ import type { Outlook } from './outlook.ts'
 import type { Resubmission } from './resubmission.ts'
 import type { SnapshotExchange } from './snapshot-exchange.ts'
 import type { Intake } from './snapshot-intake.ts'
+import { unreadable } from './stored.ts'
 
 /** Entries decoded in a turn of the event loop. */
 const AT_ONCE = 4_096
@@ -226,10 +227,13 @@ export class Passage {
     const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
     const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
-    for (const { name, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
+    for (const { name, directory, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
       else if (!skipped.includes(name) && !this.#handedOver.includes(name)) {
-        const left = await this.#decode(await entries(first, last.index))
+        const left = await entries(first, last.index)
+          .then((stored) => this.#decode(stored))
+          .catch((cause: unknown) => this.#init.onFailed(unreadable(`ended lineage in ${directory}`, cause)))
+        if (left === undefined) return
         // In another history meanwhile: `by` does not tell what that has.
         if (this.#init.life() !== life) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
+import { fileLog } from '../../src/index.ts'
 import { simGroup } from '../../src/testing/index.ts'
-import type { SimGroupOptions } from '../../src/testing/index.ts'
+import type { SimGroupOptions, SimStorage } from '../../src/testing/index.ts'
 import { Journal } from '../group/world.ts'
 
 const lines = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${prefix} ${i}`)
@@ -65,4 +66,26 @@ it('after a restart in a handover, writes and strong reads wait for the commands
   const [{ result }] = await cluster.run(Promise.all([group.query('all'), group.execute('new')]))
   expect(result).toContain('old')
   expect((await cluster.converged()).machine.lines).toEqual(['parent', 'old', 'new'])
+})
+
+it('a member that cannot read its ended lineage after a restart fails instead of serving reads without it', async () => {
+  await using cluster = await start({ seed: 'restart', storage: 'durable' })
+  const [a, , c] = cluster.members
+  cluster.partition(c!)
+  await cluster.run(a!.group.execute('parent', { timeout: '30s' }))
+  await cluster.pass('5s')
+  await cluster.run(c!.group.recover())
+  await cluster.run(c!.group.execute('old'))
+  cluster.heal()
+  await cluster.run(async () => {
+    for await (const { type } of c!.group.events()) if (type === 'superseded') return cluster.crash(c!)
+  })
+  const storage: SimStorage = ({ disk, endpoint }) => {
+    const mounted = disk.mount({ clock: endpoint.clock })
+    const open: typeof mounted.open = (path, ...rest) =>
+      path.includes('/ended/') ? Promise.reject(new Error('EIO')) : mounted.open(path, ...rest)
+    return fileLog('/log', { disk: { ...mounted, open } })
+  }
+  const { group } = await cluster.restart(c!, { storage })
+  await expect(cluster.run(group.query('all'))).rejects.toMatchObject({ code: 'ERR_STORAGE' })
 })
