@@ -238,7 +238,11 @@ export class Passage {
         if (this.#init.life() !== life) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
-        resubmission.moveOn(nativesOf(by), this.#uncovered(legacyOf(own, by, left)).proposals, () => this.#done(handedOver()))
+        const { proposals, isComplete } = this.#uncovered(legacyOf(own, by, left))
+        // The coverage of the ended lineage is gone, so all earlier numbers of each session count as applied there.
+        const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
+        const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
+        resubmission.moveOn(nativesOf(by), proposals, () => this.#done(handedOver()), earlier)
       }
     }
   }

@@ -89,3 +89,26 @@ it('a member that cannot read its ended lineage after a restart fails instead of
   const { group } = await cluster.restart(c!, { storage })
   await expect(cluster.run(group.query('all'))).rejects.toMatchObject({ code: 'ERR_STORAGE' })
 })
+
+it("a session's commands arrive in order when the member with only the end of the log restarts in the handover", async () => {
+  await using cluster = await start({ storage: 'durable', retention: { entries: 8 } })
+  const [a, b, c] = cluster.members
+  cluster.partition([a!, b!])
+  await cluster.pass('5s')
+  await cluster.run(c!.group.recover())
+  for (const line of lines('line', 60)) await cluster.run(c!.group.execute(line))
+  const late = await cluster.add()
+  await cluster.pass('3s')
+  await cluster.run(c!.group.execute('last'))
+  await cluster.pass('1s')
+  const crashes = [c!, late].map(async (member) => {
+    for await (const { type } of member.group.events()) if (type === 'superseded') return cluster.crash(member)
+  })
+  cluster.heal()
+  await cluster.run(Promise.all(crashes))
+  await cluster.restart(late)
+  await cluster.pass('500ms')
+  await cluster.restart(c!)
+  await cluster.until(() => a!.machine.lines.length === 61, 'the merge')
+  expect(a!.machine.lines).toEqual([...lines('line', 60), 'last'])
+})
