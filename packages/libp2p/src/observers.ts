@@ -67,7 +67,7 @@ function guardedMetrics(given: Metrics, attempt: Attempt): Metrics {
       const histogram = attempt(() => given.histogram(...args), noMetrics.histogram(''))
       return { observe: (value) => attempt(() => histogram.observe(value), undefined) }
     },
-    text: () => given.text(),
+    text: (options) => given.text(options),
     ...(beforeText !== undefined && { beforeText: (task) => beforeText.call(given, task) }),
     ...(scope !== undefined && {
       scope: () => {
