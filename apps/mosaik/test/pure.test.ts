@@ -142,9 +142,16 @@ describe('contexts', () => {
     expect(networkOf(['ls'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('mine')
     expect(networkOf(['ls', '--context', 'test'], { MOSAIK_NETWORK_ID: 'mine' })).toBe('test')
     expect(networkOf(['ls'], { MOSAIK_CONTEXT: 'test' })).toBe('test')
+    expect(networkOf(['ls'], { MOSAIK_CLI_CONTEXT: 'test' })).toBe('test')
+    expect(networkOf(['ls'], { MOSAIK_CLI_NETWORK_ID: 'mine' })).toBeUndefined()
     expect(networkOf(['ls', '-n', 'other'])).toBeUndefined()
     expect(() => networkOf(['ls', '--context=tset'])).toThrow('did you mean "test"?')
     expect(() => networkOf(['ls', '--context=constructor'])).toThrow('no context is called')
+  })
+
+  it('the peers of the current one yield to MOSAIK_BOOTSTRAP', () => {
+    const source = { read: () => ({ current: 'shop', contexts: { shop: { MOSAIK_PEERS: 'saved:4001' } } }), warn: () => {} }
+    expect(withContext(source, ['ls'], { MOSAIK_BOOTSTRAP: 'mine:4001' })).toEqual({ MOSAIK_PEERS: '', MOSAIK_BOOTSTRAP: 'mine:4001' })
   })
 
   it('that cannot be read stop only a command that names one', () => {

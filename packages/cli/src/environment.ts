@@ -15,16 +15,32 @@ const SHARED: ReadonlySet<string> = new Set([
   'no-relay',
   'zero-config',
   'context',
+  'data-dir',
 ])
 
-/** Variables that the library reads by itself. They have no flag. */
-export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR']
+/** Variables that the library reads by itself. A program need not have a flag for them. */
+export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR']
 
-/** @param program like `mosaik-bootstrap`, for `MOSAIK_BOOTSTRAP_<NAME>` */
+/**
+ * Prefix of the variables of the program `mosaik`. With a bare `MOSAIK_`, `--port` would read the `MOSAIK_PORT` that Kubernetes sets for a
+ * Service named mosaik, and a `MOSAIK_HOST` or `MOSAIK_WRITE` meant for something else would open the page to others.
+ */
+const CLI_PREFIX = 'MOSAIK_CLI_'
+/** Former `CLI_PREFIX`. It is still read, but neither listed nor suggested. */
+const DEPRECATED_PREFIX = 'MOSAIK_MOSAIK_'
+
+/** Variables that Kubernetes sets in every pod for each Service, other than `<SERVICE>_PORT`. */
+const SERVICE_LINK = /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)(?:_|$)/
+
+/**
+ * Returns the variables of a flag as `--help` lists them, in order of precedence.
+ *
+ * @param program like `mosaik-bootstrap`, for `MOSAIK_BOOTSTRAP_<NAME>`
+ */
 export function variablesOf(program: string, option: Option): readonly string[] {
   const name = option.long?.slice(2) ?? ''
-  const own = ownVariable(program, name)
-  return SHARED.has(name) ? [own, inCapitals(`mosaik-${name}`)] : [own]
+  const shared = SHARED.has(name) ? [inCapitals(`mosaik-${name}`)] : []
+  return [prefixOf(program) + inCapitals(name), ...shared, ...(name === 'peers' ? ['MOSAIK_BOOTSTRAP'] : [])]
 }
 
 /** Reads the environment for what the command line left open. */
@@ -33,7 +49,9 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     if (option.long === '--version' && command.version() !== undefined) continue
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
-    const variable = variablesOf(program, option).find((name) => (env[name] ?? '') !== '')
+    const variable = variablesOf(program, option)
+      .flatMap(spellingsOf)
+      .find((name) => (env[name] ?? '') !== '')
     if (variable === undefined) continue
     const text = env[variable] ?? ''
     try {
@@ -51,10 +69,11 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
  * @param known all that it reads, in any of its roles
  */
 export function strayVariables(program: string, known: ReadonlySet<string>, env: Environment): readonly string[] {
-  const own = ownVariable(program, '')
-  return Object.keys(env).flatMap((name) => {
-    const written = name.toUpperCase()
-    if (known.has(name) || !written.startsWith('MOSAIK_') || (env[name] ?? '') === '') return []
+  const own = prefixOf(program)
+  const read = new Set([...known].flatMap(spellingsOf))
+  return Object.entries(env).flatMap(([name, value = '']) => {
+    const written = name.toUpperCase().replace(DEPRECATED_PREFIX, CLI_PREFIX)
+    if (read.has(name) || !written.startsWith('MOSAIK_') || value === '' || isFromKubernetes(name, value)) return []
     const meant = [written, written.replace('MOSAIK_', own)].find((each) => known.has(each)) ?? nearest(written, known)
     if (meant !== undefined) return [`${name} is not read; did you mean ${meant}?`]
     return written.startsWith(own) ? [`${name} is not read; --help lists the variables`] : []
@@ -69,8 +88,17 @@ function fromText(option: Option, text: string): unknown {
   return option.negate ? !on : on
 }
 
-function ownVariable(program: string, flag: string): string {
-  return inCapitals(`mosaik-${program.replace(/^mosaik-/, '')}-${flag}`)
+function prefixOf(program: string): string {
+  return program === 'mosaik' ? CLI_PREFIX : inCapitals(`mosaik-${program.replace(/^mosaik-/, '')}-`)
+}
+
+/** Returns the variable, followed by its deprecated name if it has one. */
+function spellingsOf(variable: string): readonly string[] {
+  return variable.startsWith(CLI_PREFIX) ? [variable, variable.replace(CLI_PREFIX, DEPRECATED_PREFIX)] : [variable]
+}
+
+function isFromKubernetes(name: string, value: string): boolean {
+  return SERVICE_LINK.test(name) || (name.endsWith('_PORT') && /^(?:tcp|udp|sctp):\/\//.test(value))
 }
 
 function inCapitals(name: string): string {

@@ -30,8 +30,9 @@ export interface ContextSource {
  */
 export function withContext(source: ContextSource, argv: readonly string[], env: Environment): Environment {
   if (!joinsNetwork(argv)) return env
-  const named = contextIn(argv) ?? (env['MOSAIK_MOSAIK_CONTEXT'] || env['MOSAIK_CONTEXT'] || undefined)
-  if (named === undefined) return namesNetwork(argv, env) ? env : { ...currentOf(source), ...env }
+  const named = contextIn(argv) ?? variableOf(env, 'CONTEXT')
+  if (named === undefined)
+    return namesNetwork(argv, env) ? env : { ...currentOf(source), ...(env['MOSAIK_BOOTSTRAP'] && { [KEPT.peers]: '' }), ...env }
   const { contexts } = source.read()
   if (Object.hasOwn(contexts, named)) return { ...env, ...contexts[named] }
   throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${similar(named, Object.keys(contexts))}`)
@@ -70,7 +71,12 @@ function joinsNetwork(argv: readonly string[]): boolean {
 
 function namesNetwork(argv: readonly string[], env: Environment): boolean {
   const isGiven = argv.some((word) => word.startsWith('--network-id') || /^-n(?!-)/.test(word))
-  return isGiven || ['MOSAIK_NETWORK_ID', 'MOSAIK_MOSAIK_NETWORK_ID'].some((variable) => (env[variable] ?? '') !== '')
+  return isGiven || variableOf(env, 'NETWORK_ID') !== undefined
+}
+
+/** Returns the value of a shared flag's variable, under any of its names. */
+function variableOf(env: Environment, flag: string): string | undefined {
+  return ['MOSAIK_CLI_', 'MOSAIK_MOSAIK_', 'MOSAIK_'].map((prefix) => env[prefix + flag]).find(Boolean)
 }
 
 function contextIn(argv: readonly string[]): string | undefined {

@@ -1,0 +1,62 @@
+import { Option, parseProgram } from '@mosaik/cli'
+import { expect, it } from 'vitest'
+
+const FIRST = '/ip4/127.0.0.1/tcp/1'
+const SECOND = '/ip4/127.0.0.1/tcp/2'
+
+/** Parses the command line of a program with the flags `--key`, `--port` and `--write`. */
+function parse(name: string, env: Record<string, string>, argv: readonly string[] = []) {
+  const flags = [new Option('--key <column>', 'a key'), new Option('--port <number>', 'a port'), new Option('--write', 'allow writes')]
+  let printed = ''
+  const write = (text: string): void => void (printed += text)
+  try {
+    const { options } = parseProgram({ name, description: 'A program.', flags }, argv, env, (command) => {
+      command.exitOverride().configureOutput({ writeOut: write, writeErr: write })
+    })
+    return { options, printed }
+  } catch {
+    return { printed }
+  }
+}
+
+it('mosaik reads MOSAIK_CLI_ variables, then the deprecated ones, then the shared ones', () => {
+  const old = { MOSAIK_MOSAIK_KEY: 'old', MOSAIK_MOSAIK_NETWORK_ID: 'old', MOSAIK_NETWORK_ID: 'shared' }
+  expect(parse('mosaik', old)).toMatchObject({ options: { key: 'old', networkId: 'old' }, printed: '' })
+  expect(parse('mosaik', { ...old, MOSAIK_CLI_KEY: 'new' })).toMatchObject({ options: { key: 'new' }, printed: '' })
+})
+
+it('mosaik lists and suggests only the MOSAIK_CLI_ names', () => {
+  const help = parse('mosaik', {}, ['--help']).printed
+  expect(help).toContain('MOSAIK_CLI_KEY')
+  expect(help).not.toContain('MOSAIK_MOSAIK')
+  expect(parse('mosaik', { MOSAIK_MOSAIK_KYE: 'id' }).printed).toBe('mosaik: MOSAIK_MOSAIK_KYE is not read; did you mean MOSAIK_CLI_KEY?\n')
+})
+
+it('a generic name does not set a flag of mosaik', () => {
+  const { options, printed } = parse('mosaik', { MOSAIK_WRITE: 'true', MOSAIK_PORT: '80' })
+  expect(options).toMatchObject({ quiet: false })
+  expect([options?.['write'], options?.['port']]).toEqual([undefined, undefined])
+  expect(printed).toContain('MOSAIK_PORT is not read; did you mean MOSAIK_CLI_PORT?')
+})
+
+it.each(['mosaik', 'mosaik-bootstrap'])('%s does not warn of the variables that Kubernetes sets for a Service of its name', (name) => {
+  const service = name.toUpperCase().replace('-', '_')
+  const env = {
+    [`${service}_SERVICE_HOST`]: '10.0.0.11',
+    [`${service}_SERVICE_PORT`]: '4001',
+    [`${service}_SERVICE_PORT_QUIC`]: '4001',
+    [`${service}_PORT`]: 'udp://10.0.0.11:4001',
+    [`${service}_PORT_4001_UDP`]: 'udp://10.0.0.11:4001',
+    [`${service}_PORT_4001_UDP_ADDR`]: '10.0.0.11',
+  }
+  expect(parse(name, env).printed).toBe('')
+})
+
+it.each(['mosaik', 'mosaik-bootstrap'])('%s reads its peers from MOSAIK_BOOTSTRAP unless MOSAIK_PEERS is set', (name) => {
+  expect(parse(name, { MOSAIK_BOOTSTRAP: FIRST })).toMatchObject({ options: { peers: [FIRST] }, printed: '' })
+  expect(parse(name, { MOSAIK_BOOTSTRAP: FIRST, MOSAIK_PEERS: SECOND })).toMatchObject({ options: { peers: [SECOND] }, printed: '' })
+})
+
+it('MOSAIK_DATA_DIR is not a stray variable', () => {
+  expect(parse('mosaik-data', { MOSAIK_DATA_DIR: 'data' }).printed).toBe('')
+})
