@@ -35,6 +35,7 @@ it('@mosaik/core', async () => {
     createLink
     createMailbox
     createMetrics
+    createNetworkSecrets
     createScope
     createSlabAllocator
     createTicket
@@ -51,6 +52,7 @@ it('@mosaik/core', async () => {
     isAddress
     isBytes
     isPeerId
+    isSecretMismatch
     isUniqueId
     joinAddress
     located
@@ -69,6 +71,7 @@ it('@mosaik/core', async () => {
     readPeerId
     rememberWarnings
     secretKey
+    secretOfTexts
     seedOf
     seededPrng
     shortId

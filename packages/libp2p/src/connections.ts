@@ -1,9 +1,9 @@
-import { CloseReasons, createWatch, MosaikError } from '@mosaik/core'
-import type { Clock, CloseReason, Logger, NetworkId, PeerId, Prng, WatchSource } from '@mosaik/core'
+import { CloseReasons, createWatch, isSecretMismatch, MosaikError } from '@mosaik/core'
+import type { Clock, CloseReason, Logger, PeerId, Prng, WatchSource } from '@mosaik/core'
 import type { Connection, Stream, StreamCloseEvent } from '@libp2p/interface'
 import { openControl, type ControlChannel } from './control/channel.ts'
 import { CONTROL_PROTOCOL, hex, INCARNATION_BYTES, WAYS_PROTOCOL, type Ack, type ControlFrame, type Hello } from './control/frames.ts'
-import { createGreeting, differentNetwork, refusedBy, type Greeting, type Refusal } from './control/greeting.ts'
+import { createGreeting, differentNetwork, type Greeting, type GreetingInit, type Refusal } from './control/greeting.ts'
 import { answerBeat, startHeartbeat } from './control/heartbeat.ts'
 import { watchMoves } from './control/moves.ts'
 import { CLOSING, TWIN, TWIN_REFUSAL } from './control/refusals.ts'
@@ -19,7 +19,7 @@ import type { Ways } from './ways.ts'
 /** A hello, or its answer, must come within this time, ms. */
 export const HELLO_MS = 10_000
 /** Streams of a peer that wait for the end of its verification. */
-const MAX_HELD = 64
+export const MAX_HELD = 64
 /** Inbound connections that have not said hello; one more ends the oldest of them. */
 const MAX_UNVERIFIED = 512
 /** How long a goodbye may take, ms: for what was sent to arrive, and for the peer to hang up. */
@@ -28,9 +28,7 @@ export const GOODBYE_MS = 1500
 /** Time for which the incarnations of a disconnected peer are kept to detect twins, ms. */
 const RUNS_MS = 60_000
 
-export interface ConnectionsInit {
-  readonly id: PeerId
-  readonly networkId: NetworkId
+export interface ConnectionsInit extends GreetingInit {
   readonly clock: Clock
   readonly prng: Prng
   readonly logger: Logger
@@ -68,7 +66,7 @@ export class Connections {
 
   constructor(init: ConnectionsInit) {
     this.#init = init
-    this.#greeting = createGreeting(init.networkId, init.id, hex(init.prng.bytes(INCARNATION_BYTES)))
+    this.#greeting = createGreeting(init, hex(init.prng.bytes(INCARNATION_BYTES)))
     this.#departed = new Expiry(init.clock, RUNS_MS, (peer) => {
       if (this.current(peer) === undefined) this.#runs.forget(peer)
     })
@@ -85,6 +83,10 @@ export class Connections {
   current(peer: PeerId): Session | undefined {
     const key = this.#pairs.get(peer)?.current?.key
     return key === undefined ? undefined : this.#sessions.get(key)
+  }
+
+  sessionOf(connection: Connection): Session | undefined {
+    return this.#byConnection.get(connection)
   }
 
   /** Resolves when the peer of this fresh connection is verified, on it or on another one. Rejects with why not. */
@@ -168,7 +170,7 @@ export class Connections {
   /** Says goodbye on a connection and waits for the peer to hang up, at most `GOODBYE_MS`. */
   async goodbye(session: Session, reason: CloseReason): Promise<void> {
     const error = new MosaikError('ERR_CLOSED', `the connection was closed here: ${reason.name}`)
-    if (session.control === undefined || !(session.usable || session.state === 'leaving')) return session.abort(error)
+    if (session.control === undefined || !session.isProven) return session.abort(error)
     session.isParting = true
     session.control.send({ type: 'bye', code: reason.code, detail: reason.name })
     const cancel = this.#init.clock.after(GOODBYE_MS, () => session.abort(error))
@@ -201,11 +203,8 @@ export class Connections {
       case 'greet':
         this.#greet(session, effect).catch(logFailure(this.#init.logger, 'sending a hello'))
         return
-      case 'ack': {
-        const { version, proof, incarnation } = this.#greeting.words(peer)
-        session.control?.send({ type: 'ack', version, proof, incarnation, crossing: this.#attempts })
-        return
-      }
+      case 'ack':
+        return session.control?.send({ type: 'ack', ...session.ack!, crossing: this.#attempts })
       case 'drop':
         session.outcome.resolve()
         return session.abort(new Error('there is a better connection to this peer'))
@@ -241,7 +240,7 @@ export class Connections {
       session.outcome.resolve()
       return session.abort(new Error('a better connection takes its place'))
     }
-    if (session.state === 'new') session.control?.send({ type: 'hello', ...this.#greeting.words(session.peer), attempt, upgrade })
+    if (session.state === 'new') session.control?.send({ type: 'hello', ...this.#greeting.hello(session.peer), attempt, upgrade })
   }
 
   #attachControl(session: Session, stream: Stream): ControlChannel {
@@ -262,14 +261,17 @@ export class Connections {
     const dialled = session.connection.direction === 'outbound'
     switch (frame.type) {
       case 'hello':
-        if (dialled || session.state !== 'new') return session.abort(new MosaikError('ERR_PROTOCOL', 'a second or misplaced hello'))
+        if (dialled || session.hasHello || session.state !== 'new')
+          return session.abort(new MosaikError('ERR_PROTOCOL', 'a second or misplaced hello'))
         return this.#onHello(session, frame)
       case 'ack':
         if (!dialled || session.state !== 'new') return session.abort(new MosaikError('ERR_PROTOCOL', 'a second or misplaced ack'))
         return this.#onAck(session, frame)
-      case 'refuse':
+      case 'refuse': {
         this.#heedTwin(session.peer, frame.code)
-        return this.#refuse(session, 'by-peer', refusedBy(session.peer, frame.code, frame.detail))
+        const error = this.#greeting.refusedBy(session.peer, frame.code, frame.detail)
+        return this.#refuse(session, isSecretMismatch(error) ? 'secret' : 'by-peer', error)
+      }
       case 'bye':
         this.#heedTwin(session.peer, frame.code)
         if (frame.code === CloseReasons.GracefulShutdown.code && session.usable) this.#init.onShutdown(session.peer)
@@ -302,10 +304,12 @@ export class Connections {
 
   #onHello(session: Session, hello: Hello): void {
     this.#unverified.delete(session)
+    session.hasHello = true
     const { key, peer } = session
     if (this.#closing !== undefined) return this.#sayNo(session, CLOSING)
-    const refusal = this.#greeting.judgeHello(peer, hello)
-    if (refusal !== undefined) return this.#sayNo(session, refusal)
+    const response = this.#greeting.judgeHello(peer, hello)
+    if ('reason' in response) return this.#sayNo(session, response)
+    session.ack = response
     const { incarnation, attempt, upgrade } = hello
     if (!this.#runs.admits(peer, incarnation, this.current(peer) !== undefined)) return this.#sayNo(session, TWIN_REFUSAL)
     this.#step(peer, { type: 'hello', key, incarnation, attempt, upgrade })
@@ -331,6 +335,8 @@ export class Connections {
   /** Leaves a connection as it is when somebody has use for it without Mosaik's streams. One per peer is enough. */
   #keepForeign(session: Session, error: MosaikError): boolean {
     if (!this.#isTolerated(session)) return false
+    // A node that requires a secret keeps a stranger only as a server that it has dialled itself.
+    if (!this.#init.secrets.isOpen && session.connection.direction === 'inbound') return false
     for (const other of this.#sessions.values()) if (other.peer === session.peer && other.state === 'foreign') return false
     session.state = 'foreign'
     session.cancelDeadline()

@@ -1,3 +1,4 @@
+import type { KeyObject } from 'node:crypto'
 import {
   check,
   CloseReasons,
@@ -34,12 +35,15 @@ import type { Connection, Stream } from '@libp2p/interface'
 import { watchAddresses, type OwnAddresses } from './addresses.ts'
 import { Connections } from './connections.ts'
 import { CONTROL_PROTOCOL, WAYS_PROTOCOL } from './control/frames.ts'
+import { gateConnection } from './control/gate.ts'
+import { deriveKeys } from './control/secret-keys.ts'
 import { Dialer } from './dialer.ts'
 import { lookUp } from './dnsaddr.ts'
 import { attachExtras, nodeParts } from './extras.ts'
 import { guarded, guardedClock } from './guard.ts'
 import { createAddressBook, type AddressBook } from './logic/address-book.ts'
 import { placesOf } from './logic/reach.ts'
+import { componentsOf } from './node-components.ts'
 import { createNode, startNode, stopNode, type Node } from './node.ts'
 import { networkMetrics } from './network-metrics.ts'
 import { resolveOptions, type EndpointOptions, type ResolvedOptions } from './options.ts'
@@ -69,8 +73,8 @@ export async function createEndpoint(name: string, options?: EndpointOptions): P
   const networkId = uniqueId(check.text<string>('name', name))
   const resolved = resolveOptions(options)
   resolved.signal?.throwIfAborted()
-  const node = await createNode(resolved, nodeParts(resolved))
-  const endpoint = new Libp2pEndpoint(networkId, resolved, node)
+  const [node, keys] = await Promise.all([createNode(resolved, nodeParts(resolved)), deriveKeys(resolved.secrets, networkId)])
+  const endpoint = new Libp2pEndpoint(networkId, resolved, node, keys)
   try {
     await endpoint.start()
     resolved.signal?.throwIfAborted()
@@ -107,7 +111,7 @@ class Libp2pEndpoint implements Endpoint {
   #extras: Extras | undefined
   readonly #closed = createClosing()
 
-  constructor(networkId: NetworkId, options: ResolvedOptions, node: Node) {
+  constructor(networkId: NetworkId, options: ResolvedOptions, node: Node, keys: readonly KeyObject[]) {
     this.id = options.id
     this.networkId = networkId
     this.metrics = options.metrics
@@ -126,6 +130,8 @@ class Libp2pEndpoint implements Endpoint {
     this.#connections = new Connections({
       id,
       networkId,
+      secrets: options.secrets,
+      keys,
       clock,
       prng,
       logger,
@@ -135,6 +141,11 @@ class Libp2pEndpoint implements Endpoint {
       onStream: (session, protocol, stream) => this.#streams.inbound(session, protocol, stream),
     })
     this.#connections.onVerified.add((peer) => this.#book.returned(peer))
+    if (keys.length > 0) {
+      const gate = { connections: this.#connections, metrics, isOpen: options.secrets.isOpen }
+      // libp2p's services listen on this emitter, and are called in the order in which they subscribed.
+      componentsOf(node.libp2p).events.addEventListener('connection:open', ({ detail }) => gateConnection(detail, gate))
+    }
     this.#dialer = new Dialer({
       id,
       clock,

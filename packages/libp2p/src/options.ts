@@ -1,5 +1,7 @@
 import {
   check,
+  componentLogger,
+  createNetworkSecrets,
   generateSecretKey,
   joinAddress,
   MosaikError,
@@ -8,7 +10,7 @@ import {
   rememberWarnings,
   warnUnknownOptions,
 } from '@mosaik/core'
-import type { LoggedWarning, Logger, Metrics, PeerId, SecretKey } from '@mosaik/core'
+import type { LoggedWarning, Logger, Metrics, NetworkSecret, NetworkSecrets, PeerId, SecretKey } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Memory, QUIC_V1, TCP, Unix } from '@multiformats/multiaddr-matcher'
@@ -26,6 +28,11 @@ export type RelayOption = 'off' | { servers: readonly string[] } | { serve: true
 export interface EndpointOptions {
   /** Whose endpoint this is. Default: a fresh key, so a fresh peer id on every run. */
   secretKey?: SecretKey
+  /**
+   * Closes the network: only nodes with a secret in common connect. Text or bytes, at least 16 random bytes; a list of two during a rotation;
+   * `[secret, false]` also admits nodes without a secret. An empty or `undefined` value is an error. Default: none, so the name alone admits a node.
+   */
+  secret?: NetworkSecret
   /**
    * Multiaddr texts to listen on: QUIC (`/ip4/…/udp/…/quic-v1`), TLS (`/ip4/…/tcp/…/tls`), TLS and libp2p's own TCP (`/ip4/…/tcp/…`), Unix
    * sockets (`/unix/%2Fpath`), memory (`/memory/name`, tests). Default: QUIC and TLS on every interface, IPv4 and IPv6, free ports. Empty: dial
@@ -69,6 +76,7 @@ export interface EndpointOptions {
 export interface ResolvedOptions extends Ways {
   readonly secretKey: SecretKey
   readonly id: PeerId
+  readonly secrets: NetworkSecrets
   readonly listen: readonly string[]
   readonly announce: readonly string[]
   readonly relay: RelayOption | 'found'
@@ -88,6 +96,7 @@ const MAINLINE_NODES = ['router.bittorrent.com:6881', 'dht.transmissionbt.com:68
 
 const ENDPOINT = optionNames<EndpointOptions>('createEndpoint', {
   secretKey: true,
+  secret: true,
   listen: true,
   announce: true,
   relay: optionNames<{ servers: unknown; serve: unknown }>('relay', { servers: true, serve: true }),
@@ -118,6 +127,7 @@ export function resolveOptions(given: EndpointOptions | undefined): ResolvedOpti
   return {
     secretKey,
     id,
+    secrets: createNetworkSecrets(options, componentLogger(logger, 'mosaik:network'), systemClock),
     listen: options.listen === undefined ? defaultListen() : check.list('listen', options.listen, listenAddress, { max: MAX_LISTEN }),
     announce: check.list('announce', options.announce, (name, value) => announcedAddress(name, value, id), { max: MAX_LISTEN }),
     relay: options.relay === undefined && ways.mainline ? 'found' : relayOption(options.relay),

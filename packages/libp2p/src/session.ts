@@ -1,6 +1,7 @@
 import type { Clock, PeerId } from '@mosaik/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { ControlChannel } from './control/channel.ts'
+import type { AckFields } from './control/greeting.ts'
 import type { Liveness } from './logic/liveness.ts'
 import { sourceFor } from './route.ts'
 import type { OpenStream } from './stream/byte-stream.ts'
@@ -29,6 +30,10 @@ export class Session {
   readonly outcome: PromiseWithResolvers<void> = Promise.withResolvers<void>()
   state: SessionState = 'new'
   control: ControlChannel | undefined
+  /** True once the peer has sent its hello. */
+  hasHello = false
+  /** The ack for an accepted hello, which may have to wait for this node's own hello. */
+  ack: AckFields | undefined
   /** What the peer says of ways to a better connection. Empty when the connection has ended before. */
   readonly ways: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
   /** The connection on which the hello was said instead. */
@@ -56,6 +61,11 @@ export class Session {
   /** May carry Mosaik's streams. */
   get usable(): boolean {
     return this.state === 'verified' || this.state === 'retired'
+  }
+
+  /** True if the handshake has succeeded and the connection has not ended. */
+  get isProven(): boolean {
+    return this.usable || this.state === 'leaving'
   }
 
   /** Settles when the connection is gone. */

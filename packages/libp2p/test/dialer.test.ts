@@ -1,4 +1,4 @@
-import { generateSecretKey, MosaikError, peerIdOf, silentLogger, uniqueId } from '@mosaik/core'
+import { createNetworkSecrets, generateSecretKey, MosaikError, peerIdOf, silentLogger, uniqueId } from '@mosaik/core'
 import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
 import type { Connection } from '@libp2p/interface'
 import { setImmediate } from 'node:timers/promises'
@@ -22,6 +22,8 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
   const connections = new Connections({
     id,
     networkId: uniqueId('x'),
+    secrets: createNetworkSecrets({}, silentLogger, clock),
+    keys: [],
     clock,
     prng,
     logger: silentLogger,

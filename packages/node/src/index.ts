@@ -69,6 +69,7 @@ export type {
   Logger,
   Metrics,
   NetworkId,
+  NetworkSecret,
   PeerId,
   SecretKey,
   StoreId,

@@ -1,7 +1,18 @@
 import { createCollections } from '@mosaik/collections'
 import type { Collections } from '@mosaik/collections'
 import { check, createClosing, createMetrics, explained, MosaikError, mustAwait, waitNames, warnUnknownOptions } from '@mosaik/core'
-import type { Duration, Endpoint, Logger, Metrics, NetworkId, PeerId, SecretKey, TicketValidator, WaitOptions } from '@mosaik/core'
+import type {
+  Duration,
+  Endpoint,
+  Logger,
+  Metrics,
+  NetworkId,
+  NetworkSecret,
+  PeerId,
+  SecretKey,
+  TicketValidator,
+  WaitOptions,
+} from '@mosaik/core'
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery, DiscoveryOptions } from '@mosaik/discovery'
 import { createInspector } from '@mosaik/inspect'
@@ -21,6 +32,11 @@ const GOODBYE_MS = 1_000
 export interface NetworkOptions {
   /** Identity of the node. Default: a fresh random key, so a new peer id at each start. */
   secretKey?: SecretKey
+  /**
+   * Closes the network: only nodes with a secret in common connect. Text or bytes, at least 16 random bytes; a list of two during a rotation;
+   * `[secret, false]` also admits nodes without a secret. An empty or `undefined` value is an error. Default: none, so the name alone admits a node.
+   */
+  secret?: NetworkSecret
   /** Multiaddrs to listen on. Default: QUIC and TLS on every interface, free ports (IPv4 and IPv6). */
   listen?: readonly string[]
   /** Addresses that others reach this node at and that no peer can find out, as behind a load balancer. Never checked. */
@@ -115,6 +131,7 @@ async function start(name: string, options: NetworkOptions | undefined): Promise
   const consensus = groupsOptions(groups, quorum ?? quorumVariable())
   const endpoint = await createEndpoint(name, {
     ...(secretKey !== undefined && { secretKey }),
+    ...(options !== undefined && 'secret' in options && { secret: options.secret }),
     ...(listen !== undefined && { listen }),
     ...(announce !== undefined && { announce }),
     ...(relay !== undefined && { relay }),

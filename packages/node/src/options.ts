@@ -13,6 +13,7 @@ const QUORUM = { min: 1, max: 255, default: undefined }
 /** Each subsystem looks at its own options. */
 export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork', {
   secretKey: true,
+  secret: true,
   listen: true,
   announce: true,
   relay: true,

@@ -9,6 +9,7 @@ endpointSuite(
     const world = simWorld({ seed: seed++ })
     return {
       clock: world.clock,
+      supportsSecret: true,
       create: (name, options) => world.endpoint(name, options),
       run: (program) => world.run(program),
       kill: (endpoint) => world.crash(endpoint),

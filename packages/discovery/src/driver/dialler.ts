@@ -1,4 +1,4 @@
-import { MosaikError } from '@mosaik/core'
+import { isSecretMismatch, MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { NodeContext } from './context.ts'
 
@@ -65,8 +65,10 @@ export class Dialler {
     const message = error instanceof Error ? error.message : error
     if (!config.bootstrap.includes(to) || this.#reported.has(to)) return log.debug('dialling %s: %s', to, message)
     this.#reported.add(to)
-    if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
-      log.warn('the node at the bootstrap address %s is in another network; start both with the same network name', to)
+    // The endpoint has already warned of a secret that does not match.
+    if (isSecretMismatch(error)) log.info('the node at the bootstrap address %s refuses this node: %s', to, message)
+    else if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
+      log.warn('the node at the bootstrap address %s is in another network: %s', to, message)
     else if (this.#proven.has(to)) log.info('the node at the bootstrap address %s is gone, and will be dialled again: %s', to, message)
     else log.warn('the bootstrap address %s cannot be reached; check it, and that its node runs. It will be tried again. %s', to, message)
   }

@@ -18,6 +18,10 @@ const ATTEMPT_AT = 2 + PROOF_BYTES + INCARNATION_BYTES
 const HELLO_BYTES = 2 + PROOF_BYTES + INCARNATION_BYTES + ATTEMPT_BYTES + 1
 const ACK_BYTES = HELLO_BYTES - 1
 const FLAG_UPGRADE = 1
+/** Proofs of secrets follow the flags: their number, then the proofs. */
+const FLAG_SECRETS = 2
+/** Also the number of guesses that one hello can make. */
+const MAX_SECRET_PROOFS = 2
 const MAX_DETAIL_BYTES = 256
 export const MAX_WAYS = 4
 
@@ -32,6 +36,8 @@ export interface Hello {
   readonly attempt: number
   /** The dialer wants to move to this connection, and the other one is well. */
   readonly upgrade: boolean
+  /** One proof for each network secret of the dialer. Missing if it has none. */
+  readonly secretProofs?: readonly UniqueId[]
 }
 
 /** The acceptor's yes. */
@@ -65,8 +71,9 @@ function encodeBody(frame: ControlFrame): Uint8Array {
   switch (frame.type) {
     case 'hello': {
       const bytes = greeting(TYPE.hello, HELLO_BYTES, frame, frame.attempt)
-      bytes[HELLO_BYTES - 1] = frame.upgrade ? FLAG_UPGRADE : 0
-      return bytes
+      const proofs = frame.secretProofs
+      bytes[HELLO_BYTES - 1] = (frame.upgrade ? FLAG_UPGRADE : 0) | (proofs === undefined ? 0 : FLAG_SECRETS)
+      return proofs === undefined ? bytes : Buffer.concat([bytes, Uint8Array.of(proofs.length), ...proofs.map(toBytes)])
     }
     case 'ack':
       return greeting(TYPE.ack, ACK_BYTES, frame, frame.crossing)
@@ -102,7 +109,9 @@ export function decodeControl(body: Uint8Array): ControlFrame | undefined {
   switch (body[0]) {
     case TYPE.hello: {
       need(body, HELLO_BYTES)
-      return { type: 'hello', ...decodeGreeting(body), attempt: attemptIn(body), upgrade: (body[HELLO_BYTES - 1]! & FLAG_UPGRADE) !== 0 }
+      const flags = body[HELLO_BYTES - 1]!
+      const hello: Hello = { type: 'hello', ...decodeGreeting(body), attempt: attemptIn(body), upgrade: (flags & FLAG_UPGRADE) !== 0 }
+      return (flags & FLAG_SECRETS) === 0 ? hello : { ...hello, secretProofs: secretProofsIn(body) }
     }
     case TYPE.ack: {
       need(body, ACK_BYTES)
@@ -130,6 +139,14 @@ function decodeGreeting(body: Uint8Array): Greeting {
     proof: idFromBytes(body.slice(2, 2 + PROOF_BYTES)),
     incarnation: hex(body.subarray(2 + PROOF_BYTES, 2 + PROOF_BYTES + INCARNATION_BYTES)),
   }
+}
+
+function secretProofsIn(body: Uint8Array): UniqueId[] {
+  const start = HELLO_BYTES + 1
+  need(body, start)
+  const count = Math.min(body[HELLO_BYTES]!, MAX_SECRET_PROOFS)
+  need(body, start + count * PROOF_BYTES)
+  return Array.from({ length: count }, (_, i) => idFromBytes(body.subarray(start + i * PROOF_BYTES, start + (i + 1) * PROOF_BYTES)))
 }
 
 function portsIn(body: Uint8Array): number[] {

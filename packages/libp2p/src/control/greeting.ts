@@ -1,6 +1,9 @@
-import { CloseReasons, isPeerId, MosaikError, networkProof } from '@mosaik/core'
-import type { CloseReason, NetworkId, PeerId } from '@mosaik/core'
+import { timingSafeEqual } from 'node:crypto'
+import type { KeyObject } from 'node:crypto'
+import { CloseReasons, deriveId, isPeerId, MosaikError, networkProof, toBytes } from '@mosaik/core'
+import type { CloseReason, NetworkId, NetworkSecrets, PeerId, SecretMismatch, UniqueId } from '@mosaik/core'
 import { CONTROL_VERSION, type Ack, type Hello } from './frames.ts'
+import { secretProof } from './secret-keys.ts'
 
 /** Why a hello is refused. */
 export interface Refusal {
@@ -10,43 +13,80 @@ export interface Refusal {
   readonly detail: string
 }
 
+export type AckFields = Pick<Ack, 'version' | 'proof' | 'incarnation'>
+
 /** What this node says in a hello or an ack, and what it expects of the other's. */
 export interface Greeting {
-  words(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation'>
-  /** Undefined when the hello is good. */
-  judgeHello(peer: PeerId, hello: Hello): Refusal | undefined
+  hello(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation' | 'secretProofs'>
+  /** Returns the fields of the ack, or why the hello is refused. Warns if the secrets do not match. */
+  judgeHello(peer: PeerId, hello: Hello): AckFields | Refusal
   /** Undefined when the ack is good. */
   judgeAck(peer: PeerId, ack: Ack): MosaikError | undefined
+  /** Returns the error for a refusal that the peer has sent. Warns if the secrets do not match. */
+  refusedBy(peer: PeerId, code: number, detail: string): MosaikError
 }
 
-export function createGreeting(networkId: NetworkId, id: PeerId, incarnation: string): Greeting {
-  const isProven = (peer: PeerId, proof: string): boolean => isPeerId(peer) && proof === networkProof(networkId, peer, id)
+export interface GreetingInit {
+  readonly id: PeerId
+  readonly networkId: NetworkId
+  readonly secrets: NetworkSecrets
+  /** Keys derived from `secrets`. */
+  readonly keys: readonly KeyObject[]
+}
+
+/** Details of a refusal with code 101, and what each means to the acceptor that sends it and to the dialer that receives it. */
+const MISMATCHES = {
+  SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
+  NoSecret: { acceptor: 'missing-on-this-node', dialer: 'missing-on-peer' },
+  DifferentSecret: { acceptor: 'different', dialer: 'different' },
+} as const satisfies Record<string, Record<string, SecretMismatch>>
+
+const OTHER_NETWORK: Refusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
+
+export function createGreeting({ id, networkId, secrets, keys }: GreetingInit, incarnation: string): Greeting {
+  // A node that requires a secret proves the name under another id, which nodes of earlier releases refuse.
+  const closedId = deriveId(networkId, 'closed')
+  const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
+  const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>
+    isPeerId(peer) && isEqual(proof, networkProof(network, peer, id))
   return {
-    words: (peer) => ({ version: CONTROL_VERSION, proof: networkProof(networkId, id, peer), incarnation }),
-    judgeHello: (peer, { version, proof }) => {
+    hello: (peer) => ({
+      ...fields(networkProof(secrets.isOpen ? networkId : closedId, id, peer)),
+      ...(keys.length > 0 && { secretProofs: keys.map((key) => secretProof(key, 'hello', id, peer)) }),
+    }),
+    judgeHello: (peer, { version, proof, secretProofs = [] }) => {
       if (version !== CONTROL_VERSION) {
         const detail = `control version ${CONTROL_VERSION} is spoken here, not ${version}`
         return { reason: CloseReasons.ProtocolViolation, label: 'version', detail }
       }
-      if (isProven(peer, proof)) return undefined
-      return { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
+      const isPeerOpen = provesName(networkId, peer, proof)
+      if (!isPeerOpen && !provesName(closedId, peer, proof)) return OTHER_NETWORK
+      const shared = keys.find((key) => secretProofs.some((given) => isEqual(given, secretProof(key, 'hello', peer, id))))
+      if (shared !== undefined) return fields(secretProof(shared, 'ack', id, peer))
+      if (isPeerOpen && secrets.isOpen) return fields(networkProof(networkId, id, peer))
+      const detail = keys.length === 0 ? 'NoSecret' : secretProofs.length === 0 ? 'SecretRequired' : 'DifferentSecret'
+      secrets.report(peer, MISMATCHES[detail].acceptor)
+      return { reason: CloseReasons.DifferentNetwork, label: 'secret', detail }
     },
     judgeAck: (peer, { version, proof }) => {
       if (version !== CONTROL_VERSION) {
         return new MosaikError('ERR_UNREACHABLE', `${peer} speaks control version ${version}, not ${CONTROL_VERSION}`)
       }
-      return isProven(peer, proof) ? undefined : differentNetwork(peer)
+      if (keys.some((key) => isEqual(proof, secretProof(key, 'ack', peer, id)))) return undefined
+      return secrets.isOpen && provesName(networkId, peer, proof) ? undefined : differentNetwork(peer)
+    },
+    refusedBy: (peer, code, detail) => {
+      if (code !== CloseReasons.DifferentNetwork.code)
+        return new MosaikError('ERR_UNREACHABLE', `${peer} refused the connection: ${detail} (${code})`)
+      if (Object.hasOwn(MISMATCHES, detail)) return secrets.report(peer, MISMATCHES[detail as keyof typeof MISMATCHES].dialer)
+      return differentNetwork(peer, secrets.isOpen ? '' : ', and a release that supports a network secret')
     },
   }
 }
 
-/** The error of a refusal that the peer has sent. */
-export function refusedBy(peer: PeerId, code: number, detail: string): MosaikError {
-  if (code === CloseReasons.DifferentNetwork.code) return differentNetwork(peer)
-  return new MosaikError('ERR_UNREACHABLE', `${peer} refused the connection: ${detail} (${code})`)
+/** The error of a proof that does not match. */
+export function differentNetwork(peer: PeerId, more = ''): MosaikError {
+  return new MosaikError('ERR_DIFFERENT_NETWORK', `${peer} is of a different network; both sides must use the same network name${more}`)
 }
 
-/** The error of a proof that does not match. */
-export function differentNetwork(peer: PeerId): MosaikError {
-  return new MosaikError('ERR_DIFFERENT_NETWORK', `${peer} is of a different network; both sides must use the same network name`)
-}
+const isEqual = (a: UniqueId, b: UniqueId): boolean => timingSafeEqual(toBytes(a), toBytes(b))

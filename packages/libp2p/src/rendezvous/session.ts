@@ -95,7 +95,7 @@ class TableSession implements RendezvousSession {
   readonly #bootstrap: readonly Multiaddr[]
   readonly #background: readonly Promise<void>[]
   readonly #own: Publication
-  /** A table is made up of whoever takes part in it, of whichever network. */
+  /** A table is made up of whoever takes part in it, of whichever network. With a secret, a private one has only verified peers. */
   readonly #intolerant: () => void
   readonly #releaseRecords: () => void
   readonly #closing = createClosing()
@@ -106,7 +106,8 @@ class TableSession implements RendezvousSession {
     this.#settings = settings
     this.#kad = kad
     this.#inside = insideOf(kad)
-    this.#intolerant = host.tolerate(() => true)
+    const admitsStrangers = settings.name === 'public' || host.options.secrets.isOpen
+    this.#intolerant = host.tolerate((peer) => admitsStrangers || host.connections.value.has(peer))
     this.#releaseRecords = host.retainRecords(async (peer) => (await this.#inside.routingTable.find(peer)) !== undefined)
     this.#bootstrap = settings.bootstrap.filter((address) => !address.toString().endsWith(`/p2p/${host.id}`))
     const { signal } = this.#closed

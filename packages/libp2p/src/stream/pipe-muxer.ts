@@ -50,10 +50,12 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
     super.addEventListener(...args)
     if (args[0] !== 'stream' || this.#accepting) return
     this.#accepting = true
-    this.#source.accept((pipe) => {
+    const onPipe = (pipe: Pipe): void => {
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
-    })
+    }
+    // The listener is added in the constructor of libp2p's connection. Early streams must wait until that connection is behind the gate.
+    queueMicrotask(() => this.#source.accept(onPipe))
   }
 
   async createStream(options?: CreateStreamOptions): Promise<PipedStream> {

@@ -18,6 +18,7 @@ export function conformance(name: string, options: () => EndpointOptions, { know
     name,
     () => ({
       clock: systemClock,
+      supportsSecret: true,
       create: (network, suite) => createEndpoint(network, { logger: silentLogger, ...options(), ...suite }),
     }),
     { describe, it: (title, body, timeout) => (alone.includes(title) ? it : it.concurrent)(title, body, timeout) },

@@ -1,13 +1,16 @@
 import { MosaikError } from '../../check/error.ts'
 import type { NetworkId, PeerId } from '../../id/types.ts'
+import type { NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
 import { connectEnds, type End, type EndOwner } from './connection.ts'
 import type { Host } from './host.ts'
 import type { Medium } from './medium.ts'
+import { secretMismatch } from './secrets.ts'
 
 /** An endpoint, as dials see it. */
 export interface Party extends EndOwner {
   readonly host: Host
   readonly networkId: NetworkId
+  readonly secrets: NetworkSecrets
   /** False once it closes: it answers nobody. */
   readonly isOpen: boolean
   /** The end of a connection to `peer` that it believes to be alive. */
@@ -18,6 +21,8 @@ export interface Party extends EndOwner {
   adopt(end: End): void
   /** Somebody of another network was turned away. */
   onForeigner(peer: PeerId): void
+  /** Counts and reports a peer that has no secret in common with this endpoint. Returns the error for a caller that dialled it. */
+  onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
 
 const RETRY_MS = 1000
@@ -119,6 +124,14 @@ export class Attempt {
       there.onForeigner(from.id)
       this.#message('refusal', there, from, () => {
         if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', `${there.id} at ${this.#address} is in a different network`)
+      })
+      return
+    }
+    const [theirs, ours] = [secretMismatch(there.secrets, from.secrets), secretMismatch(from.secrets, there.secrets)]
+    if (theirs !== undefined && ours !== undefined) {
+      there.onSecretMismatch(from.id, theirs)
+      this.#message('refusal', there, from, () => {
+        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', from.onSecretMismatch(there.id, ours).message)
       })
       return
     }

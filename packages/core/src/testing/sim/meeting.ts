@@ -1,5 +1,6 @@
 import type { PeerId, UniqueId } from '../../id/types.ts'
 import type { Host } from './host.ts'
+import { secretMismatch } from './secrets.ts'
 import type { Attendee } from './sim-rendezvous.ts'
 
 /** How long a record can be found after it was provided, microseconds. */
@@ -66,9 +67,13 @@ export class Meeting {
     if (this.#servers.get(attendee.host.address)?.attendee === attendee) this.#servers.delete(attendee.host.address)
   }
 
-  serverAt(address: string): TableServer | undefined {
+  /** The server at an address, if it answers `client`. A node that requires a secret shares a table only with its own network. */
+  serverAt(address: string, client: Attendee): TableServer | undefined {
     const found = this.#servers.get(address)
-    return found?.attendee.isOpen === true ? found.server : undefined
+    if (found?.attendee.isOpen !== true) return undefined
+    const { networkId, secrets } = found.attendee
+    const isMember = networkId === client.networkId && secretMismatch(secrets, client.secrets) === undefined
+    return isMember || (secrets.isOpen && client.secrets.isOpen) ? found.server : undefined
   }
 
   /** Open endpoints of the same network on other machines. */

@@ -2,9 +2,12 @@ import { createWatch } from '../../async/watch.ts'
 import type { WaitOptions, WatchSource } from '../../async/watch.ts'
 import { MosaikError } from '../../check/error.ts'
 import type { NetworkId, PeerId, SecretKey } from '../../id/types.ts'
+import { shortId } from '../../id/unique-id.ts'
 import { peerIdOf, signWith } from '../../identity/secret-key.ts'
 import { isAddress, joinAddress, splitAddress } from '../../net/address.ts'
 import type { ByteStream, ConnectionInfo, Endpoint } from '../../net/endpoint.ts'
+import { createNetworkSecrets } from '../../net/network-secret.ts'
+import type { NetworkSecret, NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
 import type { Logger } from '../../observe/logger.ts'
 import { rememberWarnings } from '../../observe/warnings.ts'
 import type { LoggedWarning } from '../../observe/warnings.ts'
@@ -34,6 +37,7 @@ export interface SimEndpointParts {
   readonly host: Host
   readonly networkId: NetworkId
   readonly secretKey: SecretKey
+  readonly secret?: NetworkSecret
   readonly online: boolean
   readonly logger: Logger
   readonly metrics: Metrics
@@ -48,6 +52,7 @@ export class SimEndpoint implements Endpoint, Party {
   readonly networkId: NetworkId
   readonly host: Host
   readonly secretKey: SecretKey
+  readonly secrets: NetworkSecrets
   readonly addressesWatch: WatchSource<readonly string[]>
   readonly connections: WatchSource<ReadonlySet<PeerId>> = createWatch<ReadonlySet<PeerId>>(new Set())
   readonly online: WatchSource<boolean>
@@ -83,6 +88,7 @@ export class SimEndpoint implements Endpoint, Party {
     const remembered = rememberWarnings(logger, host.clock)
     this.logger = remembered.logger
     this.warnings = remembered.warnings
+    this.secrets = createNetworkSecrets(parts, this.logger, host.clock)
     this.metrics = metrics
     this.gossip = new SimGossip(this)
     this.rendezvous = parts.rendezvous(this)
@@ -186,6 +192,11 @@ export class SimEndpoint implements Endpoint, Party {
   onForeigner(peer: PeerId): void {
     this.metrics.counter('mosaik.endpoint.refused', { reason: 'different-network' }).add()
     this.logger.info('turned away %s of a different network', peer)
+  }
+
+  onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError {
+    this.metrics.counter('mosaik.network.connections.refused', { network: shortId(this.networkId), reason: 'secret' }).add()
+    return this.secrets.report(peer, mismatch)
   }
 
   onRequest(end: End, id: number, protocol: string): void {

@@ -4,6 +4,7 @@ import { createMailbox } from '../../async/mailbox.ts'
 import type { WaitOptions, Watch } from '../../async/watch.ts'
 import type { NetworkId, PeerId, UniqueId } from '../../id/types.ts'
 import { splitAddress } from '../../net/address.ts'
+import type { NetworkSecrets } from '../../net/network-secret.ts'
 import type { Rendezvous, RendezvousSession, RendezvousTable } from '../../net/rendezvous.ts'
 import { callUser } from '../../observe/thrown.ts'
 import type { Host } from './host.ts'
@@ -22,6 +23,7 @@ const MESSAGE_BYTES = 512
 export interface Attendee {
   readonly id: PeerId
   readonly networkId: NetworkId
+  readonly secrets: NetworkSecrets
   readonly host: Host
   readonly isOpen: boolean
   readonly addresses: readonly string[]
@@ -176,7 +178,7 @@ class Session implements RendezvousSession {
   /** Runs `visit` at every server that can be reached and `onAnswer` back here. Answers how many were asked. */
   #ask<T>(visit: (server: TableServer) => T, onAnswer: (result: T) => void): number {
     if (this.#isPublic) return this.#askPublic(visit, onAnswer)
-    const servers = [...this.#servers].map((address) => this.#meeting.serverAt(address)).filter((server) => server !== undefined)
+    const servers = [...this.#servers].map((address) => this.#meeting.serverAt(address, this.#me)).filter((server) => server !== undefined)
     const others = servers.filter((server) => server !== this.#own)
     for (const server of others) {
       this.#medium.datagram(this.#me.host, server.host, 'table', MESSAGE_BYTES, () => {

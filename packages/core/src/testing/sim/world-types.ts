@@ -1,5 +1,6 @@
 import type { SecretKey } from '../../id/types.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
+import type { NetworkSecret } from '../../net/network-secret.ts'
 import type { Logger } from '../../observe/logger.ts'
 import type { Metrics } from '../../observe/metrics.ts'
 import type { Prng } from '../../random/prng.ts'
@@ -32,6 +33,8 @@ export interface SimWorldOptions {
 export interface SimEndpointOptions {
   /** Default: drawn from the seed. */
   readonly secretKey?: SecretKey
+  /** The secret of the network, as for `createEndpoint`. Default: none. */
+  readonly secret?: NetworkSecret
   /** Where it listens, without a peer id; free text shaped like a multiaddr. Default `/ip4/127.0.0.1/udp/<port>/quic-v1`. */
   readonly address?: string
   /** What its wall clock shows too much; negative numbers (ms) for too little. Default 0. */

@@ -99,6 +99,7 @@ class World implements SimWorld {
       host,
       networkId,
       secretKey: options.secretKey ?? secretKey(`${this.seed} key ${index}`),
+      ...('secret' in options && { secret: options.secret }),
       online: options.online ?? false,
       logger: options.logger || silentLogger,
       metrics: options.metrics ?? createMetrics(),

@@ -3,11 +3,12 @@ import { connectionCases } from './connection-cases.ts'
 import { gossipCases } from './gossip-cases.ts'
 import { openCases } from './open-cases.ts'
 import { runCase } from './rig.ts'
+import { secretCases } from './secret-cases.ts'
 import { streamCases } from './stream-cases.ts'
 import type { EndpointBuilder, EndpointCase, EndpointSuiteOptions, SuiteRunner } from './types.ts'
 
 /** Every promise of `Endpoint`, `ByteStream` and `Gossip` that can be seen from outside, as named cases. */
-export const endpointCases: readonly EndpointCase[] = [...openCases, ...streamCases, ...connectionCases, ...gossipCases]
+export const endpointCases: readonly EndpointCase[] = [...openCases, ...streamCases, ...connectionCases, ...gossipCases, ...secretCases]
 
 const CASE_LIMIT_MS = 60_000
 
@@ -28,7 +29,7 @@ export function endpointSuite(
   { timeFactor = 1, knownFailures = [] }: EndpointSuiteOptions = {},
 ): void {
   const probe = builder()
-  const canKill = probe.kill !== undefined
+  const supports = { kill: probe.kill !== undefined, secret: probe.supportsSecret === true }
   void probe[Symbol.asyncDispose]?.()
   for (const failure of knownFailures) {
     if (!endpointCases.some((testCase) => testCase.name === failure)) {
@@ -37,7 +38,7 @@ export function endpointSuite(
   }
   describe(`endpoint suite: ${name}`, () => {
     for (const testCase of endpointCases) {
-      if (knownFailures.includes(testCase.name) || (testCase.needs === 'kill' && !canKill)) continue
+      if (knownFailures.includes(testCase.name) || (testCase.needs !== undefined && !supports[testCase.needs])) continue
       it(testCase.name, () => runCase(testCase, builder(), timeFactor), CASE_LIMIT_MS * timeFactor)
     }
   })

@@ -1,5 +1,6 @@
 import type { SecretKey } from '../../id/types.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
+import type { NetworkSecret } from '../../net/network-secret.ts'
 import type { Clock } from '../../time/clock.ts'
 
 /** The two functions of a test runner that a suite needs; those of vitest and of `node:test` (with its `timeout` option wrapped) fit. */
@@ -11,6 +12,8 @@ export interface SuiteRunner {
 export interface SuiteEndpointOptions {
   /** Default: a fresh key. */
   readonly secretKey?: SecretKey
+  /** The secret of the network. Only a builder with `supportsSecret` gets one. */
+  readonly secret?: NetworkSecret
 }
 
 /** One world for one case. Disposed of after the case when it can be. */
@@ -19,6 +22,8 @@ export interface EndpointBuilder extends Partial<AsyncDisposable> {
   readonly clock: Clock
   /** Starts an endpoint that listens on loopback only. The suite closes it. */
   create(networkName: string, options: SuiteEndpointOptions): Promise<Endpoint>
+  /** True if `create` takes `secret`. The cases of that option are left out otherwise. */
+  readonly supportsSecret?: boolean
   /** Runs a case. A simulated world lets its time pass meanwhile. Default: just calls it. */
   run?(program: () => Promise<void>): Promise<void>
   /** Ends an endpoint as `SIGKILL` would: nobody is told. Cases of sudden death are left out without it. */
@@ -47,6 +52,6 @@ export interface Rig {
 
 export interface EndpointCase {
   readonly name: string
-  readonly needs?: 'kill'
+  readonly needs?: 'kill' | 'secret'
   readonly run: (rig: Rig) => Promise<void>
 }

@@ -1,0 +1,95 @@
+import { isBytes } from '../check/bytes.ts'
+import { MosaikError } from '../check/error.ts'
+import { check } from '../check/options.ts'
+import type { PeerId } from '../id/types.ts'
+import type { Logger } from '../observe/logger.ts'
+import type { Clock } from '../time/clock.ts'
+
+/**
+ * The secret of a network: text (its UTF-8 bytes, untrimmed) or bytes, or a list of two during a rotation. Two nodes connect if they have a
+ * secret in common. `false` stands for no secret, so `[secret, false]` also admits nodes that have none.
+ */
+export type NetworkSecret = string | Uint8Array | false | readonly (string | Uint8Array | false)[]
+
+/** Why two nodes with the same network name do not connect, from this node's point of view. */
+export type SecretMismatch = 'missing-on-peer' | 'missing-on-this-node' | 'different'
+
+/** The checked `secret` option of an endpoint. Printing it shows no secret. */
+export interface NetworkSecrets {
+  /** True if nodes without a secret are admitted. */
+  readonly isOpen: boolean
+  /** The secrets of this node: none, one or two. */
+  values(): readonly Uint8Array[]
+  /** Logs a warning, at most one in ten minutes for each kind of mismatch, and returns the error for the caller that dialled. */
+  report(peer: PeerId, mismatch: SecretMismatch): MosaikError
+}
+
+const MAX_SECRETS = 2
+/** A secret with fewer bytes gets a warning. */
+const MIN_BYTES = 16
+const WARNING_INTERVAL_MS = 600_000
+const GENERATE = 'generate one with `openssl rand -hex 32`'
+const WHERE = '(option secret, MOSAIK_NETWORK_SECRET or --network-secret)'
+const MISMATCHES: Readonly<Record<SecretMismatch, string>> = {
+  'missing-on-peer': `has no network secret, and this node requires one; if that node belongs to this network, give it the secret ${WHERE}`,
+  'missing-on-this-node': `requires a network secret, and this node has none; give this node the secret ${WHERE}`,
+  different: `has a different network secret; both nodes need one in common ${WHERE}`,
+}
+
+/** Checks the `secret` of an endpoint's options, and warns if it protects little. Throws `ERR_INVALID_OPTION`, which never carries the value. */
+export function createNetworkSecrets(options: { readonly secret?: NetworkSecret }, logger: Logger, clock: Clock): NetworkSecrets {
+  check.guard(options, 'secret')
+  const items = check.list('secret', options.secret ?? false, checkSecret, { min: 1, max: MAX_SECRETS })
+  const values = items.filter((item) => item !== false)
+  const isOpen = values.length < items.length
+  if (values.some((value) => value.length < MIN_BYTES))
+    logger.warn(`a network secret is shorter than ${MIN_BYTES} bytes and may be guessed; ${GENERATE}`)
+  if (isOpen && values.length > 0)
+    logger.warn(
+      'the network is still open: this node also admits nodes without a secret. When all nodes have the secret, remove false from the option secret (or unset MOSAIK_PREVIOUS_NETWORK_SECRET)',
+    )
+  const warnedAt = new Map<SecretMismatch, number>()
+  return {
+    isOpen,
+    values: () => values,
+    report(peer, mismatch) {
+      const now = clock.monotonic()
+      if (now - (warnedAt.get(mismatch) ?? Number.NEGATIVE_INFINITY) >= WARNING_INTERVAL_MS) {
+        warnedAt.set(mismatch, now)
+        logger.warn(`no connection: %s ${MISMATCHES[mismatch]}`, peer)
+      }
+      return new MosaikError('ERR_DIFFERENT_NETWORK', `${peer} ${MISMATCHES[mismatch]}`)
+    },
+  }
+}
+
+/** True for the `ERR_DIFFERENT_NETWORK` of a peer that has the same network name and no secret in common with this node. */
+export function isSecretMismatch(error: unknown): boolean {
+  return MosaikError.is(error, 'ERR_DIFFERENT_NETWORK') && error.message.endsWith(WHERE)
+}
+
+/**
+ * Returns the `secret` option for the texts of `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET`, or of their flags; undefined if
+ * neither is set. A previous secret of `none` means `false`, and an empty one is ignored. Throws `ERR_INVALID_OPTION` if the current secret is
+ * empty, is `none`, or is missing beside a previous one: a deployment that lost its secret must not start an open network.
+ */
+export function secretOfTexts(current: string | undefined, previous: string | undefined): NetworkSecret | undefined {
+  const hasPrevious = previous !== undefined && previous !== ''
+  if (current === undefined && !hasPrevious) return undefined
+  if (current === undefined) throw badText('is missing, but a previous secret is set; set both, or neither')
+  if (current === '') throw badText('is empty; give it a value, or unset it to admit everyone')
+  if (current === 'none') throw badText('is none, which only the previous secret may be; unset it to admit everyone')
+  return hasPrevious ? [current, previous !== 'none' && previous] : current
+}
+
+function badText(problem: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', `MOSAIK_NETWORK_SECRET (--network-secret) ${problem}`)
+}
+
+function checkSecret(name: string, value: unknown): Uint8Array | false {
+  if (value === false) return false
+  const bytes = typeof value === 'string' ? new TextEncoder().encode(value) : isBytes(value) ? new Uint8Array(value) : undefined
+  if (bytes !== undefined && bytes.length > 0) return bytes
+  const problem = bytes !== undefined ? 'empty' : value === undefined || value === null ? String(value) : `of type ${typeof value}`
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${problem}; it must be text or bytes (${GENERATE}), or false to admit everyone`)
+}
