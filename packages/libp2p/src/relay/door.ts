@@ -104,7 +104,7 @@ export class Doors {
     let port: number
     let seen: string
     try {
-      socket.bind(0)
+      socket.bind({ port: 0, exclusive: true })
       await once(socket, 'listening')
       port = socket.address().port
       forward(socket, way.relay, this.#logger)

@@ -26,7 +26,7 @@ export async function openMulticast(
 ): Promise<Multicast> {
   const socket = system.createSocket({ type: 'udp4', reuseAddr: true })
   try {
-    socket.bind(PORT)
+    socket.bind({ port: PORT, exclusive: true })
     await once(socket, 'listening')
     socket.setMulticastTTL(TTL)
   } catch (error) {

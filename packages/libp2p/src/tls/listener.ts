@@ -23,7 +23,8 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   async listen(address: Multiaddr): Promise<void> {
     const server = await this.#acceptor.server
     const { host, port, family } = placeOf(address)
-    server.listen({ host, port, ipv6Only: family === 6 })
+    // In a worker of node:cluster, only an exclusive socket is neither shared through the primary nor reported to it.
+    server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
     await once(server, 'listening')
     server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))
     this.#server = server

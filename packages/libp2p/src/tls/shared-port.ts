@@ -1,6 +1,6 @@
 import type { Listener } from '@libp2p/interface'
 import { TCP } from '@multiformats/multiaddr-matcher'
-import type { Server, Socket } from 'node:net'
+import type { ListenOptions, Server, Socket } from 'node:net'
 import { isWildcard } from '../interfaces.ts'
 import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
 import { wildcardAddresses } from './address.ts'
@@ -39,6 +39,9 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
       .once('close', gone)
     socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
   }
+  // libp2p passes no options for a Unix socket. In a worker of node:cluster, a socket that is not exclusive belongs to the primary.
+  const listen = server.listen.bind(server)
+  Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
   server.removeAllListeners('connection').on('connection', onSocket)
   const getAddrs = listener.getAddrs.bind(listener)
   const close = listener.close.bind(listener)

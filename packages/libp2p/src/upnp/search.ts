@@ -43,7 +43,7 @@ async function searchFrom(socket: Socket, { address, family }: InterfaceAddress,
     const url = gatewayLocation(packet.toString('latin1'), sender.address)
     if (url !== undefined && found.size < MAX_GATEWAYS) found.set(url.href, url)
   })
-  socket.bind(0, address)
+  socket.bind({ port: 0, address, exclusive: true })
   await once(socket, 'listening', { signal })
   socket.setMulticastTTL(TTL)
   const group = family === 'IPv4' ? '239.255.255.250' : 'ff05::c'
