@@ -45,6 +45,7 @@ it('@mosaik/core', async () => {
     deadline
     decodeCanonical
     deriveId
+    dialAddresses
     editDistance
     explained
     generateSecretKey
@@ -55,6 +56,7 @@ it('@mosaik/core', async () => {
     isSecretMismatch
     isUniqueId
     joinAddress
+    listenAddresses
     located
     mapWatch
     metricsScope
@@ -69,6 +71,7 @@ it('@mosaik/core', async () => {
     randomId
     readAddress
     readPeerId
+    readTarget
     rememberWarnings
     secretKey
     secretOfTexts

@@ -11,7 +11,7 @@ async function main({ options, signal, output, connect }: Run<BootstrapOptions>)
   const { network, metricsUrl } = await connect({
     listen: options.listen.length > 0 ? options.listen : everyInterface(0),
     ...(relays && { relay: { serve: true } }),
-    discovery: { dht: { bootstrap: options.peers.filter((peer) => peer.startsWith('/')), serve: true } },
+    discovery: { dht: { bootstrap: options.peers.filter((peer) => /[/:]/.test(peer)), serve: true } },
   })
   output.say(`mosaik-bootstrap`)
   output.say(`network  ${network.id}${options.networkId === undefined ? '  (random: give --network-id to join others)' : ''}`)

@@ -1,5 +1,6 @@
 import { networkInterfaces } from 'node:os'
-import { readAddress } from '@mosaik/node'
+import { listenAddresses, readAddress, readTarget } from '@mosaik/core'
+import type { ReadAddress } from '@mosaik/core'
 import { InvalidArgumentError } from 'commander'
 
 const MAX_PORT = 65_535
@@ -18,29 +19,35 @@ export function list(value: string, previous: readonly string[] = []): readonly 
 
 /** The same, each a multiaddr; what it means is judged where it is used. */
 export function addresses(value: string, previous?: readonly string[]): readonly string[] {
-  return list(value, previous).map((text) => {
-    const read = readAddress(/^:?\d{1,5}$/.test(text) ? `127.0.0.1:${text.replace(':', '')}` : text)
-    if ('address' in read) return read.address
-    throw new InvalidArgumentError(`'${text}' is not an address. Give ${read.wanted}.`)
-  })
+  return list(value, previous).map((text) => parseAddress(text, readAddress))
 }
 
-/** The same, where to listen. A port alone, or with an IP address, means QUIC and TCP there. */
+/** The same, where a peer id or `host:port` will do. */
+export function peers(value: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, ...list(value).map((text) => parseAddress(text, readTarget))]
+}
+
+/** A port alone means loopback. */
+function parseAddress(text: string, read: (text: string) => ReadAddress): string {
+  const result = read(/^:?\d{1,5}$/.test(text) ? `127.0.0.1:${text.replace(':', '')}` : text)
+  if ('address' in result) return result.address
+  throw new InvalidArgumentError(`'${text}' is not an address. Give ${result.wanted}.`)
+}
+
+/** Addresses to listen at. A port alone, or with an IP address, means QUIC and TCP there. */
 export function listening(value: string, previous: readonly string[] = []): readonly string[] {
-  const each = list(value).flatMap((text) => {
-    const [, host, port] = /^(?:(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\])?:)?(\d{1,5})$/i.exec(text) ?? []
-    if (port === undefined || Number(port) > MAX_PORT) return text
-    if (host === undefined) return everyInterface(Number(port))
-    return bothAt(host.startsWith('[') ? `/ip6/${host.slice(1, -1)}` : `/ip4/${host}`, Number(port))
-  })
+  const each = list(value).flatMap((text) => listenAddresses(text, wildcards()))
   return [...previous, ...addresses(each.join())]
 }
 
 /** QUIC and TCP on every interface, so that a node behind a firewall without UDP finds a way in; IPv6 where the machine has it. */
 export function everyInterface(port: number): readonly string[] {
+  return listenAddresses(String(port), wildcards())
+}
+
+function wildcards(): readonly string[] {
   const families = addressFamilies()
-  const hosts = [...(families.has('IPv4') ? ['/ip4/0.0.0.0'] : []), ...(families.has('IPv6') ? ['/ip6/::'] : [])]
-  return hosts.flatMap((host) => bothAt(host, port))
+  return [...(families.has('IPv4') ? ['0.0.0.0'] : []), ...(families.has('IPv6') ? ['::'] : [])]
 }
 
 function addressFamilies(): ReadonlySet<string> {
@@ -49,15 +56,6 @@ function addressFamilies(): ReadonlySet<string> {
   } catch {
     return new Set(['IPv4']) // a sandbox without AF_NETLINK cannot list interfaces, but it can listen
   }
-}
-
-function bothAt(host: string, port: number): readonly string[] {
-  return [`${host}/udp/${port}/quic-v1`, `${host}/tcp/${port}`]
-}
-
-/** The same, where a peer id will do. */
-export function peers(value: string, previous: readonly string[] = []): readonly string[] {
-  return [...previous, ...list(value).flatMap((peer) => (/^12D3Koo\w{45}$/.test(peer) ? peer : addresses(peer)))]
 }
 
 /** `host:port`, `[ipv6]:port`, or a port alone for loopback. */

@@ -2,6 +2,7 @@ import { Argument, InvalidArgumentError, networkOptionsOf, Option, parseProgram,
 import type { Command } from 'commander'
 import { peerIdOf, secretKey } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
+import { peers } from '../src/values.ts'
 
 const talk = {
   name: 'mosaik-talk',
@@ -140,10 +141,14 @@ describe('mistakes', () => {
     expect(said('example.com:4001')).toContain('Give /dns/example.com/udp/4001/quic-v1 for QUIC')
   })
 
-  it('says what to write for a port and for host:port', () => {
+  it('takes a port or host:port for a peer', () => {
+    expect(peers('4001,shop:4001,[::1]:4001')).toEqual(['127.0.0.1:4001', 'shop:4001', '[::1]:4001'])
+  })
+
+  it('says what to write for a port and for host:port where one transport is meant', () => {
     const said = (...flags: string[]): string => printed((configure) => parseProgram(market, ['buyer', ...flags], {}, configure))
-    expect(said('--peers', '4001')).toContain('Give /ip4/127.0.0.1/udp/4001/quic-v1 for QUIC, or /ip4/127.0.0.1/tcp/4001 for TCP.')
-    expect(said('--peers', 'example.com:4001')).toContain('Give /dns/example.com/udp/4001/quic-v1 for QUIC')
+    expect(said('--announce', '4001')).toContain('Give /ip4/127.0.0.1/udp/4001/quic-v1 for QUIC, or /ip4/127.0.0.1/tcp/4001 for TCP.')
+    expect(said('--announce', 'example.com:4001')).toContain('Give /dns/example.com/udp/4001/quic-v1 for QUIC')
   })
 })
 

@@ -58,7 +58,7 @@ export { isPeerId, peerIdFromPublicKey, publicKeyOf } from './identity/peer-id.t
 export { generateSecretKey, peerIdOf, secretKey, seedOf, signWith } from './identity/secret-key.ts'
 export { verify } from './identity/sign.ts'
 export { isAddress, joinAddress, MAX_ADDRESS_LENGTH, splitAddress } from './net/address.ts'
-export { readAddress, readPeerId } from './net/written-address.ts'
+export { dialAddresses, listenAddresses, readAddress, readPeerId, readTarget } from './net/written-address.ts'
 export type { ReadAddress } from './net/written-address.ts'
 export { CloseReasons } from './net/close-reason.ts'
 export type { CloseReason } from './net/close-reason.ts'

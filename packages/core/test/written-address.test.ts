@@ -1,4 +1,4 @@
-import { check, peerIdOf, readAddress, readPeerId, secretKey } from '@mosaik/core'
+import { check, dialAddresses, listenAddresses, peerIdOf, readAddress, readPeerId, secretKey } from '@mosaik/core'
 import { base36 } from 'multiformats/bases/base36'
 import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
@@ -58,4 +58,27 @@ it('a peer id may be a CID, in each of its usual bases', () => {
   for (const text of [id, cid.toString(), cid.toString(base36), cid.toString(base58btc)]) expect(readPeerId(text)).toBe(id)
   const file = CID.createV1(0x55, cid.multihash).toString()
   for (const text of [file, 'b'.repeat(60), 'localhost', '']) expect(readPeerId(text)).toBeUndefined()
+})
+
+describe('host:port', () => {
+  it.each([
+    ['shop:4001', '/dns/shop', ''],
+    ['10.0.0.1:4001', '/ip4/10.0.0.1', ''],
+    ['[::1]:4001', '/ip6/::1', ''],
+    [`shop.default.svc.:4001/p2p/${cid}`, '/dns/shop.default.svc.', `/p2p/${id}`],
+  ])('%s is dialled with TLS and QUIC', (text, host, suffix) => {
+    expect(dialAddresses(check.target('peer', text))).toEqual([`${host}/tcp/4001/tls${suffix}`, `${host}/udp/4001/quic-v1${suffix}`])
+  })
+
+  it.each(['shop', 'shop:0', 'shop:65536', 'fd00::1', '[fe80::1]:4001', 'shop:4001/p2p/x', 'http://shop:4001'])('%s is refused', (text) => {
+    expect(() => check.target('peer', text)).toThrow(`peer is ${JSON.stringify(text)}; it must be`)
+  })
+
+  it.each([
+    ['4001', ['/ip4/0.0.0.0', '/ip6/::']],
+    ['10.0.0.1:4001', ['/ip4/10.0.0.1']],
+    ['[::1]:4001', ['/ip6/::1']],
+  ])('%s is listened at with QUIC and TCP', (text, hosts) => {
+    expect(listenAddresses(text, ['0.0.0.0', '::'])).toEqual(hosts.flatMap((host) => [`${host}/udp/4001/quic-v1`, `${host}/tcp/4001`]))
+  })
 })

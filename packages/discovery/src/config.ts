@@ -1,4 +1,4 @@
-import { check, optionNames, readPeerId } from '@mosaik/core'
+import { check, dialAddresses, optionNames } from '@mosaik/core'
 import type { OptionNames, RendezvousTable } from '@mosaik/core'
 import { MAX_TEXT } from './logic/about.ts'
 import { MAX_TAGS } from './wire/limits.ts'
@@ -74,7 +74,7 @@ export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfi
 
 /** An address, or the id of a peer whose addresses are found by it. */
 export function whereabouts(name: string, value: unknown): string {
-  return (typeof value === 'string' ? readPeerId(value) : undefined) ?? check.address(name, value)
+  return check.target(name, value)
 }
 
 /** One text or several. */
@@ -91,11 +91,15 @@ function readAboutOptions(about: AboutOptions | undefined): AboutConfig {
   }
 }
 
+function tableAddresses(name: string, value: unknown): string[] {
+  return dialAddresses(check.target(name, value)).map((address) => check.address(name, address))
+}
+
 function readDht(dht: DiscoveryOptions['dht']): DhtConfig | undefined {
   if (dht === undefined || dht === false) return undefined
   if (dht === 'public') return { table: { kind: 'public' }, interval: DHT_INTERVAL }
   if (typeof dht !== 'object' || dht === null || Array.isArray(dht)) return check.oneOf('dht', dht, [false, 'public']) as never
-  const bootstrap = check.list('dht.bootstrap', dht.bootstrap, (name, value) => check.address(name, value), { max: MAX_BOOTSTRAP })
+  const bootstrap = check.list('dht.bootstrap', dht.bootstrap, tableAddresses, { max: MAX_BOOTSTRAP }).flat()
   const serve = check.boolean('dht.serve', dht.serve, { default: true })
   const interval = check.duration('dht.interval', dht.interval, { min: 1000, max: MAX_DURATION, default: DHT_INTERVAL })
   return { table: { kind: 'private', bootstrap, serve }, interval }

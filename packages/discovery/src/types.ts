@@ -22,7 +22,8 @@ export interface AboutOptions {
 export interface DiscoveryOptions {
   /**
    * Addresses or peer ids of nodes to join through; 64 at most. They are dialled at the start and again for as long as whoever is there
-   * is missing here; one that does not work is logged as a warning, once.
+   * is missing here; one that does not work is logged as a warning, once. `host:port` means TLS and QUIC. A DNS name without a peer id
+   * stands for all nodes at its addresses, and is resolved again every few seconds. This node's own address is skipped.
    */
   bootstrap?: string | readonly string[]
   /** What `addTags` takes, from the start. */
@@ -155,7 +156,10 @@ export interface Discovery extends AsyncDisposable {
   readonly catalog: Watch<Catalog>
   /** As the option `hidden` says. */
   readonly isHidden?: boolean
-  /** Whether the first dial of a bootstrap address, or the comparison of catalogs that follows it, is still pending. */
+  /**
+   * Whether the first dial of a bootstrap address, or the comparison of catalogs that follows it, is still pending. Once one address of a DNS
+   * name has answered, the others are awaited for 2 s.
+   */
   readonly isBootstrapping?: boolean
   /** The own entry as it is now. A new object with a later version after each change, the same one otherwise. */
   readonly me: PeerEntry

@@ -1,15 +1,4 @@
-import {
-  check,
-  CloseReasons,
-  createLink,
-  deadline,
-  MosaikError,
-  optionNames,
-  readPeerId,
-  sleep,
-  splitAddress,
-  warnUnknownOptions,
-} from '@mosaik/core'
+import { check, CloseReasons, createLink, deadline, MosaikError, optionNames, sleep, splitAddress, warnUnknownOptions } from '@mosaik/core'
 import type { CloseReason, Endpoint, Link, PeerId } from '@mosaik/core'
 import { reporterOf } from './inspector.ts'
 import { withRates } from './logic/rates.ts'
@@ -32,7 +21,7 @@ const REQUEST = new Uint8Array([0xa0]) // an empty map
 export async function inspect(network: Inspectable, node: string, options: InspectOptions = {}): Promise<NodeReport> {
   const { endpoint } = network.discovery
   const { signal } = check.options('options', options)
-  const to = (typeof node === 'string' ? readPeerId(node) : undefined) ?? check.address('node', node)
+  const to = check.target('node', node)
   warnUnknownOptions(endpoint.logger, INSPECT, options)
   const measure = check.duration('measure', options.measure, { min: 100, max: 10_000, default: undefined })
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `${to} has not answered within ${ANSWER_MS + (measure ?? 0)} ms`)

@@ -14,6 +14,8 @@ export const MAX_PARALLEL_DIALS = 64
 const ADDRESS_MS = 5000
 /** A peer that runs on this machine or on the local network is shown within this time, ms. */
 const SHOWN_MS = 1000
+const LIBP2P_SELF_DIAL = 'Can not dial self'
+const SELF_DIAL = "this node's own peer id answered: the address leads back to this node, or another node uses the same secret key"
 
 export interface DialerInit {
   readonly id: PeerId
@@ -28,6 +30,9 @@ export interface DialerInit {
   readonly ways: Ways
   /** The addresses that an address stands for; mostly itself. */
   readonly lookUp: (address: string, signal: AbortSignal) => Promise<readonly string[]>
+  /** The multiaddrs that an address given by the caller stands for, with DNS names resolved. */
+  readonly candidates: (address: string, signal: AbortSignal) => Promise<readonly string[]>
+  readonly listensAt: (address: string) => boolean
   /** Asks where a peer is; what is learned is in `book` then. Never rejects. */
   readonly seek?: (peer: PeerId) => Promise<void>
 }
@@ -60,11 +65,11 @@ export class Dialer {
   /** A verified connection to a peer id or an address. Rejects with why there is none, or with the signal's reason. */
   async connect(to: string, signal: AbortSignal): Promise<Session> {
     const { address, peerId } = splitAddress(to)
-    if (peerId === undefined) return this.#share(address, await this.#init.lookUp(address, signal), undefined, signal)
+    if (peerId === undefined) return this.#reachAny(address, signal)
     if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `${to} is this node itself`)
     const current = this.#init.connections.current(peerId)
     if (current !== undefined) return current
-    if (address !== '') return this.#reach(peerId, [address, ...this.#init.book.get(peerId)], signal)
+    if (address !== '') return this.#reach(peerId, this.#init.book.get(peerId), signal, to)
     const known = await this.#find(peerId, signal)
     try {
       return await this.#reach(peerId, known, signal)
@@ -77,8 +82,16 @@ export class Dialer {
     }
   }
 
-  async #reach(peer: PeerId, known: readonly string[], signal: AbortSignal): Promise<Session> {
-    const addresses = await this.#resolved(known, peer, signal)
+  /** Connects to the first peer that answers at an address without a peer id. */
+  async #reachAny(address: string, signal: AbortSignal): Promise<Session> {
+    const { candidates, id, listensAt } = this.#init
+    const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
+    if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `${address} is this node itself`)
+    return this.#share(address, others, undefined, signal)
+  }
+
+  async #reach(peer: PeerId, known: readonly string[], signal: AbortSignal, given?: string): Promise<Session> {
+    const addresses = await this.#resolved(known, peer, signal, given)
     return this.#init.connections.current(peer) ?? this.#share(peer, addresses, peer, signal)
   }
 
@@ -116,8 +129,12 @@ export class Dialer {
   }
 
   /** What the addresses of a peer stand for. Rejects where none of them leads anywhere. */
-  async #resolved(addresses: readonly string[], peer: PeerId, signal: AbortSignal): Promise<string[]> {
-    const found = await Promise.allSettled(addresses.map((address) => this.#init.lookUp(joinAddress(address, peer), signal)))
+  async #resolved(addresses: readonly string[], peer: PeerId, signal: AbortSignal, given?: string): Promise<string[]> {
+    const { candidates, lookUp } = this.#init
+    const found = await Promise.allSettled([
+      ...(given === undefined ? [] : [candidates(given, signal)]),
+      ...addresses.map((address) => lookUp(joinAddress(address, peer), signal)),
+    ])
     const places = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
     const failed = found.find((each) => each.status === 'rejected')
     if (places.length === 0 && failed !== undefined) throw failed.reason
@@ -186,7 +203,8 @@ export class Dialer {
       return await dial(address, controller.signal)
     } catch (error) {
       if (!signal.aborted) metrics.dialFailures.add()
-      throw controller.signal.aborted ? controller.signal.reason : error
+      if (controller.signal.aborted) throw controller.signal.reason
+      throw (error as Error).message === LIBP2P_SELF_DIAL ? new Error(SELF_DIAL, { cause: error }) : error
     } finally {
       cancel()
       signal.removeEventListener('abort', onAbort)

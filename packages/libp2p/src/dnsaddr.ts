@@ -1,5 +1,5 @@
-import { MosaikError, readAddress, splitAddress } from '@mosaik/core'
-import { askDns } from './names.ts'
+import { readAddress, splitAddress } from '@mosaik/core'
+import { askDns, resolveError } from './names.ts'
 
 /** Steps that are followed where names refer to names, and addresses in the result. The rest is dropped. */
 const MAX_DEPTH = 4
@@ -23,8 +23,7 @@ export async function lookUp(address: string, signal: AbortSignal): Promise<read
   }
   const found = await follow(address, textsOf, MAX_DEPTH)
   if (found.length > 0) return found.slice(0, MAX_ADDRESSES)
-  const why = failures[0]?.message ?? `no TXT record of _dnsaddr.${nameOf(address)} reads ${PREFIX}/ip4/… for this peer`
-  throw new MosaikError('ERR_UNREACHABLE', `${address} resolves to no address: ${why}`, { cause: failures[0] })
+  throw resolveError(address, failures[0] ?? new Error(`no TXT record of _dnsaddr.${nameOf(address)} reads ${PREFIX}/ip4/… for this peer`))
 }
 
 async function follow(address: string, textsOf: (name: string) => Promise<string[]>, depth: number): Promise<string[]> {

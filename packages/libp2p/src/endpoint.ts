@@ -42,12 +42,14 @@ import { lookUp } from './dnsaddr.ts'
 import { attachExtras, nodeParts } from './extras.ts'
 import { guarded, guardedClock } from './guard.ts'
 import { createAddressBook, type AddressBook } from './logic/address-book.ts'
+import { isOwnAddress } from './logic/own-address.ts'
 import { placesOf } from './logic/reach.ts'
 import { componentsOf } from './node-components.ts'
 import { createNode, startNode, stopNode, type Node } from './node.ts'
 import { networkMetrics } from './network-metrics.ts'
-import { resolveOptions, type EndpointOptions, type ResolvedOptions } from './options.ts'
+import { resolveOptions, type EndpointInput, type ResolvedOptions } from './options.ts'
 import { PeerRecords } from './peer-records.ts'
+import { dialCandidates, resolve } from './resolve.ts'
 import type { Extras, Host } from './seam.ts'
 import type { Session } from './session.ts'
 import { removeStaleSockets } from './stale-sockets.ts'
@@ -69,7 +71,7 @@ const HANDLE = { maxInboundStreams: 100_000, maxOutboundStreams: 100_000, runOnL
  * Rejects with `ERR_INVALID_OPTION`, `ERR_LISTEN` (an address could not be had), `ERR_QUIC_UNAVAILABLE` (no binary for
  * this platform), or the signal's reason.
  */
-export async function createEndpoint(name: string, options?: EndpointOptions): Promise<Endpoint> {
+export async function createEndpoint(name: string, options?: EndpointInput): Promise<Endpoint> {
   const networkId = uniqueId(check.text<string>('name', name))
   const resolved = resolveOptions(options)
   resolved.signal?.throwIfAborted()
@@ -156,6 +158,8 @@ class Libp2pEndpoint implements Endpoint {
       dial: node.dial,
       ways,
       lookUp,
+      candidates: dialCandidates,
+      listensAt: (address) => this.listensAt(address),
       ...(options.mainline && { seek: async (peer: PeerId) => this.#extras?.seek(peer) }),
     })
   }
@@ -226,6 +230,14 @@ class Libp2pEndpoint implements Endpoint {
 
   async connect(to: string, options: WaitOptions = {}): Promise<PeerId> {
     return this.#within(to, options, async (signal, target) => (await this.#dialer.connect(target, signal)).peer)
+  }
+
+  async resolve(address: string, options: WaitOptions = {}): Promise<readonly string[]> {
+    return this.#within(address, options, (signal, target) => resolve(target, signal))
+  }
+
+  listensAt(address: string): boolean {
+    return isOwnAddress(address, this.#node.internals.transportManager.getAddrs().map(String), this.#options.listen)
   }
 
   async disconnect(peer: PeerId): Promise<void> {

@@ -14,4 +14,4 @@
  */
 export { createEndpoint } from './endpoint.ts'
 export type { ZeroConfig } from './logic/reach.ts'
-export type { EndpointOptions, RelayOption } from './options.ts'
+export type { EndpointInput, EndpointOptions, RelayOption } from './options.ts'

@@ -1,3 +1,4 @@
+import { MosaikError } from '@mosaik/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
@@ -36,6 +37,13 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
     if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
       throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
   }
+}
+
+/** Returns `ERR_TIMEOUT` if the resolver failed, so that the name may exist, and `ERR_UNREACHABLE` if it reported no address. */
+export function resolveError(address: string, cause: Error): MosaikError {
+  const { code = '' } = (cause.cause ?? cause) as NodeJS.ErrnoException
+  const isTemporary = ['EAI_AGAIN', 'ETIMEOUT', 'ESERVFAIL', 'ECONNREFUSED'].includes(code)
+  return new MosaikError(isTemporary ? 'ERR_TIMEOUT' : 'ERR_UNREACHABLE', `${address} resolves to no address: ${cause.message}`, { cause })
 }
 
 /** True where no server has to be asked. */

@@ -4,6 +4,7 @@ import {
   createNetworkSecrets,
   generateSecretKey,
   joinAddress,
+  listenAddresses,
   MosaikError,
   optionNames,
   peerIdOf,
@@ -35,8 +36,8 @@ export interface EndpointOptions {
   secret?: NetworkSecret
   /**
    * Multiaddr texts to listen on: QUIC (`/ip4/…/udp/…/quic-v1`), TLS (`/ip4/…/tcp/…/tls`), TLS and libp2p's own TCP (`/ip4/…/tcp/…`), Unix
-   * sockets (`/unix/%2Fpath`), memory (`/memory/name`, tests). Default: QUIC and TLS on every interface, IPv4 and IPv6, free ports. Empty: dial
-   * only.
+   * sockets (`/unix/%2Fpath`), memory (`/memory/name`, tests). A port (`'4001'`) means QUIC and TCP with TLS on every interface, `ip:port`
+   * on that one. Default: QUIC and TLS on every interface, IPv4 and IPv6, free ports. Empty: dial only.
    */
   listen?: readonly string[]
   /**
@@ -70,6 +71,11 @@ export interface EndpointOptions {
   quic?: 'own' | 'stock'
   /** How Unix-socket and memory connections are encrypted, and those over TCP with nodes of the first release. Both ends must agree. Default `'noise'`. */
   encryption?: 'noise' | 'tls'
+}
+
+/** What `createEndpoint` accepts: `listen` may also be a single address, and a port may be a number. */
+export interface EndpointInput extends Omit<EndpointOptions, 'listen'> {
+  listen?: string | number | readonly (string | number)[]
 }
 
 /** The options with every default filled in. */
@@ -112,7 +118,7 @@ const ENDPOINT = optionNames<EndpointOptions>('createEndpoint', {
 })
 
 /** Checks the options and fills in the defaults. Throws `ERR_INVALID_OPTION`. */
-export function resolveOptions(given: EndpointOptions | undefined): ResolvedOptions {
+export function resolveOptions(given: EndpointInput | undefined): ResolvedOptions {
   const options = check.options('options', given)
   const secretKey = options.secretKey === undefined ? generateSecretKey() : options.secretKey
   const id = peerIdOf(secretKey)
@@ -128,7 +134,7 @@ export function resolveOptions(given: EndpointOptions | undefined): ResolvedOpti
     secretKey,
     id,
     secrets: createNetworkSecrets(options, componentLogger(logger, 'mosaik:network'), systemClock),
-    listen: options.listen === undefined ? defaultListen() : check.list('listen', options.listen, listenAddress, { max: MAX_LISTEN }),
+    listen: options.listen === undefined ? defaultListen() : check.list('listen', options.listen, listenOption, { max: MAX_LISTEN }).flat(),
     announce: check.list('announce', options.announce, (name, value) => announcedAddress(name, value, id), { max: MAX_LISTEN }),
     relay: options.relay === undefined && ways.mainline ? 'found' : relayOption(options.relay),
     ...ways,
@@ -144,6 +150,12 @@ export function resolveOptions(given: EndpointOptions | undefined): ResolvedOpti
     quic: check.oneOf('quic', options.quic, ['own', 'stock'], { default: 'own' }),
     encryption: check.oneOf('encryption', options.encryption, ['noise', 'tls'], { default: 'noise' }),
   }
+}
+
+function listenOption(name: string, value: unknown): string[] {
+  const wildcards = hasIp6() ? ['0.0.0.0', '::'] : ['0.0.0.0']
+  const addresses = typeof value === 'string' || typeof value === 'number' ? listenAddresses(String(value), wildcards) : [value]
+  return addresses.map((address) => listenAddress(name, address))
 }
 
 function listenAddress(name: string, value: unknown): string {

@@ -1,12 +1,10 @@
-import { MosaikError, readAddress, readPeerId } from '@mosaik/core'
+import { dialAddresses, isPeerId, MosaikError, readAddress, readTarget } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 
-/** The peer id or the multiaddr that a caller means. Throws `ERR_INVALID_OPTION`, showing what to write. */
+/** The peer id, the multiaddr or the `host:port` that a caller means. Throws `ERR_INVALID_OPTION`, showing what to write. */
 export function targetOf(text: string): string {
-  const peer = readPeerId(text)
-  if (peer !== undefined) return peer
-  const read = readAddress(text)
-  if ('address' in read && isDialable(read.address)) return read.address
+  const read = readTarget(text)
+  if ('address' in read && (isPeerId(read.address) || dialAddresses(read.address).every(isDialable))) return read.address
   const wanted = 'wanted' in read ? read.wanted : 'an address (/ip4/…/udp/…/quic-v1, best with /p2p/<peer id>)'
   throw new MosaikError('ERR_INVALID_OPTION', `${JSON.stringify(text)} cannot be dialled; it must be a peer id or ${wanted}`)
 }

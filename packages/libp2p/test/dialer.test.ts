@@ -34,7 +34,19 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
   })
   onTestFinished(() => connections.close(new MosaikError('ERR_CLOSED', 'over')))
   return {
-    dialer: new Dialer({ id, clock, connections, book: createAddressBook(), metrics, places: [], ways, lookUp, ...init }),
+    dialer: new Dialer({
+      id,
+      clock,
+      connections,
+      book: createAddressBook(),
+      metrics,
+      places: [],
+      ways,
+      lookUp,
+      candidates: lookUp,
+      listensAt: () => false,
+      ...init,
+    }),
     connections,
   }
 }

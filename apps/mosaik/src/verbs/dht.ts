@@ -29,7 +29,7 @@ export const dht: ProgramCommand<DhtFlags> = {
       screen.line(`${place.padEnd(16)}${key}`)
     }
     if (options.seconds === 0) return
-    const table = options.peers.filter((peer) => peer.startsWith('/'))
+    const table = options.peers.filter((peer) => /[/:]/.test(peer))
     const { network } = await connect({
       networkId: name,
       discovery: { hidden: true, ...(table.length > 0 && { dht: { bootstrap: table, serve: false } }) },

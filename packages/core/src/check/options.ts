@@ -1,7 +1,7 @@
 import type { PeerId } from '../id/types.ts'
 import { isPeerId } from '../identity/peer-id.ts'
 import { splitAddress } from '../net/address.ts'
-import { readAddress } from '../net/written-address.ts'
+import { readAddress, readTarget } from '../net/written-address.ts'
 import { parseMs, toMs } from '../time/duration.ts'
 import type { Duration } from '../time/duration.ts'
 import { MosaikError } from './error.ts'
@@ -114,6 +114,12 @@ export const check = {
     if ('wanted' in read) return refuse(name, value, `${read.wanted}${suffix}`)
     if (rule.peer === undefined || splitAddress(read.address).peerId !== undefined) return read.address
     return refuse(name, value, `${read.address.replace(/\/p2p\/[^/]*$/, '')}${suffix}`)
+  },
+
+  /** Something to dial, as `readTarget` takes and returns it. */
+  target(name: string, value: unknown): string {
+    const read = readTarget(typeof value === 'string' ? value : '')
+    return 'wanted' in read ? refuse(name, value, read.wanted) : read.address
   },
 
   /** Libp2p's base58 text of an Ed25519 key. */

@@ -113,6 +113,14 @@ export interface Endpoint extends AsyncDisposable {
   open(to: string, protocol: string, options?: WaitOptions): Promise<ByteStream>
   /** Connects and verifies the peer, unless it is connected. Returns its id. Rejects as `open` does. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
+  /**
+   * Returns one address for each IP address or `dnsaddr` record of the DNS name in `address`, in the same form: `shop:4001` gives
+   * `10.0.0.1:4001` and so on; at most 256. Rejects with `ERR_UNREACHABLE` (the name has no address), `ERR_TIMEOUT` (the resolver
+   * failed or took 10 s), `ERR_INVALID_OPTION` or `ERR_CLOSED`. Without this method, discovery takes a name for one peer.
+   */
+  resolve?(address: string, options?: WaitOptions): Promise<readonly string[]>
+  /** Whether this endpoint listens at an address that has an IP address and no peer id. */
+  listensAt?(address: string): boolean
   /** Hangs up on a peer after a goodbye; its streams end with a reset. */
   disconnect(peer: PeerId): Promise<void>
   /**

@@ -10,8 +10,15 @@ const LIBP2P_KEY = 0x72
 const EXAMPLE_PORT = 4001
 /** `host:port`, `[ipv6]:port`, or an IPv6 address with its port and without brackets; perhaps with `/p2p/<peer id>`. */
 const HOST_PORT = /^(?:\[([^\]]+)\]|([^:/\s]+|[0-9a-f:]+)):(\d{1,5})((?:\/.*)?)$/i
+const MAX_PORT = 65_535
+/** `host:port` or `[ipv6]:port`, perhaps with `/p2p/<peer id>`. */
+const DIAL_SHORTHAND = /^(?:\[([0-9a-f.]*:[0-9a-f:.]+)\]|([\w.-]+)):([1-9]\d{0,4})(\/p2p\/[^/]+)?$/i
+/** `port`, `:port`, `ipv4:port` or `[ipv6]:port`. */
+const LISTEN_SHORTHAND = /^(?:(?:(\d+\.\d+\.\d+\.\d+)|\[([\da-f:]+)\])?:)?(\d{1,5})$/i
 const IP4 = /^\d+\.\d+\.\d+\.\d+$/
 const LINK_LOCAL = /^fe[89ab][0-9a-f]:/i
+const NOT_LINK_LOCAL =
+  'an address that is not link-local, since neither QUIC nor TCP can dial those; `mdns: true` finds peers on the same link'
 
 /** A multiaddr, or the end of the sentence "it must be …" where the text is ambiguous or not an address. */
 export type ReadAddress = { readonly address: string } | { readonly wanted: string }
@@ -32,6 +39,39 @@ export function readAddress(text: string): ReadAddress {
   return { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
 }
 
+/** Reads what a caller wants to dial: a peer id, `host:port`, or a multiaddr as `readAddress` takes it. */
+export function readTarget(text: string): ReadAddress {
+  const peer = readPeerId(text)
+  if (peer !== undefined) return { address: peer }
+  const [, ip6 = '', , port, suffix = ''] = DIAL_SHORTHAND.exec(text) ?? []
+  if (port === undefined) return readAddress(text)
+  if (Number(port) > MAX_PORT) return { wanted: `an address with a port from 1 to ${MAX_PORT}` }
+  if (LINK_LOCAL.test(ip6)) return { wanted: NOT_LINK_LOCAL }
+  if (suffix === '') return { address: text }
+  const id = readPeerId(suffix.slice('/p2p/'.length))
+  return id === undefined ? { wanted: 'an address with a peer id after /p2p/' } : { address: text.replace(suffix, `/p2p/${id}`) }
+}
+
+/** Returns the multiaddrs that `host:port` stands for, TLS and QUIC. Any other text stands for itself. */
+export function dialAddresses(target: string): readonly [string, ...string[]] {
+  const [, ip6, host = '', port, suffix = ''] = DIAL_SHORTHAND.exec(target) ?? []
+  if (port === undefined) return [target]
+  const prefix = hostPart(ip6 ?? host)
+  return [`${prefix}/tcp/${port}/tls${suffix}`, `${prefix}/udp/${port}/quic-v1${suffix}`]
+}
+
+/**
+ * Returns the multiaddrs that a listening port stands for: QUIC, and TCP, which also accepts TLS. `ip:port` names the interface; a port alone
+ * means each of `wildcards`, like `0.0.0.0` and `::`. Any other text stands for itself.
+ */
+export function listenAddresses(text: string, wildcards: readonly string[]): readonly string[] {
+  const [, ip4, ip6, port] = LISTEN_SHORTHAND.exec(text) ?? []
+  if (port === undefined || Number(port) > MAX_PORT) return [text]
+  const host = ip4 ?? ip6
+  const prefixes = (host === undefined ? wildcards : [host]).map(hostPart)
+  return prefixes.flatMap((prefix) => [`${prefix}/udp/${Number(port)}/quic-v1`, `${prefix}/tcp/${Number(port)}`])
+}
+
 /** The peer id that a text is, in base58 or as a CID. Undefined where it is none. */
 export function readPeerId(text: string): PeerId | undefined {
   if (isPeerId(text)) return text
@@ -48,11 +88,7 @@ export function readPeerId(text: string): PeerId | undefined {
 function mended(text: string): ReadAddress {
   const [, zone, ip6, tail = ''] = /^(?:\/ip6zone\/([^/]+))?\/ip6\/([^/]+)(.*)$/.exec(text) ?? []
   const [bare = '', scope = zone] = ip6?.split('%') ?? []
-  if (scope !== undefined && LINK_LOCAL.test(bare)) {
-    return {
-      wanted: 'an address that is not link-local, since neither QUIC nor TCP can dial those; `mdns: true` finds peers on the same link',
-    }
-  }
+  if (scope !== undefined && LINK_LOCAL.test(bare)) return { wanted: NOT_LINK_LOCAL }
   const address = (scope === undefined ? text : `/ip6/${bare}${tail}`)
     .replace(/^(\/[^/]+\/[^/]+\/udp\/\d+)(?:\/quic)?(?=\/p2p\/|$)/, '$1/quic-v1')
     .replaceAll(/\/p2p\/([^/]+)/g, (_part, id: string) => `/p2p/${readPeerId(id) ?? id}`)

@@ -9,6 +9,7 @@ import { keyOf } from '../logic/statement.ts'
 import type { NodeContext } from './context.ts'
 import { Dialler } from './dialler.ts'
 import { follow } from './follow.ts'
+import { isPeerSetName, NameDialer } from './name-dialer.ts'
 
 /** Addresses taken from one find. */
 const MAX_HINTS = 8
@@ -22,6 +23,8 @@ const PLAN_MS = 200
 const AVOID_MS = 5000
 const MAX_AVOID_MS = 60_000
 const MAX_AVOIDED = 256
+/** DNS names that are resolved again and again. A further name is dialled like the address of one peer. */
+const MAX_NAMES = 128
 /**
  * Neighbours that could not be reached: so many, then one per second. An entry may list anybody's addresses, and with
  * many such entries a hostile member could otherwise have everyone dial a victim without end.
@@ -46,6 +49,7 @@ export class Connector {
   #idle: ReadonlySet<PeerId> = new Set()
   /** Bootstrap addresses whose first dial and comparison of catalogs are pending. */
   readonly #firstDials = new Set<string>()
+  readonly #names = new Map<string, NameDialer>()
   #planned = false
   /** Whom this node wanted as neighbours, and of whom it chose: everybody is looked at for that. */
   #lastWanted: { readonly census: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] } | undefined
@@ -55,7 +59,7 @@ export class Connector {
   constructor(node: NodeContext, neighbours: () => ReadonlySet<PeerId>) {
     this.#node = node
     this.#neighbours = neighbours
-    this.#book = new AddressBook(node.config.bootstrap)
+    this.#book = new AddressBook(node.config.bootstrap.filter((address) => !this.#isName(address) && !this.#isOwn(address)))
     this.#selfKey = keyOf(node.endpoint.id)
     this.#dialler = new Dialler(node)
     this.#dialler.onReached = (to, peer) => this.#reached(to, peer)
@@ -72,13 +76,14 @@ export class Connector {
   }
 
   get isBootstrapping(): boolean {
-    return this.#firstDials.size > 0
+    return this.#firstDials.size > 0 || this.#node.config.bootstrap.some((name) => this.#names.get(name)?.isBootstrapping === true)
   }
 
   start(): void {
     this.#node.scope.add(() => this.#retry())
     this.#node.scope.spawn((signal) => follow(this.#node.endpoint.connections, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => this.#redial(signal))
+    for (const address of this.#node.config.bootstrap) if (this.#isName(address)) this.#followName(address)
     for (const address of this.#lost().bootstrap) {
       this.#firstDials.add(address)
       this.#dialler.dial(address)
@@ -87,8 +92,34 @@ export class Connector {
 
   /** Tries once now, and again with everything else that is remembered while the node is lonely. */
   dial(address: string): void {
+    if (this.#isOwn(address)) return
+    if (this.#isName(address) && this.#names.size < MAX_NAMES) return this.#followName(address)
     this.#book.remember(undefined, [address])
     this.#dialler.dial(address)
+  }
+
+  #isName(address: string): boolean {
+    return this.#node.endpoint.resolve !== undefined && isPeerSetName(address)
+  }
+
+  #isOwn(address: string): boolean {
+    return this.#node.endpoint.listensAt?.(address) === true
+  }
+
+  #followName(name: string): void {
+    if (this.#names.has(name)) return
+    const dialer = new NameDialer(this.#node, name, {
+      isAlone: () => this.isLonely,
+      isMissing: (peer) => this.#isMissing(peer),
+      onReached: (peer) => {
+        this.#dialler.reportAnswer(name)
+        this.#failed.delete(peer)
+        return this.onDialled(peer)
+      },
+      onUnreachable: (error) => this.#dialler.reportFailure(name, error),
+    })
+    this.#names.set(name, dialer)
+    this.#node.scope.spawn((signal) => dialer.run(signal))
   }
 
   /** Somebody who may be in the network, found by other means. A hint: tried, not remembered. */
@@ -219,12 +250,13 @@ export class Connector {
 
   /** Where somebody may be who is missing: from the catalog, and for a lonely node also from its neighbours. */
   #lost(): Lost {
+    return this.#book.lost((peer) => this.#isMissing(peer))
+  }
+
+  #isMissing(peer: PeerId): boolean {
     const { endpoint, keeper } = this.#node
-    const neighbours = this.#neighbours()
-    return this.#book.lost((peer) => {
-      if (peer === endpoint.id) return false
-      return keeper.store.get(peer)?.entry === undefined || (this.isLonely && !neighbours.has(peer))
-    })
+    if (peer === endpoint.id) return false
+    return keeper.store.get(peer)?.entry === undefined || (this.isLonely && !this.#neighbours().has(peer))
   }
 
   #reached(to: string, peer: PeerId): void {

@@ -45,22 +45,27 @@ export class Dialler {
   }
 
   async #connect(to: string, signal: AbortSignal): Promise<void> {
-    const { config, endpoint, log, meters } = this.#node
+    const { endpoint, meters } = this.#node
     meters.dials.add()
     try {
       const peer = await endpoint.connect(to, { signal })
-      if (config.bootstrap.includes(to)) this.#proven.add(to)
-      if (this.#reported.delete(to)) log.info('%s answers now', to)
+      this.reportAnswer(to)
       this.onReached(to, peer)
     } catch (error) {
       if (signal.aborted) return
-      this.#report(to, error)
+      this.reportFailure(to, error)
       this.onUnreachable(to)
     }
   }
 
+  reportAnswer(to: string): void {
+    const { config, log } = this.#node
+    if (config.bootstrap.includes(to)) this.#proven.add(to)
+    if (this.#reported.delete(to)) log.info('%s answers now', to)
+  }
+
   /** Warns once of a bootstrap address that may be a mistake. One that has worked is right: its node has stopped, which nodes may do. */
-  #report(to: string, error: unknown): void {
+  reportFailure(to: string, error: unknown): void {
     const { config, log } = this.#node
     const message = error instanceof Error ? error.message : error
     if (!config.bootstrap.includes(to) || this.#reported.has(to)) return log.debug('dialling %s: %s', to, message)

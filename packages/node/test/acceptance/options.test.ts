@@ -19,7 +19,7 @@ const counts = [...numbers, 1.5, 2 ** 53]
 const durations = [Number.NaN, Number.POSITIVE_INFINITY, -1, '7', '1h', '-1s', '1 s', '', null, {}, true, []]
 const functions = [null, 'x', 1, {}]
 const objects = [null, 'x', 1, []]
-const addresses = ['nowhere', '', 7, null, {}, '127.0.0.1:80', ['nowhere'], [null]]
+const addresses = ['nowhere', '', -7, null, {}, '127.0.0.1:80000', ['nowhere'], [null]]
 
 const condition: Table = {
   onlineWhen: objects,
