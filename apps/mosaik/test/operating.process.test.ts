@@ -36,7 +36,10 @@ const startEve = (): ChildProcess => {
 
 /** What a person sees. */
 async function typed(command: string): Promise<string> {
-  const argv = command.replace('prices.jsonl', join(directory, 'prices.jsonl')).split(' ').slice(1)
+  const argv = command
+    .replace(/prices\.jsonl|shop\.gz/, (file) => join(directory, file))
+    .split(' ')
+    .slice(1)
   let text = ''
   const spies = [process.stdout, process.stderr].map((stream) => vi.spyOn(stream, 'write').mockImplementation((data) => ((text += String(data)), true))) // prettier-ignore
   try {

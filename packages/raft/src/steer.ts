@@ -46,10 +46,10 @@ export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Pro
   check.peerId('member', member)
   check.oneOf('action', action, STEER_ACTIONS)
   if (to !== undefined) check.peerId('to', to)
-  if (!isUniqueId(group)) throw new MosaikError('ERR_INVALID_OPTION', `group is ${String(group)}; give the group's id, 64 hex digits`)
+  checkGroupId(group)
   const proof = steerProof(secretOf(key), { group, action, to }, { networkId: endpoint.networkId, caller: endpoint.id, member })
   const ask = async (within: AbortSignal): Promise<CloseReason> => {
-    const link = await open(endpoint, member, within)
+    const link = await openSteering(endpoint, member, MAX_STEER_BYTES, within)
     link.send(encodeSteerRequest({ group, action, to, proof }))
     return abortable(link.closed, within).finally(() => link.abort(CloseReasons.Cancelled))
   }
@@ -58,10 +58,14 @@ export async function steerGroup(endpoint: Endpoint, options: SteerOptions): Pro
   if (answer.code !== CloseReasons.Success.code) throw errorOf(member, answer)
 }
 
-async function open(endpoint: Endpoint, member: PeerId, signal: AbortSignal): Promise<Link> {
+export function checkGroupId(group: GroupId): void {
+  if (!isUniqueId(group)) throw new MosaikError('ERR_INVALID_OPTION', `group is ${String(group)}; give the group's id, 64 hex digits`)
+}
+
+export async function openSteering(endpoint: Endpoint, member: PeerId, maxMessageBytes: number, signal: AbortSignal): Promise<Link> {
   try {
     const stream = await endpoint.open(member, STEER_PROTOCOL, { signal })
-    return createLink(stream, { clock: endpoint.clock, maxMessageBytes: MAX_STEER_BYTES, firstMessageMs: 0 })
+    return createLink(stream, { clock: endpoint.clock, maxMessageBytes, firstMessageMs: 0 })
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(member)) throw cause
     const advice = 'upgrade it, or call transferLeadership() or recover() in its program'
@@ -69,7 +73,7 @@ async function open(endpoint: Endpoint, member: PeerId, signal: AbortSignal): Pr
   }
 }
 
-function errorOf(member: PeerId, { code, name, detail = name }: CloseReason): MosaikError {
+export function errorOf(member: PeerId, { code, name, detail = name }: CloseReason): MosaikError {
   switch (code) {
     case GroupCloseReasons.InvalidProof.code:
       return new MosaikError('ERR_NOT_ALLOWED', 'the group has another key; give the secret that its members pass to groupKey()')

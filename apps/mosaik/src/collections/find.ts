@@ -1,6 +1,6 @@
 import { deriveId, shortId, uniqueId } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, MosaikError } from '@mosaik/node'
-import type { CollectionOptions, Definition } from '@mosaik/node'
+import type { Collection, Definition } from '@mosaik/node'
 import type { CollectionState, Overview } from '../overview/index.ts'
 import { similar } from '../similar.ts'
 import { shown } from '../terminal/text.ts'
@@ -22,16 +22,31 @@ const DEFINE = { map: defineMap, vec: defineVec, set: defineSet, cell: defineCel
  * `ERR_INVALID_OPTION` when it is of another kind, when there are several, or when this node cannot be a member.
  */
 export function definitionOf(wanted: Wanted, { collections }: Overview): Definition<unknown, unknown> {
+  return definitionFor(findCollection(wanted, collections), wanted.secret, wanted.name)
+}
+
+/** Chooses as `definitionOf` does, and throws the same errors. */
+export function findCollection(wanted: Wanted, collections: readonly CollectionState[]): CollectionState {
   const { name, kind, secret } = wanted
   const found = choose(wanted, collections)
-  const { options, hasSecret, validators } = found.definition
+  const { hasSecret, validators } = found.definition
   const title = `${kind} ${JSON.stringify(shown(name))}`
   if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot have; use a program of your own`)
   if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
-  const given = { ...options, ...(secret !== undefined && { secret }) } as CollectionOptions
-  const define = DEFINE[kind] as (name: string, types: undefined, options: CollectionOptions) => Definition<unknown, unknown>
-  return define(name, undefined, given)
+  return found
+}
+
+/** The definition of a reported collection. Without a name, the id serves as one: it includes the version. */
+export function definitionFor(
+  { id, kind, definition }: CollectionState,
+  secret: string | undefined,
+  name: string | undefined,
+  types?: object,
+): Definition<unknown, Collection<unknown>> {
+  const options = { ...definition.options, ...(name === undefined && { version: undefined }), ...(secret !== undefined && { secret }) }
+  const define = DEFINE[kind as Kind] as (name: string, types: unknown, options: object) => Definition<unknown, Collection<unknown>>
+  return define(name ?? id, types, options)
 }
 
 function choose({ name, kind, group }: Wanted, collections: readonly CollectionState[]): CollectionState {
@@ -53,7 +68,7 @@ function choose({ name, kind, group }: Wanted, collections: readonly CollectionS
 }
 
 /** The name is in the id, so that a collection is found whose nodes withhold it. */
-export function isCalled({ id, definition }: CollectionState, name: string): boolean {
+export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'definition'>, name: string): boolean {
   const { version } = definition.options
   const plain = uniqueId(name)
   return id === (version === undefined ? plain : deriveId(plain, `v${version}`))

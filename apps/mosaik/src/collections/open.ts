@@ -6,6 +6,8 @@ import type { Visit } from '../visit.ts'
 
 /** Time in which the collection must be online, ms. */
 const ONLINE_MS = 15_000
+/** The same while a leader is known, so that a large state has time to arrive. */
+const FETCH_MS = 600_000
 
 /**
  * Joins a collection of the visit's overview as an observer, which never votes. Rejects with `ERR_NOT_ALLOWED` for a wrong secret, which
@@ -23,7 +25,7 @@ export async function joinCollection<Handle extends Collection<unknown>>(
   throw new MosaikError('ERR_NOT_ALLOWED', 'the collection has another secret; give the secret of its definition with --collection-secret')
 }
 
-/** Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE`, which names the missing members, after 15 s. */
+/** Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE`, which names the missing members, after 15 s without a leader. */
 export async function openCollection<Handle extends Collection<unknown>>(
   seen: Visit,
   definition: Definition<unknown, Handle>,
@@ -32,8 +34,13 @@ export async function openCollection<Handle extends Collection<unknown>>(
   const handle = await joinCollection(seen, definition)
   const late = (): Error =>
     new MosaikError('ERR_OFFLINE', `it cannot be read or written now: ${handle.group.status().missing ?? 'its state is on its way'}`)
+  const online = (ms: number): Promise<void> =>
+    deadline(seen.network.discovery.endpoint.clock, ms, (within) => handle.when.online({ signal: within }), late, { signal })
   try {
-    await deadline(seen.network.discovery.endpoint.clock, ONLINE_MS, (within) => handle.when.online({ signal: within }), late, { signal })
+    await online(ONLINE_MS).catch((error: unknown) => {
+      if (!MosaikError.is(error, 'ERR_OFFLINE') || handle.group.leader === undefined) throw error
+      return online(FETCH_MS)
+    })
     return handle
   } catch (error) {
     await handle.close()

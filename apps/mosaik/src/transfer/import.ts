@@ -6,7 +6,7 @@ import type { Checked } from './check.ts'
 /** Encoded bytes up to which all entries are one write, and so are stored together or not at all. */
 const ONE_WRITE = 4 * 1024 * 1024
 /** Limits of one write of a larger file. */
-const BATCH = { bytes: 1024 * 1024, entries: 10_000 }
+export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
 
 /** Divides entries of these sizes into writes, each as the range [from, to). */
 export function batchesOf(sizes: readonly number[]): readonly (readonly [from: number, to: number])[] {

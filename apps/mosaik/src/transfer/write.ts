@@ -1,9 +1,7 @@
-import { createWriteStream } from 'node:fs'
-import { realpath, rename, rm, stat } from 'node:fs/promises'
-import { pipeline } from 'node:stream/promises'
 import type { Entry } from '../collections/kinds.ts'
 import { toJson } from '../values/json.ts'
 import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
+import { writeOutput } from './output.ts'
 
 export const FORMATS = ['csv', 'jsonl'] as const
 export type Format = (typeof FORMATS)[number]
@@ -26,23 +24,9 @@ export function* linesOf(entries: readonly Entry[], fields: readonly string[], f
 
 /** Writes to a file, which is replaced as a whole or not at all, or to the standard output, as fast as that is read. */
 export async function writeLines(lines: Iterable<string>, file: string | undefined, signal: AbortSignal): Promise<void> {
-  const chunks = inChunks(lines)
-  if (file === undefined || file === '/dev/stdout') {
-    return pipeline(chunks, process.stdout, { signal, end: false }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EPIPE') throw error // the reader has enough, as with `head`
-    })
-  }
-  const old = await stat(file).catch(() => undefined)
-  if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal }) // a device or a pipe must not be replaced
-  const target = old === undefined ? file : await realpath(file)
-  const part = `${target}.part`
-  try {
-    await pipeline(chunks, createWriteStream(part, { mode: old?.mode ?? 0o666 }), { signal })
-    await rename(part, target)
-  } catch (error) {
-    await rm(part, { force: true })
-    throw error
-  }
+  await writeOutput(inChunks(lines), file, { signal }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error // the reader has enough, as with `head`
+  })
 }
 
 function* inChunks(lines: Iterable<string>): Generator<string> {

@@ -1,5 +1,6 @@
 import { Option } from '@mosaik/cli'
 import type { Program, ProgramCommand } from '@mosaik/cli'
+import { backup, restore } from './backup.ts'
 import { beacon } from './beacon.ts'
 import { bench } from './bench.ts'
 import { collectionVerbs } from './collection.ts'
@@ -13,7 +14,21 @@ import { sub } from './sub.ts'
 import { top } from './top.ts'
 import { ui } from './ui.ts'
 
-const verbs: readonly ProgramCommand<never>[] = [ls, group, ...collectionVerbs, pub, sub, doctor, top, ui, bench, dht, beacon]
+const verbs: readonly ProgramCommand<never>[] = [
+  ls,
+  group,
+  ...collectionVerbs,
+  backup,
+  restore,
+  pub,
+  sub,
+  doctor,
+  top,
+  ui,
+  bench,
+  dht,
+  beacon,
+]
 
 /** Read by `withContext`, before all other flags. */
 const withFlag = (verb: ProgramCommand<never>): ProgramCommand => ({

@@ -8,13 +8,14 @@ import { secretOf } from '../group-key.ts'
 import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerProof } from '../wire/steering.ts'
 import type { SteerRequest } from '../wire/steering.ts'
 import type { GroupMember } from './member.ts'
+import { sendState } from './state-sender.ts'
 
 /** Requests served at a time, in all and of one peer; more are refused with `TooManyRequests`. */
 const OPEN = { total: 16, perPeer: 4 }
 /** Time for fetching the entry of a caller whose tickets are needed, ms. */
 const SYNC_MS = 5_000
 
-/** Transfers leadership and recovers for callers that could be members: they have the group's key and its tickets. */
+/** Transfers leadership, recovers and sends the state for callers that could be members: they have the group's key and its tickets. */
 export class Steering {
   readonly #context: PeerContext
   readonly #memberOf: (group: GroupId) => GroupMember | undefined
@@ -53,11 +54,14 @@ export class Steering {
     if (refusal !== undefined) return refusal
     this.#context.logger.info('group %s: %s requests %s', shortId(request.group), link.peerId, request.action)
     try {
-      await (request.action === 'recover' ? member.recover() : member.transfer(request.to))
+      if (request.action === 'recover') await member.recover()
+      else if (request.action === 'transfer') await member.transfer(request.to)
+      else await sendState(link, member, request.action === 'read-stale')
       return CloseReasons.Success
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) return because(CannotLead, error)
-      return because(MosaikError.is(error, 'ERR_TIMEOUT') ? CloseReasons.Timeout : GroupCloseReasons.Departed, error)
+      const isLate = MosaikError.is(error, 'ERR_TIMEOUT') || MosaikError.is(error, 'ERR_OFFLINE')
+      return because(isLate ? CloseReasons.Timeout : GroupCloseReasons.Departed, error)
     }
   }
 

@@ -3,17 +3,18 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { malformed, maybe, oneOf, peerIdShape, plain, record, uniqueIdShape } from './shape.ts'
 
-/** One request of a node outside a group to a member. The close frame is the answer. */
+/** One request of a node outside a group to a member. The close frame is the answer, except for a read that succeeds. */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
 export const STEER_ACTIONS = ['transfer', 'recover'] as const
+const READ_ACTIONS = ['read', 'read-stale'] as const
 
 /** The node that is to lead is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })
 
 export interface Instruction {
   readonly group: GroupId
-  readonly action: (typeof STEER_ACTIONS)[number]
+  readonly action: (typeof STEER_ACTIONS | typeof READ_ACTIONS)[number]
   readonly to: PeerId | undefined
 }
 
@@ -23,7 +24,7 @@ export interface SteerRequest extends Instruction {
 
 const REQUEST = record<SteerRequest>({
   group: uniqueIdShape,
-  action: oneOf(...STEER_ACTIONS),
+  action: oneOf(...STEER_ACTIONS, ...READ_ACTIONS),
   to: maybe(peerIdShape),
   proof: (value, what) => {
     if (!(value instanceof Uint8Array)) throw malformed(what)

@@ -1,0 +1,82 @@
+/** Entries in their stored form: the snapshot items of docs/protocol/collections.md. This form needs none of the owner's types. */
+import { canonicalPooled, decodeCanonical } from '@mosaik/core'
+import type { CanonicalValue } from '@mosaik/core'
+import type { Entry, Kind } from './kinds.ts'
+
+export type Item = readonly [key: Buffer, value: Buffer]
+
+/** Items in the order of their keys, each as key length (u32), value length (u32), key, value. */
+export type PackedItems = Uint8Array
+
+const LENGTHS = 8
+const EMPTY = Buffer.alloc(0)
+
+/** Throws a `RangeError` if the bytes end inside an item. */
+export function* unpack(items: PackedItems): Generator<Item, undefined> {
+  const bytes = Buffer.from(items.buffer, items.byteOffset, items.length)
+  for (let at = 0; at < bytes.length;) {
+    const middle = at + LENGTHS + bytes.readUInt32BE(at)
+    const end = middle + bytes.readUInt32BE(at + 4)
+    if (end > bytes.length) throw new RangeError('an item is cut off')
+    yield [bytes.subarray(at + LENGTHS, middle), bytes.subarray(middle, end)]
+    at = end
+  }
+}
+
+/** The entries of a vec must be in order; those of other kinds are sorted here. */
+export function pack(kind: Kind, entries: Iterable<Entry>): PackedItems {
+  const items = Array.from(entries, (entry, index) => itemOf(kind, entry, index)).sort(([a], [b]) => Buffer.compare(a, b))
+  const bytes = Buffer.alloc(items.reduce((sum, [key, value]) => sum + LENGTHS + key.length + value.length, 0))
+  let at = 0
+  for (const [key, value] of items) {
+    at = bytes.writeUInt32BE(value.length, bytes.writeUInt32BE(key.length, at))
+    bytes.set(key, at)
+    bytes.set(value, at + key.length)
+    at += key.length + value.length
+  }
+  return bytes
+}
+
+/** Throws for bytes that are not an item of this kind. */
+export function entryOf(kind: Kind, [key, bytes]: Item): Entry {
+  if (kind === 'set') return { value: decodeKey(key) }
+  const stored = decodeCanonical(bytes)
+  if (kind === 'map') return { key: decodeKey(key), value: stored }
+  if (kind === 'vec') return { index: Number(key.readBigUInt64BE()), value: stored }
+  if (kind !== 'priority-queue') return { value: stored }
+  const [priority, value] = stored as readonly CanonicalValue[]
+  return { priority, key: decodeKey(key), value }
+}
+
+export function decodeKey(bytes: Buffer): CanonicalValue {
+  const letter = bytes.toString('latin1', 0, 1)
+  if (letter === 't') return bytes.toString('utf8', 1)
+  if (letter === 'c') return decodeCanonical(bytes.subarray(1))
+  if (letter !== 'n') throw new RangeError('a key has an unknown type')
+  const double = Buffer.from(bytes.subarray(1))
+  return flipSign(double, double.readInt8() >= 0).readDoubleBE()
+}
+
+function itemOf(kind: Kind, { priority, key, value }: Entry, index: number): readonly [Uint8Array, Uint8Array] {
+  if (kind === 'set') return [encodeKey(value), EMPTY]
+  const stored = canonicalPooled((kind === 'priority-queue' ? [priority, value] : value) as CanonicalValue)
+  if (kind === 'cell' || kind === 'once') return [EMPTY, stored]
+  if (kind !== 'vec') return [encodeKey(key), stored]
+  const position = Buffer.allocUnsafe(8)
+  position.writeBigUInt64BE(BigInt(index))
+  return [position, stored]
+}
+
+function encodeKey(key: unknown): Uint8Array {
+  if (typeof key === 'string') return Buffer.from(`t${key}`)
+  if (typeof key !== 'number') return Buffer.concat([Buffer.from('c'), canonicalPooled(key as CanonicalValue)])
+  const double = Buffer.allocUnsafe(8)
+  double.writeDoubleBE(key === 0 ? 0 : key)
+  return Buffer.concat([Buffer.from('n'), flipSign(double, key < 0)])
+}
+
+/** Converts between a double and the bytes that sort as it does, in both directions. */
+function flipSign(double: Buffer, isNegative: boolean): Buffer {
+  for (let i = 0; i < (isNegative ? 8 : 1); i++) double[i] = (double[i] as number) ^ (isNegative ? 0xff : 0x80)
+  return double
+}

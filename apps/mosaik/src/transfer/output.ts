@@ -1,0 +1,37 @@
+import { randomBytes } from 'node:crypto'
+import { createWriteStream } from 'node:fs'
+import { open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+
+type Chunks = Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
+
+/**
+ * Writes to a file, which is replaced as a whole or not at all, or to the standard output if `file` is undefined. Without a `mode`, a
+ * replaced file keeps its permissions.
+ */
+export async function writeOutput(
+  chunks: Chunks,
+  file: string | undefined,
+  { signal, mode }: { readonly signal: AbortSignal; readonly mode?: number },
+): Promise<void> {
+  if (file === undefined || file === '/dev/stdout') return pipeline(chunks, process.stdout, { signal, end: false })
+  const old = await stat(file).catch(() => undefined)
+  if (old?.isFile() === false) return pipeline(chunks, createWriteStream(file), { signal }) // a device or a pipe must not be replaced
+  const target = old === undefined ? file : await realpath(file)
+  const part = `${target}.${randomBytes(4).toString('hex')}.part`
+  const handle = await open(part, 'wx', mode ?? old?.mode ?? 0o666)
+  try {
+    await pipeline(chunks, handle.createWriteStream({ flush: true }), { signal })
+    await rename(part, target)
+  } catch (error) {
+    await rm(part, { force: true })
+    throw error
+  }
+  await syncDirectory(dirname(target)).catch(() => {}) // Windows and some network file systems cannot sync a directory
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  await using directory = await open(path)
+  await directory.sync()
+}

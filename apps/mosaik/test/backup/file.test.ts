@@ -1,0 +1,44 @@
+import { createHash } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
+import { gunzipSync, gzipSync } from 'node:zlib'
+import { expect, it } from 'vitest'
+import { decodeBackup, encodeBackup } from '../../src/backup/file.ts'
+
+const ID = 'ab'.repeat(32)
+/** The entry 'ETH' → 1 of a map. */
+const ITEM = '00000004 00000001 74455448 01'
+
+/** A file as docs/protocol/backup.md describes it, before compression. */
+function fileOf(items: string, { format = 1, entries = 1 } = {}): Buffer {
+  const bytes = Buffer.from(items.replaceAll(' ', ''), 'hex')
+  const definition = { options: { version: 2 }, hasSecret: false, validators: 0 }
+  const saved = { name: 'prices', kind: 'map', id: ID, group: ID, definition, version: { lineage: ID, index: 7 }, isStale: false, entries }
+  const manifest = { createdAt: '2026-01-31T12:00:00.000Z', collections: [{ ...saved, bytes: bytes.length }], missing: [] }
+  const body = Buffer.concat([Buffer.from(`mosaik-backup ${format}\n${JSON.stringify(manifest)}\n`), bytes])
+  return Buffer.concat([body, createHash('sha256').update(body).digest()])
+}
+
+const plain = fileOf(ITEM)
+
+it.each([plain, gzipSync(plain), gzipSync(gzipSync(plain))])('reads and writes the documented format (%#)', async (stored) => {
+  expect(gunzipSync(await buffer(encodeBackup(await decodeBackup(stored, 'f'))))).toEqual(plain)
+})
+
+it('refuses every truncation and every changed byte', async () => {
+  for (let at = 0; at < plain.length; at++) {
+    const changed = Buffer.from(plain).fill((plain[at] as number) ^ 1, at, at + 1)
+    for (const stored of [plain.subarray(0, at), changed])
+      await expect(decodeBackup(stored, 'f')).rejects.toMatchObject({ code: 'ERR_INVALID_DATUM' })
+  }
+})
+
+it.each([
+  [gzipSync(plain).subarray(0, -1), 'f is truncated or corrupt'],
+  [Buffer.alloc(0), 'f is empty'],
+  [Buffer.from('{"key":1,"value":2}\n'), 'an export is read by import'],
+  [fileOf(ITEM, { format: 2 }), 'has format 2'],
+  [fileOf(ITEM, { entries: 2 }), '1 of 2 entries'],
+  [fileOf(ITEM + ITEM, { entries: 2 }), 'out of order'],
+  [fileOf('00000004 00000002 74455448 01'), 'cut off'],
+  [fileOf('00000004 00000001 74455448 ff'), 'truncated or corrupt'],
+])('says what is wrong with a file (%#)', (stored, message) => expect(decodeBackup(stored, 'f')).rejects.toThrow(message))

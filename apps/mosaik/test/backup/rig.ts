@@ -1,0 +1,45 @@
+/** Backup and restore in the simulated world, without the files whose I/O virtual time would outrun. */
+import { sleep } from '@mosaik/core'
+import type { Network } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
+import type { SimWorld } from '@mosaik/node/testing'
+import type { Backup } from '../../src/backup/file.ts'
+import { restoreCollections } from '../../src/backup/restore.ts'
+import type { Restored, RestoreOptions } from '../../src/backup/restore.ts'
+import { saveCollections } from '../../src/backup/save.ts'
+import type { SaveOptions } from '../../src/backup/save.ts'
+import { VISITOR } from '../../src/overview/index.ts'
+import { withLookout } from '../../src/visit.ts'
+import type { Visit } from '../../src/visit.ts'
+
+export interface Rig {
+  readonly world: SimWorld
+  node(network?: string): Promise<Network>
+  save(options?: Partial<SaveOptions>, network?: string): Promise<Backup>
+  restore(backup: Backup, options?: Partial<RestoreOptions>, network?: string): Promise<readonly Restored[]>
+}
+
+export async function inWorld<T>(test: (rig: Rig) => Promise<T>): Promise<T> {
+  await using world = simWorld({ seed: 1, lan: true })
+  const shared = { signal: new AbortController().signal, secrets: [], onProgress: () => {} }
+  const visiting = async <R>(name: string, work: (seen: Visit) => Promise<R>): Promise<R> => {
+    await using network = await world.node(name, { discovery: { tags: [VISITOR] } })
+    await network.discovery.catalog.until(({ size }) => size > 0)
+    await sleep(world.clock, 500)
+    using seen = withLookout(network)
+    return await work(seen)
+  }
+  const rig: Rig = {
+    world,
+    node: (name = 'shop') => world.node(name),
+    save: (options, name = 'shop') =>
+      visiting(name, (seen) => saveCollections(seen, { ...shared, only: [], exclude: [], stale: false, onCopied: () => {}, ...options })),
+    restore: async ({ collections }, options, name = 'shop') => {
+      const results: Restored[] = []
+      const onRestored = (_: unknown, result: Restored): void => void results.push(result)
+      await visiting(name, (seen) => restoreCollections(seen, collections, { ...shared, replace: true, onRestored, ...options }))
+      return results
+    },
+  }
+  return await world.run(() => test(rig), { within: '5m' })
+}

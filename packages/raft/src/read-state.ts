@@ -1,0 +1,77 @@
+import { check, CloseReasons, deadline, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import type { Endpoint, GroupId, PeerId, WaitOptions } from '@mosaik/core'
+import { secretOf } from './group-key.ts'
+import type { GroupKey } from './group-key.ts'
+import { checkGroupId, errorOf, openSteering } from './steer.ts'
+import { decodePiece, decodeStateHead, MAX_PIECE_BYTES } from './wire/state-copy.ts'
+import type { StateHead } from './wire/state-copy.ts'
+import { encodeSteerRequest, steerProof } from './wire/steering.ts'
+
+/** Longest wait for the member's next message, ms. */
+const SILENCE_MS = 30_000
+
+export interface ReadStateOptions extends WaitOptions {
+  /** The member that is asked. */
+  member: PeerId
+  group: GroupId
+  /** The group's key. It is proven, not sent. */
+  key: GroupKey
+  /** Accept the state that the member has applied, which needs no leader and may lack acknowledged commands. Default: a linearizable read. */
+  stale?: boolean
+  /** Called with the number of items received, and the number of all items. */
+  onProgress?: (received: number, count: number) => void
+}
+
+/** A member's state at one log index. */
+export interface GroupStateCopy extends StateHead {
+  /** The snapshot items in the order of their keys, each as key length (u32, big-endian), value length (u32), key, value. */
+  readonly items: Uint8Array
+}
+
+const READ = optionNames<ReadStateOptions>('readGroupState', {
+  member: true,
+  group: true,
+  key: true,
+  stale: true,
+  onProgress: true,
+  signal: true,
+})
+
+/**
+ * Copies a member's state into memory, from a node that is not in the group and needs no state machine. The group continues meanwhile.
+ *
+ * Rejects as `steerGroup` does. `ERR_TIMEOUT` means that no leader confirmed the read within 10 s, or that the member was silent for 30 s.
+ */
+export async function readGroupState(endpoint: Endpoint, options: ReadStateOptions): Promise<GroupStateCopy> {
+  const { signal } = check.options('options', options)
+  warnUnknownOptions(endpoint.logger, READ, options)
+  const { member, group, key, stale, onProgress } = options
+  check.peerId('member', member)
+  checkGroupId(group)
+  const instruction = { group, action: stale === true ? 'read-stale' : 'read', to: undefined } as const
+  const proof = steerProof(secretOf(key), instruction, { networkId: endpoint.networkId, caller: endpoint.id, member })
+  const silent = (): Error => new MosaikError('ERR_TIMEOUT', `${member} has sent nothing for ${SILENCE_MS} ms`)
+  const inTime = <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> =>
+    deadline(endpoint.clock, SILENCE_MS, work, silent, signal === undefined ? {} : { signal })
+  const link = await inTime((within) => openSteering(endpoint, member, MAX_PIECE_BYTES, within))
+  const receive = (): Promise<Uint8Array> => inTime((within) => link.receive({ signal: within }))
+  try {
+    link.send(encodeSteerRequest({ ...instruction, proof }))
+    const head = decodeStateHead(await receive())
+    const pieces: Uint8Array[] = []
+    for (let received = 0; received < head.count;) {
+      const { complete, bytes } = decodePiece(await receive())
+      pieces.push(bytes)
+      received = complete
+      onProgress?.(received, head.count)
+    }
+    await link.close(CloseReasons.Success)
+    return { ...head, items: Buffer.concat(pieces) }
+  } catch (error) {
+    const { ended } = link
+    link.abort(CloseReasons.Cancelled)
+    signal?.throwIfAborted()
+    if (ended?.code !== CloseReasons.ProtocolViolation.code) throw ended === undefined ? error : errorOf(member, ended)
+    throw new MosaikError('ERR_NOT_SERVED', `${member} cannot send its state, since its version is older; upgrade it`)
+  }
+}
