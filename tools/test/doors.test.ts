@@ -89,12 +89,14 @@ it('@mosaik/core', async () => {
     traced
     uniqueId
     validateDatum
+    validateDecoded
     validateTickets
     verify
     waitNames
     warnUnknownOptions
     warnWhenLate
-    webFaces"
+    webFaces
+    withBuffers"
   `)
 })
 

@@ -1,4 +1,4 @@
-import type { Datum } from '@mosaik/core'
+import type { DatumWithInput, ExtraInput } from '@mosaik/core'
 import { define } from './definition.ts'
 import type { Definition } from './definition.ts'
 import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell.ts'
@@ -15,49 +15,61 @@ import type {
 /**
  * Names a replicated Map and gives its types, in one place for all programs that use it. The same name is the same Map everywhere. Types
  * are Standard Schemas (zod, valibot, arktype …) or codecs of one's own: what does not fit is refused before anything is sent, and what
- * others have sent is held as it came, with a warning. Without types anything that can be encoded is taken. All `define…` functions throw `ERR_INVALID_OPTION`.
+ * others have sent is held as it came, with a warning. Writes take a schema's input, and reads return its output. Without types anything that can be encoded is taken. All `define…` functions throw `ERR_INVALID_OPTION`.
  */
-export function defineMap<K, V>(
+export function defineMap<K, V, KeyInput = never, ValueInput = never>(
   name: string,
-  types?: { key?: Datum<K>; value?: Datum<V> },
+  types?: { key?: DatumWithInput<K, KeyInput>; value?: DatumWithInput<V, ValueInput> },
   options?: CollectionOptions,
-): Definition<MapReader<K, V>, MapWriter<K, V>> {
+): Definition<MapReader<K, V>, MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>> {
   return define(name, options, {
     types: [types?.key, types?.value],
     named: types,
     machine: (machine) => mapMachine<K, V>(machine, types),
     reader: (place): MapReader<K, V> => new MapReaderHandle(place),
-    writer: (place): MapWriter<K, V> => new MapWriterHandle(place),
+    writer: (place) => new MapWriterHandle(place) as MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>,
   })
 }
 
 /** Names a replicated list. */
-export function defineVec<T>(name: string, type?: Datum<T>, options?: CollectionOptions): Definition<VecReader<T>, VecWriter<T>> {
+export function defineVec<T, Input = never>(
+  name: string,
+  type?: DatumWithInput<T, Input>,
+  options?: CollectionOptions,
+): Definition<VecReader<T>, VecWriter<T, ExtraInput<T, Input>>> {
   return define(name, options, {
     types: [type],
     machine: (machine) => vecMachine<T>(machine, type),
     reader: (place): VecReader<T> => new VecReaderHandle(place),
-    writer: (place): VecWriter<T> => new VecWriterHandle(place),
+    writer: (place) => new VecWriterHandle(place) as VecWriter<T, ExtraInput<T, Input>>,
   })
 }
 
 /** Names a replicated Set. */
-export function defineSet<T>(name: string, type?: Datum<T>, options?: CollectionOptions): Definition<SetReader<T>, SetWriter<T>> {
+export function defineSet<T, Input = never>(
+  name: string,
+  type?: DatumWithInput<T, Input>,
+  options?: CollectionOptions,
+): Definition<SetReader<T>, SetWriter<T, ExtraInput<T, Input>>> {
   return define(name, options, {
     types: [type],
     machine: (machine) => setMachine<T>(machine, type),
     reader: (place): SetReader<T> => new SetReaderHandle(place),
-    writer: (place): SetWriter<T> => new SetWriterHandle(place),
+    writer: (place) => new SetWriterHandle(place) as SetWriter<T, ExtraInput<T, Input>>,
   })
 }
 
 /** Names one replicated value. */
-export function defineCell<T>(name: string, type?: Datum<T>, options?: CollectionOptions): Definition<CellReader<T>, CellWriter<T>> {
+export function defineCell<T, Input = never>(
+  name: string,
+  type?: DatumWithInput<T, Input>,
+  options?: CollectionOptions,
+): Definition<CellReader<T>, CellWriter<T, ExtraInput<T, Input>>> {
   return define(name, options, {
     types: [type],
     machine: (machine) => cellMachine<T>(machine, type),
     reader: (place): CellReader<T> => new CellReaderHandle(place),
-    writer: (place): CellWriter<T> => new CellWriterHandle(place),
+    writer: (place) => new CellWriterHandle(place) as CellWriter<T, ExtraInput<T, Input>>,
   })
 }
 
@@ -65,26 +77,41 @@ export function defineCell<T>(name: string, type?: Datum<T>, options?: Collectio
 export const defineRegister: typeof defineCell = defineCell
 
 /** Names one replicated value of which the first holds for ever. */
-export function defineOnce<T>(name: string, type?: Datum<T>, options?: CollectionOptions): Definition<OnceReader<T>, OnceWriter<T>> {
+export function defineOnce<T, Input = never>(
+  name: string,
+  type?: DatumWithInput<T, Input>,
+  options?: CollectionOptions,
+): Definition<OnceReader<T>, OnceWriter<T, ExtraInput<T, Input>>> {
   return define(name, options, {
     types: [type],
     machine: (machine) => onceMachine<T>(machine, type),
     reader: (place): OnceReader<T> => new OnceReaderHandle(place),
-    writer: (place): OnceWriter<T> => new OnceWriterHandle(place),
+    writer: (place) => new OnceWriterHandle(place) as OnceWriter<T, ExtraInput<T, Input>>,
   })
 }
 
 /** Names replicated entries ordered by priority. Above `capacity` (from 1; default: unbounded; part of the group's id) the lowest go. */
-export function definePriorityQueue<P extends Priority, K, V>(
+export function definePriorityQueue<P extends Priority, K, V, PriorityInput = never, KeyInput = never, ValueInput = never>(
   name: string,
-  types?: { priority?: Datum<P>; key?: Datum<K>; value?: Datum<V> },
+  types?: { priority?: DatumWithInput<P, PriorityInput>; key?: DatumWithInput<K, KeyInput>; value?: DatumWithInput<V, ValueInput> },
   options?: CollectionOptions & { capacity?: number },
-): Definition<PriorityQueueReader<P, K, V>, PriorityQueueWriter<P, K, V>> {
+): Definition<
+  PriorityQueueReader<P, K, V>,
+  PriorityQueueWriter<P, K, V, ExtraInput<P, PriorityInput>, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>
+> {
   return define(name, options, {
     types: [types?.priority, types?.key, types?.value],
     named: types,
     machine: (machine) => priorityQueueMachine<P, K, V>({ ...machine, capacity: options?.capacity }, types),
     reader: (place): PriorityQueueReader<P, K, V> => new PriorityQueueReaderHandle(place),
-    writer: (place): PriorityQueueWriter<P, K, V> => new PriorityQueueWriterHandle(place),
+    writer: (place) =>
+      new PriorityQueueWriterHandle(place) as PriorityQueueWriter<
+        P,
+        K,
+        V,
+        ExtraInput<P, PriorityInput>,
+        ExtraInput<K, KeyInput>,
+        ExtraInput<V, ValueInput>
+      >,
   })
 }

@@ -1,7 +1,8 @@
 import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
+import type { DatumWithInput, ExtraInput } from '@mosaik/core'
 import { resolveDefinition } from './config.ts'
 import type { DefinitionParts } from './config.ts'
-import type { Datum, StreamDef, StreamDefaults } from './types.ts'
+import type { StreamDef, StreamDefaults } from './types.ts'
 
 /** Shared by all copies of this package in a process. */
 const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
@@ -15,12 +16,16 @@ const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
  *
  * The id is `uniqueId(name)`, with a version `deriveId(uniqueId(name), 'v' + version)`. Throws `ERR_INVALID_OPTION`.
  */
-export function defineStream<T>(name: string, type?: Datum<T>, defaults: StreamDefaults<T> = {}): StreamDef<T> {
+export function defineStream<T, Input = never>(
+  name: string,
+  type?: DatumWithInput<T, Input>,
+  defaults: StreamDefaults<T> = {},
+): StreamDef<T, ExtraInput<T, Input>> {
   const id = uniqueId(check.text<string>('name', name, { max: 1024 }))
   if (typeof defaults !== 'object' || defaults === null)
     throw new MosaikError('ERR_INVALID_OPTION', 'defaults must be an object of options')
   const version = check.integer('version', defaults.version, { min: 0, default: undefined })
-  const definition: StreamDef<T> = { id: version === undefined ? id : deriveId(id, `v${version}`), name }
+  const definition = { id: version === undefined ? id : deriveId(id, `v${version}`), name }
   Object.defineProperty(definition, PARTS, { value: resolveDefinition(type, defaults) })
   return Object.freeze(definition)
 }

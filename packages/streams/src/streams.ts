@@ -53,7 +53,7 @@ class NodeStreams implements Streams, PeerFollower {
     })
   }
 
-  produce<T>(definition: StreamDef<T>, options: ProducerOptions<T> = {}): Producer<T> {
+  produce<T, Input>(definition: StreamDef<T, Input>, options: ProducerOptions<T> = {}): Producer<T, Input> {
     this.#assertOpen('produce')
     const parts = partsOf(definition)
     const settings = producerSettings(parts.defaults, options as ProducerOptions<unknown>)
@@ -81,12 +81,12 @@ class NodeStreams implements Streams, PeerFollower {
       },
     })
     this.#producers.set(definition.id, producer)
-    return producer as Producer<T>
+    return producer as Producer<T, Input>
   }
 
-  producer<T>(definition: StreamDef<T>): Producer<T> | undefined {
+  producer<T, Input>(definition: StreamDef<T, Input>): Producer<T, Input> | undefined {
     partsOf(definition)
-    return this.#producers.get(definition.id) as Producer<T> | undefined
+    return this.#producers.get(definition.id) as Producer<T, Input> | undefined
   }
 
   consume<T>(definition: StreamDef<T>, options: ConsumerOptions<T> = {}): Consumer<T> {

@@ -68,7 +68,7 @@ export interface ProducerOptions<T> {
   maxConsumers?: number
   /** What happens to a consumer without room. Default `disconnect`. */
   lagging?: Lagging
-  /** Gets every datum that was taken and matched no connected consumer, before the send answers. Never what found full queues. */
+  /** Gets every datum that was taken and matched no connected consumer, as it was given to `send`. Never what found full queues. */
   undelivered?: (datum: T) => void
 }
 
@@ -116,12 +116,14 @@ export interface StreamDefaults<T> {
 }
 
 /** A stream's name and type, shared by both ends. Made by `defineStream`. */
-export interface StreamDef<T> {
+export interface StreamDef<T, Input = never> {
   /** `uniqueId(name)`, with a version `deriveId(uniqueId(name), 'v' + version)`. */
   readonly id: StreamId
   readonly name: string
   /** Never there; carries the type. */
   readonly '~type'?: T
+  /** Never there; carries the input type of the schema, where that differs from its output. */
+  '~input'?(datum: Input): void
 }
 
 export type { Datum }
@@ -203,8 +205,8 @@ export type Sent<T> = { readonly ok: true } | { readonly ok: false; readonly rea
 /** What `tryReceive` found. `empty`: nothing now. `closed`: nothing any more. */
 export type Received<T> = { readonly ok: true; readonly datum: T } | { readonly ok: false; readonly reason: 'empty' | 'closed' }
 
-/** One node's end of a stream, for sending. */
-export interface Producer<T> extends End {
+/** One node's end of a stream, for sending. `Input` is the input type of the schema, where that differs from its output `T`. */
+export interface Producer<T, Input = never> extends End {
   /** The subscriptions served now. */
   readonly consumers: readonly ChannelInfo[]
   /**
@@ -212,11 +214,12 @@ export interface Producer<T> extends End {
    * Rejects with `ERR_INVALID_DATUM`, `ERR_TOO_LARGE` (over 16 MiB encoded), `ERR_OFFLINE` (65 536 sends or 256 MiB wait already),
    * `ERR_CLOSED`, each with `error.datum`, or with the signal's reason; the datum was not taken then.
    */
-  send(datum: T, options?: WaitOptions): Promise<void>
+  send(datum: T | Input, options?: WaitOptions): Promise<void>
   /** Takes the datum now or says why not. Throws only `ERR_INVALID_DATUM` and `ERR_TOO_LARGE`. */
   trySend(datum: T): Sent<T>
+  trySend<Given extends T | Input>(datum: Given): Sent<Given>
   /** The same as a Web stream: a write is a `send`, closing it closes the producer, aborting it only gives up the stream. */
-  readonly writable: WritableStream<T>
+  readonly writable: WritableStream<T | Input>
 }
 
 /** A reader of a stream, of every producer that it may consume from. In the order of each producer; those mix as data arrive. */
@@ -255,9 +258,9 @@ export interface Streams extends AsyncDisposable {
    * Offers a stream from now on. Throws `ERR_ALREADY_EXISTS` (`error.existing` is the first producer), `ERR_INVALID_OPTION`,
    * `ERR_TOO_LARGE` (the node's entry has no room for another stream) or `ERR_CLOSED`.
    */
-  produce<T>(definition: StreamDef<T>, options?: ProducerOptions<T>): Producer<T>
+  produce<T, Input = never>(definition: StreamDef<T, Input>, options?: ProducerOptions<T>): Producer<T, Input>
   /** The producer that this node has of a stream, if any: `streams.producer(Ticks) ?? streams.produce(Ticks)`. */
-  producer<T>(definition: StreamDef<T>): Producer<T> | undefined
+  producer<T, Input = never>(definition: StreamDef<T, Input>): Producer<T, Input> | undefined
   /** Subscribes to every acceptable producer, now and later. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`. */
   consume<T>(definition: StreamDef<T>, options?: ConsumerOptions<T>): Consumer<T>
   /** Every producer and consumer of this node. */

@@ -78,3 +78,27 @@ export async function sample(): Promise<void> {
 export type Inferred =
   StandardSchemaV1<unknown, { price: number }> extends Parameters<typeof defineStream<{ price: number }>>[1] ? true : never
 export const inferred: Inferred = true
+
+declare function firstOf<T>(definition: StreamDef<T>): T
+declare function lastOf<T>(producer: Producer<T>): T
+
+export async function inputs(streams: Streams): Promise<unknown> {
+  const Job = z.object({ state: z.string(), priority: z.number().default(0) })
+  type Job = z.output<typeof Job>
+  const Jobs = defineStream('jobs', Job)
+  const producer = streams.producer(Jobs) ?? streams.produce(Jobs)
+  await producer.send({ state: 'new' })
+  producer.trySend({ state: 'new' })
+  await producer.writable.getWriter().write({ state: 'new' })
+  // @ts-expect-error neither input nor output
+  await producer.send({ priority: 1 })
+  const job: Job = await streams.consume(Jobs).receive()
+
+  // Programs that name only the output still compile.
+  const definitions: StreamDef<Job>[] = [Jobs, defineStream<Job>('jobs', Job)]
+  const producers: Producer<Job>[] = [producer, streams.produce<Job>(Jobs)]
+  const writable: WritableStream<Job> = producer.writable
+  const sent = producer.trySend(job)
+  const inferred = [firstOf(Jobs), lastOf(producer), sent.ok ? job : sent.datum]
+  return [definitions, producers, writable, inferred.map(({ priority }) => priority.toFixed())]
+}

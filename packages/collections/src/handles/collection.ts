@@ -112,14 +112,14 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
   }
 
   async #send<R>(method: string, args: readonly unknown[], given: unknown, site?: CallSite, options?: CallOptions): Promise<Committed<R>> {
-    const { group } = this.#place.replica
+    const { group, machine } = this.#place.replica
     try {
       this.#assertOpen()
       const { index, reply } = await group.execute({ method, args }, options)
       const outcome = outcomeOf(reply)
       if ('refused' in outcome)
         throw new MosaikError('ERR_INVALID_DATUM', `the members of this collection refuse ${method}: ${outcome.refused}`)
-      return { version: { lineage: this.version.lineage, index }, result: outcome.result as R }
+      return { version: { lineage: this.version.lineage, index }, result: machine.resultOf(method, outcome.result) as R }
     } catch (error) {
       throw located(handBack(MosaikError.is(error, 'ERR_CLOSED') ? this.#closedError() : error, given), site)
     }

@@ -6,7 +6,8 @@ import { REFUSALS } from './refusals.ts'
 /** One argument of a method, between the writer and what travels. Both directions throw `ERR_INVALID_DATUM`. */
 export interface Argument<T> {
   readonly name: string
-  accept(value: unknown): CanonicalValue
+  /** `args`: all that the caller gave. `command`: the method's name and the arguments accepted so far. */
+  accept(value: unknown, args?: readonly unknown[], command?: readonly CanonicalValue[]): CanonicalValue
   receive(data: CanonicalValue): T
   /** As of elements. */
   readonly inspect: ((value: T, report: ReportMisfit) => void) | undefined

@@ -34,6 +34,7 @@ function copyOfContainer(data: Container): Container {
     }
     return copy
   }
+  if (Buffer.isBuffer(data)) return Buffer.copyBytesFrom(data) // its slice would be a view
   if (ArrayBuffer.isView(data)) return data.slice()
   if (data instanceof Moment) return new Moment(data.getTime())
   if (data instanceof Map) return new Map(Array.from(data, ([key, value]) => [copyOf(key), copyOf(value)]))

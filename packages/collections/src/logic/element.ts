@@ -1,9 +1,10 @@
-import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError, validateDatum } from '@mosaik/core'
-import type { CanonicalValue, Codec, Datum, StandardSchemaV1 } from '@mosaik/core'
+import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError } from '@mosaik/core'
+import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
 import { copyOf } from './copy.ts'
 import { invalid, reasonOf } from './invalid.ts'
 import { priorityText } from './order.ts'
 import { REFUSALS } from './refusals.ts'
+import { Schema } from './schema.ts'
 
 /** What a value is in its collection; elements are values, too. */
 export type Part = 'key' | 'value' | 'priority'
@@ -16,6 +17,8 @@ export type ReportMisfit = (part: Part, reason: string) => void
  * replica holds what it got, whether its own schema takes it or not: so two members with other schemas hold the same.
  */
 export interface Element<T> {
+  /** Missing for a codec, and without a type. */
+  readonly schema?: Schema
   /** For what the user gives: checked. Throws `ERR_INVALID_DATUM`. */
   accept(value: unknown): CanonicalValue
   /** For what others have sent. No schema is asked: members with the same codecs refuse the same. Throws `ERR_INVALID_DATUM`. */
@@ -25,14 +28,14 @@ export interface Element<T> {
   /** For what has been received before: not checked again. */
   dataOf(value: T): CanonicalValue
   valueOf(data: CanonicalValue): T
-  /** For readers: nothing that they do to it reaches the state. Scalars are returned as they are. */
+  /** The value as readers get it, with the defaults of the schema. It shares nothing with the state. */
   copy(value: T): T
 }
 
-/** Throws `ERR_INVALID_OPTION` for what is neither schema nor codec. */
-export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value'): Element<T> {
+/** `isIdentity`: whether the data identifies or orders entries. Throws `ERR_INVALID_OPTION` for what is neither schema nor codec. */
+export function elementOf<T>(datum: Datum<T> | undefined, part: Part = 'value', isIdentity: boolean = false): Element<T> {
   if (datum === undefined) return unchecked as Element<T>
-  if ('~standard' in datum) return ofSchema(datum, part)
+  if ('~standard' in datum) return ofSchema(new Schema(datum), part, isIdentity)
   if (typeof datum.encode === 'function' && typeof datum.decode === 'function') return ofCodec(datum)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
@@ -54,34 +57,19 @@ const unchecked: Element<unknown> = {
   ...plain,
 }
 
-function ofSchema<T>(schema: StandardSchemaV1<unknown, T>, part: Part): Element<T> {
+function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T> {
+  const view = (value: unknown): T => (isIdentity ? schema.keyView(value) : schema.view(value)) as T
   return {
-    accept: (value) => {
-      const made = present(validateDatum(schema, value), value)
-      if (made !== value) validateMade(schema, made, value)
-      return made as CanonicalValue
-    },
+    schema,
+    accept: (value) => (isIdentity ? schema.storeOutput(value) : schema.store(value)) as CanonicalValue,
     receive: (data) => data as T,
     inspect: (value, report) => {
-      try {
-        validateDatum(schema, copyOf(value)) // a schema may write defaults into what it is given
-      } catch (cause) {
-        report(part, reasonOf(cause))
-      }
+      const reason = schema.misfit(value)
+      if (reason !== undefined) report(part, reason)
     },
-    ...(plain as Pick<Element<T>, 'dataOf' | 'valueOf' | 'copy'>),
-  }
-}
-
-/** What is sent must fit itself: every member with this schema asks it about that. */
-function validateMade<T>(schema: StandardSchemaV1<unknown, T>, made: T, value: unknown): void {
-  try {
-    validateDatum(schema, made)
-  } catch (cause) {
-    throw new MosaikError('ERR_INVALID_DATUM', `the schema does not take what it makes of the value itself: ${reasonOf(cause)}`, {
-      cause,
-      datum: value,
-    })
+    dataOf: plain.dataOf,
+    valueOf: isIdentity ? view : (data) => data as T,
+    copy: (value) => copyOf(view(value)),
   }
 }
 
@@ -177,7 +165,7 @@ export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report:
 
 /** Of keys, and of the elements of sets: also refuses NaN. */
 export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
-  const element = elementOf(datum, part)
+  const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {
     if (Number.isNaN(data)) throw invalid('NaN cannot be a key: it equals nothing', data, REFUSALS.nanKey)
     return data
@@ -187,7 +175,7 @@ export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key')
 
 /** Of priorities: refuses what has no order. */
 export function priorityElementOf<P>(datum: Datum<P> | undefined): Element<P> {
-  const element = elementOf(datum, 'priority')
+  const element = elementOf(datum, 'priority', true)
   return {
     ...element,
     accept: (value) => {

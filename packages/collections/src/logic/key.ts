@@ -58,10 +58,18 @@ export function keyTextAt(bytes: Buffer, start: number, end: number): string {
   return isText ? bytes.toString('latin1', start + 1, end) : MARK + bytes.toString('latin1', start, end)
 }
 
-/** For reads: undefined for what cannot be a key, which is in no collection. */
-export function findKeyText<K>(element: Element<K>, key: K): string | undefined {
+/** For reads. A key that is not in `keys` as given stands for the schema's output, as in writes. Undefined for what cannot be a key. */
+export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { has(text: string): boolean }): string | undefined {
+  const text = tryKeyText(key, dataOf)
+  if (schema === undefined || (text !== undefined && keys.has(text))) return text
+  const output = schema.parse(key)
+  return output === undefined || output === key ? text : tryKeyText(output)
+}
+
+/** Like `keyText`, but returns undefined for what cannot be a key. */
+export function tryKeyText<K>(key: K, dataOf?: (key: K) => CanonicalValue): string | undefined {
   try {
-    return keyText(element.dataOf(key))
+    return keyText(dataOf === undefined ? (key as CanonicalValue) : dataOf(key))
   } catch {
     return undefined
   }

@@ -5,6 +5,7 @@ import { decodeElement, elementOf, encodeElement, sameElement } from '../logic/e
 import type { Element, ReportMisfit } from '../logic/element.ts'
 import { invalid } from '../logic/invalid.ts'
 import { keyTextOfBytes } from '../logic/key.ts'
+import { expectedOrNone } from '../logic/lookup.ts'
 import { NO_STAMP } from '../logic/stamp-table.ts'
 import type { PackedStamp } from '../logic/stamp-table.ts'
 import { Stamper } from '../logic/stamper.ts'
@@ -25,7 +26,7 @@ const KEY_TEXT = keyTextOfBytes(KEY)
 export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
   return single('cell', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => write(state, stamper, value, true)),
-    compareExchange: method([optional('expected', element), optional('next', element)], (expected, next) => {
+    compareExchange: method([expectedOrNone(element, () => state.value), optional('next', element)], (expected, next) => {
       const { value } = state
       const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
       if (!isExpected) return stamper.refuse()
@@ -91,6 +92,7 @@ function single<T>(
     state,
     methods: methodsOf(state, stamper, element),
     result: element,
+    schemaResults: element.schema === undefined || kind === 'once' ? [] : ['write', 'clear'],
     stamper,
     entries: mergeableKeyed(keyedOf(state, element)),
     size: () => (state.isEmpty ? 0 : 1),

@@ -29,6 +29,8 @@ export interface Parts<State> {
   readonly methods: Readonly<Record<string, Method>>
   /** Of results that are neither numbers nor booleans. */
   readonly result: ResultElement
+  /** The methods that return a stored value or entry, which the schema applies to. Empty without a schema. */
+  readonly schemaResults: readonly string[]
   /** The stamper that the methods use. */
   readonly stamper: Stamper
   readonly entries: Mergeable<unknown>
@@ -37,6 +39,8 @@ export interface Parts<State> {
   /** `replaced` is to be called after the swap. */
   receiver(replaced: (dropped: number) => void, misfit: ReportMisfit, stamps: StampReader): SnapshotReceiver
 }
+
+type CopyResult = (method: string, result: unknown) => unknown
 
 /** Values inside each other that a command may have: one less than canonical bytes may, since an answer may put its value one deeper. */
 const LIMITS = { depth: 31 }
@@ -56,6 +60,8 @@ export function createMachine<State>({ id, version }: MachineOptions, parts: Par
   const { kind, variant, state, result, stamper, entries } = parts
   const methods = new Map(Object.entries(parts.methods))
   let observer: MachineObserver | undefined
+  const isViewed = (name: string, value: unknown): boolean => value !== undefined && parts.schemaResults.includes(name)
+  const copyResult: CopyResult = (name, value) => (isObject(value) || isViewed(name, value) ? result.copy(value as never) : value)
   const receiver = (stamps: StampReader): SnapshotReceiver => {
     observer?.replacing?.()
     const replaced = (dropped: number): void => {
@@ -74,7 +80,8 @@ export function createMachine<State>({ id, version }: MachineOptions, parts: Par
       return parts.size()
     },
     observe: (next) => void (observer = next),
-    apply: (command, context) => applyTo(methods, result, command, context, observer),
+    apply: (command, context) => applyTo(methods, copyResult, command, context, observer),
+    resultOf: (name, value) => (isViewed(name, value) ? result.copy(value as never) : value),
     query: () => null,
     source: () => parts.source(),
     receiver: () => receiver(new StampReader()),
@@ -83,7 +90,7 @@ export function createMachine<State>({ id, version }: MachineOptions, parts: Par
       apply: (command, context, session, number, coverage) => {
         if (stamper.table.needsCompaction) stamper.table = stamper.table.compact(entries.view().columns())
         stamper.begin(session, number, coverage)
-        const reply = applyTo(methods, result, command, context, observer)
+        const reply = applyTo(methods, copyResult, command, context, observer)
         if (typeof reply === 'object' && reply !== null && 'refused' in reply) stamper.refuse()
         stamper.end()
         return reply
@@ -95,7 +102,7 @@ export function createMachine<State>({ id, version }: MachineOptions, parts: Par
 
 function applyTo(
   methods: ReadonlyMap<string, Method>,
-  element: ResultElement,
+  copyResult: CopyResult,
   { method: name, args }: Command,
   context: ApplyContext,
   observer: MachineObserver | undefined,
@@ -109,8 +116,8 @@ function applyTo(
   } catch (cause) {
     return { refused: refusalOf(cause) } // a codec of the user's, for example
   }
-  if (observer?.misfit !== undefined) inspect(found, args, observer.misfit)
-  observer?.applied?.(() => writeOf(name, found, args, isObject(result) ? element.copy(result) : result), context)
+  if (observer?.misfit !== undefined) inspect(found, args, result, observer.misfit)
+  observer?.applied?.(() => writeOf(name, found, args, copyResult(name, result)), context)
   return replyOf(result)
 }
 
@@ -120,8 +127,12 @@ function isObject(result: unknown): result is never {
 }
 
 /** Afterwards, and beside it: what a schema of this member says changes neither the state nor the reply. */
-function inspect({ args }: Method, values: readonly unknown[], report: ReportMisfit): void {
-  for (let i = 0; i < args.length; i++) args[i]?.inspect?.(values[i], report)
+function inspect({ args }: Method, values: readonly unknown[], result: unknown, report: ReportMisfit): void {
+  for (let i = 0; i < args.length; i++) {
+    const argument = args[i] as Argument<unknown>
+    // An expected value that did not match is not in the collection, and may be a schema's output.
+    if (result !== false || argument.name !== 'expected') argument.inspect?.(values[i], report)
+  }
 }
 
 /** Made anew for each reader, since what is in it is also in the state. */
@@ -141,7 +152,7 @@ function commandCodec(methods: ReadonlyMap<string, Method>): Codec<Command> {
       const found = methods.get(name)
       if (found === undefined) throw invalid(`this collection has no method '${name}'`, name)
       const command: CanonicalValue[] = [name]
-      for (let i = 0; i < found.args.length; i++) command.push(accepted(found.args[i] as Argument<unknown>, args[i]))
+      for (let i = 0; i < found.args.length; i++) command.push(accepted(found.args[i] as Argument<unknown>, args[i], args, command))
       try {
         return canonicalPooled([command]).subarray(1) // one deeper than it is, for the limit; without the head of that
       } catch (cause) {
@@ -159,9 +170,14 @@ function commandCodec(methods: ReadonlyMap<string, Method>): Codec<Command> {
   }
 }
 
-function accepted(argument: Argument<unknown>, value: unknown): CanonicalValue {
+function accepted(
+  argument: Argument<unknown>,
+  value: unknown,
+  args: readonly unknown[],
+  command: readonly CanonicalValue[],
+): CanonicalValue {
   try {
-    return argument.accept(value)
+    return argument.accept(value, args, command)
   } catch (cause) {
     throw value === undefined ? invalid(`cannot be stored: ${argument.name} is undefined`, value) : cause
   }

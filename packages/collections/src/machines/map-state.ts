@@ -21,13 +21,13 @@ export class TreeMap<K, V> implements MapState<K, V> {
   }
 
   get(key: K): V | undefined {
-    const text = findKeyText(this.#key, key)
+    const text = findKeyText(this.#key, key, this.tree)
     const value = text === undefined ? undefined : this.tree.get(text)
     return value === undefined ? undefined : this.#value.copy(value)
   }
 
   has(key: K): boolean {
-    const text = findKeyText(this.#key, key)
+    const text = findKeyText(this.#key, key, this.tree)
     return text !== undefined && this.tree.has(text)
   }
 

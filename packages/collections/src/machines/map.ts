@@ -2,8 +2,10 @@ import { many, one, optional, tuples } from '../logic/argument.ts'
 import { decodeElement, elementOf, encodeElement, keyElementOf, receiveElement, sameElement } from '../logic/element.ts'
 import type { Element } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
+import { expectedOrNone, keyToExchange, keyToFind, keyToPut } from '../logic/lookup.ts'
 import { Stamper } from '../logic/stamper.ts'
 import { createTree, treeReceiver, treeSource } from '../logic/tree.ts'
+import type { Tree } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
 import { TreeMap } from './map-state.ts'
@@ -32,6 +34,7 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
     state,
     methods: methodsOf(state, stamper, key, value),
     result: value,
+    schemaResults: value.schema === undefined ? [] : ['insert', 'remove'],
     stamper,
     entries: mergeableKeyed(keyed),
     size: () => state.size,
@@ -50,20 +53,23 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
 
 function methodsOf<K, V>(state: TreeMap<K, V>, stamper: Stamper, key: Element<K>, value: Element<V>): Record<string, Method> {
   const text = (k: K): string => keyText(key.dataOf(k))
+  const stored = (): Tree<V> => state.tree
+  const [put, found] = [keyToPut(key, stored), keyToFind(key, stored)]
+  const expectation = expectedOrNone(value, (at) => state.tree.get(at()))
   return {
-    insert: method([one('key', key), one('value', value)], (k, v) => stamper.set(state.tree, text(k), v)),
-    extend: method([tuples<[K, V]>('entries', key, value)], (entries) => {
+    insert: method([one('key', put), one('value', value)], (k, v) => stamper.set(state.tree, text(k), v)),
+    extend: method([tuples<[K, V]>('entries', put, value)], (entries) => {
       const texts = entries.map(([k]) => text(k))
       for (let i = 0; i < texts.length; i++) stamper.set(state.tree, texts[i] as string, (entries[i] as readonly [K, V])[1])
       return entries.length
     }),
-    remove: method([one('key', key)], (k) => stamper.delete(state.tree, text(k))),
-    removeMany: method([many('keys', key)], (keys) => {
+    remove: method([one('key', found)], (k) => stamper.delete(state.tree, text(k))),
+    removeMany: method([many('keys', found)], (keys) => {
       const { size } = state.tree
       for (const at of keys.map(text)) stamper.delete(state.tree, at)
       return size - state.tree.size
     }),
-    compareExchange: method([one('key', key), optional('expected', value), optional('next', value)], (k, expected, next) => {
+    compareExchange: method([keyToExchange(key, stored), expectation, optional('next', value)], (k, expected, next) => {
       const at = text(k)
       const current = state.tree.get(at)
       const isExpected = current === undefined || expected === undefined ? current === expected : sameElement(value, current, expected)

@@ -130,7 +130,7 @@ export class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   #find(key: K): Slot<P, V> | undefined {
-    const text = findKeyText(this.#key, key)
+    const text = findKeyText(this.#key, key, this.trees.byKey)
     return text === undefined ? undefined : this.trees.byKey.get(text)
   }
 

@@ -5,6 +5,7 @@ import type { Argument } from '../logic/argument.ts'
 import { elementOf, keyElementOf, priorityElementOf, receiveElement, sameElement } from '../logic/element.ts'
 import type { Element, ReportMisfit } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
+import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/lookup.ts'
 import { afterPriority, priorityText } from '../logic/order.ts'
 import { Stamper } from '../logic/stamper.ts'
 import { treeReceiver, treeSource } from '../logic/tree.ts'
@@ -38,6 +39,7 @@ export function priorityQueueMachine<P, K, V>(
     state,
     methods: { ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) },
     result: entryElement(elements),
+    schemaResults: elements.value.schema === undefined ? [] : ['insert', 'remove', 'popMin', 'popMax'],
     stamper,
     entries: mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
@@ -107,14 +109,15 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
   const { state } = writer
   const { capacity = Number.POSITIVE_INFINITY } = state
   const text = (k: K): string => keyText(key.dataOf(k))
+  const put = keyToPut(key, () => state.trees.byKey)
   const add = (p: P, at: string, v: V): Slot<P, V> | undefined => {
     writer.put(p, at, v)
     const lowest = state.size > capacity ? state.trees.lowest() : undefined
     return lowest && writer.take(lowest.text)
   }
   return {
-    insert: method([one('priority', priority), one('key', key), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
-    extend: method([tuples<[P, K, V]>('entries', priority, key, value)], (entries) => {
+    insert: method([one('priority', priority), one('key', put), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
+    extend: method([tuples<[P, K, V]>('entries', priority, put, value)], (entries) => {
       const texts = entries.map(([, k]) => text(k))
       entries.forEach(([p, , v], i) => add(p, texts[i] as string, v))
       return entries.length
@@ -125,20 +128,22 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
 function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
   const { state, stamper } = writer
   const find = (k: K): Slot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
+  const found = keyToFind(key, () => state.trees.byKey)
+  const expectation = expectedValue(value, (at) => state.trees.byKey.get(at())?.value)
   return {
-    updatePriority: method([one('key', key), one('priority', priority)], (k, p) => {
+    updatePriority: method([one('key', found), one('priority', priority)], (k, p) => {
       const slot = find(k)
       if (slot === undefined) return stamper.refuse()
       writer.put(p, slot.text, slot.value)
       return true
     }),
-    updateValue: method([one('key', key), one('value', value)], (k, v) => {
+    updateValue: method([one('key', found), one('value', value)], (k, v) => {
       const slot = find(k)
       if (slot === undefined) return stamper.refuse()
       writer.put(slot.priority, slot.text, v)
       return true
     }),
-    compareExchangeValue: method([one('key', key), one('expected', value), optional('next', value)], (k, expected, next) => {
+    compareExchangeValue: method([one('key', found), expectation, optional('next', value)], (k, expected, next) => {
       const slot = find(k)
       if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
       if (next === undefined) writer.take(slot.text)
@@ -151,24 +156,25 @@ function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, v
 function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
   const { state, stamper } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
+  const found = keyToFind(key, () => state.trees.byKey)
   const pop = (slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
-    remove: method([one('key', key)], (k) => state.entry(writer.take(text(k)))),
-    removeMany: method([many('keys', key)], (keys) => {
+    remove: method([one('key', found)], (k) => state.entry(writer.take(text(k)))),
+    removeMany: method([many('keys', found)], (keys) => {
       let removed = 0
       for (const at of keys.map(text)) if (writer.take(at) !== undefined) removed++
       return removed
     }),
-    removeRange: method([range(priority)], ({ from, to, fromExclusive = false, toInclusive = false }) => {
+    removeRange: method([range(comparand(priority))], ({ from, to, fromExclusive = false, toInclusive = false }) => {
       const low = from === undefined ? '' : fromExclusive ? afterPriority(from) : priorityText(from)
       const high = to === undefined ? undefined : toInclusive ? afterPriority(to) : priorityText(to)
-      const found: Slot<P, V>[] = []
+      const slots: Slot<P, V>[] = []
       for (const [order, slot] of state.trees.byOrder.entries(low)) {
         if (high !== undefined && order >= high) break
-        found.push(slot)
+        slots.push(slot)
       }
-      for (const slot of found) writer.take(slot.text)
-      return found.length
+      for (const slot of slots) writer.take(slot.text)
+      return slots.length
     }),
     popMin: method([], () => pop(state.trees.lowest())),
     popMax: method([], () => pop(state.trees.highest())),

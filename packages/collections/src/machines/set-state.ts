@@ -19,7 +19,7 @@ export class TreeSet<T> implements SetState<T> {
   }
 
   has(value: T): boolean {
-    const text = findKeyText(this.#element, value)
+    const text = findKeyText(this.#element, value, this.tree)
     return text !== undefined && this.tree.has(text)
   }
 
@@ -96,7 +96,7 @@ export class TreeSet<T> implements SetState<T> {
     const strange = new Set<U>()
     const elements = other.keys()
     for (let next = elements.next(); next.done !== true; next = elements.next()) {
-      const text = findKeyText(this.#element, next.value as unknown as T)
+      const text = findKeyText(this.#element, next.value as unknown as T, this.tree)
       if (text === undefined) strange.add(next.value)
       else if (!texts.has(text)) texts.set(text, next.value)
     }

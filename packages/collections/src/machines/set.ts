@@ -3,6 +3,7 @@ import { many, one } from '../logic/argument.ts'
 import { keyElementOf, receiveElement } from '../logic/element.ts'
 import type { Element } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
+import { keyToFind, keyToPut } from '../logic/lookup.ts'
 import { Stamper } from '../logic/stamper.ts'
 import { createTree, treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
@@ -31,6 +32,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     state,
     methods: methodsOf(state, stamper, element),
     result: element,
+    schemaResults: [],
     stamper,
     entries: mergeableKeyed(keyed),
     size: () => state.size,
@@ -49,6 +51,8 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
 
 function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   const text = (value: T): string => keyText(element.dataOf(value))
+  const put = keyToPut(element, () => state.tree)
+  const found = keyToFind(element, () => state.tree)
   /** How many elements have come or gone. */
   const changed = (change: () => void): number => {
     const { size } = state.tree
@@ -56,19 +60,19 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
     return Math.abs(state.tree.size - size)
   }
   return {
-    insert: method([one('value', element)], (value) => {
+    insert: method([one('value', put)], (value) => {
       const at = text(value)
       return changed(() => stamper.set(state.tree, at, undefined)) === 1
     }),
-    extend: method([many('values', element)], (values) => {
+    extend: method([many('values', put)], (values) => {
       const texts = values.map(text)
       return changed(() => texts.forEach((at) => stamper.set(state.tree, at, undefined)))
     }),
-    remove: method([one('value', element)], (value) => {
+    remove: method([one('value', found)], (value) => {
       const at = text(value)
       return changed(() => stamper.delete(state.tree, at)) === 1
     }),
-    removeMany: method([many('values', element)], (values) => {
+    removeMany: method([many('values', found)], (values) => {
       const texts = values.map(text)
       return changed(() => texts.forEach((at) => stamper.delete(state.tree, at)))
     }),

@@ -55,6 +55,8 @@ export interface CollectionMachine<State> extends MergingStateMachine<Command, u
   readonly state: State
   /** Items, for a gauge. */
   readonly size: number
+  /** The result of a decoded reply as the caller of `method` gets it: a stored value looks as it does in a read. */
+  resultOf(method: string, result: unknown): unknown
   /** At most one; undefined ends it. */
   observe(observer: MachineObserver | undefined): void
 }

@@ -53,7 +53,8 @@ export class SequenceVec<T> implements VecState<T> {
   }
 
   indexOf(value: T): number {
-    const isSame = sameAs(this.#element, value)
+    const { schema } = this.#element
+    const isSame = schema === undefined ? sameAs(this.#element, value) : (held: T) => schema.matches(held, value)
     let start = 0
     for (const leaf of this.sequence.leaves()) {
       const found = leaf.findIndex(isSame)

@@ -23,6 +23,7 @@ export function vecMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     state,
     methods: { ...endMethods(state, stamper, element), ...indexMethods(state, stamper, element) },
     result: element,
+    schemaResults: element.schema === undefined ? [] : ['popBack', 'popFront', 'remove', 'set'],
     stamper,
     entries: mergeableVec(state, element),
     size: () => state.length,

@@ -11,13 +11,13 @@ export interface CellReader<T> extends Collection<T | undefined, CellChange<T>> 
   readonly isEmpty: boolean
 }
 
-export interface CellWriter<T> extends CellReader<T> {
+export interface CellWriter<T, Input = never> extends CellReader<T> {
   /** Returns the value that it replaces. */
-  write(value: T, options?: CallOptions): Write<T | undefined>
+  write(value: T | Input, options?: CallOptions): Write<T | undefined>
   /** The same as `write`. */
-  set(value: T, options?: CallOptions): Write<T | undefined>
+  set(value: T | Input, options?: CallOptions): Write<T | undefined>
   /** Puts `next`, or clears when it is undefined, if the value is `expected` (undefined: if there is none). Answers whether it was. */
-  compareExchange(expected?: T, next?: T, options?: CallOptions): Write<boolean>
+  compareExchange(expected?: T | Input, next?: T | Input, options?: CallOptions): Write<boolean>
   /** Returns the value that was there. */
   clear(options?: CallOptions): Write<T | undefined>
 }
@@ -32,9 +32,9 @@ export interface OnceReader<T> extends Collection<T | undefined, OnceChange<T>> 
   value(options?: WaitOptions): Promise<T>
 }
 
-export interface OnceWriter<T> extends OnceReader<T> {
+export interface OnceWriter<T, Input = never> extends OnceReader<T> {
   /** The first one holds, the others change nothing. Returns whether it was this one. */
-  write(value: T, options?: CallOptions): Write<boolean>
+  write(value: T | Input, options?: CallOptions): Write<boolean>
   /** The same as `write`. */
-  set(value: T, options?: CallOptions): Write<boolean>
+  set(value: T | Input, options?: CallOptions): Write<boolean>
 }

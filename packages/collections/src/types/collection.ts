@@ -4,7 +4,7 @@ import type { Change } from './changes.ts'
 
 /** What a definition says beside name and types. All members of a collection need the same, but for `storage`. */
 export interface CollectionOptions {
-  /** Raise it when the types change: members with another version never meet. Part of the id. A whole number from 0. */
+  /** Raise it for an incompatible change of the types: each version is a separate collection. Part of the id. A whole number from 0. */
   version?: number
   /** How late members catch up. Part of the group's id. */
   sync?: SyncOptions

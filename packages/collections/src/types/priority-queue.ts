@@ -32,23 +32,32 @@ export interface PriorityQueueReader<P, K, V>
   descending(): Iterable<PriorityEntry<P, K, V>>
 }
 
-export interface PriorityQueueWriter<P, K, V> extends PriorityQueueReader<P, K, V> {
+export interface PriorityQueueWriter<P, K, V, PriorityInput = never, KeyInput = never, ValueInput = never> extends PriorityQueueReader<
+  P,
+  K,
+  V
+> {
   /** Puts the key there, wherever it was. Above the capacity the lowest entry goes, which may be this one: answers it. */
-  insert(priority: P, key: K, value: V, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
+  insert(
+    priority: P | PriorityInput,
+    key: K | KeyInput,
+    value: V | ValueInput,
+    options?: CallOptions,
+  ): Write<PriorityEntry<P, K, V> | undefined>
   /** One after the other, in one write. Returns how many were given. */
-  extend(entries: Iterable<PriorityEntry<P, K, V>>, options?: CallOptions): Write<number>
+  extend(entries: Iterable<PriorityEntry<P | PriorityInput, K | KeyInput, V | ValueInput>>, options?: CallOptions): Write<number>
   /** Returns whether the key is there. */
-  updatePriority(key: K, priority: P, options?: CallOptions): Write<boolean>
+  updatePriority(key: K | KeyInput, priority: P | PriorityInput, options?: CallOptions): Write<boolean>
   /** Returns whether the key is there. */
-  updateValue(key: K, value: V, options?: CallOptions): Write<boolean>
+  updateValue(key: K | KeyInput, value: V | ValueInput, options?: CallOptions): Write<boolean>
   /** Puts `next`, or removes when it is undefined, if the key's value is `expected`. Returns whether it was. */
-  compareExchangeValue(key: K, expected: V, next?: V, options?: CallOptions): Write<boolean>
+  compareExchangeValue(key: K | KeyInput, expected: V | ValueInput, next?: V | ValueInput, options?: CallOptions): Write<boolean>
   /** Returns what was removed. */
-  remove(key: K, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
+  remove(key: K | KeyInput, options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
   /** Returns how many were there. */
-  removeMany(keys: Iterable<K>, options?: CallOptions): Write<number>
+  removeMany(keys: Iterable<K | KeyInput>, options?: CallOptions): Write<number>
   /** Returns how many it removed. */
-  removeRange(range: PriorityRange<P>, options?: CallOptions): Write<number>
+  removeRange(range: PriorityRange<P | PriorityInput>, options?: CallOptions): Write<number>
   popMin(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
   popMax(options?: CallOptions): Write<PriorityEntry<P, K, V> | undefined>
   /** Returns how many there were. */

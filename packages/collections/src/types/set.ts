@@ -12,15 +12,15 @@ export interface SetLike<T> {
 /** A replicated Set. Elements are equal by value, whatever their type, also in `union` and its siblings. */
 export interface SetReader<T> extends Collection<ReadonlySet<T>, SetChange<T>>, ReadonlySet<T> {}
 
-export interface SetWriter<T> extends SetReader<T> {
+export interface SetWriter<T, Input = never> extends SetReader<T> {
   /** Returns whether it is new. */
-  insert(value: T, options?: CallOptions): Write<boolean>
+  insert(value: T | Input, options?: CallOptions): Write<boolean>
   /** All of them at once. Returns how many are new. */
-  extend(values: Iterable<T>, options?: CallOptions): Write<number>
+  extend(values: Iterable<T | Input>, options?: CallOptions): Write<number>
   /** Returns whether it was there. */
-  remove(value: T, options?: CallOptions): Write<boolean>
+  remove(value: T | Input, options?: CallOptions): Write<boolean>
   /** Returns how many were there. */
-  removeMany(values: Iterable<T>, options?: CallOptions): Write<number>
+  removeMany(values: Iterable<T | Input>, options?: CallOptions): Write<number>
   /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }

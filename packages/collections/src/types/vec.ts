@@ -19,21 +19,21 @@ export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, It
 }
 
 /** A write with an invalid index has no effect, which its result shows. Inserting and removing in the middle moves what is behind: O(n). */
-export interface VecWriter<T> extends VecReader<T> {
+export interface VecWriter<T, Input = never> extends VecReader<T> {
   /** Returns the new length. */
-  pushBack(value: T, options?: CallOptions): Write<number>
+  pushBack(value: T | Input, options?: CallOptions): Write<number>
   /** Returns the new length. */
-  pushFront(value: T, options?: CallOptions): Write<number>
+  pushFront(value: T | Input, options?: CallOptions): Write<number>
   /** Before what is there; at the length it appends. False past the end. */
-  insert(index: number, value: T, options?: CallOptions): Write<boolean>
+  insert(index: number, value: T | Input, options?: CallOptions): Write<boolean>
   /** Appends all of them at once. Returns the new length. */
-  extend(values: Iterable<T>, options?: CallOptions): Write<number>
+  extend(values: Iterable<T | Input>, options?: CallOptions): Write<number>
   popBack(options?: CallOptions): Write<T | undefined>
   popFront(options?: CallOptions): Write<T | undefined>
   /** Returns what was there. */
   remove(index: number, options?: CallOptions): Write<T | undefined>
   /** Replaces, and answers what was there. */
-  set(index: number, value: T, options?: CallOptions): Write<T | undefined>
+  set(index: number, value: T | Input, options?: CallOptions): Write<T | undefined>
   swap(i: number, j: number, options?: CallOptions): Write<boolean>
   /** Keeps the first `length`. Returns how many it removed. */
   truncate(length: number, options?: CallOptions): Write<number>

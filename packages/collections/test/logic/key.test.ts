@@ -75,7 +75,7 @@ describe('texts of keys', () => {
     '%s is no key: refused when written, absent when read',
     (each) => {
       expect(() => keyText(each as never)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_DATUM' }) as Error)
-      expect(findKeyText(elementOf<unknown>(undefined), each)).toBeUndefined()
+      expect(findKeyText(elementOf<unknown>(undefined), each, new Set())).toBeUndefined()
     },
   )
 

@@ -121,12 +121,10 @@ test('no schema is asked about what is refused', () => {
   expect(strict.misfits).toEqual([])
 })
 
-test('a schema that does not take what it makes is refused before anything is sent', () => {
-  const schema = z.string().transform((each) => each.length)
-  const replica = new Replica(mapMachine({ id }, { value: schema }))
-  expect(() => replica.encode('insert', 'a', 'text')).toThrow(
-    expect.objectContaining({ code: 'ERR_INVALID_DATUM', datum: 'text', message: expect.stringContaining('makes') as string }) as Error,
-  )
+test('a schema that does not take its own output reports no misfit for it', () => {
+  const replica = new Replica(mapMachine({ id }, { value: z.string().transform((each) => each.length) }))
+  replica.write('insert', 'a', 'text')
+  expect([replica.state.get('a'), replica.misfits]).toEqual([4, []])
 })
 
 test('what a codec throws is in no reply', () => {

@@ -25,7 +25,13 @@ export interface StandardIssue {
 }
 
 /**
- * How a payload's type is given: a schema (then CBOR, checked on both sides) or a codec of one's own. What is sent is
- * the value given, and the reader gets what the schema makes of it, so validation must be idempotent.
+ * A payload's type: a schema or a codec. With a schema, streams and groups send the given value as CBOR and check it on both sides, and the
+ * reader gets the schema's output.
  */
 export type Datum<T> = StandardSchemaV1<unknown, T> | Codec<T>
+
+/** A `Datum` from which TypeScript also infers the input type of a schema. */
+export type DatumWithInput<T, Input> = Datum<T> | StandardSchemaV1<Input, T>
+
+/** The type that writes accept beside `T`: a schema's `Input`, or `never` if `T` includes it. */
+export type ExtraInput<T, Input> = [Input] extends [T] ? never : Input

@@ -1,5 +1,6 @@
 import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
+import { withBuffers } from './buffers.ts'
 import { cbor } from './cbor.ts'
 import type { Codec, Datum, StandardIssue, StandardSchemaV1 } from './codec.ts'
 import { createSlabAllocator } from './slab.ts'
@@ -47,13 +48,23 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
   })
 }
 
+/** Like `validateDatum`, for decoded data. Bytes are decoded as `Uint8Array`; a schema that rejects them gets Buffers instead. */
+export function validateDecoded<T>(schema: StandardSchemaV1<unknown, T>, data: unknown): T {
+  try {
+    return validateDatum(schema, data)
+  } catch (cause) {
+    const buffers = withBuffers(data)
+    return buffers === data ? rethrow(cause) : validateDatum(schema, buffers)
+  }
+}
+
 function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unknown>): Codec<T> {
   return {
     encode: (value) => (validateDatum(schema, value), general.encode(value)),
     decode: (received) => {
       const value = general.decode(received)
       try {
-        return validateDatum(schema, value)
+        return validateDecoded(schema, value)
       } catch (cause) {
         return asBigints(schema, received) ?? rethrow(cause)
       }
@@ -64,7 +75,7 @@ function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unk
 /** Bigints of the first release can look like numbers: the schema knows which they are. Undefined when they do not fit, either. */
 function asBigints<T>(schema: StandardSchemaV1<unknown, T>, received: Uint8Array): T | undefined {
   try {
-    return validateDatum(schema, cbor({ compatible: true }).decode(received))
+    return validateDecoded(schema, cbor({ compatible: true }).decode(received))
   } catch {
     return undefined
   }

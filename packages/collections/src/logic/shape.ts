@@ -1,0 +1,96 @@
+import { canonical } from '@mosaik/core'
+import type { CanonicalValue } from '@mosaik/core'
+
+// Structural comparisons between stored data and what a schema or a caller has made of it.
+
+type Fields = Record<string, unknown>
+
+/** By tag, since `instanceof` fails for objects of another realm. */
+const KINDS: Readonly<Record<string, string>> = { '[object Date]': 'date', '[object Map]': 'map', '[object Set]': 'set' }
+
+/** Objects of classes are stored as their fields, so they have the kind `object`. */
+function kindOf(value: unknown): string {
+  if (typeof value !== 'object') return typeof value
+  if (value === null) return 'null'
+  if (Array.isArray(value)) return 'array'
+  if (ArrayBuffer.isView(value)) return 'bytes'
+  return KINDS[Object.prototype.toString.call(value)] ?? 'object'
+}
+
+/**
+ * `data` with the parts of `output` that it lacks or holds with another type. Parts of the same type stay, so that a transform is not applied twice,
+ * and so do fields that `output` lacks. Returns `data` itself if nothing is taken.
+ */
+export function completed(data: unknown, output: unknown): unknown {
+  if (output === undefined) return data
+  const kind = kindOf(data)
+  if (kind !== kindOf(output)) return output
+  if (kind === 'object') {
+    let result = data as Fields
+    for (const [name, made] of Object.entries(output as Fields)) {
+      const held = fieldOf(data, name)
+      const part = completed(held, made)
+      if (!Object.is(part, held)) result = { ...result, [name]: part }
+    }
+    return result
+  }
+  if (kind === 'array') {
+    const items = data as readonly unknown[]
+    if (items.length !== (output as readonly unknown[]).length) return data
+    const result = items.map((item, i) => completed(item, (output as readonly unknown[])[i]))
+    return result.every((item, i) => Object.is(item, items[i])) ? data : result
+  }
+  if (kind === 'map') {
+    const map = data as ReadonlyMap<unknown, unknown>
+    const result = Array.from(map, ([key, item]) => [key, completed(item, (output as typeof map).get(key))] as const)
+    return result.every(([key, item]) => Object.is(item, map.get(key))) ? data : new Map(result)
+  }
+  return data
+}
+
+/** `output` with the parts of `input` whose type the schema has changed. It keeps the defaults, and lacks the fields that were stripped. */
+export function unconverted(output: unknown, input: unknown): unknown {
+  if (input === undefined) return output
+  const kind = kindOf(output)
+  if (kind !== kindOf(input)) return input
+  if (kind === 'array') return (output as readonly unknown[]).map((item, i) => unconverted(item, (input as readonly unknown[])[i]))
+  if (kind !== 'object') return output
+  return Object.fromEntries(Object.entries(output as Fields).map(([name, part]) => [name, unconverted(part, fieldOf(input, name))]))
+}
+
+/** Whether `given` equals `read` by value, or is what JSON makes of it. Maps and Sets, whose content JSON loses, must be equal. */
+export function isCopyOf(read: unknown, given: unknown): boolean {
+  const kind = kindOf(read)
+  if (kind !== kindOf(given)) {
+    if (kind === 'date') return (read as Date).toJSON() === given
+    if (kind !== 'bytes' || kindOf(given) !== 'object') return false
+    return isCopyOf(Buffer.isBuffer(read) ? read.toJSON() : { ...(read as object) }, given)
+  }
+  if (kind === 'array') {
+    const [items, others] = [read as readonly unknown[], given as readonly unknown[]]
+    return items.length === others.length && items.every((item, i) => isCopyOf(item, others[i]))
+  }
+  if (kind !== 'object') return isSameData(read, given)
+  return Object.keys({ ...(read as Fields), ...(given as Fields) }).every((name) => isCopyOf(fieldOf(read, name), fieldOf(given, name)))
+}
+
+/** Whether both have the same canonical encoding. False if one of them has none. */
+export function isSameData(a: unknown, b: unknown): boolean {
+  if (typeof a !== 'object' || a === null) return a === b || Object.is(a, b)
+  try {
+    return Buffer.compare(canonical(a as CanonicalValue), canonical(b as CanonicalValue)) === 0
+  } catch {
+    return false
+  }
+}
+
+/** Whether `test` holds for any typed array in `value`, which must not be cyclic. */
+export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () => true): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  if (ArrayBuffer.isView(value)) return test(value)
+  return (Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.values(value)).some((part) => hasBytes(part, test))
+}
+
+function fieldOf(object: unknown, name: string): unknown {
+  return Object.hasOwn(object as Fields, name) ? (object as Fields)[name] : undefined
+}
