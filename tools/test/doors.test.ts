@@ -266,7 +266,8 @@ it('@mosaik/cli', async () => {
 
 it('@mosaik/inspect', async () => {
   expect(await names(import('@mosaik/inspect'))).toMatchInlineSnapshot(`
-    "createInspector
+    "VISITOR_TAG
+    createInspector
     inspect
     withRates"
   `)

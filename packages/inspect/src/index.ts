@@ -15,9 +15,10 @@
  */
 export { inspect } from './client.ts'
 export { createInspector } from './inspector.ts'
+export { VISITOR_TAG } from './logic/history.ts'
 export { withRates } from './logic/rates.ts'
 export type {
-  ChannelReport, CollectionDefinition, CollectionReport, DiskReport, GroupReport, LinkReport, MemberReport, NodeFacts, NodeReport, ReportList,
-  StreamReport, Traffic, WarningReport,
+  ChannelReport, CollectionDefinition, CollectionReport, DiskReport, GroupEventReport, GroupReport, HistoryEvent, LinkReport, MemberReport,
+  NodeEventReport, NodeFacts, NodeReport, ReportList, StreamReport, Traffic, WarningReport,
 } from './report.ts' // prettier-ignore
 export type { Inspectable, Inspected, InspectOptions, InspectorOptions } from './types.ts'

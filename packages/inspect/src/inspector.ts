@@ -1,5 +1,6 @@
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
+import { recordHistory } from './driver/recorder.ts'
 import { Reporter } from './driver/reporter.ts'
 import { ReportServer } from './driver/server.ts'
 import type { Inspected, InspectorOptions } from './types.ts'
@@ -21,14 +22,17 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   check.guard(check.options('options', options), 'requireTicket')
   warnUnknownOptions(endpoint.logger, INSPECTOR, options)
   const isServing = check.boolean('serve', options.serve, { default: true })
-  const reporter = new Reporter(node, check.boolean('names', options.names, { default: true }))
+  const areNamesShown = check.boolean('names', options.names, { default: true })
   if (reporters.has(endpoint)) throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has an inspector already; close it first')
+  const closed = new AbortController()
+  const reporter = new Reporter(node, recordHistory(node, closed.signal), areNamesShown)
   const server = isServing ? new ReportServer(node.discovery, reporter, [options.requireTicket ?? []].flat()) : undefined
   reporters.set(endpoint, reporter)
   return {
     [Symbol.dispose]: () => {
       if (reporters.get(endpoint) !== reporter) return
       reporters.delete(endpoint)
+      closed.abort()
       server?.close()
     },
   }

@@ -1,6 +1,6 @@
 import type { DisplacedSummary } from '@mosaik/collections'
 import type { GroupId, PeerId, StoreId, StreamId } from '@mosaik/core'
-import type { ConsensusOptions, LineageId, SyncOptions } from '@mosaik/raft'
+import type { ConsensusOptions, GroupTransition, LineageId, SyncOptions } from '@mosaik/raft'
 
 /**
  * What a node says of itself at one moment. Names, labels, texts and paths are text of its users: printable characters on one line, of
@@ -18,6 +18,11 @@ export interface NodeReport {
   readonly warnings: readonly WarningReport[]
   /** One for each file system that holds a store of this node. */
   readonly disks: readonly DiskReport[]
+  /**
+   * Events that the node has witnessed since it started, the oldest first: the latest 64 each about nodes, elections and lineages. Missing
+   * from nodes of earlier releases.
+   */
+  readonly history?: readonly HistoryEvent[]
   /** How many items of a list were left out, because a report has a limit. Lists that are complete are not named. */
   readonly omitted: Readonly<Partial<Record<ReportList, number>>>
 }
@@ -181,6 +186,35 @@ export interface WarningReport {
   readonly count: number
   /** ms since the epoch. */
   readonly lastAt: number
+}
+
+export type HistoryEvent = NodeEventReport | GroupEventReport
+
+export interface NodeEventReport {
+  /** `left`: the node said goodbye. `lost`: it became unreachable, or restarted without a goodbye. `returned`: it is reachable again. */
+  readonly type: 'joined' | 'left' | 'lost' | 'returned'
+  /** Time from the event to the report, ms, by a monotonic clock. */
+  readonly age: number
+  readonly peerId: PeerId
+  readonly label: string | undefined
+  /** Start time in the node's entry, which identifies one run of it. */
+  readonly startedAt: number
+}
+
+export interface GroupEventReport {
+  /** As in `GroupTransition`. Except for `elected`, the member is the node that reports. */
+  readonly type: GroupTransition['type']
+  /** Time from the event to the report, ms, by a monotonic clock. */
+  readonly age: number
+  readonly group: GroupId
+  /** The group's name. Undefined where the node withholds names. */
+  readonly name: string | undefined
+  /** For `merged`, the lineage that the member has left. */
+  readonly lineage: LineageId
+  /** Only for `elected`, like the leader's `label` and its `term`. */
+  readonly leader: PeerId | undefined
+  readonly label: string | undefined
+  readonly term: number | undefined
 }
 
 export interface DiskReport {

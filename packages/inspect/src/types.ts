@@ -12,7 +12,7 @@ export interface Inspectable {
 /** The parts of a node that describe themselves. */
 export interface Inspected extends Inspectable {
   readonly streams: Pick<Streams, 'describe'>
-  readonly groups: Pick<Groups, 'describe'>
+  readonly groups: Pick<Groups, 'describe' | 'onTransition'>
   readonly collections: Pick<Collections, 'describe'>
 }
 

@@ -47,6 +47,10 @@ function report(parts: Partial<NodeReport> = {}): NodeReport {
     ], // prettier-ignore
     warnings: [{ level: 'error', component: 'mosaik:raft', text: 'it broke', count: 3, lastAt: 5 }],
     disks: [{ path: '/data', groups: [randomId()], free: 10, size: 20 }],
+    history: [
+      { type: 'lost', age: 12.5, peerId: PEER, label: 'eve', startedAt: 1 },
+      { type: 'elected', age: 3, group: randomId(), name: 'prices', lineage: randomId(), leader: PEER, label: undefined, term: 4 },
+    ],
     omitted: {},
     ...parts,
   }
@@ -56,6 +60,13 @@ describe('a report on the wire', () => {
   test('is what it was', () => {
     const written = report()
     expect(decodeReport(encodeReport(written))).toEqual(written)
+  })
+
+  test('of an earlier release has no history, and events of unknown form are left out', () => {
+    const { history, ...earlier } = report()
+    expect(decodeReport(encodeReport(earlier))).toStrictEqual(earlier)
+    const odd = [{ type: 'eclipse' }, { age: -1 }, { age: 1e300 }].map((parts) => ({ ...history?.[0], ...parts }))
+    expect(decodeReport(encodeReport({ ...earlier, history: odd as never })).history).toBeUndefined()
   })
 
   test('of a later version is read as far as it is known', () => {

@@ -18,7 +18,16 @@ import { GroupHandle } from './group.ts'
 import { GROUPS, JOIN } from './option-names.ts'
 import { checkSecondHandle, sameMachine } from './second-handle.ts'
 import { memoryLog } from './storage/memory-log.ts'
-import type { Group, GroupDescription, Groups, GroupsOptions, JoinOptions, KeyedStateMachine, StateMachine } from './types.ts'
+import type {
+  Group,
+  GroupDescription,
+  Groups,
+  GroupsOptions,
+  GroupTransition,
+  JoinOptions,
+  KeyedStateMachine,
+  StateMachine,
+} from './types.ts'
 
 /**
  * The groups of a node, on top of its discovery. Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` when the node has groups
@@ -51,6 +60,7 @@ class NodeGroups implements Groups {
   readonly #active: Gauge
   /** What warnings call the groups. */
   readonly #labels = new Map<GroupId, string>()
+  readonly #listeners = new Set<(transition: GroupTransition) => void>()
   readonly #closing = createClosing()
   readonly #defaultQuorum: number
 
@@ -115,6 +125,11 @@ class NodeGroups implements Groups {
     return [...this.#joined.values()].map(({ member }) => member.describe())
   }
 
+  onTransition(listener: (transition: GroupTransition) => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
   async close(options?: { readonly timeout?: Duration }): Promise<void> {
     const { timeout } = check.options('options', options)
     const ms = timeout === undefined ? undefined : check.duration('timeout', timeout, { min: 0, max: '10m' })
@@ -152,6 +167,7 @@ class NodeGroups implements Groups {
       host: new MachineHost(machine),
       meters: new GroupMeters(endpoint.metrics, endpoint.clock, endpoint.networkId, groupId),
       after,
+      onTransition: (transition) => this.#listeners.forEach((listener) => listener(transition)),
       onEnd: () => {
         stopWatching()
         this.#active.add(-1)

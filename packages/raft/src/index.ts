@@ -43,6 +43,6 @@ export type {
   StoreSpace,
 } from './storage/types.ts' // prettier-ignore
 export type {
-  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupDescription, GroupEvent, Groups, GroupsOptions, GroupStatus, JoinOptions, KeyedStateMachine, Machine,
-  Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine,
+  ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupDescription, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions,
+  KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine,
 } from './types.ts' // prettier-ignore

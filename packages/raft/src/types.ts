@@ -183,6 +183,23 @@ export interface GroupDescription extends GroupStatus {
   readonly store: LogStore
 }
 
+/** A change of leader or lineage that a member on this node has witnessed. */
+export interface GroupTransition {
+  /**
+   * `elected`: a term has its leader. `founded`: this member has started a lineage without a parent. `recovered`: it continues in a child
+   * lineage, since a majority was lost. `merged`: it has left its lineage for the one that continues.
+   */
+  readonly type: 'elected' | 'founded' | 'recovered' | 'merged'
+  readonly group: GroupId
+  /** The group's name in `JoinOptions`. */
+  readonly name: string | undefined
+  /** The member's lineage; for `merged`, the one that it has left. */
+  readonly lineage: LineageId
+  /** Only for `elected`, like `term`. */
+  readonly leader?: PeerId
+  readonly term?: Term
+}
+
 export type GroupEvent =
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'membership'; readonly members: readonly Member[] }
@@ -300,6 +317,8 @@ export interface Groups extends AsyncDisposable {
   join(options: JoinOptions): Group<never, never, never, never>
   /** Every group that this node is in. */
   describe(): readonly GroupDescription[]
+  /** Calls the listener, which must not throw, for each transition in any group of this node. Returns a function that removes it. */
+  onTransition?(listener: (transition: GroupTransition) => void): () => void
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

@@ -3,6 +3,7 @@ import type { GroupId, PeerId } from '@mosaik/core'
 import type { CollectionDescription } from '@mosaik/collections'
 import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
+import type { History } from '../logic/history.ts'
 import { linkTo } from '../logic/link.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
@@ -12,13 +13,15 @@ const DISK_MS = 1000
 /** Round-trip times measured for one report, beside those that are known. */
 const MAX_MEASURED = 32
 
-/** Puts a report together from what the parts of a node say of themselves. Nothing is kept between two reports. */
+/** Puts a report together from what the parts of a node say of themselves. */
 export class Reporter {
   readonly #node: Inspected
+  readonly #history: History
   readonly #areNamesShown: boolean
 
-  constructor(node: Inspected, areNamesShown: boolean) {
+  constructor(node: Inspected, history: History, areNamesShown: boolean) {
     this.#node = node
+    this.#history = history
     this.#areNamesShown = areNamesShown
   }
 
@@ -35,6 +38,9 @@ export class Reporter {
       collections: collections.describe().map((collection) => this.#collection(collection)),
       warnings: warnings?.() ?? [],
       disks,
+      history: this.#history
+        .events(clock.monotonic())
+        .map((event) => ('group' in event ? { ...event, name: this.#named(event.name) } : event)),
       omitted: {},
     }
   }

@@ -1,4 +1,4 @@
-import type { GroupReport, NodeReport, ReportList, StreamReport } from '../report.ts'
+import type { GroupReport, HistoryEvent, NodeReport, ReportList, StreamReport } from '../report.ts'
 
 /** Items of each list in a report. */
 export const MAX_ITEMS: Readonly<Record<ReportList, number>> = {
@@ -12,6 +12,7 @@ export const MAX_ITEMS: Readonly<Record<ReportList, number>> = {
 /** Peers of a stream and members of a group. */
 export const MAX_PEERS = 64
 export const MAX_TEXT = 500
+export const MAX_NAME = 64
 
 /** The same with a `share` of what a report may hold, from 0 to 1; `omitted` says what is missing. */
 export function withinLimits(report: NodeReport, share = 1): NodeReport {
@@ -30,8 +31,14 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     collections: cut('collections', report.collections),
     warnings: cut('warnings', report.warnings),
     disks: cut('disks', report.disks),
+    ...(report.history !== undefined && { history: report.history.map(withShortName) }),
     omitted,
   }
+}
+
+/** The history is never cut, so the size of each event has a limit. */
+function withShortName(event: HistoryEvent): HistoryEvent {
+  return 'group' in event ? { ...event, name: event.name?.slice(0, MAX_NAME).toWellFormed() } : event
 }
 
 function withFewerPeers(stream: StreamReport, max: number): StreamReport {

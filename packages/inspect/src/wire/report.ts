@@ -1,18 +1,22 @@
 import type { DisplacedText } from '@mosaik/collections'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
-import { MAX_ITEMS, MAX_PEERS, MAX_TEXT, withinLimits } from '../logic/limits.ts'
+import { MAX_HISTORY } from '../logic/history.ts'
+import { MAX_ITEMS, MAX_NAME, MAX_PEERS, MAX_TEXT, withinLimits } from '../logic/limits.ts'
 import type {
-  ChannelReport, CollectionReport, DiskReport, GroupReport, LinkReport, MemberReport, NodeFacts, NodeReport, ReportList, StreamReport, Traffic,
-  WarningReport,
+  ChannelReport, CollectionReport, DiskReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeFacts, NodeReport, ReportList,
+  StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
 import { Fields, plain } from './fields.ts'
 import { MAX_REPORT_BYTES } from './protocol.ts'
 
-const MAX_NAME = 64
 const MAX_OPTIONS = 32
 const MAX_ADDRESSES = 32
 const MAX_DISPLACED = 5
 const STANDINGS = ['voter', 'learner', 'observer'] as const
+const NODE_EVENTS = ['joined', 'left', 'lost', 'returned'] as const
+const GROUP_EVENTS = ['elected', 'founded', 'recovered', 'merged'] as const
+/** Ten years, ms. An event that is said to be older is left out. */
+const MAX_AGE = 3650 * 86_400_000
 const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'priority-queue'] as const
 
 /** Canonical CBOR of the report as it is typed; fields that are undefined are left out. What does not fit into a message is omitted. */
@@ -30,6 +34,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   const at = report.number('at')
   if (node === undefined || at === undefined) throw new MosaikError('ERR_PROTOCOL', 'malformed report: it does not say whose it is')
   const omitted = Object.keys(MAX_ITEMS).map((name) => [name, report.record('omitted').amount(name)] as const)
+  const history = report.list('history', MAX_HISTORY, readEvent)
   return {
     at,
     node,
@@ -39,6 +44,7 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
     collections: report.list('collections', MAX_ITEMS.collections, readCollection),
     warnings: report.list('warnings', MAX_ITEMS.warnings, readWarning),
     disks: report.list('disks', MAX_ITEMS.disks, readDisk),
+    ...(history.length > 0 && { history }),
     omitted: Object.fromEntries(omitted.filter(([, count]) => count > 0)) as Partial<Record<ReportList, number>>,
   }
 }
@@ -184,6 +190,16 @@ function readWarning(warning: Fields): WarningReport | undefined {
     count: warning.amount('count'),
     lastAt: warning.amount('lastAt'),
   }
+}
+
+function readEvent(event: Fields): HistoryEvent | undefined {
+  const [age, label] = [event.number('age'), event.text('label', MAX_NAME)]
+  if (age === undefined || age < 0 || age > MAX_AGE) return undefined
+  const [ofNode, peerId] = [event.oneOf('type', NODE_EVENTS), event.peer('peerId')]
+  if (ofNode !== undefined) return peerId && { type: ofNode, age, peerId, label, startedAt: event.amount('startedAt') }
+  const [type, group, lineage, leader] = [event.oneOf('type', GROUP_EVENTS), event.id('group'), event.id('lineage'), event.peer('leader')]
+  if (type === undefined || group === undefined || lineage === undefined || (type === 'elected' && leader === undefined)) return undefined
+  return { type, age, group, name: event.text('name', MAX_NAME), lineage, leader, label, term: event.number('term') }
 }
 
 function readDisk(disk: Fields): DiskReport | undefined {

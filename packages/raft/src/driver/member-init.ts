@@ -3,6 +3,7 @@ import type { Bonds, GroupLabel } from '../bond/types.ts'
 import type { GroupSettings } from '../config.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { LogStore } from '../storage/types.ts'
+import type { GroupTransition } from '../types.ts'
 import type { MachineHost } from './machine-host.ts'
 import type { GroupMeters } from './meters.ts'
 import type { Ticker } from './ticker.ts'
@@ -32,6 +33,7 @@ export interface MemberInit {
   readonly meters: GroupMeters
   /** The member before this one, of the same node, ends. */
   readonly after: Promise<void> | undefined
+  readonly onTransition: (transition: GroupTransition) => void
   /** It is over: closed, or failed. */
   readonly onEnd: () => void
 }

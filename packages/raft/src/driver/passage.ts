@@ -292,6 +292,7 @@ export class Passage {
       contribution === 'pending',
     )
     outlook.events.publish(lineageEvent(by))
+    member.onTransition({ type: 'merged', group: member.groupId, name: member.label.name, lineage: own.id })
     this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
   }
 

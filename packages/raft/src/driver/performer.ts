@@ -17,6 +17,7 @@ import type { Passage } from './passage.ts'
 import type { Reads } from './reads.ts'
 import type { Resubmission } from './resubmission.ts'
 import type { SnapshotExchange } from './snapshot-exchange.ts'
+import { Transitions } from './transitions.ts'
 
 export interface PerformerInit {
   readonly member: MemberInit
@@ -49,9 +50,11 @@ type Rare = Exclude<Wanted, { type: 'apply' | 'committed' | 'accepted' | 'refuse
 export class Performer {
   readonly queue: ApplyQueue
   readonly #init: PerformerInit
+  readonly #transitions: Transitions
 
   constructor(init: PerformerInit) {
     this.#init = init
+    this.#transitions = new Transitions(init.member)
     this.queue = new ApplyQueue(init.member.turns, init.onFailed)
   }
 
@@ -80,6 +83,7 @@ export class Performer {
         return outlook.role.set(effect.role)
       case 'leader':
         this.led(effect.leader)
+        this.#transitions.led(effect.leader, this.#init.life()?.core.state.lineage?.id, effect.term)
         return outlook.events.publish({ type: 'leader', leader: effect.leader, term: effect.term })
       default:
         return this.#performRare(effect)
@@ -107,6 +111,7 @@ export class Performer {
         life.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== member.me))
         return outlook.look(life)
       case 'lineage': {
+        this.#transitions.entered(effect.lineage, outlook.lineage, life?.core.state.leading !== undefined)
         outlook.lineage = effect.lineage.id
         meters.count('raft.lineages')
         if (effect.lineage.parent !== undefined) meters.count('raft.lineages.recovered')

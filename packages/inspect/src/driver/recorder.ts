@@ -1,0 +1,37 @@
+import type { Discovery } from '@mosaik/discovery'
+import { History } from '../logic/history.ts'
+import type { Inspected } from '../types.ts'
+
+/** Returns a history that follows the catalog and the groups of a node until the signal aborts. */
+export function recordHistory({ discovery, groups }: Inspected, signal: AbortSignal): History {
+  const { clock, logger } = discovery.endpoint
+  const history = new History(discovery.me, clock.monotonic())
+  const stop = groups.onTransition?.((transition) => history.witnessed(transition, clock.monotonic()))
+  signal.addEventListener('abort', () => stop?.())
+  followCatalog(discovery, history, signal).catch((error: unknown) => {
+    if (!signal.aborted) logger.error('joins and losses of nodes are no longer recorded: %o', error)
+  })
+  return history
+}
+
+async function followCatalog(discovery: Discovery, history: History, signal: AbortSignal): Promise<void> {
+  const { clock } = discovery.endpoint
+  const compare = (): void => {
+    const catalog = discovery.catalog.value
+    for (const peer of history.peers) if (!catalog.has(peer)) history.removed(peer, clock.monotonic(), clock.now())
+    for (const entry of catalog) history.updated(entry, clock.monotonic())
+  }
+  let events = discovery.events({ signal })[Symbol.asyncIterator]()
+  compare()
+  for (let next = await events.next(); next.done !== true; next = await events.next()) {
+    const event = next.value
+    if (event.type === 'departed') history.removed(event.peerId, clock.monotonic(), clock.now())
+    else if (event.type !== 'lagged') history.updated(event.entry, clock.monotonic())
+    else {
+      // The events in the backlog are older than the catalog, so they are skipped.
+      void events.return?.()
+      events = discovery.events({ signal })[Symbol.asyncIterator]()
+      compare()
+    }
+  }
+}
