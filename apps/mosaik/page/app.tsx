@@ -9,6 +9,7 @@ import { Lock } from './lock.tsx'
 import { NetworkMap } from './map/map.tsx'
 import type { Focus } from './map/map.tsx'
 import { Now } from './now.tsx'
+import { titleOf } from './parts.tsx'
 import { HOME, useSelection } from './route.ts'
 import type { Selection } from './route.ts'
 
@@ -38,6 +39,8 @@ export function App(): VNode {
   const wanted = search.trim().toLowerCase()
   if (contact === 'locked') return <Lock />
   if (picture === undefined) return <p class="waiting">{contact === 'lost' ? 'mosaik ui does not answer. Is it running?' : ''}</p>
+  const chosen = picture.groups.find(({ id }) => id === selection?.id)
+  const leaders = leadersOf(chosen === undefined ? picture.groups : [chosen])
   return (
     <div class={`page ${selection === undefined ? '' : 'with-details'}`}>
       <Headline picture={picture}>
@@ -58,13 +61,27 @@ export function App(): VNode {
       </Headline>
       <main>
         <section class="card" id="map">
-          <NetworkMap nodes={picture.nodes} streams={picture.streams} focus={focusOn(selection, picture, wanted)} />
+          <NetworkMap nodes={picture.nodes} streams={picture.streams} leaders={leaders} focus={focusOn(selection, picture, wanted)} />
+          {leaders.size > 0 && (
+            <p class="legend">
+              <span>★</span> leads {chosen === undefined ? 'a group' : titleOf(chosen)}
+            </p>
+          )}
         </section>
         <Lists picture={picture} selection={selection} search={wanted} />
       </main>
       <aside>{selection === undefined ? <Now picture={picture} /> : <Details picture={picture} selection={selection} />}</aside>
     </div>
   )
+}
+
+/** The names of the groups that each node leads. A forked group has several leaders. */
+function leadersOf(groups: Picture['groups']): ReadonlyMap<string, readonly string[]> {
+  const leaders = new Map<string, readonly string[]>()
+  for (const group of groups) {
+    for (const peer of new Set([group.leader ?? [], group.rivals].flat())) leaders.set(peer, [...(leaders.get(peer) ?? []), titleOf(group)])
+  }
+  return leaders
 }
 
 /** What the map brings out: what is chosen, or what is searched for. */

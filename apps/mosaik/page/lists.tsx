@@ -69,8 +69,13 @@ function groupColumns(names: ReadonlyMap<string, string>): readonly Column<Group
     { title: 'Name', cell: titleOf },
     { title: 'State', cell: ({ health }) => <State tone={HEALTH[health].tone}>{HEALTH[health].text}</State> },
     { title: 'Leader', isExtra: true, cell: ({ leader }) => (leader === undefined ? 'none' : names.get(leader)) },
-    { title: 'Voters', cell: (group) => <Pips group={group} /> },
-    { title: 'May lose', isNumber: true, cell: ({ mayLose, health }) => (health === 'unknown' ? '–' : Math.max(0, mayLose)) },
+    { title: 'Voters up', cell: (group) => <Pips group={group} /> },
+    {
+      title: 'May lose',
+      isNumber: true,
+      isExtra: true,
+      cell: ({ mayLose, health }) => (health === 'unknown' ? '–' : Math.max(0, mayLose)),
+    },
     { title: 'Term', isNumber: true, isExtra: true, cell: ({ term }) => term },
   ]
 }

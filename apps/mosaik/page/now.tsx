@@ -3,16 +3,23 @@ import type { Picture } from '../src/ui/types.ts'
 import { duration } from '../src/terminal/units.ts'
 import { Rates } from './rates.tsx'
 import { Link } from './parts.tsx'
+import { Timeline } from './timeline.tsx'
 
-/** What stands beside the map while nothing is chosen: what needs attention, how much flows, and what was logged. */
+/** What stands beside the map while nothing is chosen: what needs attention, what happened, how much flows, and what was logged. */
 export function Now({ picture }: { readonly picture: Picture }): VNode {
   return (
     <>
       <Notices notices={picture.notices} />
-      <section class="card">
-        <h2>Items per second</h2>
-        <Rates path="api/trend" now={picture.now} />
+      <section class="card" id="timeline">
+        <h2>Timeline</h2>
+        <Timeline events={picture.timeline} now={picture.now} />
       </section>
+      {picture.streams.length > 0 && (
+        <section class="card">
+          <h2>Items per second</h2>
+          <Rates path="api/trend" now={picture.now} />
+        </section>
+      )}
       <Warnings picture={picture} />
     </>
   )

@@ -30,17 +30,14 @@ export function Link({ kind, id, children }: { readonly kind: Kind; readonly id:
   return <a href={linkTo(kind, id)}>{children}</a>
 }
 
-/** A voter each: filled while it can be reached, the leader first. */
-export function Pips({ group }: { readonly group: GroupState }): VNode {
-  const voters = group.members
-    .filter(({ standing }) => standing === 'voter')
-    .toSorted((a, b) => Number(b.isLeader) - Number(a.isLeader) || Number(b.isReachable) - Number(a.isReachable))
+const MAX_PIPS = 9
+
+/** One square for each voter, filled while it is up, and their number. */
+export function Pips({ group: { voters, health } }: { readonly group: GroupState }): VNode {
   return (
-    <span class="pips" role="img" aria-label={`${group.voters.up} of ${group.voters.total} voters up`}>
-      {voters.slice(0, 9).map(({ peerId, isLeader, isReachable, name }) => (
-        <i key={peerId} class={`${isReachable ? 'up' : 'down'} ${isLeader ? 'leads' : ''}`} title={name} />
-      ))}
-      {voters.length > 9 && <small>+{voters.length - 9}</small>}
+    <span class="pips">
+      {voters.total <= MAX_PIPS && Array.from({ length: voters.total }, (_, i) => <i class={i < voters.up ? 'up' : 'down'} />)}
+      <span>{health === 'unknown' ? '–' : `${voters.up} of ${voters.total}`}</span>
     </span>
   )
 }

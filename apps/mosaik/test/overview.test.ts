@@ -1,6 +1,7 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { diagnose } from '../src/doctor/diagnose.ts'
+import { adviceFor } from '../src/overview/advice.ts'
 import { merged } from '../src/overview/merge.ts'
 import type { Sighting } from '../src/overview/sighting.ts'
 import type { Overview } from '../src/overview/types.ts'
@@ -42,6 +43,37 @@ describe('nodes', () => {
       { text: 'newer', name: 'b' },
       { text: 'b lacks ababababab…', name: 'a' },
     ])
+  })
+})
+
+describe('a lost node', () => {
+  const HOUR = 3_600_000
+  const node = (name: string, age: number, facts: Partial<Sighting> = {}): Sighting =>
+    sighting(name, {}, { startedAt: NOW - age, ...facts })
+  const lost = (name: string, age = HOUR, facts: Partial<Sighting> = {}): Sighting => unreachable(node(name, age, facts), 60_000)
+  const book = { groups: new Set([uniqueId('book')]) }
+
+  it.each<[string, Sighting[], string[]]>([
+    ['is replaced by the same program on another host', [lost('web@a'), node('web@b', 30_000)], []],
+    ['is replaced by a node with its groups', [lost('ann', HOUR, book), node('bob', 30_000, book)], []],
+    ['is replaced by a node that started before the loss was noticed', [lost('web@a'), node('web@b', 65_000)], []],
+    [
+      'is replaced through a successor that was lost too',
+      [lost('web-1'), unreachable(node('web-2', 50_000), 30_000), node('web-3', 9_000)],
+      [],
+    ],
+    ['is not replaced by another program', [lost('web@a'), node('cron@b', 30_000)], ['web@a']],
+    ['is not replaced by an older node whose clock is ahead', [lost('web@a'), node('web@b', 65_000, { drift: 8_000 })], ['web@a']],
+    ['is not replaced by a node that started with it', [lost('web@a', 66_000), node('web@b', 65_000)], ['web@a']],
+    ['is not replaced by the successor of another', [lost('web@a'), lost('web@b'), node('new', 30_000, { label: 'web@b' })], ['web@a']],
+    [
+      'is not replaced while it is a voter',
+      [lost('web@a'), sighting('web@b', { groups: [group('book', { members: [member('web@a')] })] }, { startedAt: NOW })],
+      ['web@a'],
+    ],
+  ])('%s', (_, nodes, missing) => {
+    const unreplaced = look(...nodes).nodes.filter(({ status }) => status === 'unreachable')
+    expect(unreplaced.map(({ name }) => name)).toEqual(missing)
   })
 })
 
@@ -109,6 +141,30 @@ describe('groups', () => {
       ['c', 'apart'],
       ['b', 'gone'],
     ])
+  })
+
+  it('do not list visitors that observe them, or take a node that does not answer for one behind a firewall', () => {
+    const observers = ['me', 'guest', 'cache'].map((name) => member(name, { standing: 'observer' }))
+    const report = group('book', { role: 'leader', leader: peer('a'), members: [member('a'), ...observers] })
+    const dead = { groups: new Set([report.id]), report: undefined, problem: { code: 'ERR_TIMEOUT', message: '' } }
+    const nodes = [
+      sighting('a', { groups: [report] }),
+      sighting('b', {}, dead),
+      sighting('cache'),
+      sighting('guest', {}, { isVisitor: true }),
+    ]
+    const { groups } = merged(uniqueId('test'), NOW, nodes, { me: peer('me') })
+    expect(groups[0]?.members.map(({ name, standing }) => `${name} ${standing}`)).toEqual(['a voter', 'cache observer', 'b gone'])
+  })
+
+  it('need no further machine while a learner waits for its vote', () => {
+    const report = group('book', {
+      role: 'leader',
+      leader: peer('a'),
+      members: [member('a'), member('b'), member('c', { standing: 'learner' })],
+    })
+    const advice = look(sighting('a', { groups: [report] }), sighting('c')).groups.flatMap((each) => adviceFor(each, NOW))
+    expect(advice).toEqual([expect.stringContaining('Wait for c to get a vote')])
   })
 
   it('tell of leaders with histories of their own', () => {
@@ -218,5 +274,5 @@ it.each([
   ['/ip4/10.0.0.2/tcp/4001', 'tcp', 'warning'],
 ] as const)('doctor judges a link to %s', (address, transport, verdict) => {
   const links = [{ peerId: peer('b'), address, transport, relay: undefined, direction: undefined, rtt: 1 }]
-  expect(diagnose(look(sighting('a', { links })), NOW).find(({ check }) => check === 'links')).toMatchObject({ verdict })
+  expect(diagnose(look(sighting('a', { links }), sighting('b')), NOW).find(({ check }) => check === 'links')).toMatchObject({ verdict })
 })

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { displacedLines } from '../../src/overview/collections.ts'
 import type { CollectionState } from '../../src/overview/index.ts'
 import type { Picture } from '../../src/ui/types.ts'
-import { count } from '../../src/terminal/units.ts'
+import { count, plural } from '../../src/terminal/units.ts'
 import { HEALTH, Link, State, titleOf } from '../parts.tsx'
 import { Facts, Sheet } from './sheet.tsx'
 import { Entries } from './entries.tsx'
@@ -27,10 +27,14 @@ export function CollectionDetails({ collection, picture }: { readonly collection
           ),
           Displaced: displaced && (
             <>
-              {count(displaced.count)} by merges
-              {displacedLines(collection).map((line) => (
-                <div>{line}</div>
-              ))}
+              {plural(displaced.count, 'value')} by merges
+              <ul class="displaced">
+                {displacedLines(collection).map((line) => (
+                  <li>
+                    <code>{line}</code>
+                  </li>
+                ))}
+              </ul>
             </>
           ),
           Beware: strangers.length === 0 ? undefined : 'another collection has this name and other options: the two never meet',

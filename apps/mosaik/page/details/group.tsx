@@ -4,6 +4,7 @@ import type { GroupState, MemberState } from '../../src/overview/index.ts'
 import type { Picture } from '../../src/ui/types.ts'
 import { count, duration } from '../../src/terminal/units.ts'
 import { HEALTH, Link, State, titleOf } from '../parts.tsx'
+import { Timeline } from '../timeline.tsx'
 import { Facts, Sheet } from './sheet.tsx'
 
 const MOST = 100
@@ -61,6 +62,8 @@ export function GroupDetails({ group, picture }: { readonly group: GroupState; r
         </tbody>
       </table>
       {members.length > MOST && <p class="empty">{members.length - MOST} more.</p>}
+      <h3>Timeline</h3>
+      <Timeline events={picture.timeline.filter(({ groups }) => groups.some((each) => each.id === id))} now={picture.now} />
     </Sheet>
   )
 }

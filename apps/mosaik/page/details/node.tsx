@@ -5,6 +5,7 @@ import { bytes, count, duration, latency } from '../../src/terminal/units.ts'
 import { NodeStatus } from '../lists.tsx'
 import { useAnswer } from '../live.ts'
 import { HEALTH, Link, State, titleOf } from '../parts.tsx'
+import { Timeline } from '../timeline.tsx'
 import { Cause, Facts, Sheet } from './sheet.tsx'
 
 export function NodeDetails({ node, picture }: { readonly node: PageNode; readonly picture: Picture }): VNode {
@@ -61,6 +62,8 @@ export function NodeDetails({ node, picture }: { readonly node: PageNode; readon
           </ul>
         </>
       )}
+      <h3>Timeline</h3>
+      <Timeline events={picture.timeline.filter(({ nodes }) => nodes.some((each) => each.peerId === peerId))} now={now} />
     </Sheet>
   )
 }

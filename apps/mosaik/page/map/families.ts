@@ -1,3 +1,4 @@
+import { stemOf } from '../../src/overview/sighting.ts'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
 
 /** Nodes that stand together on the map, so that it stays readable and nobody moves when a leader changes. */
@@ -22,7 +23,7 @@ const CROWD = 6
 /** Nodes whose labels begin alike, as `sensor-1` and `sensor-2` or `web@ann` and `web@bob`; and of many such families those that take part in the same streams. */
 export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStream[]): readonly Family[] {
   const host = commonHost(nodes)
-  const byStem = Map.groupBy(nodes, (node) => stemOf(node))
+  const byStem = Map.groupBy(nodes, ({ label }) => stemOf(label))
   const roles = rolesOf(streams)
   const roleOf = (members: readonly PageNode[]): string | undefined => {
     const [role, ...others] = new Set(members.map(({ peerId }) => roles.get(peerId) ?? ''))
@@ -44,12 +45,6 @@ export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStr
     }),
     ...crowds.map(([role, members]): Family => ({ id: `role ${role}`, title: undefined, members: members.map((node) => memberOf(node)) })),
   ]
-}
-
-/** The label without host and number: the same for nodes that run the same program. */
-function stemOf({ label = '' }: PageNode): string {
-  const [program = ''] = label.split('@', 1)
-  return program.replace(/[\s._#-]*\d+$/, '')
 }
 
 /** As in `@rack-7`, where every label ends so. */

@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { PeerId } from '@mosaik/core'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
-import { count } from '../../src/terminal/units.ts'
+import { count, listed } from '../../src/terminal/units.ts'
 import { titleOf } from '../parts.tsx'
 import { linkTo } from '../route.ts'
 import { familiesOf } from './families.ts'
@@ -14,6 +14,8 @@ import type { Line } from './lines.ts'
 export interface MapProps {
   readonly nodes: readonly PageNode[]
   readonly streams: readonly PageStream[]
+  /** Names of the groups that each leader leads. */
+  readonly leaders: ReadonlyMap<string, readonly string[]>
   /** What stands out. Undefined: nothing is chosen. */
   readonly focus: Focus | undefined
 }
@@ -27,6 +29,7 @@ export interface Focus {
 /** Smaller than this nobody reads it: then it scrolls. */
 const LEAST_SCALE = 0.62
 const MARGIN = 34
+const STAR = 'M0-8 2.4-3.2 7.6-2.5 3.8 1.2 4.7 6.5 0 4-4.7 6.5-3.8 1.2-7.6-2.5-2.4-3.2z'
 
 const canvas = document.createElement('canvas').getContext('2d')
 
@@ -36,7 +39,7 @@ function measure(text: string): number {
   return canvas.measureText(text).width
 }
 
-export function NetworkMap({ nodes, streams, focus }: MapProps): VNode {
+export function NetworkMap({ nodes, streams, leaders, focus }: MapProps): VNode {
   const room = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(800)
   useLayoutEffect(() => {
@@ -84,6 +87,7 @@ export function NetworkMap({ nodes, streams, focus }: MapProps): VNode {
                 {...placed}
                 style={family.style}
                 node={byId.get(peerId) ?? placed.member.node}
+                leads={leaders.get(peerId)}
                 isFaint={focus?.peers.has(peerId) === false}
                 isEntry={peerId === first}
               />
@@ -148,22 +152,24 @@ function MapLine({
 interface MapNodeProps extends PlacedNode {
   readonly style: PlacedFamily['style']
   readonly node: PageNode
+  readonly leads: readonly string[] | undefined
   readonly isFaint: boolean
   /** The one that the tab key leads to. */
   readonly isEntry: boolean
 }
 
-function MapNode({ x, y, width, height, text, node, style, isFaint, isEntry }: MapNodeProps): VNode {
+function MapNode({ x, y, width, height, text, node, leads, style, isFaint, isEntry }: MapNodeProps): VNode {
   return (
     <a
       id={node.peerId}
       href={linkTo('node', node.peerId)}
       tabindex={isEntry ? 0 : -1}
-      class={`node ${style} ${node.status} ${isFaint ? 'faint' : ''}`}
+      class={`node ${style} ${node.status} ${leads === undefined ? '' : 'leads'} ${isFaint ? 'faint' : ''}`}
     >
-      <title>{node.name}</title>
+      <title>{leads === undefined ? node.name : `${node.name} leads ${listed(leads)}`}</title>
       <rect x={x} y={y} width={width} height={height} rx={style === 'names' ? 7 : style === 'tiles' ? 4 : 2} />
       {style === 'names' && <circle cx={x + 14} cy={y + height / 2} r={3.5} />}
+      {style !== 'dots' && leads !== undefined && <path class="star" d={STAR} transform={`translate(${x + width - 2} ${y + 1})`} />}
       {style !== 'dots' && (
         <text x={style === 'names' ? x + 25 : x + width / 2} y={y + height / 2}>
           {text}

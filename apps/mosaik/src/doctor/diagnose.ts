@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/node'
 import { adviceFor, isDropping } from '../overview/index.ts'
 import type { GroupState, NodeState, Overview } from '../overview/index.ts'
-import { bytes, count, duration, plural } from '../terminal/units.ts'
+import { bytes, count, duration, listed, plural } from '../terminal/units.ts'
 
 /** One thing that was looked at. */
 export interface Finding {
@@ -18,14 +18,13 @@ const MAX_DRIFT_MS = 10_000
 const NOTABLE_DRIFT_MS = 2_000
 /** Of a disk, or bytes, left. */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
-const NAMED = 4
 const WARNINGS = 3
 
 /** Everything that the reports of a network tell of what is wrong, or may become so. @param now ms since the epoch */
 export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
   return [
-    reach(nodes, now),
+    reach(nodes, overview.replaced, now),
     clocks(nodes),
     versions(nodes),
     ...options(overview),
@@ -41,24 +40,25 @@ export function diagnose(overview: Overview, now: number): readonly Finding[] {
   ]
 }
 
-function reach(nodes: readonly NodeState[], now: number): Finding {
+function reach(nodes: readonly NodeState[], replaced: Overview['replaced'], now: number): Finding {
   const check = 'nodes'
   const gone = nodes.filter(({ status }) => status === 'unreachable')
   const silent = nodes.filter(({ status, problem }) => status === 'silent' && problem?.code !== 'ERR_NOT_SERVED')
   if (gone.length > 0) {
-    const listed = gone.map(({ name, unreachableSince }) => `${name} for ${duration(now - (unreachableSince ?? now))}`)
+    const items = gone.map(({ name, unreachableSince }) => `${name} for ${duration(now - (unreachableSince ?? now))}`)
     return {
       check,
       verdict: 'problem',
-      text: `unreachable: ${some(listed)}`,
-      help: 'look whether the process runs, then at its machine and its network',
+      text: `unreachable: ${listed(items)}`,
+      help: 'start it again or replace it; if its process runs, look at its machine and its network',
     }
   }
   if (silent.length > 0) {
     const help = 'their event loop may be blocked, or a firewall lets others through and not this machine'
-    return { check, verdict: 'warning', text: `no answer to this node: ${some(silent.map(({ name }) => name))}`, help }
+    return { check, verdict: 'warning', text: `no answer to this node: ${listed(silent.map(({ name }) => name))}`, help }
   }
-  return { check, verdict: 'ok', text: `${plural(nodes.length, 'node')}, all reachable` }
+  const replacements = replaced.length === 0 ? '' : `; ${listed(replaced.map(({ name, by }) => `${by} has replaced ${name}`))}`
+  return { check, verdict: 'ok', text: `${plural(nodes.length, 'node')}, all reachable${replacements}` }
 }
 
 function clocks(nodes: readonly NodeState[]): Finding {
@@ -79,7 +79,7 @@ function versions(nodes: readonly NodeState[]): Finding {
   const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'older')
   const text = Array.from(
     found,
-    ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : some(those.map(({ name }) => name))}`,
+    ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : listed(those.map(({ name }) => name))}`,
   )
   if (found.size <= 1) return { check: 'versions', verdict: 'ok', text: `Mosaik ${text.join(', ') || 'unknown'}` }
   return {
@@ -97,10 +97,10 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
     ({ id }) => id,
   )
   const findings = Array.from(split.values(), (variants): Finding => {
-    const listed = variants.map(
-      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${some(replicas.map(({ name }) => name))}`,
+    const items = variants.map(
+      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${listed(replicas.map(({ name }) => name))}`,
     )
-    const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${listed.join('; ')}`
+    const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${items.join('; ')}`
     return { check: 'options', verdict: 'problem', text, help: 'give all programs the same options: those that differ never meet' }
   })
   const held = new Set(collections.map(({ group }) => group))
@@ -116,12 +116,15 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
 /** How nodes are connected: relays cost time, and libp2p's own TCP is slower under load than TLS and QUIC. */
 function ways(nodes: readonly NodeState[]): Finding {
   const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
-  const links = nodes.flatMap(({ name, report }) => (report?.links ?? []).map((link) => ({ ...link, name })))
+  const ends = nodes.flatMap(({ peerId: from, name, report }) => (report?.links ?? []).map((link) => ({ ...link, from, name })))
+  // Both ends report a link. Links to visitors, such as this program, are not part of the network.
+  const byPair = new Map(ends.filter(({ peerId }) => names.has(peerId)).map((end) => [[end.from, end.peerId].toSorted().join(), end]))
+  const links = [...byPair.values()]
   const relayed = links.filter(({ relay }) => relay !== undefined)
   if (relayed.length > 0) {
-    const pairs = relayed.map(({ name, peerId }) => `${name} to ${names.get(peerId) ?? peerId.slice(-6)}`)
+    const pairs = relayed.map(({ name, peerId }) => `${name} to ${names.get(peerId)}`)
     const help = 'a direct way needs outbound UDP at both ends, or one of them with an open port'
-    return { check: 'links', verdict: 'warning', text: `through a relay: ${some(pairs)}`, help }
+    return { check: 'links', verdict: 'warning', text: `through a relay: ${listed(pairs)}`, help }
   }
   const tcp = links.filter(({ transport, address }) => transport === 'tcp' && address?.includes('/tls') !== true).length
   if (tcp > 0)
@@ -167,10 +170,6 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
 function streams({ streams: all }: Overview): Finding {
   const dropping = all.filter(isDropping)
   if (dropping.length === 0) return { check: 'streams', verdict: 'ok', text: `${plural(all.length, 'stream')}, none drops items` }
-  const text = `consumers miss items of ${some(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
+  const text = `consumers miss items of ${listed(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
   return { check: 'streams', verdict: 'problem', text, help: 'a consumer is too slow: mosaik ls streams shows where items wait' }
-}
-
-function some(names: readonly string[]): string {
-  return names.length > NAMED ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} more` : names.join(', ')
 }

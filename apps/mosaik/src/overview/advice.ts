@@ -14,17 +14,21 @@ const ENOUGH = 3
 export function adviceFor(group: GroupState, now: number): readonly string[] {
   const { health, members, missing, rivals, voters } = group
   const gone = missedIn(group)
+  const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
   const apart = members.filter(({ standing }) => standing === 'apart')
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
   const advice: string[] = []
   if (health === 'stopped') advice.push(`Writes wait: ${missing ?? 'no leader is known'}.`)
+  if (health === 'at-risk' && learners.length > 0) {
+    advice.push(`Wait for ${namesOf(learners)} to get a vote: a learner must catch up first, and needs a disk if the voters have one.`)
+  }
   if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
   if (health === 'stopped' && gone.some(({ isDurable }) => isDurable !== false)) {
     advice.push(
       'If their disks are lost for good, the others continue after: mosaik group NAME recover. What only those disks had is lost then.',
     )
   }
-  if (health === 'at-risk') {
+  if (health === 'at-risk' && learners.length === 0) {
     advice.push(
       gone.length > 0
         ? 'Or start the program on another machine: a newcomer takes the place of a lost voter.'

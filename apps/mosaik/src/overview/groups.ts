@@ -12,10 +12,11 @@ interface Statement {
 }
 
 const ATTENTION: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok']
+const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
 const STANDINGS: readonly Standing[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
 
-/** Every group that a node is in, or says it is. */
-export function groupStates(sightings: readonly Sighting[], nameOf: NameOf): readonly GroupState[] {
+/** Every group that a node is in, or says it is. `visitors` observe a group only while they read it, and are not listed as members. */
+export function groupStates(sightings: readonly Sighting[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
   const statements = new Map<GroupId, Statement[]>()
   const claimed = new Map<GroupId, Sighting[]>()
   for (const by of sightings) {
@@ -24,6 +25,10 @@ export function groupStates(sightings: readonly Sighting[], nameOf: NameOf): rea
   }
   return [...new Set([...statements.keys(), ...claimed.keys()])]
     .map((id) => groupState(id, statements.get(id) ?? [], claimed.get(id) ?? [], nameOf))
+    .map((group) => ({
+      ...group,
+      members: group.members.filter(({ peerId, standing }) => standing !== 'observer' || !visitors.has(peerId)),
+    }))
     .toSorted((a, b) => ATTENTION.indexOf(a.health) - ATTENTION.indexOf(b.health) || byName(a, b))
 }
 
@@ -94,13 +99,15 @@ function membersOf(
   const isWhole = authority === undefined || authority.report.omittedMembers === 0
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
-  for (const { peerId, unreachableSince } of others) {
+  for (const { peerId, unreachableSince, problem } of others) {
+    // The catalog can take seconds to show a loss. A node that answers neither the group nor this node is not merely apart.
+    const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,
       name: nameOf(peerId),
-      standing: unreachableSince !== undefined ? 'gone' : authority === undefined ? 'unknown' : 'apart',
+      standing: isGone ? 'gone' : authority === undefined ? 'unknown' : 'apart',
       isLeader: false,
-      isReachable: unreachableSince === undefined,
+      isReachable: !isGone,
       missingSince: unreachableSince,
       lag: undefined,
       isDurable: durable.get(peerId),

@@ -6,5 +6,5 @@ export { isDropping } from './streams.ts'
 export { shortPeer } from './sighting.ts'
 export type {
   CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, Standing,
-  StreamEdge, StreamEnd, StreamState,
+  StreamEdge, StreamEnd, StreamState, TimelineEvent,
 } from './types.ts' // prettier-ignore

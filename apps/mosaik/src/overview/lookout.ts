@@ -1,12 +1,15 @@
 import { createWatch, deadline, MosaikError, sleep } from '@mosaik/core'
 import type { PeerId, WaitOptions, Watch } from '@mosaik/core'
+import { VISITOR_TAG } from '@mosaik/inspect'
 import type { Inspectable, InspectOptions, NodeReport } from '@mosaik/inspect'
 import { merged } from './merge.ts'
 import type { Sighting } from './sighting.ts'
+import { timelineOf } from './timeline.ts'
+import type { Account } from './timeline.ts'
 import type { Overview, Problem } from './types.ts'
 
 /** Tag of those who look: others leave them out of their picture. */
-export const VISITOR = 'mosaik-visitor'
+export const VISITOR: string = VISITOR_TAG
 
 /** Nodes that are asked at a time. */
 const AT_ONCE = 24
@@ -14,6 +17,8 @@ const AT_ONCE = 24
 const ANSWER_MS = 3_000
 /** Changes of the catalog within this time make one picture, ms. */
 const GATHER_MS = 100
+/** Histories that are kept of nodes that no longer answer. The one that was received first is dropped. */
+const MAX_FORMER = 64
 
 export type Ask = (network: Inspectable, peer: PeerId, options: InspectOptions) => Promise<NodeReport>
 
@@ -53,10 +58,12 @@ interface Finding {
 
 export function createLookout(network: Inspectable, { ask, compare }: LookoutOptions): Lookout {
   const { discovery } = network
-  const { clock, networkId } = discovery.endpoint
+  const { clock, networkId, id: me } = discovery.endpoint
   const closed = new AbortController()
   let findings: ReadonlyMap<PeerId, Finding> = new Map()
   let at = 0
+  const accounts = new Map<string, Account>()
+  let timeline: Overview['timeline'] = []
 
   const sightings = (): readonly Sighting[] =>
     Array.from(discovery.catalog.value, (entry): Sighting => {
@@ -81,7 +88,7 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
     })
   const overview = createWatch(merged(networkId, at, sightings()))
   const draw = (): Overview => {
-    overview.set(merged(networkId, at, sightings()))
+    overview.set(merged(networkId, at, sightings(), { me, timeline }))
     return overview.value
   }
 
@@ -119,6 +126,8 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
     }
     await Promise.all(Array.from({ length: Math.min(AT_ONCE, asked.length) }, askOn))
     findings = found
+    keepAccounts(accounts, found)
+    timeline = timelineOf([...accounts.values()])
     at = clock.now()
     return draw()
   }
@@ -143,6 +152,17 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
       overview.close()
     },
   }
+}
+
+/** Keeps the latest history of each run of a node, so that a page that stays open still shows what replaced nodes have witnessed. */
+function keepAccounts(accounts: Map<string, Account>, found: ReadonlyMap<PeerId, Finding>): void {
+  for (const [peerId, { report, drift = 0 }] of found) {
+    if (report?.history === undefined) continue
+    const run = `${peerId} ${report.node.startedAt}`
+    accounts.delete(run)
+    accounts.set(run, { peerId, label: report.node.label, receivedAt: report.at - drift, history: report.history })
+  }
+  for (const run of accounts.keys()) if (accounts.size > found.size + MAX_FORMER) accounts.delete(run)
 }
 
 async function followCatalog({ catalog, endpoint }: Inspectable['discovery'], signal: AbortSignal, draw: () => void): Promise<void> {

@@ -1,15 +1,28 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
 import { collectionStates } from './collections.ts'
 import { groupStates } from './groups.ts'
+import { successorsOf } from './replacements.ts'
 import { byName, namesOf } from './sighting.ts'
 import type { NameOf, Sighting } from './sighting.ts'
 import { streamStates } from './streams.ts'
-import type { NodeState, NodeWarning, Overview } from './types.ts'
+import type { NodeState, Overview } from './types.ts'
+import { warningsOf } from './warnings.ts'
+
+interface Viewpoint {
+  /** The node that looks. */
+  readonly me?: PeerId
+  readonly timeline?: Overview['timeline']
+}
 
 /** One picture of the network out of what is known of each node. */
-export function merged(network: NetworkId, at: number, sightings: readonly Sighting[]): Overview {
+export function merged(network: NetworkId, at: number, catalog: readonly Sighting[], { me, timeline = [] }: Viewpoint = {}): Overview {
+  const visitors = new Set([...catalog.filter(({ isVisitor }) => isVisitor).map(({ peerId }) => peerId), ...(me === undefined ? [] : [me])])
+  const nameInCatalog = namesOf(catalog)
+  const groupsInCatalog = groupStates(catalog, nameInCatalog, visitors)
+  const successors = successorsOf(catalog, groupsInCatalog)
+  const sightings = catalog.filter((sighting) => !successors.has(sighting))
   const nameOf = namesOf(sightings)
-  const groups = groupStates(sightings, nameOf)
+  const groups = successors.size === 0 ? groupsInCatalog : groupStates(sightings, nameOf, visitors)
   return {
     at,
     network,
@@ -17,7 +30,9 @@ export function merged(network: NetworkId, at: number, sightings: readonly Sight
     groups,
     streams: streamStates(sightings, nameOf),
     collections: collectionStates(sightings, groups, nameOf),
-    warnings: sightings.flatMap((sighting) => warningsOf(sighting, nameOf)).toSorted((a, b) => b.lastAt - a.lastAt),
+    warnings: warningsOf(sightings, nameInCatalog),
+    replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
+    timeline,
   }
 }
 
@@ -26,13 +41,4 @@ function nodeState(sighting: Sighting, nameOf: NameOf): NodeState {
   const status = unreachableSince !== undefined ? 'unreachable' : report === undefined ? 'silent' : 'up'
   const facts = { label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem }
   return { peerId, name: nameOf(peerId), status, ...facts }
-}
-
-/** Names in place of peer ids, and the beginning of other ids. */
-function readable(text: string, nameOf: NameOf): string {
-  return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
-}
-
-function warningsOf({ peerId, report }: Sighting, nameOf: NameOf): readonly NodeWarning[] {
-  return (report?.warnings ?? []).map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
 }

@@ -32,7 +32,7 @@ export function shortPeer(peer: PeerId): string {
 }
 
 /** A name for each node that no other one has, also for those that are only spoken of. */
-export function namesOf(sightings: readonly Sighting[]): NameOf {
+export function namesOf(sightings: readonly Pick<Sighting, 'peerId' | 'label'>[]): NameOf {
   const count = new Map<string, number>()
   for (const { label } of sightings) if (label !== undefined) count.set(label, (count.get(label) ?? 0) + 1)
   const names = new Map<PeerId, string>()
@@ -40,6 +40,12 @@ export function namesOf(sightings: readonly Sighting[]): NameOf {
     if (label !== undefined) names.set(peerId, count.get(label) === 1 ? label : `${label} ${shortPeer(peerId)}`)
   }
   return (peer) => names.get(peer) ?? shortPeer(peer)
+}
+
+/** The label without host and number: the same for nodes that run the same program. */
+export function stemOf(label = ''): string {
+  const [program = ''] = label.split('@', 1)
+  return program.replace(/[\s._#-]*\d+$/, '')
 }
 
 /** By name, those without one last. */

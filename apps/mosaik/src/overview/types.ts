@@ -1,5 +1,5 @@
 import type { GroupId, NetworkId, PeerId, StoreId, StreamId } from '@mosaik/core'
-import type { CollectionDefinition, CollectionReport, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
+import type { CollectionDefinition, CollectionReport, HistoryEvent, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
 
 /**
  * A whole network at one moment, merged from what its nodes say of themselves. Immutable. Names, labels and texts are those of users:
@@ -9,14 +9,33 @@ export interface Overview {
   /** When the last round of questions ended, ms since the epoch. 0 before the first one. */
   readonly at: number
   readonly network: NetworkId
-  /** Sorted by name, without the node that looks. */
+  /** Sorted by name, without the node that looks and without lost nodes that have been replaced. */
   readonly nodes: readonly NodeState[]
   /** Those that need attention first, then by name. So are streams and collections. */
   readonly groups: readonly GroupState[]
   readonly streams: readonly StreamState[]
   readonly collections: readonly CollectionState[]
-  /** Of the last hour, from all nodes, the latest first. */
+  /** Of the last hour, from all nodes, the latest first. Warnings of a wait for peers or a leader are left out once it has ended. */
   readonly warnings: readonly NodeWarning[]
+  /** Names of lost nodes that are still in the catalog, and of the nodes that have replaced them. */
+  readonly replaced: readonly { readonly name: string; readonly by: string }[]
+  /** Events that the nodes remember, the latest first. */
+  readonly timeline: readonly TimelineEvent[]
+}
+
+export interface TimelineEvent {
+  /** When the first node noticed it, ms since the epoch by this machine's clock. */
+  readonly at: number
+  /** `founded` and `recovered` are forks. */
+  readonly type: HistoryEvent['type']
+  /** One sentence, with the names of nodes and groups. */
+  readonly text: string
+  /** The nodes that it happened to. */
+  readonly nodes: readonly { readonly peerId: PeerId; readonly name: string }[]
+  /** Empty for events about nodes. */
+  readonly groups: readonly { readonly id: GroupId; readonly name: string | undefined }[]
+  /** The nodes that reported it. */
+  readonly seenBy: TimelineEvent['nodes']
 }
 
 /**

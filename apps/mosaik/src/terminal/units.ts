@@ -35,6 +35,18 @@ export function bytes(value: number): string {
   return `${count(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }
 
+/** Local time, as in `14:03:59`. */
+export function timeOfDay(at: number): string {
+  return new Date(at).toTimeString().slice(0, 8)
+}
+
+const NAMED = 4
+
+/** The first four names, and the number of the others. */
+export function listed(names: readonly string[]): string {
+  return names.length > NAMED ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} more` : names.join(', ')
+}
+
 /** As in `3 nodes`. */
 export function plural(amount: number, one: string, many: string = `${one}s`): string {
   return `${count(amount)} ${amount === 1 ? one : many}`

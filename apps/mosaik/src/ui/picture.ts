@@ -34,6 +34,7 @@ export function pictureOf(overview: Overview, { network, canWrite, now, trends }
     streams,
     collections,
     warnings: warnings.slice(0, MAX_WARNINGS),
+    timeline: overview.timeline.map(({ seenBy: _, ...event }) => event),
     trend: trends.recent(),
     omitted: { edges: edges.length - kept, warnings: Math.max(0, warnings.length - MAX_WARNINGS) },
   }

@@ -1,6 +1,6 @@
 /** What the server tells the page, as JSON. Names and values in it are those of users: text, never markup. */
 import type { Notice } from '../overview/attention.ts'
-import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState } from '../overview/index.ts'
+import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../overview/index.ts'
 
 /** A whole network at one moment. */
 export interface Picture {
@@ -15,6 +15,8 @@ export interface Picture {
   readonly streams: readonly PageStream[]
   readonly collections: readonly CollectionState[]
   readonly warnings: readonly NodeWarning[]
+  /** The latest event first. */
+  readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]
   /** Items of all streams per second, as in `PageStream`. */
   readonly trend: readonly number[]
   /** What is beyond the limits of a picture. */

@@ -4,10 +4,12 @@ import { MosaikError } from '@mosaik/node'
 import { contact, ownReach } from '../doctor/contact.ts'
 import { diagnose } from '../doctor/diagnose.ts'
 import type { Finding } from '../doctor/diagnose.ts'
+import type { Overview } from '../overview/index.ts'
 import { createScreen } from '../terminal/screen.ts'
+import type { Screen } from '../terminal/screen.ts'
 import type { Colour } from '../terminal/table.ts'
 import { padded, shown } from '../terminal/text.ts'
-import { plural } from '../terminal/units.ts'
+import { duration, plural, timeOfDay } from '../terminal/units.ts'
 import { join, meet, withLookout } from '../visit.ts'
 
 const MARKS = { ok: ['✓', 'green'], warning: ['!', 'yellow'], problem: ['✗', 'red'] } as const satisfies Record<
@@ -16,11 +18,13 @@ const MARKS = { ok: ['✓', 'green'], warning: ['!', 'yellow'], problem: ['✗',
 >
 const MEASURE_MS = 1_000
 const CHECK_WIDTH = 9
+/** The latest events are printed; `--json` has all. */
+const EVENTS = 20
 
 export const doctor: ProgramCommand<{ readonly address?: string }> = {
   name: 'doctor',
   description:
-    'Looks for what is wrong with a network, or with the way to an address, and says what to do. Exit code 1 when there is a problem.',
+    'Looks for what is wrong with a network, or with the way to an address, says what to do, and lists recent events. Exit code 1 when there is a problem.',
   json: 'values',
   operands: [new Argument('[address]', 'of a node that should be reachable')],
   async main(run) {
@@ -42,9 +46,21 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
       using seen = withLookout(network)
       const overview = await seen.lookout.refresh({ measure: MEASURE_MS, signal })
       for (const finding of diagnose(overview, Date.now())) tell(finding)
+      for (const event of overview.timeline.toReversed()) output.value({ check: 'timeline', verdict: 'ok', ...event })
+      showTimeline(overview, screen)
     }
     if (problems > 0) throw new MosaikError('ERR_UNHEALTHY', `${plural(problems, 'problem')} found`)
   },
+}
+
+function showTimeline({ timeline, at: now }: Overview, screen: Screen): void {
+  if (timeline.length === 0) return
+  const latest = timeline.slice(0, EVENTS).map((event) => ({ ...event, age: `${duration(now - event.at)} ago` }))
+  const width = Math.max(...latest.map(({ age }) => age.length))
+  screen.line()
+  screen.line(timeline.length > EVENTS ? `Timeline (the latest ${EVENTS} of ${timeline.length} events; --json has all)` : 'Timeline')
+  for (const { at, age, text } of latest.toReversed())
+    screen.line(`  ${screen.paint('gray', `${timeOfDay(at)}  ${padded(age, width, 'left')}`)}  ${shown(text)}`)
 }
 
 async function isMet({ signal }: Pick<Run, 'signal'>, meeting: () => Promise<void>, tell: (finding: Finding) => void): Promise<boolean> {

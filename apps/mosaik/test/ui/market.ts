@@ -3,6 +3,7 @@ import type { StreamReport, Traffic } from '@mosaik/inspect'
 import type { Overview } from '../../src/overview/index.ts'
 import { merged } from '../../src/overview/merge.ts'
 import type { Sighting } from '../../src/overview/sighting.ts'
+import { timelineOf } from '../../src/overview/timeline.ts'
 import { channel, collection, group, member, peer, sighting, stream } from '../reports.ts'
 
 const MATCHERS = ['matcher-1', 'matcher-2', 'matcher-3']
@@ -48,5 +49,10 @@ export function marketAt(now: number, flow = 1): Overview {
     node('observer', { streams: [end('orderbook.fills', 'consumer', [LEADER], fills)] }),
   ]
   const seen = nodes.map((each) => (each.label === 'matcher-1' ? { ...each, unreachableSince: now - MISSING_MS, report: undefined } : each))
-  return merged(uniqueId('market'), now, seen)
+  const lost = { type: 'lost', age: MISSING_MS, peerId: peer('matcher-1'), label: 'matcher-1', startedAt: 0 } as const
+  const elections = groups.map(({ id, name, leader, term }) => {
+    return { type: 'elected', age: MISSING_MS - 1_000, group: id, name, lineage: id, leader, label: LEADER, term } as const
+  })
+  const timeline = timelineOf([{ peerId: peer(LEADER), label: LEADER, receivedAt: now, history: [lost, ...elections] }])
+  return merged(uniqueId('market'), now, seen, { timeline })
 }

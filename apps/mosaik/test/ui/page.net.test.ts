@@ -1,4 +1,4 @@
-import { createNetwork, randomId } from '@mosaik/node'
+import { createNetwork, defineMap, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -12,6 +12,7 @@ import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
 /** Only catches hangs. */
 const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
 const name = randomId()
+const LISTEN = '/ip4/127.0.0.1/udp/0/quic-v1'
 /** What markup would do, if it were any. */
 const MARKUP = '<img src=x onerror="document.title=1">'
 
@@ -28,7 +29,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
 
   const start = async (label: string, tags: readonly string[] = []): Promise<Network> => {
     const discovery = { about: { label }, tags, bootstrap: nodes.flatMap(({ local }) => local.addresses) }
-    nodes.push(await createNetwork(name, { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], discovery, logger: false }))
+    nodes.push(await createNetwork(name, { listen: [LISTEN], discovery, logger: false }))
     return nodes.at(-1) as Network
   }
 
@@ -68,6 +69,15 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('#nodes', { hasText: MARKUP }).waitFor()
     expect(await page.locator('img').count()).toBe(0)
     expect(await page.title()).toContain('mosaik')
+  })
+
+  it('shows three healthy voters, their leader and the timeline', async () => {
+    await page.locator('#groups .pips', { hasText: '3 of 3' }).waitFor()
+    expect(await page.locator('#groups .pips .up').count()).toBe(3)
+    await expect.poll(() => page.locator('.node:has(.star)').getAttribute('id'), EVENTUALLY).toBe(prices.group.leader)
+    const events = await page.locator('#timeline li span').allTextContents()
+    expect(events.filter((text) => text.endsWith('joined')).toSorted()).toEqual([`${MARKUP} joined`, 'ann joined', 'bob joined'])
+    expect(events).toContainEqual(expect.stringContaining('became leader of prices'))
   })
 
   it('is used by keyboard', async () => {
@@ -125,6 +135,23 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await ticks.when.online()
     for (let n = 0; n < 11; n++) await ticks.send({ symbol: MARKUP, n })
     await expect.poll(() => page.locator('.peek li').count(), EVENTUALLY).toBe(10)
+  })
+
+  it('shows a merge and the values that it displaced', async () => {
+    // A node without a bootstrap address starts its own lineage.
+    const dan = await createNetwork(name, { listen: [LISTEN], discovery: { about: { label: 'dan' } }, logger: false })
+    nodes.push(dan)
+    const Stock = defineMap<string, number>('stock', undefined, { consensus: 'fast' })
+    await Promise.all([dan.collections.writer(Stock).insert(MARKUP, 9), nodes[0]!.collections.writer(Stock).insert(MARKUP, 1)])
+    await dan.discovery.syncWith(nodes[0]!.local.addresses[0]!)
+    await open('collection', 'stock')
+    await page
+      .locator('.displaced li', { hasText: MARKUP })
+      .filter({ hasText: /: (?:1 gave way to 9|9 gave way to 1)$/ })
+      .waitFor()
+    expect(await page.locator('img').count()).toBe(0)
+    await page.keyboard.press('Escape')
+    await page.locator('#timeline li', { hasText: 'stock merged:' }).waitFor()
   })
 
   it('has broken none of its own rules', () => {

@@ -18,7 +18,7 @@ for (let i = SAMPLES; i >= 0; i--) trends.add(marketAt(now - i * EVERY_MS, 1 + 0
 const view = overviewAnswers({ network: 'market', canWrite: false, overview: createWatch(marketAt(now)), trends, clock: systemClock })
 await using ui = await serveUi({ host: '127.0.0.1', port: 0, canWrite: false, script: pageScript(), answers: { ...view, writes: {} } })
 await using browser = await launch()
-const page = await browser.newPage({ viewport: { width: 1280, height: 560 } })
+const page = await browser.newPage({ viewport: { width: 1280, height: 640 } })
 await page.goto(ui.url)
 await page.locator('.uplot').waitFor()
 await page.waitForLoadState('networkidle', { timeout: 3_000 }).catch(() => {}) // events never end

@@ -59,7 +59,7 @@ it('watch prints each displaced value, and ls shows the count and the latest', a
   })
 })
 
-it('a node that withholds names reports only the count', async () => {
+it('a node that withholds names reports only the count, and ids in the timeline', async () => {
   await using world = simWorld({ seed: 1, lan: true })
   using output = captureOutput()
   await world.run(async () => {
@@ -67,6 +67,8 @@ it('a node that withholds names reports only the count', async () => {
     await merge()
     await mosaik('ls collections', visitor)
     expect(output.text()).toContain('1 displaced')
-    expect(output.text()).not.toContain('bolts')
+    await mosaik('doctor', visitor)
+    expect(output.text()).toMatch(/ ago {2}\w+ forked: \S+ started a separate lineage\n[^]* ago {2}\w+ merged: /)
+    expect(output.text()).not.toMatch(/bolts|stock (?:forked|merged)/)
   })
 })
