@@ -19,6 +19,7 @@ it('@mosaik/core', async () => {
     abortable
     assert
     backoff
+    builtInMetrics
     callSite
     canonical
     canonicalPooled
@@ -174,6 +175,7 @@ it('@mosaik/node', async () => {
   expect(await names(import('@mosaik/node'))).toMatchInlineSnapshot(`
     "CloseReasons
     MosaikError
+    builtInMetrics
     cbor
     createMetrics
     createNetwork

@@ -1,4 +1,4 @@
-import { check, createClosing, componentLogger, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
+import { check, createClosing, componentLogger, MosaikError, optionNames, shortId, warnUnknownOptions } from '@mosaik/core'
 import type { GroupId, Logger, StoreId } from '@mosaik/core'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
 import { partsOf } from './definition.ts'
@@ -159,7 +159,7 @@ class NodeCollections implements Collections {
     }
     const joining = { ...parts.joining, ...local, ...shown, preference, resubmit: true }
     const group = this.#groups.join({ ...joining, machine })
-    const shared = this.#share(name, parts, group) ?? this.#begin(definition, parts, machine, group)
+    const shared = this.#share(parts, group) ?? this.#begin(definition, parts, machine, group)
     shared.handles++
     const release = async (): Promise<void> => {
       this.#handles.delete(handle as Closable)
@@ -170,7 +170,7 @@ class NodeCollections implements Collections {
     const readAfterClose = (): void =>
       this.#logger().warn(
         'the collection %s was read after it was closed, and no longer changes; close its network later, or end the loop that reads it (`await using` closes at the end of the block)',
-        name,
+        shared.replica.publicName,
       )
     const handle = parts[role]({ id, name, replica: shared.replica, isWriter, release, readAfterClose })
     this.#handles.add(handle as Closable)
@@ -178,11 +178,14 @@ class NodeCollections implements Collections {
   }
 
   /** The replica of the member that this handle on a group belongs to: then that one is enough. */
-  #share(name: string, { types }: Parts, group: Joined): Shared | undefined {
+  #share({ types }: Parts, group: Joined): Shared | undefined {
     const shared = this.#shared.get(group.id)
     if (shared === undefined || shared.replica.group.position !== group.position) return undefined
     if (types.some((type, i) => type !== shared.types[i])) {
-      this.#logger().warn('collection %s: another handle of this node has been opened with other types; those of the first one hold', name)
+      this.#logger().warn(
+        'collection %s: another handle of this node has been opened with other types; those of the first one hold',
+        shared.replica.publicName,
+      )
     }
     void group.close() // its preference has counted, and stays
     return shared
@@ -190,14 +193,23 @@ class NodeCollections implements Collections {
 
   #begin(definition: Definition<unknown, unknown>, { types, options }: Parts, machine: CollectionMachine<unknown>, group: Joined): Shared {
     const { clock, metrics, networkId } = this.#groups.endpoint
+    const publicName = options.secret === undefined ? definition.name : shortId(group.id)
     const replica = new Replica({
       name: definition.name,
+      publicName,
       machine,
       group,
       clock,
       logger: this.#logger(),
-      meters: new ReplicaMeters({ metrics, network: networkId, group: group.id, store: definition.id, kind: machine.kind }),
-      displaced: new DisplacedLog(this.#logger(), definition, options),
+      meters: new ReplicaMeters({
+        metrics,
+        network: networkId,
+        group: group.id,
+        store: definition.id,
+        name: publicName,
+        kind: machine.kind,
+      }),
+      displaced: new DisplacedLog(this.#logger(), publicName, options),
     })
     const shared: Shared = { definition, options, replica, types, handles: 0 }
     this.#shared.set(group.id, shared)

@@ -16,6 +16,7 @@ describe('metrics', () => {
       [
         '# TYPE mosaik_streams_items_sent counter',
         'mosaik_streams_items_sent{network="a",stream="b"} 3',
+        '# HELP mosaik_groups_active Groups that this node is a member of, including those of collections.',
         '# TYPE mosaik_groups_active gauge',
         'mosaik_groups_active 2',
         '# TYPE latency histogram',
@@ -28,6 +29,50 @@ describe('metrics', () => {
       ].join('\n'),
     )
     expect(createMetrics().text()).toBe('')
+  })
+
+  test('OpenMetrics has suffixes for counters, canonical bounds and an end', () => {
+    const metrics = createMetrics({ help: { 'shop.orders': 'Orders.', latency: 'Latency.' } })
+    metrics.counter('shop.orders', { side: 'bid' }).add(3)
+    metrics.counter('bytes.total').add(4)
+    metrics.gauge('open').set(2)
+    metrics.histogram('latency', {}, [0.5, 1]).observe(0.75)
+    expect(metrics.scope?.().text({ format: 'openmetrics' }).split('\n')).toEqual([
+      '# HELP shop_orders_total Orders.',
+      'shop_orders_total{side="bid"} 3',
+      'bytes_total 4',
+      '# TYPE open gauge',
+      'open 2',
+      '# HELP latency Latency.',
+      '# TYPE latency histogram',
+      'latency_bucket{le="0.5"} 0',
+      'latency_bucket{le="1.0"} 1',
+      'latency_bucket{le="+Inf"} 1',
+      'latency_sum 0.75',
+      'latency_count 1',
+      '# EOF',
+      '',
+    ])
+    expect(noMetrics.text({ format: 'openmetrics' })).toBe('# EOF\n')
+    expect(caught(() => metrics.text({ format: 'json' as never })).code).toBe('ERR_INVALID_OPTION')
+  })
+
+  test('OpenMetrics has no family twice, and no sum of values that can be negative', () => {
+    const metrics = createMetrics()
+    metrics.counter('a').add(1)
+    metrics.counter('a.total').add(2)
+    metrics.histogram('h', {}, [-1]).observe(1)
+    expect(metrics.text({ format: 'openmetrics' })).toBe(
+      'a 1\na_total 2\n# TYPE h histogram\nh_bucket{le="-1.0"} 0\nh_bucket{le="+Inf"} 1\n# EOF\n',
+    )
+  })
+
+  test('a help text is escaped as its format requires, and must be text', () => {
+    const metrics = createMetrics({ help: { x: 'a"b\\c\nd' } })
+    metrics.gauge('x')
+    expect(metrics.text().split('\n')[0]).toBe(String.raw`# HELP x a"b\\c\nd`)
+    expect(metrics.text({ format: 'openmetrics' }).split('\n')[0]).toBe(String.raw`# HELP x a\"b\\c\nd`)
+    expect(caught(() => createMetrics({ help: { x: 1 as never } })).message).toContain('help of x')
   })
 
   test('label values are escaped, so that nobody can write a line of his own', () => {

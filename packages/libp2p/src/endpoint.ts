@@ -46,7 +46,7 @@ import { isOwnAddress } from './logic/own-address.ts'
 import { placesOf } from './logic/reach.ts'
 import { componentsOf } from './node-components.ts'
 import { createNode, startNode, stopNode, type Node } from './node.ts'
-import { networkMetrics } from './network-metrics.ts'
+import { networkMetrics, publishNetworkName } from './network-metrics.ts'
 import { resolveOptions, type EndpointInput, type ResolvedOptions } from './options.ts'
 import { PeerRecords } from './peer-records.ts'
 import { dialCandidates, resolve } from './resolve.ts'
@@ -76,7 +76,7 @@ export async function createEndpoint(name: string, options?: EndpointInput): Pro
   const resolved = resolveOptions(options)
   resolved.signal?.throwIfAborted()
   const [node, keys] = await Promise.all([createNode(resolved, nodeParts(resolved)), deriveKeys(resolved.secrets, networkId)])
-  const endpoint = new Libp2pEndpoint(networkId, resolved, node, keys)
+  const endpoint = new Libp2pEndpoint(name, networkId, resolved, node, keys)
   try {
     await endpoint.start()
     resolved.signal?.throwIfAborted()
@@ -113,7 +113,7 @@ class Libp2pEndpoint implements Endpoint {
   #extras: Extras | undefined
   readonly #closed = createClosing()
 
-  constructor(networkId: NetworkId, options: ResolvedOptions, node: Node, keys: readonly KeyObject[]) {
+  constructor(name: string, networkId: NetworkId, options: ResolvedOptions, node: Node, keys: readonly KeyObject[]) {
     this.id = options.id
     this.networkId = networkId
     this.metrics = options.metrics
@@ -126,6 +126,7 @@ class Libp2pEndpoint implements Endpoint {
     const logger = (this.#log = componentLogger(options.logger, 'mosaik:network'))
     const clock = (this.#clock = guardedClock(this.clock, logger))
     const metrics = networkMetrics(options.metrics, this.#labels)
+    publishNetworkName(options.metrics, name, networkId, this.#closing.signal)
     this.#streams = new Streams({ clock, logger, metrics, onProgress: (session) => this.#connections.onStreamProgress(session) })
     this.#records = new PeerRecords(node.libp2p, clock, logger)
     const ways = new Ways({ clock, logger, node, book: this.#book })

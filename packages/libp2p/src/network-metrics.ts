@@ -1,4 +1,5 @@
-import type { Counter, Gauge, Labels, Metrics } from '@mosaik/core'
+import { metricsScope, shortId } from '@mosaik/core'
+import type { Counter, Gauge, Labels, Metrics, NetworkId } from '@mosaik/core'
 
 /** The series of an endpoint. All carry the label `network`. */
 export interface NetworkMetrics {
@@ -29,4 +30,12 @@ export function networkMetrics(metrics: Metrics, labels: Labels): NetworkMetrics
     lost: (reason) => metrics.counter(name('connections.lost'), { ...labels, reason }),
     streamRefused: (reason) => metrics.counter(name('streams.refused'), { ...labels, reason }),
   }
+}
+
+/** Exposes the network's name until `closing` aborts. A name that is an id was chosen to be unguessable, so only its first digits are shown. */
+export function publishNetworkName(metrics: Metrics, name: string, id: NetworkId, closing: AbortSignal): void {
+  const scope = metricsScope(metrics)
+  const network = shortId(id)
+  scope.gauge('mosaik.network.info', { network, name: name.toLowerCase().includes(id) ? network : name }).set(1)
+  closing.addEventListener('abort', () => scope.close(), { once: true })
 }

@@ -45,6 +45,7 @@ export type {
   WriterOf,
 } from '@mosaik/collections'
 export {
+  builtInMetrics,
   cbor,
   CloseReasons,
   createMetrics,
@@ -67,7 +68,9 @@ export type {
   Expiration,
   GroupId,
   Logger,
+  MetricDescription,
   Metrics,
+  MetricsTextOptions,
   NetworkId,
   NetworkSecret,
   PeerId,

@@ -14,6 +14,7 @@ import { Steering } from './driver/steering.ts'
 import { Ticker } from './driver/ticker.ts'
 import { Turns } from './driver/turns.ts'
 import { groupIdOf } from './group-id.ts'
+import { groupTitle, titledLogger } from './group-names.ts'
 import { GroupHandle } from './group.ts'
 import { GROUPS, JOIN } from './option-names.ts'
 import { checkSecondHandle, sameMachine } from './second-handle.ts'
@@ -143,17 +144,17 @@ class NodeGroups implements Groups {
   #begin(groupId: GroupId, options: JoinOptions, machine: AnyMachine, after: Promise<void> | undefined): Joined {
     const { endpoint } = this.#discovery
     const store = options.storage ?? memoryLog()
-    const logger = componentLogger(endpoint.logger, 'mosaik:groups')
     const label = labelOf(options)
-    const called =
-      typeof options.name === 'string' ? `${label.kind === 'group' ? 'group' : 'collection'} ${options.name}` : `group ${shortId(groupId)}`
-    this.#labels.set(groupId, called)
+    const title = groupTitle(groupId, label, typeof options.name === 'string')
+    const logger = titledLogger(componentLogger(endpoint.logger, 'mosaik:groups'), title)
+    this.#labels.set(groupId, title)
     const member: GroupMember = new GroupMember({
       me: endpoint.id,
       networkId: endpoint.networkId,
       groupId,
       key: options.key,
       label,
+      title,
       settings: groupSettings(options, store.durable, this.#defaultQuorum),
       clock: this.#rounds.groups,
       prng: endpoint.prng,
@@ -165,7 +166,7 @@ class NodeGroups implements Groups {
       ticker: this.#ticker,
       store,
       host: new MachineHost(machine),
-      meters: new GroupMeters(endpoint.metrics, endpoint.clock, endpoint.networkId, groupId),
+      meters: new GroupMeters(endpoint.metrics, endpoint.clock, endpoint.networkId, groupId, label),
       after,
       onTransition: (transition) => this.#listeners.forEach((listener) => listener(transition)),
       onEnd: () => {
@@ -177,7 +178,7 @@ class NodeGroups implements Groups {
         this.#awaitStop(groupId, member)
       },
     })
-    const stopWatching = watchLeader(member, called, this.#discovery)
+    const stopWatching = watchLeader(member, this.#discovery)
     const joined: Joined = { member, machine, handles: 0, closing: undefined }
     this.#joined.set(groupId, joined)
     this.#active.add(1)
@@ -218,7 +219,7 @@ function shareMember(joined: Joined, options: JoinOptions, machine: AnyMachine |
   if (machine !== undefined && !sameMachine(joined.machine, machine)) {
     throw new MosaikError(
       'ERR_MACHINE_MISMATCH',
-      `group ${member.init.groupId} runs another kind of machine on this node: '${machine.name}' needs one constructor and the same codecs`,
+      `${member.init.title} runs another kind of machine on this node: '${machine.name}' needs one constructor and the same codecs`,
     )
   }
   member.prefer(checkSecondHandle(options, member.init))

@@ -132,8 +132,8 @@ export interface JoinOptions {
    */
   quorum?: number
   /**
-   * What people see of the group in warnings, and in this node's entry, which everybody in the network can read. Default: the name of the machine, and in
-   * warnings the first digits of the id; `false`: none. Not part of the id.
+   * What people see of the group in warnings, and in this node's entry, which everybody in the network can read. Metrics show it, too. Default: the name of the
+   * machine; `false`: none. Not part of the id.
    */
   name?: string | false
   /** What the group holds, for people, as in `map`. Default `group`. Not part of the id. */

@@ -64,7 +64,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
     this.#name = definition.name
     this.#codec = parts.codec
     this.#onClose = onClose
-    this.#metrics = context.metrics.consumer(this.id)
+    this.#metrics = context.metrics.consumer(this.id, definition.name)
     this.#metrics.active.add(1)
     this.#arrived = new Tally(context.endpoint, this.#metrics.allItems, this.#metrics.allBytes)
     const taken = new Tally(context.endpoint, this.#metrics.items, this.#metrics.bytes)

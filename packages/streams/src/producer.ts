@@ -66,7 +66,7 @@ export class StreamProducer implements Producer<unknown> {
     this.#name = definition.name
     this.#context = context
     this.#onClose = onClose
-    this.#metrics = context.metrics.producer(this.id)
+    this.#metrics = context.metrics.producer(this.id, definition.name)
     const what = `producer of ${definition.name}`
     const { clock, logger } = context
     this.#fanout = new Fanout({

@@ -47,8 +47,8 @@ it('guests in other processes take part if they run the expected program, until 
     // The map is a group, too.
     const whereRefused = (): object => ({
       stream: told().some((line) => line.startsWith('mosaik:streams')),
-      group: told().some((line) => line.startsWith('mosaik:groups') && line.includes(group.id)),
-      map: told().some((line) => line.startsWith('mosaik:groups') && !line.includes(group.id)),
+      group: told().some((line) => line.startsWith('mosaik:groups') && line.includes(group.id.slice(0, 10))),
+      map: told().some((line) => line.startsWith('mosaik:groups') && !line.includes(group.id.slice(0, 10))),
     })
     await expect.poll(whereRefused, { timeout: 30_000 * TIME_FACTOR }).toEqual({ stream: true, group: true, map: true })
   }

@@ -1,6 +1,5 @@
 import { inspect } from 'node:util'
-import { shortId } from '@mosaik/core'
-import type { Logger, StoreId } from '@mosaik/core'
+import type { Logger } from '@mosaik/core'
 import type { CollectionOptions, Displaced } from '../types/index.ts'
 
 /** Displaced values that a warning and a summary show. */
@@ -31,9 +30,9 @@ export class DisplacedLog {
   readonly #name: string
   readonly #isProtected: boolean
 
-  constructor(logger: Logger, { id, name }: { readonly id: StoreId; readonly name: string }, { secret, requireTicket }: CollectionOptions) {
+  constructor(logger: Logger, publicName: string, { secret, requireTicket }: CollectionOptions) {
     this.#logger = logger
-    this.#name = secret === undefined ? name : shortId(id)
+    this.#name = publicName
     this.#isProtected = secret !== undefined || [requireTicket ?? []].flat().length > 0
   }
 

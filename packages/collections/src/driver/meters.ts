@@ -12,6 +12,8 @@ export interface MetersInit {
   readonly network: NetworkId
   readonly group: GroupId
   readonly store: StoreId
+  /** The collection's public name. */
+  readonly name: string
   readonly kind: CollectionKind
 }
 
@@ -23,10 +25,11 @@ export class ReplicaMeters {
   readonly #misfits: Counter
   readonly #displaced: Counter
 
-  constructor({ metrics: given, network, group, store, kind }: MetersInit) {
+  constructor({ metrics: given, network, group, store, name, kind }: MetersInit) {
     const metrics = metricsScope(given)
     this.#metrics = metrics
     const labels = { network: shortId(network), group: shortId(group), store: shortId(store) }
+    metrics.gauge(`${PREFIX}.info`, { ...labels, name, kind }).set(1)
     this.#size = metrics.gauge(`${PREFIX}.${NAMES[kind]}.size`, labels)
     this.#syncs = metrics.counter(`${PREFIX}.syncs.started`, labels)
     this.#misfits = metrics.counter(`${PREFIX}.misfits`, labels)

@@ -16,8 +16,10 @@ const ASK_AGAIN_MS = 1_000
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {
-  /** Of the definition, for messages. */
+  /** Of the definition, for errors. */
   readonly name: string
+  /** The name in logs, which other nodes can read through inspect. It is the short id for a collection with a secret. */
+  readonly publicName: string
   readonly machine: CollectionMachine<State>
   readonly group: Group<Command, unknown, unknown, Reply>
   readonly clock: Clock
@@ -79,6 +81,10 @@ export class Replica<State> {
     return this.#init.displaced.summary
   }
 
+  get publicName(): string {
+    return this.#init.publicName
+  }
+
   get logger(): Logger {
     return this.#init.logger
   }
@@ -129,7 +135,7 @@ export class Replica<State> {
   }
 
   #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
-    const { logger, meters, name } = this.#init
+    const { logger, meters, publicName: name } = this.#init
     if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge did not belong to it and were left out', name, dropped)
     if (displaced.length > 0) {
       meters.displaced(displaced.length)
@@ -140,7 +146,7 @@ export class Replica<State> {
   }
 
   #onMisfit(part: Part, reason: string): void {
-    const { logger, meters, name } = this.#init
+    const { logger, meters, publicName: name } = this.#init
     meters.misfit()
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)

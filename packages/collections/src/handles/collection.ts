@@ -51,8 +51,8 @@ export abstract class CollectionHandle<State extends { snapshot(): S }, S, C ext
     watchMissingWrites<object>(this.prototype, (handle, method) => {
       if (!(#place in handle) || handle.#hasMissedWrite) return
       handle.#hasMissedWrite = true
-      const { name, replica, isWriter } = handle.#place
-      replica.logger.warn('the collection %s has no %s(); %s', name, method, adviceFor(handle, isWriter))
+      const { replica, isWriter } = handle.#place
+      replica.logger.warn('the collection %s has no %s(); %s', replica.publicName, method, adviceFor(handle, isWriter))
     })
   }
 

@@ -1,32 +1,75 @@
 import type { Family, Series } from './series.ts'
 
-/** Prometheus text, version 0.0.4: a TYPE line per name, then its series, both in the order of their first use. */
-export function exposition(families: Iterable<Family>): string {
+/** Prometheus text, version 0.0.4. Families and their series are in the order of their first use. */
+export function prometheusText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []
-  for (const family of families) {
-    lines.push(`# TYPE ${family.name} ${family.kind}`)
-    for (const [labels, series] of family.series) {
-      if (family.kind === 'histogram') histogramLines(lines, family, labels, series)
-      else lines.push(`${family.name}${braces(labels)} ${numberText(series.value)}`)
+  for (const family of families.values()) {
+    const { name, kind, help } = family
+    if (help !== undefined) lines.push(`# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}`)
+    lines.push(`# TYPE ${name} ${kind}`)
+    for (const series of family.series.values()) {
+      if (kind === 'histogram') lines.push(...bucketLines(series, numberText), ...totalLines(series))
+      else lines.push(sampleLine(name, series.labels, series.value))
     }
   }
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`
 }
 
-function histogramLines(lines: string[], { name, buckets }: Family, labels: string, series: Series): void {
-  const prefix = labels === '' ? '' : `${labels},`
-  let below = 0
-  for (const [i, bound] of buckets.entries()) {
-    below += series.counts[i] as number
-    lines.push(`${name}_bucket{${prefix}le="${numberText(bound)}"} ${below}`)
+/**
+ * OpenMetrics 1.0, restricted to what `promtool check metrics` accepts, which parses the 0.0.4 grammar. OpenMetrics describes the samples
+ * `x_total` as the counter `x`, and promtool then finds no help for them. So a counter is a family `x_total` without a TYPE line,
+ * which both formats allow. For the same reason, info series are gauges.
+ */
+export function openMetricsText(families: ReadonlyMap<string, Family>): string {
+  const lines: string[] = []
+  for (const family of families.values()) {
+    const { kind, help } = family
+    const name = openMetricsName(family, families)
+    if (help !== undefined) lines.push(`# HELP ${name} ${escape(help)}`)
+    if (kind !== 'counter') lines.push(`# TYPE ${name} ${kind}`)
+    for (const series of family.series.values()) {
+      if (kind === 'histogram') lines.push(...bucketLines(series, canonicalBound), ...(isSumMonotonic(series) ? totalLines(series) : []))
+      else lines.push(sampleLine(name, series.labels, series.value))
+    }
   }
-  lines.push(`${name}_bucket{${prefix}le="+Inf"} ${series.value}`)
-  lines.push(`${name}_sum${braces(labels)} ${numberText(series.sum)}`)
-  lines.push(`${name}_count${braces(labels)} ${series.value}`)
+  return `${[...lines, '# EOF'].join('\n')}\n`
 }
 
-function braces(labels: string): string {
-  return labels === '' ? '' : `{${labels}}`
+/** Escapes a label value, or a help text of OpenMetrics. */
+export function escape(value: string): string {
+  return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
+}
+
+/** A counter gets the suffix `_total`, unless it has it or another family has the resulting name. */
+function openMetricsName({ name, kind }: Family, families: ReadonlyMap<string, Family>): string {
+  return kind !== 'counter' || name.endsWith('_total') || families.has(`${name}_total`) ? name : `${name}_total`
+}
+
+/** OpenMetrics forbids `_sum`, and with it `_count`, in a histogram of values that can be negative. */
+function isSumMonotonic({ family, sum }: Series): boolean {
+  return sum >= 0 && (family.buckets[0] ?? 0) >= 0
+}
+
+function bucketLines({ family, labels, counts }: Series, boundText: (bound: number) => string): string[] {
+  const prefix = labels === '' ? '' : `${labels},`
+  let below = 0
+  return [...family.buckets, Number.POSITIVE_INFINITY].map((bound, i) => {
+    below += counts[i] as number
+    return sampleLine(`${family.name}_bucket`, `${prefix}le="${boundText(bound)}"`, below)
+  })
+}
+
+function totalLines({ family, labels, sum, value }: Series): string[] {
+  return [sampleLine(`${family.name}_sum`, labels, sum), sampleLine(`${family.name}_count`, labels, value)]
+}
+
+function sampleLine(name: string, labels: string, value: number): string {
+  return `${name}${labels === '' ? '' : `{${labels}}`} ${numberText(value)}`
+}
+
+/** OpenMetrics writes the bound 1 as `1.0`. */
+function canonicalBound(bound: number): string {
+  return numberText(bound).replace(/^-?\d+$/, '$&.0')
 }
 
 function numberText(value: number): string {

@@ -1,19 +1,22 @@
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
-import { exposition } from './exposition.ts'
-import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope } from './metrics.ts'
+import { builtInMetrics } from './built-in-metrics.ts'
+import { escape, openMetricsText, prometheusText } from './exposition.ts'
+import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope, MetricsTextOptions } from './metrics.ts'
 import type { Family, Kind, Series } from './series.ts'
 
 export interface MetricsOptions {
-  /** Time series that may exist, default 10 000. Beyond, updates go to one series per name without labels of its own. */
+  /** Time series that may exist, default 15 000. Beyond, updates go to one series per name without labels of its own. */
   readonly maxSeries?: number
   /** Labels of every series, for instance `{ network: shortId(id) }`. */
   readonly labels?: Labels
+  /** Help texts of your own metrics, by name: `{ 'shop.orders': 'Orders accepted.' }`. Mosaik's metrics have theirs. */
+  readonly help?: Readonly<Record<string, string>> | undefined
 }
 
 const NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/
-const MAX_SERIES = 10_000
+const MAX_SERIES = 15_000
 /** In seconds, from a millisecond to ten seconds: fits what is usually measured here. */
 const DEFAULT_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 const OVERFLOW_LABELS = { overflow: 'true' }
@@ -21,25 +24,31 @@ const OVERFLOWED = 'mosaik.metrics.overflowed'
 
 /** A registry of its own. Two nodes in one process have two. */
 export function createMetrics(options: MetricsOptions = {}): Metrics {
-  return new Registry(check.integer('maxSeries', options.maxSeries, { min: 1, max: 10_000_000, default: MAX_SERIES }), options.labels ?? {})
+  const maxSeries = check.integer('maxSeries', options.maxSeries, { min: 1, max: 10_000_000, default: MAX_SERIES })
+  const help = Object.entries(check.options('help', options.help)).map(
+    ([name, text]) => [exposedName(name), check.text<string>(`help of ${name}`, text)] as const,
+  )
+  return new Registry(maxSeries, options.labels ?? {}, new Map(help))
 }
 
-/** Counts nothing, and its text is empty. */
+/** Counts nothing, and its text has no series. */
 export const noMetrics: Metrics = {
   counter: () => ({ add() {} }),
   gauge: () => ({ set() {}, add() {} }),
   histogram: () => ({ observe() {} }),
-  text: () => '',
+  text: (options) => exposition(new Map(), options),
 }
 
 class Registry implements Metrics {
   readonly #families = new Map<string, Family>()
   readonly #maxSeries: number
   readonly #labels: Labels
+  readonly #help: ReadonlyMap<string, string>
   readonly #batches = new Set<() => void>()
   #size = 0
 
-  constructor(maxSeries: number, labels: Labels) {
+  constructor(maxSeries: number, labels: Labels, help: ReadonlyMap<string, string>) {
+    this.#help = help
     this.#maxSeries = maxSeries
     this.#labels = labels
   }
@@ -53,10 +62,10 @@ class Registry implements Metrics {
   histogram(name: string, labels?: Labels, buckets: readonly number[] = DEFAULT_BUCKETS): Histogram {
     return this.#lasting(this.#series(name, 'histogram', labels, buckets)).handle as Histogram
   }
-  text(): string {
+  text(options?: MetricsTextOptions): string {
     for (const task of this.#batches) task()
     this.#batches.clear()
-    return exposition(this.#families.values())
+    return exposition(this.#families, options)
   }
 
   beforeText(task: () => void): () => void {
@@ -77,7 +86,7 @@ class Registry implements Metrics {
       gauge: (name, labels) => (isOpen ? (use(this.#series(name, 'gauge', labels, [])).handle as Gauge) : noMetrics.gauge(name)),
       histogram: (name, labels, buckets = DEFAULT_BUCKETS) =>
         isOpen ? (use(this.#series(name, 'histogram', labels, buckets)).handle as Histogram) : noMetrics.histogram(name),
-      text: () => this.text(),
+      text: (options) => this.text(options),
       beforeText: (task) => this.beforeText(task),
       close: () => {
         isOpen = false
@@ -110,7 +119,7 @@ class Registry implements Metrics {
   }
 
   #family(name: string, kind: Kind, buckets: readonly number[]): Family {
-    const text = name.replaceAll('.', '_')
+    const text = exposedName(name)
     const existing = this.#families.get(text)
     if (existing !== undefined) {
       if (existing.kind === kind) return existing
@@ -121,7 +130,8 @@ class Registry implements Metrics {
     if (buckets.some((bound, i) => !Number.isFinite(bound) || (i > 0 && bound <= (buckets[i - 1] as number)))) {
       throw new MosaikError('ERR_INVALID_OPTION', `the buckets of ${name} must be finite and ascend`)
     }
-    const family: Family = { name: text, kind, buckets: [...buckets], series: new Map() }
+    const help = this.#help.get(text) ?? builtInMetrics.get(name)?.help
+    const family: Family = { name: text, kind, help, buckets: [...buckets], series: new Map() }
     this.#families.set(text, family)
     return family
   }
@@ -134,6 +144,15 @@ class Registry implements Metrics {
     this.#size++
     return series
   }
+}
+
+function exposedName(name: string): string {
+  return name.replaceAll('.', '_')
+}
+
+function exposition(families: ReadonlyMap<string, Family>, options: MetricsTextOptions | undefined): string {
+  const format = check.oneOf('format', options?.format, ['prometheus', 'openmetrics'], { default: 'prometheus' })
+  return format === 'openmetrics' ? openMetricsText(families) : prometheusText(families)
 }
 
 function handleOf(family: Family, series: Series): Counter | Gauge | Histogram {
@@ -175,8 +194,4 @@ function labelText(name: string, labels: Labels): string {
       return `${label}="${escape(String(labels[label]))}"`
     })
     .join(',')
-}
-
-function escape(value: string): string {
-  return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }

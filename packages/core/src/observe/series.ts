@@ -6,6 +6,7 @@ export type Kind = 'counter' | 'gauge' | 'histogram'
 export interface Family {
   readonly name: string
   readonly kind: Kind
+  readonly help: string | undefined
   readonly buckets: readonly number[]
   readonly series: Map<string, Series>
 }

@@ -5,6 +5,7 @@ import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
 import type { History } from '../logic/history.ts'
 import { linkTo } from '../logic/link.ts'
+import { withoutGroupNames } from '../logic/withheld-names.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
 
@@ -36,7 +37,7 @@ export class Reporter {
       streams: streams.describe().map((stream) => this.#stream(stream)),
       groups: groups.describe().map((group) => this.#group(group)),
       collections: collections.describe().map((collection) => this.#collection(collection)),
-      warnings: warnings?.() ?? [],
+      warnings: this.#areNamesShown ? (warnings?.() ?? []) : withoutGroupNames(warnings?.() ?? [], groups.describe()),
       disks,
       history: this.#history
         .events(clock.monotonic())

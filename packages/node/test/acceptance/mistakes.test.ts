@@ -51,8 +51,8 @@ it('names unknown options wherever options are taken, once', async () => {
       'collections.writer and collections.reader has no option "store"; it has storage, preference, retention, quorum',
       'consensus has no option "electionTimeOut"; did you mean electionTimeout?',
       'retention has no option "entry"; it has entries, bytes, resubmitBytes',
-      'a wait has no option "timeout"; write signal: AbortSignal.timeout(ms)',
-      'a call to a group has no option "consistent"; did you mean consistency?',
+      `group ${group.id.slice(0, 10)}: a wait has no option "timeout"; write signal: AbortSignal.timeout(ms)`,
+      `group ${group.id.slice(0, 10)}: a call to a group has no option "consistent"; did you mean consistency?`,
     ])
   })
 })

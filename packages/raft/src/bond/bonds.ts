@@ -28,7 +28,8 @@ class NodeBonds implements Bonds {
   join(options: BondingOptions): Membership {
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
-    const party = new Party(options, this.#node.context.logger)
+    const { logger, labelOf } = this.#node.context
+    const party = new Party(options, logger, labelOf(options.groupId))
     this.#node.join(party)
     return new PartyMembership(this.#node, party)
   }
@@ -69,7 +70,9 @@ class PartyMembership implements Membership {
     if (bytes.length > max) {
       throw new MosaikError('ERR_TOO_LARGE', `a ${bulk ? 'bulk' : 'control'} frame of ${bytes.length} bytes; ${max} are allowed`)
     }
-    return this.#node.findPair(peer)?.bond?.send(this.#party, bytes, bulk) ?? false
+    const isSent = this.#node.findPair(peer)?.bond?.send(this.#party, bytes, bulk) ?? false
+    if (isSent) this.#party.traffic?.sent(bytes.length)
+    return isSent
   }
 
   lastPieceAt(peer: PeerId): number | undefined {

@@ -36,12 +36,19 @@ export interface GroupLabel {
   readonly kind: string
 }
 
+/** Counts the messages of one group. Each call is one message, with its size. */
+export interface Traffic {
+  sent(bytes: number): void
+  received(bytes: number): void
+}
+
 /** A group of this node as its bonds see it. Callbacks come synchronously, one after the other, and never after `leave`. */
 export interface BondingOptions {
   readonly groupId: GroupId
   readonly key: GroupKey
   /** What people see of the group in this node's entry. Default: its id alone. */
   readonly label?: GroupLabel | undefined
+  readonly traffic?: Traffic | undefined
   /** A peer must have a valid ticket for each, for as long as it is bonded. */
   readonly validators?: readonly TicketValidator[]
   readonly timing: HeartbeatTiming

@@ -1,5 +1,5 @@
 import { shortId } from '@mosaik/core'
-import type { Clock, GroupId, Logger } from '@mosaik/core'
+import type { Clock, Logger } from '@mosaik/core'
 import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { Life } from './life.ts'
@@ -12,7 +12,6 @@ const HANDOVER_MS = 2_000
 export interface ClosingInit {
   readonly clock: Clock
   readonly logger: Logger
-  readonly groupId: GroupId
   /** The current incarnation, if any. */
   readonly life: () => Life | undefined
   /** Settles when this member has nothing left to contribute to a merge, or when `signal` aborts. */
@@ -84,11 +83,11 @@ export class Closing {
   }
 
   #warn(s: State | undefined): void {
-    const { logger, groupId, unfinishedMerges } = this.#init
+    const { logger, unfinishedMerges } = this.#init
     const remaining = [unfinishedMerges() ?? [], s?.closing === undefined ? [] : remainingWork(s)].flat()
     if (remaining.length === 0) return
     const advice = this.#isLate ? 'Give network.close() a longer timeout' : 'Close members while the group has a leader'
-    logger.warn('group %s was closed with work remaining: %s. %s', groupId, remaining.join('; '), advice)
+    logger.warn('this member was closed with work remaining: %s. %s', remaining.join('; '), advice)
   }
 }
 

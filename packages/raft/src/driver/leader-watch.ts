@@ -3,7 +3,7 @@ import type { Discovery } from '@mosaik/discovery'
 import type { GroupMember } from './member.ts'
 
 /** Warns whenever a member has had no leader for long, and says what is missing. Returns what ends it. */
-export function watchLeader(member: GroupMember, label: string, { catalog, endpoint }: Discovery): () => void {
+export function watchLeader(member: GroupMember, { catalog, endpoint }: Discovery): () => void {
   const { leader } = member.outlook
   let stop = (): void => {}
   const look = (): void => {
@@ -14,7 +14,7 @@ export function watchLeader(member: GroupMember, label: string, { catalog, endpo
         : warnWhenLate({
             ...{ clock: endpoint.clock, logger: endpoint.logger },
             isAlone: () => member.outlook.lineage === undefined && catalog.value.size === 0,
-            what: () => `${label} waits: ${member.missing()}`,
+            what: () => `${member.init.title} waits: ${member.missing()}`,
           })
   }
   const leave = leader.listen(look)

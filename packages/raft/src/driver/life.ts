@@ -1,7 +1,7 @@
 import { canonical, CloseReasons, decodeCanonical, MosaikError } from '@mosaik/core'
 import type { CloseReason, Clock, GroupId, LocalProcesses, Logger, PeerId, Prng } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Bonds, GroupLabel, Membership } from '../bond/types.ts'
+import type { Bonds, GroupLabel, Membership, Traffic } from '../bond/types.ts'
 import type { GroupSettings } from '../config.ts'
 import type { GroupKey } from '../group-key.ts'
 import { createCore } from '../logic/core.ts'
@@ -52,6 +52,7 @@ export interface LifeInit {
   readonly prng: Prng
   readonly logger: Logger
   readonly bonds: Bonds
+  readonly meters?: Traffic
   /** For proof that a member on this machine has ended. */
   readonly processes: LocalProcesses | undefined
   /** Whether the node's first contact with a bootstrap address is pending. */
@@ -241,11 +242,12 @@ export class Life {
   }
 
   #bond(): Membership {
-    const { groupId, key, label, settings, preference, bonds, logger } = this.#init
+    const { groupId, key, label, settings, preference, bonds, logger, meters } = this.#init
     return bonds.join({
       groupId,
       key,
       label,
+      traffic: meters,
       validators: settings.validators,
       timing: settings.heartbeat,
       observer: preference === 'observer',
@@ -309,9 +311,8 @@ export class Life {
     } else if (effect.type === 'prune') this.writer.prune(effect.upTo)
     else if (effect.type === 'tick-in') this.#tickIn(effect.ms)
     else if (effect.type === 'store-stalled') {
-      const message =
-        'group %s: the store has not completed a write for %d ms; check the disk. A leader hands over if the other voters can continue'
-      this.#init.logger.warn(message, this.#init.groupId, Math.round(effect.ms))
+      const message = 'the store has not completed a write for %d ms; check the disk. A leader hands over if the other voters can continue'
+      this.#init.logger.warn(message, Math.round(effect.ms))
     } else this.#init.perform(effect)
   }
 }

@@ -16,9 +16,12 @@ export interface MemberInit {
   readonly groupId: GroupId
   readonly key: GroupKey
   readonly label: GroupLabel
+  /** What messages call the group, as in `collection invoices`. */
+  readonly title: string
   readonly settings: GroupSettings
   readonly clock: Clock
   readonly prng: Prng
+  /** Starts every line with the title. */
   readonly logger: Logger
   readonly bonds: Bonds
   /** For proof that a member on this machine has ended. */

@@ -327,7 +327,7 @@ export class GroupMember {
   /** It cannot go on here; nobody else is disturbed. */
   fail(error: Error): void {
     if (this.#ended !== undefined) return
-    this.init.logger.error('group %s has failed on this node: %o', this.init.groupId, error)
+    this.init.logger.error('this member has failed: %o', error)
     this.outlook.events.publish({ type: 'failed', error })
     void this.#end(error)
   }
@@ -442,7 +442,7 @@ export class GroupMember {
   async #beginAnew(reason: CloseReason, isSound: boolean): Promise<void> {
     const { store, logger } = this.init
     this.init.meters.count('raft.returns')
-    logger.warn('group %s: this node comes back as a new member: %s', this.init.groupId, reason.detail ?? reason.name)
+    logger.warn('this node comes back as a new member: %s', reason.detail ?? reason.name)
     const life = this.#life
     await this.#leave(reason)
     await this.#exchange.reset()
@@ -453,7 +453,7 @@ export class GroupMember {
     const directory = await anew(store, hardState, life?.core.state.lineage?.id, await this.#exchange.contributionChunks())
     if (this.#ended !== undefined) return
     if (directory !== undefined) {
-      logger.warn('what it had is kept in %s', directory)
+      logger.warn('the previous log is kept in %s', directory)
       this.#passage.isKeptIn(directory)
     }
     this.#applier.reset()
@@ -480,20 +480,20 @@ export class GroupMember {
   }
 
   #compareQuorum(peer: PeerId, quorum: number): void {
-    const { logger, groupId, settings } = this.init
+    const { logger, settings } = this.init
     const isObserver = quorum === 0 || this.#preference === 'observer'
     if (isObserver || quorum === settings.quorum || this.#otherQuorums.has(quorum)) return
     this.#otherQuorums.add(quorum)
-    const message = 'group %s: member %s has quorum %d and this node has %d; only the lowest value is guaranteed. Give all members the same'
-    logger.warn(message, groupId, peer, quorum, settings.quorum)
+    const message = 'member %s has quorum %d and this node has %d; only the lowest value is guaranteed. Give all members the same'
+    logger.warn(message, peer, quorum, settings.quorum)
   }
 
   #lookAround(): void {
     const apart = this.#life && this.outlook.lookAround(this.#life)
     if (apart === undefined) return
-    const { logger, groupId } = this.init
-    if (apart.length === 0) logger.info('group %s: this leader is connected to all present members again', groupId)
-    else logger.warn('group %s: no bond with %s; they may have a history of their own until the ways are open', groupId, apart.join(', '))
+    const { logger } = this.init
+    if (apart.length === 0) logger.info('this leader is connected to all present members again')
+    else logger.warn('no bond with %s; they may have a history of their own until the ways are open', apart.join(', '))
   }
 
   readonly #facts = (): Facts | undefined => {

@@ -1,5 +1,6 @@
 import { metricsScope, MosaikError, shortId } from '@mosaik/core'
 import type { Clock, Counter, Gauge, GroupId, Histogram, Labels, Metrics, MetricsScope, NetworkId, PeerId } from '@mosaik/core'
+import type { GroupLabel, Traffic } from '../bond/types.ts'
 import type { Role } from '../logic/effects.ts'
 import type { State } from '../logic/state.ts'
 import type { Index } from '../logic/types.ts'
@@ -30,7 +31,7 @@ const GAUGES = [
 type GaugeName = (typeof GAUGES)[number]
 
 /** What one group of this node counts; the names are those of the README's table. */
-export class GroupMeters {
+export class GroupMeters implements Traffic {
   /** From a write of the leader's to its commit. */
   readonly commits: Probes
   /** From handing proposals to the leader to its answer. */
@@ -42,6 +43,10 @@ export class GroupMeters {
   readonly #labels: Labels
   readonly #gauges: ReadonlyMap<GaugeName, Gauge>
   readonly #applied: Histogram
+  readonly #messagesSent: Counter
+  readonly #bytesSent: Counter
+  readonly #messagesReceived: Counter
+  readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
   /** What has been told of counts that are kept elsewhere. */
   readonly #told = new Map<string, number>()
@@ -49,17 +54,32 @@ export class GroupMeters {
   #state: Readonly<State> | undefined
   #cancel: (() => void) | undefined
 
-  constructor(given: Metrics, clock: Clock, network: NetworkId, group: GroupId) {
+  constructor(given: Metrics, clock: Clock, network: NetworkId, group: GroupId, label: GroupLabel) {
     const metrics = metricsScope(given)
     this.#metrics = metrics
     this.#clock = clock
     this.#labels = { network: shortId(network), group: shortId(group) }
+    metrics.gauge(`${PREFIX}.info`, { ...this.#labels, name: label.name ?? shortId(group), kind: label.kind }).set(1)
     this.#gauges = new Map(GAUGES.map((name) => [name, metrics.gauge(`${PREFIX}.${name}`, this.#labels)]))
     const probes = (name: string): Probes => new Probes(clock, metrics.histogram(`${PREFIX}.${name}`, this.#labels))
     this.commits = probes('raft.commit.seconds')
     this.forwards = probes('raft.forward.seconds')
     this.reads = probes('raft.read.seconds')
     this.#applied = metrics.histogram(`${PREFIX}.raft.apply.seconds`, this.#labels)
+    this.#messagesSent = metrics.counter(`${PREFIX}.bonds.messages.sent`, this.#labels)
+    this.#bytesSent = metrics.counter(`${PREFIX}.bonds.bytes.sent`, this.#labels)
+    this.#messagesReceived = metrics.counter(`${PREFIX}.bonds.messages.received`, this.#labels)
+    this.#bytesReceived = metrics.counter(`${PREFIX}.bonds.bytes.received`, this.#labels)
+  }
+
+  sent(bytes: number): void {
+    this.#messagesSent.add()
+    this.#bytesSent.add(bytes)
+  }
+
+  received(bytes: number): void {
+    this.#messagesReceived.add()
+    this.#bytesReceived.add(bytes)
   }
 
   /** The machine has applied a batch of entries. */

@@ -194,10 +194,10 @@ export class Passage {
   }
 
   #keep(remains: Remains): void {
-    const { logger, groupId } = this.#init.member
+    const { logger } = this.#init.member
     if (this.#remains.push(remains) <= MAX_NAMED) return
     const lineage = this.#remains.shift()?.line.at(-1)?.id
-    logger.warn('group %s: this member has left %d lineages without a leader, and gives up what it held of %s', groupId, MAX_NAMED, lineage)
+    logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
   }
 
   #handOver({ line, entries, coverage, contribution, unreported }: Remains, by: Descent, state: State): void {

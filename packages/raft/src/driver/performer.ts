@@ -41,7 +41,7 @@ export interface PerformerInit {
 }
 
 const POSTPONED =
-  'group %s: the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
+  'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
 /** Effects that are rare in every group. */
 type Rare = Exclude<Wanted, { type: 'apply' | 'committed' | 'accepted' | 'refused' | 'read-ready' | 'read-refused' | 'role' | 'leader' }>
@@ -124,9 +124,9 @@ export class Performer {
       case 'need-snapshot':
         return this.#fetchSnapshot(effect.snapshot, life)
       case 'ended':
-        return member.logger.info('group %s: history %s ends here, and is taken in by %s', member.groupId, outlook.lineage, effect.by)
+        return member.logger.info('history %s ends here, and is taken in by %s', outlook.lineage, effect.by)
       case 'merge-postponed':
-        return member.logger.warn(POSTPONED, member.groupId, outlook.lineage, effect.other)
+        return member.logger.warn(POSTPONED, outlook.lineage, effect.other)
       case 'need-successor':
         return passage.begin(effect)
       case 'breach':

@@ -1,4 +1,4 @@
-import { CloseReasons, createInboundGate, createLink, MosaikError, shortId } from '@mosaik/core'
+import { CloseReasons, createInboundGate, createLink, MosaikError } from '@mosaik/core'
 import type { ByteStream, CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
 import { PeerContext } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
@@ -52,7 +52,7 @@ export class Steering {
     if (member === undefined) return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
-    this.#context.logger.info('group %s: %s requests %s', shortId(request.group), link.peerId, request.action)
+    member.init.logger.info('%s requests %s', link.peerId, request.action)
     try {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)

@@ -34,7 +34,7 @@ export class StoreLease {
       .catch((cause: unknown) => this.#logger.warn('closing the store failed: %o', cause))
     const late = Promise.withResolvers<void>()
     const cancel = this.#clock.after(CLOSE_MS, () => {
-      this.#logger.warn('the store of a group has not responded for %d ms, and stays locked until it does; check its disk', CLOSE_MS)
+      this.#logger.warn('the store has not responded for %d ms, and stays locked until it does; check its disk', CLOSE_MS)
       late.resolve()
     })
     await Promise.race([closed, late.promise])

@@ -30,7 +30,7 @@ it('two nodes with one key and different settings never meet, and each says so o
   const said = (of: Node, { group }: Node): readonly unknown[] => [
     expect.stringContaining('other settings, so the two never meet'),
     of.id,
-    `group ${shortId(group.id)}`,
+    `group ${new Journal().name} (${shortId(group.id)})`,
   ]
   expect([a.warnings, b.warnings]).toEqual([[said(second, first)], [said(first, second)]])
   expect([misfits(first), misfits(second)]).toEqual(['1', '1'])

@@ -39,6 +39,22 @@ describe('metrics of a group', () => {
     expect(value(leader, 'mosaik.groups.raft.lag')).toBe(0)
   })
 
+  it('count the messages of each group on its bonds, and their bytes', async () => {
+    await using world = new GroupWorld('traffic')
+    const leader = await world.run(world.settled(await world.voters(2)))
+    const follower = world.nodes.find((node) => node !== leader) as Node
+    const other = leader.groups.join({ key: groupKey('other'), machine: new Journal(), consensus: 'fast' })
+    await world.run(Promise.all([leader.group.execute('x'.repeat(300_000)), other.execute('x')]))
+    await world.run(world.pass(5_000))
+    const traffic = (node: Node, way: string): number[] =>
+      ['messages', 'bytes'].map((unit) => value(node, `mosaik.groups.bonds.${unit}.${way}`))
+    expect(traffic(follower, 'received')).toEqual(traffic(leader, 'sent'))
+    expect(traffic(leader, 'received')).toEqual(traffic(follower, 'sent'))
+    const [messages = 0, bytes = 0] = traffic(leader, 'sent')
+    expect([messages > 1 && messages < 100, Math.floor(bytes / 100_000)]).toEqual([true, 3])
+    expect(valueOf(leader, other, 'mosaik.groups.bonds.messages.sent')).toBe(0)
+  })
+
   it('measure commits at the leader, forwards and strong reads where they are asked, and what applying takes', async () => {
     await using world = new GroupWorld('latencies')
     const nodes = await world.voters(3)

@@ -1,5 +1,5 @@
 import { metricsScope, shortId } from '@mosaik/core'
-import type { Counter, Gauge, Metrics, StreamId } from '@mosaik/core'
+import type { Counter, Gauge, Labels, Metrics, MetricsScope, StreamId } from '@mosaik/core'
 
 /** Series of one producer. */
 export interface ProducerMetrics {
@@ -48,9 +48,8 @@ export class StreamMetrics {
     return this.#metrics.counter('mosaik.streams.tickets.refused', { network: this.#network, reason })
   }
 
-  producer(id: StreamId): ProducerMetrics {
-    const labels = { stream: shortId(id), network: this.#network }
-    const metrics = metricsScope(this.#metrics)
+  producer(id: StreamId, name: string): ProducerMetrics {
+    const { metrics, labels } = this.#open(id, name)
     return {
       close: () => metrics.close(),
       consumers: metrics.gauge('mosaik.streams.producer.consumers', labels),
@@ -62,9 +61,8 @@ export class StreamMetrics {
     }
   }
 
-  consumer(id: StreamId): ConsumerMetrics {
-    const labels = { stream: shortId(id), network: this.#network }
-    const metrics = metricsScope(this.#metrics)
+  consumer(id: StreamId, name: string): ConsumerMetrics {
+    const { metrics, labels } = this.#open(id, name)
     return {
       close: () => metrics.close(),
       active: metrics.gauge('mosaik.streams.consumers.active', labels),
@@ -74,5 +72,12 @@ export class StreamMetrics {
       allItems: [metrics.counter('mosaik.streams.datums.total', labels)],
       allBytes: [metrics.counter('mosaik.streams.bytes.total', labels)],
     }
+  }
+
+  #open(id: StreamId, name: string): { readonly metrics: MetricsScope; readonly labels: Labels } {
+    const labels = { stream: shortId(id), network: this.#network }
+    const metrics = metricsScope(this.#metrics)
+    metrics.gauge('mosaik.streams.info', { ...labels, name }).set(1)
+    return { metrics, labels }
   }
 }

@@ -225,7 +225,7 @@ export class PeerBond implements HeartHost, OpeningHost {
     this.#transmitter.open(n)
     meters.shares.add(1)
     this.#heart.join(session)
-    logger.debug('bonded with %s in group %s', this.peerId, party.groupId)
+    logger.debug('bonded with %s in %s', this.peerId, party.title)
     const thrown = party.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
     if (!this.#sessions.has(session)) return // the group has left
     if (thrown !== undefined) return this.#fail(session, thrown)
@@ -250,7 +250,7 @@ export class PeerBond implements HeartHost, OpeningHost {
     if (!this.#sessions.has(session)) return
     const detail = thrown instanceof Error ? thrown.message : String(thrown)
     if (!MosaikError.is(thrown, 'ERR_PROTOCOL')) return this.drop(session, GroupCloseReasons.GroupFailed)
-    this.#context.logger.warn('%s broke the protocol of group %s: %s', this.peerId, session.party.groupId, detail)
+    this.#context.logger.warn('%s broke the protocol of %s: %s', this.peerId, session.party.title, detail)
     this.drop(session, { ...CloseReasons.ProtocolViolation, detail })
   }
 
@@ -285,7 +285,7 @@ export class PeerBond implements HeartHost, OpeningHost {
     this.#transmitter.close(n, false)
     if (!this.#isOver) this.#heart.leave(session)
     this.#context.meters.groupEnded(reason.name)
-    this.#context.logger.debug('group %s ended on the bond with %s: %s %s', party.groupId, this.peerId, reason.name, reason.detail ?? '')
+    this.#context.logger.debug('%s ended on the bond with %s: %s %s', party.title, this.peerId, reason.name, reason.detail ?? '')
     if (!session.isUp) return true
     this.#context.meters.shares.add(-1)
     party.down(this.peerId, reason)

@@ -34,11 +34,10 @@ export class Misfits {
     if (told.size >= MAX_TOLD) told.delete(told.values().next().value as PeerId)
     this.#told.set(party, told.add(peerId))
     this.#context.meters.misfits.add()
-    const { labelOf, logger } = this.#context
-    logger.warn(
+    this.#context.logger.warn(
       '%s has the key of %s and other settings, so the two never meet; give both the same machine (name and version; of a collection, its kind), consensus, sync and requireTicket',
       peerId,
-      labelOf(party.groupId),
+      party.title,
     )
   }
 }

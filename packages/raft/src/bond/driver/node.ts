@@ -75,7 +75,7 @@ export class BondNode implements PairHost, PeerFollower {
     if (joined?.party !== party) return Promise.resolve()
     this.#parties.delete(party.groupId)
     party.left = true
-    party.bonds.close(new MosaikError('ERR_CLOSED', `group ${party.groupId} was left`))
+    party.bonds.close(new MosaikError('ERR_CLOSED', `${party.title} was left`))
     joined.withdraw()
     const leaving = this.#leaveAll(party, reason).finally(() => this.#leaving.delete(leaving))
     this.#leaving.add(leaving)

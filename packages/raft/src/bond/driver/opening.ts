@@ -136,7 +136,7 @@ export class Opening {
     if (verdict === 'ok') return next()
     const { logger, meters } = this.#context
     meters.invalidProofs.add()
-    logger[this.#hasWarned ? 'debug' : 'warn']('%s does not know the key of group %s', this.#host.peerId, session.party.groupId)
+    logger[this.#hasWarned ? 'debug' : 'warn']('%s does not know the key of %s', this.#host.peerId, session.party.title)
     this.#hasWarned = true
     this.#host.drop(session, GroupCloseReasons.InvalidProof)
   }

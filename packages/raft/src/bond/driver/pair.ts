@@ -133,7 +133,7 @@ export class Pair implements BondHost {
     const detail = judgement.allowed ? undefined : judgement.reason.detail
     if (!party.isNews(this.peerId, detail) || detail === undefined) return judgement
     this.#context.meters.refusedTickets.add()
-    this.#context.logger.info('%s is kept out of group %s: %s', this.peerId, party.groupId, detail)
+    this.#context.logger.info('%s is kept out of %s: %s', this.peerId, party.title, detail)
     return judgement
   }
 

@@ -2,7 +2,7 @@ import { check, createWatch, MosaikError } from '@mosaik/core'
 import type { CloseReason, GroupId, Logger, PeerId, TicketValidator, WatchSource } from '@mosaik/core'
 import { groupHint } from '../../group-id.ts'
 import { secretOf } from '../../group-key.ts'
-import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming } from '../types.ts'
+import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, Traffic } from '../types.ts'
 import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
 /** Peers of which it is remembered why they were kept out. */
@@ -12,6 +12,9 @@ const MAX_TOLD = 4096
 export class Party {
   readonly groupId: GroupId
   readonly label: GroupLabel | undefined
+  /** What messages call the group. */
+  readonly title: string
+  readonly traffic: Traffic | undefined
   readonly secret: Uint8Array
   /** What everyone may know of the key: 16 hex digits. */
   readonly hint: string
@@ -33,11 +36,13 @@ export class Party {
   readonly #options: BondingOptions
   readonly #logger: Logger
 
-  constructor(options: BondingOptions, logger: Logger) {
+  constructor(options: BondingOptions, logger: Logger, title: string) {
     this.#options = options
     this.#logger = logger
     this.groupId = options.groupId
     this.label = options.label
+    this.title = title
+    this.traffic = options.traffic
     this.secret = secretOf(options.key)
     this.hint = Buffer.from(groupHint(options.key)).toString('hex')
     this.validators = options.validators ?? []
@@ -86,6 +91,7 @@ export class Party {
   }
 
   frame(peer: PeerId, bytes: Uint8Array, kind: 'control' | 'bulk'): unknown {
+    this.traffic?.received(bytes.length)
     return this.#guard(() => this.#options.onFrame(peer, bytes, kind))
   }
 
@@ -104,7 +110,7 @@ export class Party {
       call()
       return undefined
     } catch (error) {
-      if (!MosaikError.is(error, 'ERR_PROTOCOL')) this.#logger.error('group %s threw in a callback of its bonds: %o', this.groupId, error)
+      if (!MosaikError.is(error, 'ERR_PROTOCOL')) this.#logger.error('%s threw in a callback of its bonds: %o', this.title, error)
       return error ?? new Error('a callback threw nothing')
     }
   }

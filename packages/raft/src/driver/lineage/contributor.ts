@@ -126,7 +126,7 @@ export class Contributor {
     const isDone = (): boolean => merger.isMerged(contribution.id)
     await this.#catchUp(signal)
     if (!isDone() && !this.#isInLog(contribution) && (await member.turns.run(merger.isChangedBy(contribution), signal))) {
-      member.logger.info('group %s: this member contributes the state of lineage %s', member.groupId, contribution.lineages.join(', '))
+      member.logger.info('this member contributes the state of lineage %s', contribution.lineages.join(', '))
       while (!isDone()) await this.#send(contribution, signal)
     }
     const merged = state()?.applying ?? 0
@@ -228,7 +228,7 @@ export class Contributor {
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
       else if (this.#now - known.since < patience) this.#waiting.set(id, known)
       else {
-        member.logger.warn('group %s: %d pieces of a state are dropped, since no member continues them', member.groupId, pieces)
+        member.logger.warn('%d pieces of a state are dropped, since no member continues them', pieces)
         propose([
           { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: member.me }, again: true },
         ])

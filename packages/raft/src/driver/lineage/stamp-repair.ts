@@ -50,7 +50,7 @@ export class StampRepair {
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = exchange.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
-    member.logger.info('group %s: this member has fetched the stamps of its snapshot at %d', member.groupId, index)
+    member.logger.info('this member has fetched the stamps of its snapshot at %d', index)
     onRepaired(saved)
   }
 }
