@@ -12,3 +12,12 @@ cd "$directory"
 kernel=$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: \(linux-image-[0-9][^ ]*\).*/\1/p' | head -n 1)
 rm -f ./*.deb
 apt-get download -qq busybox-static ovmf "$kernel"
+
+# promtool checks the metrics and the alert rules. Its package is only unpacked, because installing it would start a Prometheus server.
+mkdir -p ../promtool
+cd ../promtool
+rm -f ./*.deb
+# Debian 12 ships it in the package of the server, and later releases in a package of its own.
+apt-get download -qq promtool 2>/dev/null || apt-get download -qq prometheus
+dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components=3 ./usr/bin/promtool
+rm ./*.deb

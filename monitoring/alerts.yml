@@ -1,0 +1,173 @@
+# Alert rules for Prometheus. List this file under `rule_files` in prometheus.yml.
+#
+# The name of a counter ends in `_total` in OpenMetrics and not in the Prometheus text format, so the rules accept both names.
+# The windows are chosen so that a rolling release fires nothing, and assume a scrape interval of at most one minute.
+groups:
+  - name: mosaik
+    rules:
+      # One series for each id, with the label `name`. A name is kept for an hour, so an alert can outlast its group.
+      - record: mosaik:network:name
+        expr: topk by (network) (1, max by (network, name) (last_over_time(mosaik_network_info[1h])))
+      - record: mosaik:stream:name
+        expr: topk by (network, stream) (1, max by (network, stream, name) (last_over_time(mosaik_streams_info[1h])))
+      - record: mosaik:group:name
+        expr: topk by (network, group) (1, max by (network, group, name, kind) (last_over_time(mosaik_groups_info[1h])))
+
+      # Events that matter even if they happen once. Their counters do not exist before the first event, and increase() cannot see
+      # the step from nothing to 1. So these series are 0 while the group exists and the counter does not.
+      - record: mosaik:group:events
+        expr: mosaik_groups_raft_lineages_recovered_total or mosaik_groups_raft_lineages_recovered or 0 * mosaik_groups_raft_term
+        labels: { event: recovered }
+      - record: mosaik:group:events
+        expr: mosaik_groups_raft_superseded_total or mosaik_groups_raft_superseded or 0 * mosaik_groups_raft_term
+        labels: { event: superseded }
+      - record: mosaik:group:events
+        expr: mosaik_groups_raft_diverged_total or mosaik_groups_raft_diverged or 0 * mosaik_groups_raft_term
+        labels: { event: diverged }
+      - record: mosaik:group:events
+        expr: mosaik_collections_displaced_total or mosaik_collections_displaced
+        labels: { event: displaced }
+      # Events of the last 15 minutes, with names. The second term covers an event before the first scrape of a process.
+      - record: mosaik:group:recent_events
+        expr: |
+          (
+            increase(mosaik:group:events[15m]) > 0
+            or (mosaik:group:events > 0 unless last_over_time(mosaik:group:events[1h] offset 15m))
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+
+      - alert: MosaikGroupOffline
+        expr: (mosaik_groups_raft_online == 0) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} has no leader on {{ $labels.instance }}, so writes fail there.'
+          description: Run `mosaik doctor`. Start or reconnect the missing members; the log of the node names them.
+
+      - alert: MosaikMajorityLost
+        expr: mosaik:group:recent_events{event="recovered"}
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.name }} continued without a majority on {{ $labels.instance }}. Writes that only the lost members had are missing.'
+          description: Bring the lost members back, so that their writes are merged. Set `quorum` to prevent this.
+
+      - alert: MosaikMemberDiverged
+        expr: mosaik:group:recent_events{event="diverged"}
+        labels: { severity: critical }
+        annotations:
+          summary: The log or state of {{ $labels.name }} on {{ $labels.instance }} differed from the majority's.
+          description: The member rejoins by itself. Check that the state machine is deterministic, then check the memory and disk of the host.
+
+      - alert: MosaikValuesDisplaced
+        expr: mosaik:group:recent_events{event="displaced"}
+        labels: { severity: critical }
+        annotations:
+          summary: A merge displaced values of {{ $labels.name }} on {{ $labels.instance }}.
+          description: Run `mosaik ls collections` to see the values, and write again those that you need. Set `quorum` to prevent this.
+
+      - alert: MosaikCommandsSuperseded
+        expr: mosaik:group:recent_events{event="superseded"}
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.name }} had forked, and the lineage of {{ $labels.instance }} was merged into another.'
+          description: Collections and groups with `resubmit` keep their writes. In other groups, handle the `superseded` event. Set `quorum` to prevent forks.
+
+      - alert: MosaikMembersApart
+        expr: (mosaik_groups_raft_apart > 0) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader of {{ $labels.name }} cannot reach {{ $value }} running members, which may form a lineage of their own.
+          description: The log of {{ $labels.instance }} names them. Check the firewalls between them and the leader, and their tickets.
+
+      - alert: MosaikMemberLagging
+        expr: (mosaik_groups_raft_lag > 1000) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A member of {{ $labels.name }} is {{ $value }} entries behind the leader.
+          description: Run `mosaik doctor` to find the member, and check its disk, CPU and network.
+
+      - alert: MosaikLeaderUnstable
+        expr: |
+          (
+            increase(mosaik_groups_raft_leader_changes_total[10m]) > 5 or increase(mosaik_groups_raft_leader_changes[10m]) > 5
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader of {{ $labels.name }} keeps changing, as seen by {{ $labels.instance }}.
+          description: Look for a blocked event loop, a slow disk or packet loss on the members, or raise `electionTimeout`.
+
+      - alert: MosaikCommitsSlow
+        expr: |
+          (
+            histogram_quantile(0.99, rate(mosaik_groups_raft_commit_seconds_bucket[5m])) > 0.5
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: More than 1 % of the commits of {{ $labels.name }} take longer than 0.5 s.
+          description: Check the disks and event loops of the voters, beginning with the leader, {{ $labels.instance }}.
+
+      - alert: MosaikSchemaMismatch
+        expr: |
+          (
+            increase(mosaik_collections_misfits_total[10m]) > 0 or increase(mosaik_collections_misfits[10m]) > 0
+          ) * on (network, group) group_left (name, kind) mosaik:group:name
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps receiving values of {{ $labels.name }} that do not fit its schema.'
+          description: Complete or roll back the release, so that all nodes have the same definition. The log of the node gives the reason.
+
+      - alert: MosaikStreamDropsItems
+        expr: |
+          (
+            increase(mosaik_streams_producer_items_dropped_total[5m]) > 0 or increase(mosaik_streams_producer_items_dropped[5m]) > 0
+          ) * on (network, stream) group_left (name) mosaik:stream:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The producer of {{ $labels.name }} on {{ $labels.instance }} keeps dropping items for a slow consumer.
+          description: Run `mosaik top` to find the consumer. Make it faster, or raise `bufferSize` if the items come in bursts.
+
+      - alert: MosaikConnectionsRefused
+        expr: |
+          (
+            increase(mosaik_network_connections_refused_total{reason=~"network|version|secret|twin"}[10m]) > 0
+            or increase(mosaik_network_connections_refused{reason=~"network|version|secret|twin"}[10m]) > 0
+          ) * on (network) group_left (name) mosaik:network:name
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} keeps refusing connections to the network {{ $labels.name }} (reason: {{ $labels.reason }}).'
+          description: Find the node that has another network name, version or secret, or a copy of another node's key, and correct it.
+
+      - alert: MosaikConnectionsStall
+        expr: |
+          (
+            increase(mosaik_network_connections_suspect_total[10m]) > 0 or increase(mosaik_network_connections_suspect[10m]) > 0
+          ) * on (network) group_left (name) mosaik:network:name
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Connections of {{ $labels.instance }} in the network {{ $labels.name }} are often silent for 7.5 s.
+          description: Look for packet loss, and for peers whose process is paused or whose event loop is blocked.
+
+      - alert: MosaikClockSkew
+        expr: |
+          (
+            increase(mosaik_discovery_clock_skewed_total[15m]) > 0 or increase(mosaik_discovery_clock_skewed[15m]) > 0
+          ) * on (network) group_left (name) mosaik:network:name
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: The clocks of {{ $labels.instance }} and a peer in the network {{ $labels.name }} differ too much.
+          description: The log of the node names the peer. Check the time synchronization of both hosts.
+
+      - alert: MosaikMetricsOverflowed
+        expr: mosaik_metrics_overflowed_total > 0 or mosaik_metrics_overflowed > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has more series than its registry holds, so other alerts can miss problems.'
+          description: Raise `maxSeries` in `createMetrics`.

@@ -1,0 +1,186 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createMetrics, defineMap } from '@mosaik/node'
+import type { MapWriter, Metrics, Network } from '@mosaik/node'
+import { simWorld } from '@mosaik/node/testing'
+import { describe, expect, it } from 'vitest'
+import { canRun } from './prerequisite.ts'
+import { missingPromtool, promtoolProblems } from './promtool.ts'
+import { read, root } from './workspace.ts'
+
+const RULES = 'monitoring/alerts.yml'
+const NETWORK = 'instance="a",network="n"'
+const GROUP = `${NETWORK},group="g"`
+
+/** Samples by series, in promtool's notation: `_` is no sample, and `1+2x3` is 1 3 5 7. In a name, `*` stands for the suffix of a counter. */
+type Samples = Readonly<Record<string, string>>
+
+const BACKGROUND: Samples = {
+  [`mosaik_network_info{${NETWORK},name="shop"}`]: '1x120',
+  [`mosaik_streams_info{${NETWORK},stream="s",name="orders"}`]: '1x120',
+  [`mosaik_groups_info{${GROUP},name="invoices",kind="map"}`]: '1x120',
+  [`mosaik_groups_raft_term{${GROUP}}`]: '1x120',
+}
+
+/** With one sample a minute, an alert fires at minute 60 for `bad`, and never for `harmless`. */
+interface Case {
+  readonly series: string
+  readonly bad: string
+  readonly harmless: string
+  readonly name: string
+}
+const ofGroup = (metric: string, bad: string, harmless: string): Case => ({
+  series: `${metric}{${GROUP}}`,
+  bad,
+  harmless,
+  name: 'invoices',
+})
+const once = (metric: string): Case => ofGroup(metric, '_x55 1x65', '0x120')
+const steady = (series: string, name: string): Case => ({ series, bad: '0+1x120', harmless: '0x20 0+9x9 81x90', name })
+
+const CASES: Readonly<Record<string, Case>> = {
+  MosaikGroupOffline: ofGroup('mosaik_groups_raft_online', '1x55 0x10', '0 1x20 0 0 1x90'),
+  MosaikMajorityLost: once('mosaik_groups_raft_lineages_recovered*'),
+  MosaikMemberDiverged: once('mosaik_groups_raft_diverged*'),
+  MosaikValuesDisplaced: once('mosaik_collections_displaced*'),
+  MosaikCommandsSuperseded: once('mosaik_groups_raft_superseded*'),
+  MosaikMembersApart: ofGroup('mosaik_groups_raft_apart', '0x50 1x20', '0x20 1 1 0x90'),
+  MosaikMemberLagging: ofGroup('mosaik_groups_raft_lag', '0+100x120', '5x20 90000x5 5x90'),
+  MosaikLeaderUnstable: ofGroup('mosaik_groups_raft_leader_changes*', '0+1x120', '1x20 2+1x9 11x90'),
+  MosaikCommitsSlow: { ...ofGroup('', '0+90x120', '0+100x120'), series: `mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="0.5"}` },
+  MosaikSchemaMismatch: steady(`mosaik_collections_misfits*{${GROUP},store="c"}`, 'invoices'),
+  MosaikStreamDropsItems: steady(`mosaik_streams_producer_items_dropped*{${NETWORK},stream="s"}`, 'orders'),
+  MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),
+  MosaikConnectionsStall: steady(`mosaik_network_connections_suspect*{${NETWORK}}`, 'shop'),
+  MosaikClockSkew: { ...steady(`mosaik_discovery_clock_skewed*{${NETWORK}}`, 'shop'), harmless: '0x20 1x100' },
+  MosaikMetricsOverflowed: { series: 'mosaik_metrics_overflowed*{instance="a"}', bad: '_x55 1x65', harmless: '_x120', name: '' },
+}
+const COMMITS: Samples = {
+  [`mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="1"}`]: '0+100x120',
+  [`mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="+Inf"}`]: '0+100x120',
+}
+
+/** Expects exactly `alerts`, given as alert and name, to have fired within `window` before `at`. */
+function fired(at: string, window: string, ...alerts: readonly (readonly [string, string])[]): object {
+  return {
+    expr: `group by (alertname, name) (count_over_time(ALERTS{alertstate="firing"}[${window}]))`,
+    eval_time: at,
+    exp_samples: alerts.map(([alert, name]) => ({ labels: `{alertname="${alert}"${name && `,name="${name}"`}}`, value: 1 })),
+  }
+}
+
+/** One unit test of promtool for each of the two texts. */
+function inBothTexts(samples: Samples, ...checks: readonly object[]): object[] {
+  return ['', '_total'].map((suffix) => ({
+    input_series: Object.entries(samples).map(([series, values]) => ({ series: series.replace('*', suffix), values })),
+    promql_expr_test: checks,
+  }))
+}
+
+function problemsOf(tests: readonly object[], interval = '1m'): string | undefined {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-alerts-'))
+  const file = join(directory.path, 'tests.json')
+  writeFileSync(file, JSON.stringify({ rule_files: [join(root, RULES)], tests: tests.map((test) => ({ interval, ...test })) }))
+  return promtoolProblems(['test', 'rules', file])
+}
+
+describe.runIf(canRun('alert rules', missingPromtool))('alert rules', () => {
+  it('pass promtool check rules, and each has a case, a name in its summary and a next step', () => {
+    expect(promtoolProblems(['check', 'rules', '--lint-fatal', RULES])).toBeUndefined()
+    const rules = read(RULES).split('- alert: ').slice(1)
+    expect(rules.map((rule) => rule.split('\n', 1)[0])).toEqual(Object.keys(CASES))
+    for (const [i, { name }] of Object.values(CASES).entries())
+      expect(rules[i]).toMatch(new RegExp(String.raw`summary: .*\$labels\.${name ? 'name' : 'instance'} .*\n +description: \w`))
+  })
+
+  it.each(Object.entries(CASES))('%s fires for a problem, and not for a harmless episode', (alert, { series, bad, harmless, name }) => {
+    const others = { ...BACKGROUND, ...(alert === 'MosaikCommitsSlow' && COMMITS) }
+    const tests = [
+      ...inBothTexts({ ...others, [series]: bad }, fired('60m', '30s', [alert, name])),
+      ...inBothTexts({ ...others, [series]: harmless }, fired('70m', '70m')),
+    ]
+    expect(problemsOf(tests)).toBeUndefined()
+  })
+
+  it.each([
+    ['before the first scrape of a process', '_x55 1x65', '_x55 1x65'],
+    ['again', '1x120', '1x55 2x65'],
+    ['again after a restart', '1x120', '1x52 stale _ 1x65'],
+  ])('an event that happens %s fires for 15 minutes', (_, term, diverged) => {
+    const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: term, [`mosaik_groups_raft_diverged*{${GROUP}}`]: diverged }
+    const checks = [fired('50m', '30m'), fired('60m', '30s', ['MosaikMemberDiverged', 'invoices']), fired('90m', '15m')]
+    expect(problemsOf(inBothTexts(samples, ...checks))).toBeUndefined()
+  })
+
+  it('an old event does not fire again after scrapes have failed', () => {
+    const gap = '1x30 stale _x10 1x80'
+    const samples = { ...BACKGROUND, [`mosaik_groups_raft_term{${GROUP}}`]: gap, [`mosaik_groups_raft_diverged*{${GROUP}}`]: gap }
+    expect(problemsOf(inBothTexts(samples, fired('90m', '70m')))).toBeUndefined()
+  })
+
+  it('simulated replicas fire nothing in a rolling release, and fire by name after a fork', async () => {
+    const { rounds, tests } = await scrapeReleaseAndFork()
+    const at = (round: number): string => `${round * 15}s`
+    const forked = ['MosaikMajorityLost', 'MosaikCommandsSuperseded', 'MosaikValuesDisplaced'].map((alert) => [alert, 'invoices'] as const)
+    const checks = [fired(at(rounds.released), '1h'), fired(at(rounds.all - 1), '1h', ...forked)]
+    const checked = tests.map((test) => ({ ...test, promql_expr_test: checks }))
+    expect(problemsOf(checked, '15s')).toBeUndefined()
+  })
+})
+
+interface Replica {
+  readonly instance: string
+  readonly metrics: Metrics
+  readonly network: Network
+  readonly invoices: MapWriter<string, string>
+}
+
+/** Replaces three replicas one by one, then cuts one off while both sides write. Records both texts every 15 s of simulated time. */
+async function scrapeReleaseAndFork(): Promise<{ rounds: { released: number; all: number }; tests: object[] }> {
+  await using world = simWorld({ seed: 'alerts' })
+  const Invoices = defineMap<string, string>('invoices')
+  const replicas: Replica[] = []
+  const scrapes = { prometheus: new Map<string, string[]>(), openmetrics: new Map<string, string[]>() }
+  let round = 0
+  const scrape = async (count: number): Promise<void> => {
+    for (const end = round + count; round < end; round++) {
+      for (const format of ['prometheus', 'openmetrics'] as const)
+        for (const { instance, metrics } of replicas)
+          for (const [, name, labels, value = ''] of metrics.text({ format }).matchAll(/^(\w+)\{(.*)\} (\S+)$/gm)) {
+            const series = `${name}{instance="${instance}",${labels}}`
+            scrapes[format].set(series, Object.assign(scrapes[format].get(series) ?? [], { [round]: value }))
+          }
+      await world.run(15_000)
+    }
+  }
+  const start = async (instance: string): Promise<void> => {
+    const metrics = createMetrics()
+    const bootstrap = replicas.flatMap(({ network }) => network.local.addresses)
+    const network = await world.node('shop', { metrics, logger: false, discovery: { bootstrap } })
+    const invoices = network.collections.writer(Invoices)
+    replicas.push({ instance, metrics, network, invoices })
+    await scrape(1)
+    await world.run(invoices.insert(instance, 'started'))
+  }
+  for (const instance of ['old-1', 'old-2', 'old-3']) await start(instance)
+  for (const instance of ['new-1', 'new-2', 'new-3']) {
+    await start(instance)
+    await world.run((replicas.shift() as Replica).network.close())
+  }
+  await scrape(12)
+  const released = round - 1
+  world.partition((replicas[0] as Replica).network)
+  await scrape(4)
+  for (const { instance, invoices } of replicas) await world.run(invoices.insert('contested', instance))
+  world.heal()
+  await scrape(8)
+  // A series that has ended is stale, as it is in Prometheus.
+  const tests = Object.values(scrapes).map((scraped) => ({
+    input_series: Array.from(scraped, ([series, values]) => ({
+      series,
+      values: `${Array.from(values, (value) => value ?? '_').join(' ')} stale`,
+    })),
+  }))
+  return { rounds: { released, all: round }, tests }
+}

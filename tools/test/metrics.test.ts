@@ -1,0 +1,46 @@
+import { builtInMetrics } from '@mosaik/node'
+import { expect, it } from 'vitest'
+import { files, read } from './workspace.ts'
+
+const names = [...builtInMetrics.keys()]
+const matches = (text: string, pattern: RegExp): string[] => Array.from(text.matchAll(pattern), ([, found = '']) => found)
+
+/** Metric names in the sources. A name that is completed with a prefix elsewhere starts with a dot. */
+function namesInSources(): string[] {
+  return files('packages/*/src/**/*.ts').flatMap((path) => {
+    const source = read(path)
+    const whole = matches(source, /\.(?:counter|gauge|histogram)\(\s*'(mosaik\.[\w.]+)'/g)
+    const parts = /(?:meters|metrics)\.ts$/.test(path)
+      ? /(?:\b(?:counter|gauge|name|probes|count|tell)\('(?!mosaik\.)|`\$\{PREFIX\}\.)([\w.]+)['`]/g
+      : /\bmeters\.count\('([\w.]+)'/g
+    return [...whole, ...matches(source, parts).map((part) => `.${part}`)]
+  })
+}
+
+it('every metric in the sources has a help text', () => {
+  const used = namesInSources()
+  expect(used).toEqual(expect.arrayContaining(['mosaik.tee.refusals', '.raft.diverged', '.connections.lost', '.displaced']))
+  const missing = used.filter((part) => !names.some((name) => name.endsWith(part)))
+  expect(missing, 'add them to packages/core/src/observe/built-in-metrics.ts').toEqual([])
+})
+
+it('every metric of a real node is in a README', () => {
+  // A row gives one name in full, and may give only the ends of similar names: `mosaik.a.sent`, `.received`.
+  const lines = files('packages/*/README.md').flatMap((path) => read(path).split('\n'))
+  const rows = lines.map((line) => matches(line, /`((?:mosaik)?\.[\w.]+)[`{]/g)).filter((row) => row.length > 0)
+  const isIn = (row: string[], name: string): boolean =>
+    row.some((end) => name.endsWith(end) && row.some((whole) => whole.startsWith(name.slice(0, -end.length))))
+  const real = names.filter((name) => !builtInMetrics.get(name)?.help.includes('simulated'))
+  expect(real.filter((name) => !rows.some((row) => isIn(row, name)))).toEqual([])
+})
+
+it('every metric in the alert rules exists, and counters appear under both of their names', () => {
+  const exposed = [...builtInMetrics].map(([dotted, { kind }]) => {
+    const name = dotted.replaceAll('.', '_')
+    return { counter: [name, `${name}_total`], gauge: [name], histogram: [`${name}_bucket`] }[kind]
+  })
+  for (const rule of read('monitoring/alerts.yml').split(/^ +- (?:alert|record):/m)) {
+    const used = new Set(matches(rule, /\b(mosaik_\w+)/g))
+    expect(used).toEqual(new Set(exposed.filter((forms) => forms.some((form) => used.has(form))).flat()))
+  }
+})
