@@ -1,15 +1,27 @@
 import { basename } from 'node:path'
 import { defineConfig } from 'rolldown'
+import type { Plugin } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import license from 'rollup-plugin-license'
 import { page } from './apps/mosaik/page/bundle.ts'
 import manifest from './package.json' with { type: 'json' }
+import { launcher, portable } from './tools/portable-build.ts'
 
 const name = (file: string): string => basename(file, '.js')
 const doors = Object.values(manifest.exports).flatMap((door) =>
   typeof door === 'string' ? [] : [[name(door.default), door['@mosaik/source']]],
 )
 const programs = Object.entries(manifest.bin).map(([program, file]) => [name(file), `apps/${program.replace('mosaik-', '')}/src/main.ts`])
+
+/** Writes the executables of `bin`, each of which loads the program of its name. */
+const launchers: Plugin = {
+  name: 'launchers',
+  generateBundle() {
+    for (const file of Object.values(manifest.bin).map((path) => basename(path))) {
+      this.emitFile({ type: 'asset', fileName: `bin/${file}`, source: launcher(`../${file}`) })
+    }
+  },
+}
 
 const shared = {
   platform: 'node',
@@ -24,8 +36,9 @@ const shared = {
 export default defineConfig([
   {
     ...shared,
+    ...portable,
     input: Object.fromEntries([...doors, ...programs]) as Record<string, string>,
-    plugins: [license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
+    plugins: [...portable.plugins, launchers, license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
     output: { ...shared.output, cleanDir: true },
   },
   { ...shared, input: Object.fromEntries(doors) as Record<string, string>, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },

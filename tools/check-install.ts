@@ -34,6 +34,13 @@ for (const version of NODES) {
   await project.runFirst()
 }
 
+const outdated = projects.create('scoped-22', join(await program(`${NODE}@22`), 'bin/node'))
+await projects.create('scoped-22').run('npm', 'install', ...lower)
+for (const name of LOWER) {
+  const load = `import('@mosaik/${name}').catch((error) => console.log(error.message))`
+  expect(await outdated.run('node', '--eval', load), /^mosaik needs Node 24 or newer, but this is Node 22/)
+}
+
 const withPnpm = projects.create('pnpm')
 await withPnpm.run('pnpm', 'add', mosaik)
 await withPnpm.runFirst()

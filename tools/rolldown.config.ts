@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { defineConfig } from 'rolldown'
+import { portable } from './portable-build.ts'
 
 interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly '@mosaik/source': string; readonly default: string }>>
@@ -13,8 +14,8 @@ const doors = Object.values(exports).flatMap((door) =>
 
 /** The package in the current directory: a file for each of its doors, since a node that starts would look for hundreds of modules otherwise. */
 export default defineConfig({
+  ...portable,
   input: Object.fromEntries(doors) as Record<string, string>,
-  platform: 'node',
   external: (id) => id.startsWith('node:') || Object.keys(dependencies).some((name) => id === name || id.startsWith(`${name}/`)),
   resolve: { alias: { 'cbor-x': 'cbor-x/encode' } }, // does not look for its native part
   output: { dir: 'dist', chunkFileNames: 'chunks/[name]-[hash].js', sourcemap: true, cleanDir: true },

@@ -1,11 +1,12 @@
 #!/bin/sh
 # Provides what `pnpm test:system` needs on Debian. As root, it installs the tools for NATs, an emulator, a TPM and a browser.
-# It also downloads the shell, kernel and firmware from which the boot test builds its image.
+# It also downloads the shell, kernel and firmware from which the boot test builds its image, and other runtimes and bundlers.
 set -eu
 if [ "$(id -u)" = 0 ]; then
   apt-get update -qq
   DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends iproute2 nftables qemu-system-x86 swtpm chromium >/dev/null
 fi
+"$(dirname "$0")/toolchains.sh"
 directory=$(dirname "$0")/../node_modules/.cache/boot
 mkdir -p "$directory"
 cd "$directory"

@@ -1,6 +1,7 @@
 import { defineConfig } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import license from 'rollup-plugin-license'
+import { portable } from '../../tools/portable-build.ts'
 
 const shared = {
   input: 'src/index.ts',
@@ -13,7 +14,8 @@ const shared = {
 export default defineConfig([
   {
     ...shared,
-    plugins: [license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
+    ...portable,
+    plugins: [...portable.plugins, license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
     output: { ...shared.output, cleanDir: true },
   },
   { ...shared, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },

@@ -25,6 +25,11 @@ export const COMMANDS: readonly Command[] = [
     command: 'npx --allow-git=root --package=git+<URL of this repository> mosaik-orderbook demo',
     elsewhere: 'tools/check-install.ts',
   },
+  ...[
+    'npx esbuild main.ts --bundle --platform=node --outfile=main.cjs',
+    'deno run --allow-net --allow-env --allow-read --allow-sys --allow-ffi main.ts',
+    'NODE_OPTIONS=--experimental-vm-modules npx jest',
+  ].map((command) => ({ command, elsewhere: 'tools/test/install.process.test.ts' })),
   { command: 'npx -y pnpm@12 demo', elsewhere: 'apps/orderbook/test/demo.smoke.test.ts' },
   { command: 'npx -y pnpm@12 test', elsewhere: 'it runs this' },
   { command: 'npx -y pnpm@12 start examples/ticks.ts', prints: / says \d+/ },

@@ -2,16 +2,25 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from './time.ts'
 import { createProjects } from '../projects.ts'
+import { describeToolchains } from './toolchains.ts'
 import { root } from './workspace.ts'
 
 // Two installs and a build. `pnpm check:install` tries other package managers, Node versions and strict types.
-vi.setConfig({ testTimeout: 300_000 * TIME_FACTOR })
+vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR, hookTimeout: 300_000 * TIME_FACTOR })
 
 const run = promisify(execFile)
 const projects = createProjects()
+const fromGit = projects.create('from-git')
+const fromArchive = projects.create('from-archive')
+
+beforeAll(async () => {
+  await fromGit.run('npm', 'install', '--allow-git=root', await projects.repository())
+  await fromGit.run('npm', 'pack', './node_modules/mosaik', '--ignore-scripts')
+  await fromArchive.run('npm', 'install', '../from-git/mosaik-0.1.0.tgz')
+})
 afterAll(() => projects[Symbol.dispose]())
 
 it('says which Node it needs before it builds anything', async () => {
@@ -22,10 +31,11 @@ it('says which Node it needs before it builds anything', async () => {
 })
 
 it('the repository installs from git and from a packed archive, and runs the README’s first program', async () => {
-  const fromGit = projects.create('from-git')
-  await fromGit.run('npm', 'install', '--allow-git=root', await projects.repository())
-  await fromGit.run('npm', 'pack', './node_modules/mosaik', '--ignore-scripts')
-  const fromArchive = projects.create('from-archive')
-  await fromArchive.run('npm', 'install', '../from-git/mosaik-0.1.0.tgz')
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
 })
+
+it('the executables load their programs', async () => {
+  expect(await fromArchive.run('node_modules/.bin/mosaik', '--version')).toBe('0.1.0\n')
+})
+
+describeToolchains(projects, fromArchive)

@@ -49,6 +49,7 @@ import { createNode, startNode, stopNode, type Node } from './node.ts'
 import { networkMetrics, publishNetworkName } from './network-metrics.ts'
 import { resolveOptions, type EndpointInput, type ResolvedOptions } from './options.ts'
 import { PeerRecords } from './peer-records.ts'
+import { withoutUnavailableQuic } from './quic/fallback.ts'
 import { dialCandidates, resolve } from './resolve.ts'
 import type { Extras, Host } from './seam.ts'
 import type { Session } from './session.ts'
@@ -68,12 +69,12 @@ const HANDLE = { maxInboundStreams: 100_000, maxOutboundStreams: 100_000, runOnL
  * Starts an endpoint in the network `name` (text, or a network id). It listens when this resolves, within a second also
  * without any network, and sends nothing but to addresses that it is given or learns from peers.
  *
- * Rejects with `ERR_INVALID_OPTION`, `ERR_LISTEN` (an address could not be had), `ERR_QUIC_UNAVAILABLE` (no binary for
- * this platform), or the signal's reason.
+ * Rejects with `ERR_INVALID_OPTION`, `ERR_LISTEN` (an address could not be had), `ERR_QUIC_UNAVAILABLE` (`listen` has QUIC
+ * but no TCP address, and QUIC's binary is missing), or the signal's reason.
  */
 export async function createEndpoint(name: string, options?: EndpointInput): Promise<Endpoint> {
   const networkId = uniqueId(check.text<string>('name', name))
-  const resolved = resolveOptions(options)
+  const resolved = withoutUnavailableQuic(resolveOptions(options))
   resolved.signal?.throwIfAborted()
   const [node, keys] = await Promise.all([createNode(resolved, nodeParts(resolved)), deriveKeys(resolved.secrets, networkId)])
   const endpoint = new Libp2pEndpoint(name, networkId, resolved, node, keys)

@@ -13,9 +13,10 @@ const HIDDEN = `
   })`
 const PROGRAM = `${HIDDEN}
   const { createEndpoint } = await import('@mosaik/libp2p')
-  for (const listen of ['/ip4/127.0.0.1/tcp/0', '/ip4/127.0.0.1/udp/0/quic-v1']) {
+  const [tcp, quic] = ['/ip4/127.0.0.1/tcp/0', '/ip4/127.0.0.1/udp/0/quic-v1']
+  for (const listen of [[tcp], [quic], [quic, tcp]]) {
     try {
-      await using endpoint = await createEndpoint('quic-unavailable-test', { listen: [listen] })
+      await using endpoint = await createEndpoint('quic-unavailable-test', { listen })
       console.log('listens', endpoint.addresses.length)
     } catch (error) {
       console.log(error.code)
@@ -24,6 +25,7 @@ const PROGRAM = `${HIDDEN}
 
 it('without a binary for QUIC nodes listen on TCP, and are told what is missing for QUIC', async () => {
   const args = ['--conditions=@mosaik/source', '--input-type=module', '--eval', PROGRAM]
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })
-  expect(stdout).toBe('listens 2\nERR_QUIC_UNAVAILABLE\n')
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })
+  expect(stdout).toBe('listens 2\nERR_QUIC_UNAVAILABLE\nlistens 2\n')
+  expect(stderr).toMatch(/^.*listening without QUIC: .*\n$/)
 })

@@ -96,7 +96,7 @@ export function loadNative(platform: string = process.platform, arch: string = p
   }
   const packages = names.map((name) => `${PACKAGE}-${name}`).join(' or ')
   throw unavailable(
-    `QUIC on ${platform} ${arch} needs ${packages}, which could not be loaded; install with optional dependencies, or listen on TCP`,
+    `QUIC on ${platform} ${arch} needs ${packages}, which could not be loaded; install it beside the program or its bundle, or listen only on TCP`,
     new AggregateError(failures),
   )
 }

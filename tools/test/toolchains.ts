@@ -1,0 +1,173 @@
+/** Tests of the installed package with other runtimes, bundlers and test runners, which tools/toolchains.sh installs. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import about from '../../package.json' with { type: 'json' }
+import type { Project, Projects } from '../projects.ts'
+import { COMMANDS } from './commands.ts'
+import { canRun } from './prerequisite.ts'
+import { TIME_FACTOR } from './time.ts'
+import { root } from './workspace.ts'
+
+const TOOLS = join(root, 'node_modules/.cache/toolchains/node_modules')
+const BINS = { deno: '@deno/linux-x64-glibc/deno', esbuild: 'esbuild/bin/esbuild', jest: 'jest/bin/jest.js' }
+
+const IMPORTS = `import { createNetwork, defineMap } from 'mosaik'`
+/** Two nodes, real or simulated, share a Map. The second dials only the addresses that contain `part`. */
+const SHARE = `
+async function share(createNode, part = '') {
+  const Prices = defineMap('prices', undefined, { consensus: 'fast' })
+  const alice = await createNode('toolchains')
+  const { addresses } = alice.local
+  const bob = await createNode('toolchains', { discovery: { bootstrap: addresses.filter((address) => address.includes(part)) } })
+  const prices = bob.collections.reader(Prices)
+  const { version } = await alice.collections.writer(Prices).insert('ETH', { cents: [3200] })
+  await prices.when.reaches(version)
+  const price = prices.get('ETH')
+  await Promise.all([alice.close(), bob.close()])
+  return { price, transports: ['quic', 'tls'].filter((name) => addresses.some((address) => address.includes('/' + name))) }
+}`
+const MAIN = `${IMPORTS}${SHARE}
+share(createNetwork, '/127.0.0.1/').then(({ price, transports }) => console.log(price.cents + ' ' + transports))`
+
+/** Defines the tests. `project` has the package `mosaik` by the time they run. */
+export function describeToolchains(projects: Projects, project: Project): void {
+  if (!canRun('toolchains', existsSync(TOOLS) ? undefined : 'other runtimes and bundlers; run tools/toolchains.sh on Linux x64')) return
+  describe('toolchains', () => {
+    beforeAll(() => {
+      for (const [name, path] of Object.entries(BINS)) symlinkSync(join(TOOLS, path), join(project.path, 'node_modules/.bin', name))
+    })
+    itBundles(projects, project)
+    itRefusesRuntimes(project)
+    itRunsOnDeno(project)
+    itRunsInJest(project)
+    itReloads(project)
+  })
+}
+
+function itBundles(projects: Projects, project: Project): void {
+  it.each([
+    ['main.cjs', ''],
+    ['main.mjs', '--format=esm --outfile=main.mjs'],
+  ])('esbuild: %s runs beside node_modules with QUIC, and elsewhere with a warning', async (bundle, flags) => {
+    write(project, 'main.ts', MAIN)
+    expect(await runDocumented(project, 'npx esbuild', `${flags} --log-level=warning`)).not.toMatch(/\[WARNING]/)
+    expect(await project.run('node', bundle)).toBe('3200 quic,tls\n')
+
+    const elsewhere = projects.create('elsewhere')
+    cpSync(join(project.path, bundle), join(elsewhere.path, bundle))
+    expect(await elsewhere.run('node', bundle)).toMatch(/^3200 tls\n(?:.*listening without QUIC: .*@chainsafe\/libp2p-quic-.*\n){2}$/)
+    // Only UPnP loads the code that read this file.
+    expect(readFileSync(join(project.path, bundle), 'utf8').includes('../../package.json')).toBe(false)
+    await expect(project.run(join(TOOLS, 'node-22/bin/node'), bundle)).rejects.toThrow('Error: mosaik needs Node 24 or newer')
+  })
+}
+
+function itRefusesRuntimes(project: Project): void {
+  const entries = Object.keys(about.exports)
+    .filter((entry) => !entry.endsWith('.json'))
+    .map((entry) => join('mosaik', entry))
+
+  describe.each([
+    ['node-18/bin/node', ['import'], 'Node 18.20.8; upgrade Node'], // its require() loads no ES module at all
+    ['node-22/bin/node', ['import', 'require'], 'Node 22.24.0; upgrade Node'],
+    ['@oven/bun-linux-x64/bin/bun', ['import', 'require'], 'Bun 1.5.0; run the program with node'],
+  ])('%s', (path, loaders, found) => {
+    const runtime = join(TOOLS, path)
+    const sentence = `mosaik needs Node 24 or newer, but this is ${found}\n`
+
+    it.each(loaders)('%s of every entry names the cause', async (loader) => {
+      const loads = entries.map((entry) => `try { await ${loader}('${entry}') } catch (error) { console.log(error.message) }`)
+      write(project, 'load.cjs', `(async () => {\n${loads.join('\n')}\n})()`)
+      expect(await project.run(runtime, 'load.cjs')).toBe(sentence.repeat(entries.length))
+    })
+
+    it('every program prints only the cause', async () => {
+      for (const program of Object.keys(about.bin)) {
+        const ended = project.run(runtime, `node_modules/.bin/${program}`, '--help')
+        await expect(ended).rejects.toMatchObject({ cause: { code: 1, stdout: '', stderr: sentence } })
+      }
+    })
+  })
+}
+
+function itRunsOnDeno(project: Project): void {
+  it('Deno: two nodes share a Map over QUIC and over TLS, and the process exits', async () => {
+    const each = `console.log(String((await share((name, options) => createNetwork(name, { ...options, listen: [listen] }))).price.cents))`
+    write(project, 'main.ts', `${MAIN}\nfor (const listen of ['/ip4/127.0.0.1/udp/0/quic-v1', '/ip4/127.0.0.1/tcp/0/tls']) ${each}`)
+    const printed = await runDocumented(project, 'deno run')
+    expect(printed.trim().split('\n').toSorted()).toEqual(['3200', '3200', '3200 quic,tls'])
+  })
+}
+
+function itRunsInJest(project: Project): void {
+  const tests = `${SHARE}
+test('real nodes', async () => expect((await share(createNetwork, '/127.0.0.1/')).price).toStrictEqual({ cents: [3200] }))
+test('simulated nodes', async () => {
+  const world = simWorld({ seed: 1 })
+  expect((await world.run(() => share((name, options) => world.node(name, options)))).price).toStrictEqual({ cents: [3200] })
+  await world.close()
+})`
+
+  it('Jest runs tests that import and tests that require', async () => {
+    write(project, 'import.test.mjs', `${IMPORTS}\nimport { simWorld } from 'mosaik/testing'${tests}`)
+    write(
+      project,
+      'require.test.cjs',
+      `const { createNetwork, defineMap } = require('mosaik')\nconst { simWorld } = require('mosaik/testing')${tests}`,
+    )
+    const flags = `--runInBand --no-cache --no-watchman --testTimeout=${30_000 * TIME_FACTOR}`
+    expect(await runDocumented(project, 'NODE_OPTIONS=', flags)).toMatch(/^Tests: +4 passed, 4 total$/m)
+  })
+}
+
+function itReloads(project: Project): void {
+  it.each([
+    ['node --watch', ['--watch']],
+    ['tsx watch', [join(TOOLS, 'tsx/dist/cli.mjs'), 'watch']],
+  ])('%s restarts a node on the same port', async (_, args) => {
+    const listenOn = (port: string): void => {
+      const options = `{ listen: ['/ip4/127.0.0.1/udp/${port}/quic-v1'] }`
+      write(project, 'watched.ts', `${IMPORTS}\nconsole.log((await createNetwork('watched', ${options})).local.addresses[0])`)
+    }
+    listenOn('0')
+    const watcher = spawn(process.execPath, [...args, 'watched.ts'], { cwd: project.path, stdio: ['ignore', 'pipe', 'inherit'] })
+    const closed = once(watcher, 'close')
+    onTestFinished(async () => void (watcher.kill(), await closed))
+    const ports: string[] = []
+    for await (const line of createInterface(watcher.stdout)) {
+      const port = /\/udp\/(\d+)\//.exec(line)?.[1]
+      if (port === undefined) continue
+      if (ports.push(port) === 2) break
+      listenOn(port)
+    }
+    expect(ports).toEqual([expect.any(String), ports[0]])
+  })
+
+  it('Vite evaluates the module of the docs again, and it keeps its node', async () => {
+    cpSync(join(root, 'examples/reload/network.ts'), join(project.path, 'network.ts'))
+    const program = `
+      import { createServer } from '${join(TOOLS, 'vite/dist/node/index.js')}'
+      const vite = await createServer({ server: { middlewareMode: true, ws: false, watch: null }, appType: 'custom', logLevel: 'error' })
+      const before = await vite.ssrLoadModule('/network.ts')
+      vite.moduleGraph.invalidateAll()
+      const after = await vite.ssrLoadModule('/network.ts')
+      console.log(JSON.stringify({ reloaded: before !== after, sameNode: before.network === after.network }))
+      await Promise.all([before.network.close(), after.network.close(), vite.close()])`
+    write(project, 'reload.js', program)
+    expect(await project.run('node', 'reload.js')).toBe('{"reloaded":true,"sameNode":true}\n')
+  })
+}
+
+/** Runs the command of the docs that begins with `start`, followed by `flags`. */
+function runDocumented(project: Project, start: string, flags = ''): Promise<string> {
+  const { command } = COMMANDS.find((each) => each.command.startsWith(start))!
+  return project.run('sh', '-c', `export PATH="node_modules/.bin:$PATH" DENO_NO_UPDATE_CHECK=1; ${command} ${flags}`)
+}
+
+function write(project: Project, name: string, text: string): void {
+  writeFileSync(join(project.path, name), text)
+}
