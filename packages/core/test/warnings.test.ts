@@ -59,3 +59,11 @@ test('a program is named after its file and its host', () => {
   expect(platform).toContain(process.platform)
   expect(systemProgram()).toBe(systemProgram())
 })
+
+test('a warning is forgotten when the clock that dated it is set back by hours', () => {
+  let now = 10 * HOUR
+  const { logger, warnings } = rememberWarnings(recorded().logger, { now: () => now } as Clock)
+  logger.warn('a')
+  now -= 8 * HOUR
+  expect(warnings()).toEqual([])
+})

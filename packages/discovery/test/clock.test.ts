@@ -1,6 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
-import { expect, test } from 'vitest'
+import type { SimWorld } from '@mosaik/core/testing'
+import { describe, expect, test } from 'vitest'
 import { createDiscovery } from '../src/index.ts'
 import { closeAll, converged, metric, simNetwork, simNode } from './helpers.ts'
 import type { Node } from './helpers.ts'
@@ -117,4 +118,55 @@ test('a departed key that comes back with a clock set back is seen again', async
     { within: 15_000 },
   )
   await world.run(Promise.all([a.discovery.close(), again.close()]))
+})
+
+describe.each([60_000, 8 * 3_600_000])('after all clocks were %d ms ahead and have been set right', (step) => {
+  async function setRight(world: SimWorld, whileWrong: (nodes: Node[]) => unknown = () => {}): Promise<[Node, Node, Node]> {
+    const nodes = await simNetwork(world, 3, { announceInterval: '5s', purgeAfter: '30s' })
+    for (const { endpoint } of nodes) world.stepClock(endpoint, step)
+    await world.run('20s')
+    await converged(world, nodes)
+    await whileWrong(nodes)
+    for (const { endpoint } of nodes) world.stepClock(endpoint, -step)
+    return nodes as [Node, Node, Node]
+  }
+
+  test('a change arrives at once, and no living node leaves a catalog', async () => {
+    await using world = simWorld({ seed: step })
+    const [a, b] = await setRight(world)
+    const departures = metric(a.metrics, 'mosaik.discovery.peers.departed')
+    b.discovery.addTags('new')
+    await world.run('1s')
+    expect(a.discovery.catalog.value.get(b.id)?.hasTag('new')).toBe(true)
+    await world.run('45s')
+    expect([a.discovery.catalog.value.size, metric(a.metrics, 'mosaik.discovery.peers.departed')]).toEqual([2, departures])
+  })
+
+  test('a node that crashed meanwhile is removed after purgeAfter, and a newcomer is not sent its entry', async () => {
+    await using world = simWorld({ seed: step })
+    const [a, , c] = await setRight(world, (nodes) => world.crash(nodes[2]!.endpoint))
+    await world.run('10s')
+    const newcomer = await simNode(world, { bootstrap: a.address })
+    await world.run('30s')
+    expect(a.discovery.catalog.value.has(c.id)).toBe(false)
+    expect(newcomer.log.filter((line) => line.includes('check both clocks'))).toEqual([])
+  })
+
+  test('a node that departed meanwhile can return', async () => {
+    await using world = simWorld({ seed: step })
+    const [a, , c] = await setRight(world, (nodes) => world.run(nodes[2]!.discovery.close()))
+    await createDiscovery(c.endpoint, { bootstrap: a.address })
+    await world.run('2s')
+    expect(a.discovery.catalog.value.has(c.id)).toBe(true)
+  })
+
+  test('a node that is shown its old entry keeps dating new ones by its clock', async () => {
+    await using world = simWorld({ seed: step })
+    let old: Uint8Array = new Uint8Array()
+    const [a] = await setRight(world, (nodes) => (old = nodes[0]!.discovery.exportMe()))
+    a.discovery.addTags('new')
+    a.discovery.feed(old)
+    await world.run('10s')
+    expect(a.discovery.me.updatedAt).toBeLessThanOrEqual(a.endpoint.clock.now())
+  })
 })

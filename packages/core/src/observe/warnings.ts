@@ -72,9 +72,9 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
   return { logger: logger === silentLogger ? logger : standsFor(logger, remembering(logger, undefined)), warnings }
 }
 
-/** Returns how many periods are left. */
+/** Returns how many periods are left. Periods in the future were dated by a clock that has been set back since. */
 function forgetOld({ counts }: Kind, now: number): number {
-  for (const period of counts.keys()) if (period * PERIOD_MS < now - HOUR_MS) counts.delete(period)
+  for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)
   return counts.size
 }
 

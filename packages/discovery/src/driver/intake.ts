@@ -1,5 +1,6 @@
 import { compareBytes, MosaikError } from '@mosaik/core'
 import type { Endpoint, Logger, PeerId } from '@mosaik/core'
+import { isFuture } from '../logic/admission.ts'
 import type { AdmissionRules } from '../logic/admission.ts'
 import { compareVersions } from '../logic/statement.ts'
 import type { EncodedDetails, Head } from '../logic/statement.ts'
@@ -67,6 +68,7 @@ export class Intake {
   /** Renews the attempt to overtake another run of this node's key. */
   reclaim(): void {
     const { clock } = this.#endpoint
+    if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined // no admissible date overtakes it
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
     const contested = this.#contested
@@ -136,6 +138,7 @@ export class Intake {
     const own = this.#keeper.statement().head
     const order = compareVersions(head, own)
     if (order <= 0) return order === 0 ? 'same' : 'older'
+    if (isFuture(head, this.#endpoint.clock.now(), this.#rules)) return this.#refuse('future')
     if (!verifyHead(head)) return this.#invalid('signature')
     if (this.#contested === undefined) {
       this.#log.warn(

@@ -147,7 +147,7 @@ export class Keeper {
 
   /** Removes what is stale by now. A timer does it too; but a clock that is set moves no timer. */
   expire(): void {
-    if (this.#endpoint.clock.now() > this.store.nextExpiry) this.#purge()
+    if (this.store.isPurgeDue(this.#endpoint.clock.now())) this.#purge()
   }
 
   close(): void {

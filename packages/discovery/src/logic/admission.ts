@@ -16,11 +16,17 @@ export interface AdmissionRules {
  */
 export type Verdict = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
+/** Whether a statement is dated too far ahead. For one that was admitted, this means that the local clock has been set back since. */
+export function isFuture({ updatedAt }: Pick<Version, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
+  return updatedAt > now + rules.maxTimeDrift
+}
+
 /** The one rule for statements from every source: gossip, sync and `feed`. */
 export function admit(candidate: Version, known: Version | undefined, now: number, rules: AdmissionRules): Verdict {
-  if (candidate.updatedAt > now + rules.maxTimeDrift) return 'future'
+  if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
+  if (isFuture(known, now, rules)) return 'newer'
   const order = compareVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'
 }

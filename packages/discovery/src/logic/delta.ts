@@ -1,4 +1,4 @@
-import { admit } from './admission.ts'
+import { admit, isFuture } from './admission.ts'
 import type { AdmissionRules } from './admission.ts'
 import type { Held, Store } from './store.ts'
 import { compareVersions } from './statement.ts'
@@ -62,9 +62,9 @@ export function deltaOf(
     const other = unseen.get(held.key)
     unseen.delete(held.key)
     const mine = summarize(held)
-    const order = other === undefined ? 1 : compareVersions(mine, other)
+    const order = isFuture(mine, now, rules) ? -1 : other === undefined ? 1 : compareVersions(mine, other)
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
-    else if (order < 0 && isAdmissible(other as SummaryItem, now, rules)) want.push({ key: held.key, details: mine.details })
+    else if (order < 0 && other !== undefined && isAdmissible(other, now, rules)) want.push({ key: held.key, details: mine.details })
   }
   for (const other of unseen.values()) if (isAdmissible(other, now, rules)) want.push({ key: other.key, details: NO_DETAILS })
   return { send, want }

@@ -1,6 +1,6 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
 import type { DiscoveryEvent, PeerEntry } from '../types.ts'
-import { admit } from './admission.ts'
+import { admit, isFuture } from './admission.ts'
 import type { AdmissionRules, Verdict } from './admission.ts'
 import { createDigest } from './digest.ts'
 import type { CatalogDigest } from './digest.ts'
@@ -51,6 +51,10 @@ export class Store {
   readonly #departed = new Set<PeerId>()
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
+  /** For statements that a step of the clock has left in the future: the time at which that was noticed. They age from then on. */
+  readonly #redated = new WeakMap<Head, number>()
+  /** No statement of others ages from a later time than this. */
+  #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
 
   constructor(self: PeerId, networkId: NetworkId, rules: StoreRules) {
@@ -105,6 +109,7 @@ export class Store {
     this.#set(statement, before)
     this.#unsigned.delete(head.peerId)
     this.nextExpiry = Math.min(this.nextExpiry, this.#lastMoment(head))
+    this.#latestDate = Math.max(this.#latestDate, head.updatedAt)
     this.#departed.delete(head.peerId)
     if (details === undefined) {
       this.#departed.add(head.peerId)
@@ -133,13 +138,22 @@ export class Store {
     this.#set(statement, this.#held.get(this.#self))
   }
 
+  /** Whether `purge` may have work to do: a statement may have expired, or the clock has been set back. */
+  isPurgeDue(now: number): boolean {
+    return now > this.nextExpiry || isFuture({ updatedAt: this.#latestDate }, now, this.#rules)
+  }
+
   /** Drops what is older than `purgeAfter`, and departures that nothing admissible could contradict any more. Answers the entries. */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
     this.nextExpiry = Number.POSITIVE_INFINITY
+    this.#latestDate = Number.NEGATIVE_INFINITY
     for (const [peerId, held] of this.#held) {
       if (peerId === this.#self) continue
-      const last = this.#lastMoment(held.statement.head)
+      const { head } = held.statement
+      if (isFuture({ updatedAt: this.#dateOf(head) }, now, this.#rules)) this.#redated.set(head, now)
+      this.#latestDate = Math.max(this.#latestDate, this.#dateOf(head))
+      const last = this.#lastMoment(head)
       if (last >= now) {
         this.nextExpiry = Math.min(this.nextExpiry, last)
         continue
@@ -204,7 +218,11 @@ export class Store {
 
   /** The last moment at which a statement counts; departures outlive everything that they refuse. */
   #lastMoment(head: Head): number {
-    return head.updatedAt + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)
+    return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)
+  }
+
+  #dateOf(head: Head): number {
+    return this.#redated.get(head) ?? head.updatedAt
   }
 
   #forgetOldDepartures(): void {

@@ -21,7 +21,7 @@ export class Strangers {
     for (const peerId of this.#seen.keys()) if (!present.has(peerId)) this.#seen.delete(peerId)
     for (const entry of unbonded) if (!this.#seen.has(entry.peerId)) this.#seen.set(entry.peerId, { since: now, entry })
     const strangers = [...this.#seen]
-      .filter(([peerId, { since, entry }]) => now - since >= PATIENCE_MS && (present.get(peerId)?.updatedAt ?? 0) > entry.updatedAt)
+      .filter(([peerId, { since, entry }]) => now - since >= PATIENCE_MS && present.get(peerId)?.updatedAt !== entry.updatedAt)
       .map(([peerId]) => peerId)
       .sort()
     const text = strangers.join()

@@ -13,7 +13,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'future-entries-admitted',
     file: 'discovery/src/logic/admission.ts',
-    find: "if (candidate.updatedAt > now + rules.maxTimeDrift) return 'future'",
+    find: "if (isFuture(candidate, now, rules)) return 'future'",
     replacement: '',
     invariant: 'dates-are-checked',
     seed: 5,
