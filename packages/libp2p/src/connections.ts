@@ -36,6 +36,8 @@ export interface ConnectionsInit extends GreetingInit {
   readonly ways: Ways
   /** Called when a peer says that it shuts down. */
   readonly onShutdown: (peer: PeerId) => void
+  /** Called when a peer has been silent on a connection for `SUSPECT_MS`. */
+  readonly onSuspect?: (session: Session) => void
   /** A stream of a verified peer, for the protocol's handler. */
   readonly onStream: (session: Session, protocol: string, stream: Stream) => void
 }

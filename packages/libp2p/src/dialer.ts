@@ -145,7 +145,7 @@ export class Dialer {
   async #share(key: string, addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal): Promise<Session> {
     signal.throwIfAborted()
     let shared = this.#shared.get(key)
-    if (shared?.race.add(addresses) !== true) {
+    if (shared?.race.add(this.#init.ways.open(addresses, peer)) !== true) {
       const controller = new AbortController()
       const started: SharedDial = { race: this.#race(addresses, peer, controller.signal), controller, waiting: 0 }
       const forget = (): void => void (this.#shared.get(key) === started && this.#shared.delete(key))
@@ -168,7 +168,10 @@ export class Dialer {
     // The other side may be first.
     const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
     const arrival = (either: AbortSignal): Promise<Session> => connections.verifiedSession(peer!, either)
-    return new Race({ clock, peer, attempt, signal, ...(mayArrive && { arrival }) }, ways.open(addresses))
+    const race = new Race({ clock, peer, attempt, signal, ...(mayArrive && { arrival }) }, ways.open(addresses, peer))
+    // TCP that loses large packets is better than no connection.
+    if (peer !== undefined) race.result.catch(() => ways.allowTcp(peer))
+    return race
   }
 
   async #attempt(address: string, peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Promise<Session> {

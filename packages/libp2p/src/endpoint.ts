@@ -56,6 +56,7 @@ import type { Session } from './session.ts'
 import { removeStaleSockets } from './stale-sockets.ts'
 import { Streams } from './streams.ts'
 import { dialableOf, targetOf } from './target.ts'
+import { fallBackToQuic } from './tcp-fallback.ts'
 import { Ways } from './ways.ts'
 
 /** `open` and `connect` end after this time at the latest, ms. */
@@ -142,6 +143,7 @@ class Libp2pEndpoint implements Endpoint {
       metrics,
       ways,
       onShutdown: (peer) => this.#book.departed(peer),
+      onSuspect: (session) => this.#onSuspect(session, ways),
       onStream: (session, protocol, stream) => this.#streams.inbound(session, protocol, stream),
     })
     this.#connections.onVerified.add((peer) => this.#book.returned(peer))
@@ -306,6 +308,19 @@ class Libp2pEndpoint implements Endpoint {
     await deadline(this.clock, STOP_MS, () => stopNode(this.#node), late).catch((error: Error) => {
       this.logger.info('closing: %s', error.message)
     })
+  }
+
+  #onSuspect(session: Session, ways: Ways): void {
+    fallBackToQuic(session, {
+      clock: this.#clock,
+      logger: this.#log,
+      libp2p: this.#node.libp2p,
+      book: this.#book,
+      ways,
+      signal: this.#closing.signal,
+      current: (peer) => this.#connections.current(peer),
+      upgrade: (peer, address) => this.#within(peer, {}, (signal) => this.#dialer.upgrade(peer, [address], signal)),
+    }).catch((error: Error) => this.#log.info('%s could not be moved to QUIC: %s', session.peer, error.message))
   }
 
   async #openOn(session: Session, protocol: string, signal: AbortSignal): Promise<ByteStream> {

@@ -2,7 +2,7 @@ import { joinAddress, splitAddress } from '@mosaik/core'
 import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
 import type { AddressBook } from './logic/address-book.ts'
-import { isNear, isTlsText } from './logic/dial-order.ts'
+import { isNear, isTcpText, isTlsText } from './logic/dial-order.ts'
 import { MAX_WAYS } from './control/frames.ts'
 import { logFailure } from './guard.ts'
 import type { Node } from './node.ts'
@@ -15,6 +15,8 @@ import { NEAR_MS } from './tls/transport.ts'
 const TRY_MS = 1000
 /** A port that did not answer is left alone for this time, ms. */
 const REST_MS = 60_000
+/** Time for which TCP is not used with a peer to which it carried no data, ms. */
+const AVOID_TCP_MS = 3_600_000
 const MAX_CLOSED = 1024
 
 export interface WaysInit {
@@ -29,6 +31,8 @@ export class Ways {
   readonly #init: WaysInit
   /** Addresses that were dialled in vain, with the time until which they are left alone; oldest first. */
   readonly #closed = new Map<string, number>()
+  /** Peers to which TCP carried no data, with the time until which it is avoided; oldest first. */
+  readonly #withoutTcp = new Map<string, number>()
 
   constructor(init: WaysInit) {
     this.#init = init
@@ -44,24 +48,36 @@ export class Ways {
   }
 
   /** The ports at which the other side of a connection can have TLS. */
-  offered({ remoteAddr }: Connection): number[] {
+  offered({ remoteAddr, remotePeer }: Connection): number[] {
     const family = /^\/ip[46]\//.exec(remoteAddr.toString())?.[0]
-    if (family === undefined) return []
+    if (family === undefined || this.#avoidsTcp(remotePeer.toString())) return []
     const own = this.#init.node.internals.transportManager.getAddrs().map(String)
     const ports = own.filter((address) => address.startsWith(family) && isTlsText(address)).map((address) => Number(address.split('/')[4]))
     return [...new Set(ports)].slice(0, MAX_WAYS)
   }
 
   /** Without those that did not answer lately, unless there are no others. */
-  open(addresses: readonly string[]): readonly string[] {
-    const open = addresses.filter((address) => !this.#isClosed(address))
+  open(addresses: readonly string[], peer?: PeerId): readonly string[] {
+    const avoidsTcp = peer !== undefined && this.#avoidsTcp(peer)
+    const open = addresses.filter((address) => !this.#isClosed(address) && !(avoidsTcp && isTcpText(address)))
     return open.length > 0 ? open : addresses
+  }
+
+  /** Stops dialling and offering TCP to a peer, for `AVOID_TCP_MS` or until `allowTcp`. */
+  avoidTcp(peer: PeerId): void {
+    this.#withoutTcp.delete(peer)
+    this.#withoutTcp.set(peer, this.#init.clock.monotonic() + AVOID_TCP_MS)
+    if (this.#withoutTcp.size > MAX_CLOSED) this.#withoutTcp.delete(this.#withoutTcp.keys().next().value as string)
+  }
+
+  allowTcp(peer: PeerId): void {
+    this.#withoutTcp.delete(peer)
   }
 
   /** Dials the peer of a connection at these ports. Answers the connection over TLS, if there is one now. */
   async take(connection: Connection, ports: readonly number[]): Promise<Connection | undefined> {
     const { logger, node, book } = this.#init
-    if (!node.isOwn(connection)) return undefined
+    if (!node.isOwn(connection) || this.#avoidsTcp(connection.remotePeer.toString())) return undefined
     const { remoteAddr, remotePeer } = connection
     const peer = remotePeer.toString() as PeerId
     const host = remoteAddr.toString().split('/').slice(0, 3).join('/')
@@ -101,6 +117,10 @@ export class Ways {
       if (this.#closed.size <= MAX_CLOSED && this.#isClosed(oldest)) break
       this.#closed.delete(oldest)
     }
+  }
+
+  #avoidsTcp(peer: string): boolean {
+    return (this.#withoutTcp.get(peer) ?? 0) > this.#init.clock.monotonic()
   }
 
   #isClosed(address: string): boolean {

@@ -1,3 +1,6 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { CHECKS_LATENCY, latencyBound } from '../../../tools/test/time.ts'
@@ -103,4 +106,36 @@ describeInLab('a busy connection over TLS', () => {
     latencyBound(Math.max(...times), 1000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)
   }, 60_000)
+})
+
+describeInLab('a silent connection over TLS', () => {
+  async function connectedPair(lab: Lab): Promise<[Peer, Peer]> {
+    const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])
+    await connect(near, far, [QUIC])
+    await near.echo(far.id)
+    return [near, far]
+  }
+
+  const transports = ({ lines }: Peer): string[] => lines.flatMap((line) => /^connected to \S+ at (\S+)\/p2p\//.exec(line)?.[1] ?? [])
+
+  test.concurrent.each(['near', 'far'])('is replaced by QUIC when large packets to %s are lost', { timeout: 90_000 }, async (host) => {
+    await using lab = await makeLab({ near: 'home' }, { far: 'near' })
+    const [near, far] = await connectedPair(lab)
+    drop(lab, 'meta l4proto tcp meta length gt 900', host)
+    const stalled = near.echo(far.id)
+    await near.until('another connection', () => transports(near).length > 1)
+    await Promise.all([stalled, near.echo(far.id)])
+    expect(transports(near)).toEqual([TLS, QUIC])
+  })
+
+  test.concurrent("is kept when the peer's event loop is blocked", { timeout: 90_000 }, async () => {
+    await using lab = await makeLab({ near: 'home' }, { far: 'near' })
+    using directory = mkdtempDisposableSync(join(tmpdir(), 'mosaik-'))
+    const [near, far] = await connectedPair(lab)
+    far.blockUntil(join(directory.path, 'go'))
+    await near.until('the probe', ({ lines }) => lines.includes(`${far.id} does not answer over QUIC either`))
+    writeFileSync(join(directory.path, 'go'), '')
+    await near.echo(far.id)
+    expect(transports(near)).toEqual([TLS])
+  })
 })

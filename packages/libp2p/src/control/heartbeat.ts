@@ -10,10 +10,11 @@ export interface HeartbeatInit {
   readonly logger: Logger
   readonly metrics: NetworkMetrics
   readonly sessions: () => Iterable<Session>
+  readonly onSuspect?: (session: Session) => void
 }
 
 /** Beats on every verified connection that was dialled here, and judges every peer's silence. Returns what stops it. */
-export function startHeartbeat({ clock, logger, metrics, sessions }: HeartbeatInit): () => void {
+export function startHeartbeat({ clock, logger, metrics, sessions, onSuspect }: HeartbeatInit): () => void {
   let due = 0
   let cancel = (): void => undefined
   const arm = (): void => {
@@ -40,6 +41,7 @@ export function startHeartbeat({ clock, logger, metrics, sessions }: HeartbeatIn
     if (verdict === 'suspect') {
       metrics.suspects.add()
       logger.info('%s has been silent for %d ms', session.peer, silence)
+      onSuspect?.(session)
     } else if (verdict === 'recovered') {
       logger.info('%s is heard again', session.peer)
     } else if (verdict === 'dead') {

@@ -20,6 +20,9 @@ export const isNear = (address: string): boolean => NEAR[distance(address)] <= N
 /** True for TLS over TCP with streams of our own. */
 export const isTlsText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+\/tls(?:\/p2p\/[^/]+)?$/.test(address)
 
+/** True for a direct connection over TCP, with or without TLS. */
+export const isTcpText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+(?:\/tls)?(?:\/p2p\/[^/]+)?$/.test(address)
+
 /** True for an IPv6 link-local address without the zone that would make it dialable. */
 export const isZoneless = (address: string): boolean => /^\/ip6\/fe80:/i.test(address)
 

@@ -1,4 +1,5 @@
 // An endpoint on a host of the lab. Started by peers.ts, tells its parent what it logs and where it can be reached, and connects when told to.
+import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { format } from 'node:util'
 import { createEndpoint } from '@mosaik/libp2p'
@@ -49,6 +50,10 @@ async function rally(peer: string): Promise<void> {
   }
 }
 process.on('message', ({ rally: peer }: { readonly rally?: string }) => void (peer !== undefined && rally(peer)))
+process.on('message', ({ blockUntil: file }: { readonly blockUntil?: string }) => {
+  if (file === undefined) return
+  while (!existsSync(file)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+})
 process.on('disconnect', () => process.exit())
 process.send?.({ id: endpoint.id, addresses: endpoint.addresses })
 for await (const addresses of endpoint.addressesWatch) process.send?.({ addresses })

@@ -20,6 +20,8 @@ export interface Peer {
   echo(id: string): Promise<void>
   /** Keeps the connection to a peer busy from now on, and logs `round trips [ms, …]`. */
   rally(id: string): void
+  /** Blocks the peer's event loop until this file exists. */
+  blockUntil(file: string): void
   signal(name: NodeJS.Signals): void
   /** Waits until `holds` is true of this peer. */
   until(what: string, holds: (peer: Peer) => boolean, ms?: number): Promise<void>
@@ -55,6 +57,7 @@ export async function startProgram(lab: Lab, host: string, program: URL, argumen
     lines: known.lines,
     connect: (address) => void child.send({ connect: address }),
     rally: (id) => void child.send({ rally: id }),
+    blockUntil: (file) => void child.send({ blockUntil: file }),
     signal: (name) => void child.kill(name),
     async echo(id) {
       const before = known.lines.length
