@@ -170,3 +170,18 @@ describe.each([60_000, 8 * 3_600_000])('after all clocks were %d ms ahead and ha
     expect(a.discovery.me.updatedAt).toBeLessThanOrEqual(a.endpoint.clock.now())
   })
 })
+
+test('a clock that is wrongly set back for a while revives no departed node and loses no living one', async () => {
+  await using world = simWorld({ seed: 'behind' })
+  const [a, b, c] = (await simNetwork(world, 3)) as [Node, Node, Node]
+  await converged(world, [a, b, c])
+  const entry = c.discovery.exportMe()
+  await world.run('1m')
+  await world.run(c.discovery.close())
+  world.stepClock(a.endpoint, -60_000)
+  expect(a.discovery.feed(entry)).toBe(false)
+  world.stepClock(a.endpoint, -TEN_MINUTES)
+  expect(a.discovery.catalog.value.has(b.id)).toBe(true)
+  world.stepClock(a.endpoint, TEN_MINUTES + 60_000)
+  expect(a.discovery.catalog.value.has(b.id)).toBe(true)
+})

@@ -26,7 +26,8 @@ export function admit(candidate: Version, known: Version | undefined, now: numbe
   if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
-  if (isFuture(known, now, rules)) return 'newer'
+  // A node whose clock is set back starts a new run. Within one run, dates are always in order.
+  if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
   const order = compareVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'
 }

@@ -51,7 +51,7 @@ export class Store {
   readonly #departed = new Set<PeerId>()
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
-  /** For statements that a step of the clock has left in the future: the time at which that was noticed. They age from then on. */
+  /** For statements that a step of the clock has left in the future: the time at which that was noticed. They age from then on, while they lie in the future. */
   readonly #redated = new WeakMap<Head, number>()
   /** No statement of others ages from a later time than this. */
   #latestDate = Number.NEGATIVE_INFINITY
@@ -151,7 +151,8 @@ export class Store {
     for (const [peerId, held] of this.#held) {
       if (peerId === this.#self) continue
       const { head } = held.statement
-      if (isFuture({ updatedAt: this.#dateOf(head) }, now, this.#rules)) this.#redated.set(head, now)
+      if (!isFuture(head, now, this.#rules)) this.#redated.delete(head)
+      else if (isFuture({ updatedAt: this.#dateOf(head) }, now, this.#rules)) this.#redated.set(head, now)
       this.#latestDate = Math.max(this.#latestDate, this.#dateOf(head))
       const last = this.#lastMoment(head)
       if (last >= now) {

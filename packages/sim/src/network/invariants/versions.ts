@@ -5,7 +5,7 @@ import type { Invariant } from '../world/probe.ts'
 
 export const versions: Invariant = {
   name: 'versions-go-forward',
-  rule: 'of what a peer says the later `updatedAt` wins, also between two runs of one key (PeerEntry.updatedAt)',
+  rule: 'of what a peer says the later `updatedAt` wins, also between two runs of one key, unless it now lies in the future (PeerEntry.updatedAt)',
   watch: (sim, fail) => {
     const newest = new WeakMap<Life, Map<PeerId, PeerEntry>>()
     return {
@@ -19,6 +19,8 @@ export const versions: Invariant = {
         newest.get(life)?.set(entry.peerId, entry)
         if (before === undefined || entry.updatedAt > before.updatedAt) return
         if (entry.updatedAt === before.updatedAt && entry.startedAt >= before.startedAt) return
+        const isMisdated = before.updatedAt > life.clock.now() + sim.plan.discovery.maxTimeDrift
+        if (isMisdated && entry.startedAt !== before.startedAt) return
         fail(`${life.name} went from ${before.updatedAt} of ${sim.nameOf(entry.peerId)} back to ${entry.updatedAt}`)
       },
     }
