@@ -171,7 +171,7 @@ export interface Discovery extends AsyncDisposable {
   events(options?: WaitOptions): AsyncIterable<DiscoveryEvent>
   /**
    * Connects to these addresses or peer ids and compares catalogs, in the background and best effort. They are remembered (64 at most)
-   * and tried again while this node is alone. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   * and tried again while this node is alone; a DNS name is resolved again as in `bootstrap`. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   dial(...addresses: string[]): void
   /**

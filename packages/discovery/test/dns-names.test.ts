@@ -69,7 +69,7 @@ describe('replicas behind one name', () => {
       return [first, await cluster.start(hosts[1]!, { bootstrap: [NAME, ...first.endpoint.addresses] })]
     }
     const nodes = [...(await pair(1, 2)), ...(await pair(3, 4))]
-    await cluster.world.run('50s')
+    await cluster.world.run('140s')
     expect(sizes(...nodes)).toEqual([1, 1, 1, 1])
     cluster.records = [1, 2, 3, 4]
     await cluster.world.run('20s')
@@ -86,6 +86,12 @@ describe('replicas behind one name', () => {
     nodes[2]!.dial(NAME)
     await cluster.world.run('2s')
     expect(sizes(...nodes)).toEqual([2, 2, 2])
+    await cluster.world.run('1m')
+    const late = await cluster.start(4, {})
+    cluster.records = [4]
+    nodes[2]!.dial(NAME)
+    await cluster.world.run(500)
+    expect(late.catalog.value.has(nodes[2]!.endpoint.id)).toBe(true)
   })
 
   it('are dialled 16 at a time', async () => {

@@ -83,7 +83,7 @@ export class Connector {
     this.#node.scope.add(() => this.#retry())
     this.#node.scope.spawn((signal) => follow(this.#node.endpoint.connections, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => this.#redial(signal))
-    for (const address of this.#node.config.bootstrap) if (this.#isName(address)) this.#followName(address)
+    for (const address of new Set(this.#node.config.bootstrap)) if (this.#isName(address)) this.#followName(address)
     for (const address of this.#lost().bootstrap) {
       this.#firstDials.add(address)
       this.#dialler.dial(address)
@@ -107,7 +107,8 @@ export class Connector {
   }
 
   #followName(name: string): void {
-    if (this.#names.has(name)) return
+    const known = this.#names.get(name)
+    if (known !== undefined) return known.refresh()
     const dialer = new NameDialer(this.#node, name, {
       isAlone: () => this.isLonely,
       isMissing: (peer) => this.#isMissing(peer),

@@ -43,8 +43,9 @@ export class NameDialer {
   /** Comparisons of catalogs in progress. */
   #syncs = 0
   #hasAnswered = false
-  /** Monotonic time since which the name has led to no node, not even to this one alone. */
+  /** Monotonic time of the first failure since the name last listed only this node. */
   #failingSince: number | undefined
+  #isRefreshing = false
   #hasLookedUp = false
   #isBootstrapped = false
 
@@ -72,6 +73,13 @@ export class NameDialer {
         if (this.#hooks.isAlone()) break
       }
     }
+  }
+
+  /** Resolves the name now, unless an earlier call still does. */
+  refresh(): void {
+    if (this.#isRefreshing) return
+    this.#isRefreshing = true
+    this.#node.scope.spawn((signal) => this.#lookUp(signal).finally(() => (this.#isRefreshing = false)))
   }
 
   /** Starts the dials and does not wait for them. Returns false if the resolver failed. */
