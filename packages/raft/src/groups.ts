@@ -19,6 +19,7 @@ import { GroupHandle } from './group.ts'
 import { GROUPS, JOIN } from './option-names.ts'
 import { checkSecondHandle, sameMachine } from './second-handle.ts'
 import { memoryLog } from './storage/memory-log.ts'
+import type { LogStore } from './storage/types.ts'
 import type {
   Group,
   GroupDescription,
@@ -28,6 +29,7 @@ import type {
   JoinOptions,
   KeyedStateMachine,
   StateMachine,
+  UnreadyGroup,
 } from './types.ts'
 
 /**
@@ -35,14 +37,16 @@ import type {
  * already. Close it before the discovery.
  */
 export function createGroups(discovery: Discovery, options: GroupsOptions = {}): Groups {
-  const { handshakeTimeout, quorum } = check.options('options', options)
+  const { handshakeTimeout, quorum, storage } = check.options('options', options)
   warnUnknownOptions(discovery.endpoint.logger, GROUPS, options)
-  return new NodeGroups(discovery, handshakeTimeout ?? '2s', quorumOf(quorum))
+  return new NodeGroups(discovery, handshakeTimeout ?? '2s', quorumOf(quorum), check.callback('storage', storage) ?? (() => memoryLog()))
 }
 
 interface Joined {
   readonly member: GroupMember
   readonly machine: AnyMachine
+  /** What messages call the group. */
+  readonly title: string
   handles: number
   /** The last handle has been closed; whoever joins now gets another member, which begins when this one has ended. */
   closing: Promise<void> | undefined
@@ -58,14 +62,18 @@ class NodeGroups implements Groups {
   readonly #joined = new Map<GroupId, Joined>()
   /** Members that have ended and are still closing their stores. */
   readonly #stopping = new Map<GroupId, Promise<void>>()
+  /** Members that have failed, until their last handle is closed or the group is joined again. */
+  readonly #failed = new Map<GroupId, Joined>()
   readonly #active: Gauge
   /** What warnings call the groups. */
   readonly #labels = new Map<GroupId, string>()
   readonly #listeners = new Set<(transition: GroupTransition) => void>()
   readonly #closing = createClosing()
   readonly #defaultQuorum: number
+  readonly #defaultStore: (group: GroupId) => LogStore
 
-  constructor(discovery: Discovery, handshakeTimeout: Duration, defaultQuorum: number) {
+  constructor(discovery: Discovery, handshakeTimeout: Duration, defaultQuorum: number, defaultStore: (group: GroupId) => LogStore) {
+    this.#defaultStore = defaultStore
     this.#defaultQuorum = defaultQuorum
     this.#discovery = discovery
     this.#rounds = new Rounds(discovery.endpoint.clock)
@@ -131,6 +139,15 @@ class NodeGroups implements Groups {
     return () => void this.#listeners.delete(listener)
   }
 
+  unready(): readonly UnreadyGroup[] {
+    return [...this.#joined, ...this.#failed].flatMap(([id, { member, title, closing }]): UnreadyGroup[] => {
+      const error = member.ended
+      if (error !== undefined) return [{ id, reason: `${title} has failed on this node: ${error.message}`, error }]
+      const reason = closing === undefined ? member.whyNotReady() : undefined
+      return reason === undefined ? [] : [{ id, reason: `${title}: ${reason}` }]
+    })
+  }
+
   async close(options?: { readonly timeout?: Duration }): Promise<void> {
     const { timeout } = check.options('options', options)
     const ms = timeout === undefined ? undefined : check.duration('timeout', timeout, { min: 0, max: '10m' })
@@ -143,7 +160,7 @@ class NodeGroups implements Groups {
 
   #begin(groupId: GroupId, options: JoinOptions, machine: AnyMachine, after: Promise<void> | undefined): Joined {
     const { endpoint } = this.#discovery
-    const store = options.storage ?? memoryLog()
+    const store = options.storage ?? this.#defaultStore(groupId)
     const label = labelOf(options)
     const title = groupTitle(groupId, label, typeof options.name === 'string')
     const logger = titledLogger(componentLogger(endpoint.logger, 'mosaik:groups'), title)
@@ -174,12 +191,14 @@ class NodeGroups implements Groups {
         this.#active.add(-1)
         if (this.#joined.get(groupId)?.member !== member) return
         this.#joined.delete(groupId)
+        if (joined.handles > 0) this.#failed.set(groupId, joined)
         this.#labels.delete(groupId)
         this.#awaitStop(groupId, member)
       },
     })
     const stopWatching = watchLeader(member, this.#discovery)
-    const joined: Joined = { member, machine, handles: 0, closing: undefined }
+    const joined: Joined = { member, machine, title, handles: 0, closing: undefined }
+    this.#failed.delete(groupId)
     this.#joined.set(groupId, joined)
     this.#active.add(1)
     return joined
@@ -194,6 +213,8 @@ class NodeGroups implements Groups {
 
   async #release(joined: Joined): Promise<void> {
     if (--joined.handles > 0) return
+    const { groupId } = joined.member.init
+    if (this.#failed.get(groupId) === joined) this.#failed.delete(groupId)
     joined.closing = joined.member.close()
     await joined.closing
   }

@@ -44,5 +44,5 @@ export type {
 } from './storage/types.ts' // prettier-ignore
 export type {
   ApplyContext, Bond, CallOptions, Group, GroupConditions, GroupDescription, GroupEvent, Groups, GroupsOptions, GroupStatus, GroupTransition, JoinOptions,
-  KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine,
+  KeyedStateMachine, Machine, Member, MemberStatus, Preference, SnapshotItem, SnapshotReceiver, SnapshotSource, Standing, StateMachine, UnreadyGroup,
 } from './types.ts' // prettier-ignore

@@ -22,7 +22,7 @@ const CONSENSUS = optionNames<ConsensusOptions>('consensus', {
 
 const SYNC = optionNames<SyncOptions>('sync', { fetchBatchSize: true, snapshotTtl: true, snapshotRequestTimeout: true, fetchTimeout: true })
 
-export const GROUPS: OptionNames = optionNames<GroupsOptions>('groups', { handshakeTimeout: true, quorum: true })
+export const GROUPS: OptionNames = optionNames<GroupsOptions>('groups', { handshakeTimeout: true, quorum: true, storage: true })
 
 export const CALL: OptionNames = optionNames<CallOptions & { consistency: unknown }>('a call to a group', {
   signal: true,

@@ -100,7 +100,7 @@ export type Preference = 'normal' | 'observer' | { reluctant: number }
 export interface JoinOptions {
   key: GroupKey
   consensus?: 'fast' | ConsensusOptions
-  /** One store for each group of a node. Default: `memoryLog()`. */
+  /** One store for each group of a node. Default: the node's `storage` or `dataDir`, or `memoryLog()`. */
   storage?: LogStore
   /** Default `normal`. */
   preference?: Preference
@@ -319,11 +319,23 @@ export interface Groups extends AsyncDisposable {
   describe(): readonly GroupDescription[]
   /** Calls the listener, which must not throw, for each transition in any group of this node. Returns a function that removes it. */
   onTransition?(listener: (transition: GroupTransition) => void): () => void
+  /** The groups with an open handle whose current state this node does not have, or that have failed on it. */
+  unready(): readonly UnreadyGroup[]
   /** Leaves every group, as `Group.close` does, waiting at most `timeout` (default 5 s, at most 10 min). Throws `ERR_INVALID_OPTION`. Idempotent. */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }
 
+export interface UnreadyGroup {
+  readonly id: GroupId
+  /** A sentence that names the group and says what is missing. */
+  readonly reason: string
+  /** Set if the group has failed on this node. */
+  readonly error?: Error
+}
+
 export interface GroupsOptions {
+  /** Makes the store of each group and collection that has no `storage` of its own. Default: `memoryLog()`. */
+  storage?: (group: GroupId) => LogStore
   /** For proving the key over a new bond. Default 2 s. */
   handshakeTimeout?: Duration
   /** Default `quorum` of the groups and collections of this node, 1 to 255. Default 1. */

@@ -29,6 +29,7 @@ import { whatIsMissing } from './missing.ts'
 import { Outlook } from './outlook.ts'
 import { Passage } from './passage.ts'
 import { Performer } from './performer.ts'
+import { Readiness } from './readiness.ts'
 import { Reads } from './reads.ts'
 import { Resubmission } from './resubmission.ts'
 import { SnapshotExchange } from './snapshot-exchange.ts'
@@ -55,6 +56,7 @@ export class GroupMember {
   readonly #repair: StampRepair
   readonly #passage: Passage
   readonly #performer: Performer
+  readonly #readiness = new Readiness()
   #life: Life | undefined
   #preference: Preference
   #sessions = 0
@@ -74,6 +76,7 @@ export class GroupMember {
     this.#preference = settings.preference
     this.#lease = new StoreLease(init)
     this.outlook = new Outlook(clock)
+    this.outlook.leader.listen((leader) => leader === undefined && this.#readiness.reset())
     const missing = (): string => this.missing()
     const isHandingOver = (): boolean => this.#passage.isHandingOver
     const onBusy = (): void => this.#ticking.wake()
@@ -285,6 +288,13 @@ export class GroupMember {
     return merging ?? whatIsMissing(this.#life?.core.state, this.outlook.leaderless)
   }
 
+  /** Says why this member may lack the group's current state, or returns undefined if it has it. */
+  whyNotReady(): string | undefined {
+    const life = this.#life
+    if (life === undefined || this.outlook.leader.value === undefined || this.#passage.isHandingOver) return this.missing()
+    return this.#readiness.check(life, () => this.#passage.unfinished())
+  }
+
   status(): GroupStatus {
     const state = this.#life?.core.state
     return {
@@ -473,6 +483,8 @@ export class GroupMember {
     this.calls.tick()
     this.reads.tick()
     if (life === undefined) return false
+    // Under constant writes, a member can only reach a target that was set earlier.
+    if (this.outlook.leader.value !== undefined) this.whyNotReady()
     if (!life.runner.takeNews()) return this.calls.size + this.reads.size === 0 && !this.#passage.isHandingOver && life.mayRest(heard)
     this.outlook.look(life)
     this.init.meters.watch(this.#facts)
