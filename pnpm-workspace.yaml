@@ -45,6 +45,8 @@ catalog:
   csv-parse: 7.0.3
   dns-packet: 5.6.1
   fast-check: 4.10.2
+  fastify: 5.12.10
+  hono: 5.0.5
   immutable: 5.2.1
   libp2p: 3.3.11
   modern-tar: 0.8.7
@@ -54,6 +56,7 @@ catalog:
   oxlint: 1.94.0
   oxlint-tsgolint: 7.0.2007
   playwright-core: 1.66.1
+  pm2: 7.0.4
   preact: 11.3.0
   publint: 0.3.25
   race-signal: 2.0.0

@@ -5,7 +5,7 @@ const page = read('docs/configuration.md')
 
 /** The interface whose options a section of the page lists. */
 const SECTIONS: readonly (readonly [heading: string, name: string, source: string])[] = [
-  ['Network', 'NetworkOptions', 'packages/node/src/network.ts'],
+  ['Network', 'NetworkOptions', 'packages/node/src/types.ts'],
   ['Discovery', 'DiscoveryOptions', 'packages/discovery/src/types.ts'],
   ['DHT', 'DhtOptions', 'packages/discovery/src/types.ts'],
   ['Stream definition', 'StreamDefaults<T>', 'packages/streams/src/types.ts'],
@@ -45,7 +45,10 @@ it('lists every flag of every program', () => {
 
 it('lists every variable that the library reads', () => {
   const sources = files('packages/*/src/**/*.ts').map(read).join('\n')
-  const variables = Array.from(sources.matchAll(/(?:process\.env\[|systemVariable\()'(MOSAIK_\w+)'/g), ([, variable = '']) => variable)
+  const variables = Array.from(
+    sources.matchAll(/(?:env\[|systemVariable\(|list\(|SECRET = )'(MOSAIK_\w+)'/g),
+    ([, variable = '']) => variable,
+  )
   expect(variables.length).toBeGreaterThan(1)
   expect(variables.filter((variable) => !page.includes(`\`${variable}\``))).toEqual([])
 })

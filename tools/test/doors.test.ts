@@ -113,8 +113,11 @@ it('@mosaik/core/jwt', async () => {
 
 it('@mosaik/core/system', async () => {
   expect(await names(import('@mosaik/core/system'))).toMatchInlineSnapshot(`
-    "systemClock
+    "isRepeatedSignal
+    onStopSignal
+    systemClock
     systemDisk
+    systemEnvironment
     systemHostName
     systemHttp
     systemLogger
@@ -193,6 +196,8 @@ it('@mosaik/node', async () => {
     generateSecretKey
     groupKey
     groupKeyFrom
+    healthFetchHandler
+    healthHandler
     inspect
     memoryLog
     networkOn

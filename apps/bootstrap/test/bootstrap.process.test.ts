@@ -48,13 +48,15 @@ describe('mosaik-bootstrap', () => {
       const [address = ''] = all('address')
       expect(address).toContain('/127.0.0.1/')
 
+      const [metrics = ''] = all('metrics')
+      expect((await fetch(new URL('/readyz', metrics))).status, 'alone').toBe(200)
+
       await using first = await createNetwork(name, { listen: [listen], discovery: { bootstrap: address } })
       await using second = await createNetwork(name, { listen: [listen], discovery: { bootstrap: address } })
       await first.discovery.catalog.until((catalog) => catalog.has(second.local.id) && catalog.size === 2)
       const entry = [...first.discovery.catalog.value].find(({ peerId }) => peerId !== second.local.id)
       expect(entry?.hasTag('entry')).toBe(true)
 
-      const [metrics = ''] = all('metrics')
       expect(await (await fetch(metrics)).text()).toContain('mosaik_discovery_catalog_size')
       expect((await fetch(new URL('/readyz', metrics))).status).toBe(200)
 

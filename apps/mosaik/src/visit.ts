@@ -46,6 +46,7 @@ export async function join({ options, connect, logger }: Run, part: Part): Promi
   }
   const heard: string[] = []
   const { network } = await connect({
+    dataDir: false,
     discovery: { tags: [...(part === 'acting' ? [VISITOR] : []), ...options.tags], hidden: part === 'looking' },
     logger: discreet(logger, heard),
   })

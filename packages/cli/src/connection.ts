@@ -1,4 +1,4 @@
-import { createMetrics, createNetwork, randomId } from '@mosaik/node'
+import { createNetwork, randomId } from '@mosaik/node'
 import type { Logger, Network, NetworkOptions } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
 import { serveHealth } from './health.ts'
@@ -22,13 +22,11 @@ export async function openConnection(
   overrides: NetworkOptions = {},
 ): Promise<Connection> {
   const flags = networkOptionsOf(options)
-  const metrics = overrides.metrics ?? createMetrics()
   const network = await createNetwork(options.networkId ?? randomId(), {
     logger,
     signal,
     ...flags,
     ...overrides,
-    metrics,
     discovery: { ...flags.discovery, ...overrides.discovery },
   })
   let health: HealthServer | undefined
@@ -37,7 +35,7 @@ export async function openConnection(
     await network.close({ timeout: timeoutMs })
   }
   try {
-    if (options.metrics !== undefined) health = await serveHealth(options.metrics, network, metrics)
+    if (options.metrics !== undefined) health = await serveHealth(options.metrics, network)
   } catch (error) {
     await close(0)
     throw error

@@ -1,5 +1,5 @@
-import { isRepeated } from './request.ts'
-import type { Request } from './request.ts'
+import { isRepeatedSignal } from '@mosaik/core/system'
+import type { StopRequest } from '@mosaik/core/system'
 
 /** Why a program is asked to end. `output-stalled`: `MAX_WAITING_BYTES` of its output wait to be read. */
 export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | 'output-stalled'
@@ -31,7 +31,7 @@ export function untilAskedToEnd(): Ending {
   const controller = new AbortController()
   let reason: EndingReason | undefined
   let isOver = false
-  let first: Request | undefined
+  let first: StopRequest | undefined
   const ask = (why: EndingReason): void => {
     if (isOver) return
     reason ??= why
@@ -40,7 +40,7 @@ export function untilAskedToEnd(): Ending {
   const stop = (signal: 'SIGINT' | 'SIGTERM'): void => {
     if (isOver) process.exit()
     const request = { signal, at: performance.now() }
-    if (first !== undefined && !isRepeated(first, request)) process.exit(FAILED)
+    if (first !== undefined && !isRepeatedSignal(first, request)) process.exit(FAILED)
     first ??= request
     ask(signal)
   }

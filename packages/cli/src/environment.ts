@@ -15,7 +15,6 @@ const SHARED: ReadonlySet<string> = new Set([
   'no-relay',
   'zero-config',
   'context',
-  'data-dir',
 ])
 
 /** Variables that the library reads by itself. A program need not have a flag for them. */

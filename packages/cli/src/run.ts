@@ -47,7 +47,7 @@ export interface Run<Own extends object = object> {
   readonly logger: Logger
   /**
    * Starts a node as the flags ask for it, serves its metrics, and tells of it with the event `started`. It is closed when the body has
-   * ended. `overrides` win over the flags, and its `networkId` over `--network-id`. Not for programs that are local. Rejects as `createNetwork` does, or when the address for metrics cannot be had.
+   * ended. `MOSAIK_DATA_DIR` is its `dataDir`. `overrides` win over the flags, and its `networkId` over `--network-id`. Not for programs that are local. Rejects as `createNetwork` does, or when the address for metrics cannot be had.
    */
   connect(
     overrides?: NetworkOptions & { readonly networkId?: string },
@@ -72,10 +72,10 @@ export async function runProgram<Own extends object = object>(
     process.exitCode = error.exitCode === 0 ? DONE : BAD_ARGUMENTS
     return
   }
-  await play(program.name, parsed)
+  await play(program.name, parsed, env['MOSAIK_DATA_DIR'] || false)
 }
 
-async function play(name: string, { line, options }: Parsed<ProgramCommand<never>>): Promise<void> {
+async function play(name: string, { line, options }: Parsed<ProgramCommand<never>>, dataDir: string | false): Promise<void> {
   const ending = untilAskedToEnd()
   const { signal } = ending
   const [output, logger] = [createOutput(options, ending.write), createLog(options)]
@@ -89,7 +89,7 @@ async function play(name: string, { line, options }: Parsed<ProgramCommand<never
   })
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
-    const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, overrides)
+    const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, { dataDir, ...overrides })
     connections.push(connection)
     tell('started', { program: name, role: line.name, ...factsOf(connection) })
     return connection

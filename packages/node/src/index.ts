@@ -15,8 +15,11 @@
  *
  * @module
  */
-export { createNetwork, networkOn } from './network.ts'
-export type { Network, NetworkOptions } from './network.ts'
+export { createNetwork } from './create-network.ts'
+export { healthFetchHandler, healthHandler } from './health.ts'
+export type { HealthRequest, HealthResponse } from './health.ts'
+export { networkOn } from './network.ts'
+export type { CloseOnSignalOptions, Network, NetworkOptions } from './types.ts'
 
 export { defineCell, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineVec } from '@mosaik/collections'
 export type {

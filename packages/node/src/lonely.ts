@@ -1,5 +1,5 @@
 import { warnWhenLate } from '@mosaik/core'
-import type { Network } from './network.ts'
+import type { Network } from './types.ts'
 
 /** Warns of a network that looks for others by its name and finds none: the name may be misspelt. */
 export function expectOthers({ discovery: { catalog, endpoint } }: Network): void {

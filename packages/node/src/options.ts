@@ -1,17 +1,19 @@
 import { check, optionNames } from '@mosaik/core'
 import type { Duration, OptionNames } from '@mosaik/core'
-import { systemVariable } from '@mosaik/core/system'
 import type { DiscoveryOptions } from '@mosaik/discovery'
 import type { InspectorOptions } from '@mosaik/inspect'
-import type { ZeroConfig } from '@mosaik/libp2p'
 import type { GroupsOptions } from '@mosaik/raft'
-import type { NetworkOptions } from './network.ts'
+import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
 
 const DEFAULT_CLOSE_MS = 5_000
 const QUORUM = { min: 1, max: 255, default: undefined }
 
 /** Each subsystem looks at its own options. */
 export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork', {
+  bootstrap: true,
+  dataDir: true,
+  env: true,
+  closeOnSignal: optionNames<CloseOnSignalOptions>('closeOnSignal', { drain: true, timeout: true }),
   secretKey: true,
   secret: true,
   listen: true,
@@ -41,21 +43,16 @@ export function groupsOptions(options: GroupsOptions | undefined, networkQuorum:
   return quorum === undefined || given.quorum !== undefined ? given : { ...given, quorum }
 }
 
-/** Reads `MOSAIK_QUORUM`. Throws `ERR_INVALID_OPTION`. */
-export function quorumVariable(): number | undefined {
-  const text = systemVariable('MOSAIK_QUORUM')
-  // Text that is not a number is passed on as it is, so that the error shows it.
-  return check.integer('MOSAIK_QUORUM', /^\d+$/.test(text ?? '') ? Number(text) : (text as undefined), QUORUM)
-}
-
 /** Names that do not stand in the entry of a node are not in its reports either. */
 export function inspectorOptions(options: NetworkOptions['inspect'], { about }: DiscoveryOptions = {}): InspectorOptions {
   const names = about !== false && about?.names !== false
   return options === false ? { serve: false, names } : { ...check.options('inspect', options), names }
 }
 
-/** `zeroConfig` joins the public table when it reaches that far, unless the caller chose a table. */
-export function discoveryOptions(options: DiscoveryOptions | undefined, zeroConfig: ZeroConfig | undefined): DiscoveryOptions {
-  const given = check.options('discovery', options)
+/** Adds the network's `bootstrap`. `zeroConfig` joins the public table when it reaches that far, unless the caller chose a table. */
+export function discoveryOptions({ discovery, bootstrap = [], zeroConfig }: NetworkOptions): DiscoveryOptions {
+  const own = check.options('discovery', discovery)
+  const added = check.list('bootstrap', bootstrap, check.target)
+  const given = added.length === 0 ? own : { ...own, bootstrap: [own.bootstrap ?? [], added].flat() }
   return (zeroConfig === true || zeroConfig === 'internet') && given.dht === undefined ? { ...given, dht: 'public' } : given
 }

@@ -48,7 +48,11 @@ async function benchStream({ network }: Visit, run: Run<BenchFlags>): Promise<vo
   const beacons = [...network.discovery.catalog.value].filter((entry) => entry.hasTag('beacon') && entry.unreachableSince === undefined)
   if (beacons.length === 0) {
     screen.note('no `mosaik beacon` runs in this network: two nodes of this machine are measured')
-    const other = await connect({ secretKey: generateSecretKey(), discovery: { tags: [VISITOR], bootstrap: network.local.addresses } })
+    const other = await connect({
+      dataDir: false,
+      secretKey: generateSecretKey(),
+      discovery: { tags: [VISITOR], bootstrap: network.local.addresses },
+    })
     const sink = other.network.streams.consume(BENCH)
     void drain(sink)
   }

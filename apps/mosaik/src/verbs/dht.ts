@@ -31,6 +31,7 @@ export const dht: ProgramCommand<DhtFlags> = {
     if (options.seconds === 0) return
     const table = options.peers.filter((peer) => /[/:]/.test(peer))
     const { network } = await connect({
+      dataDir: false,
       networkId: name,
       discovery: { hidden: true, ...(table.length > 0 && { dht: { bootstrap: table, serve: false } }) },
     })

@@ -2,3 +2,8 @@
 export function systemVariable(name: string): string | undefined {
   return process.env[name] || undefined
 }
+
+/** Returns all environment variables, including empty ones. */
+export function systemEnvironment(): Readonly<Record<string, string | undefined>> {
+  return process.env
+}

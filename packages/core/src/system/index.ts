@@ -11,9 +11,11 @@
  */
 export { systemClock } from './clock.ts'
 export { systemDisk } from './disk.ts'
-export { systemVariable } from './environment.ts'
+export { systemEnvironment, systemVariable } from './environment.ts'
 export { systemHttp } from './http.ts'
 export { systemLogger } from './logger.ts'
 export { systemPrng } from './prng.ts'
 export { systemProcesses } from './processes.ts'
 export { systemHostName, systemProgram } from './program.ts'
+export { isRepeatedSignal, onStopSignal } from './signals.ts'
+export type { StopRequest } from './signals.ts'

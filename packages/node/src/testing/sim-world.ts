@@ -2,7 +2,7 @@ import type { Endpoint } from '@mosaik/core'
 import { simWorld as endpointWorld } from '@mosaik/core/testing'
 import type { SimWorld as EndpointWorld, PathOptions, SimEndpointOptions, SimWorldOptions } from '@mosaik/core/testing'
 import { networkOn } from '../network.ts'
-import type { Network, NetworkOptions } from '../network.ts'
+import type { Network, NetworkOptions } from '../types.ts'
 
 /** Options of a node and of the machine it runs on. What only the real world has (`listen`, `relay`, `mdns`) is not among them. */
 export type SimNodeOptions = SimEndpointOptions & Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect'>

@@ -1,0 +1,41 @@
+import { check, deadline, MosaikError } from '@mosaik/core'
+import { onStopSignal } from '@mosaik/core/system'
+import type { CloseOnSignalOptions, Network } from './types.ts'
+
+const DEFAULT_TIMEOUT_MS = 10_000
+
+/** Closes a network at SIGTERM or SIGINT, until it is disposed. */
+export class SignalCloser {
+  isDraining = false
+  readonly #drain: CloseOnSignalOptions['drain']
+  readonly #timeout: number
+  #unregister: (() => void) | undefined
+
+  /** Throws `ERR_INVALID_OPTION`. */
+  constructor(options: true | CloseOnSignalOptions) {
+    const { drain, timeout } = options === true ? ({} as CloseOnSignalOptions) : check.options('closeOnSignal', options)
+    this.#drain = check.callback('closeOnSignal.drain', drain)
+    this.#timeout = check.duration('closeOnSignal.timeout', timeout ?? DEFAULT_TIMEOUT_MS, { max: '10m' })
+  }
+
+  watch(network: Network): void {
+    const { clock, logger } = network.discovery.endpoint
+    const timeout = this.#timeout
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `it took longer than ${timeout} ms; raise closeOnSignal.timeout`)
+    this.#unregister = onStopSignal(async () => {
+      this.isDraining = true
+      try {
+        await deadline(clock, timeout, () => Promise.try(() => this.#drain?.()), late)
+      } catch (error) {
+        logger.error('closeOnSignal.drain has failed, and the network closes now: %o', error)
+        throw error
+      } finally {
+        await network.close({ timeout })
+      }
+    })
+  }
+
+  [Symbol.dispose](): void {
+    this.#unregister?.()
+  }
+}

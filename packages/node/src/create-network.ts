@@ -1,0 +1,106 @@
+import { check, createMetrics, MosaikError, mustAwait, warnUnknownOptions } from '@mosaik/core'
+import type { Endpoint } from '@mosaik/core'
+import { systemDisk, systemEnvironment } from '@mosaik/core/system'
+import { createEndpoint } from '@mosaik/libp2p'
+import type { EndpointOptions } from '@mosaik/libp2p'
+import { SignalCloser } from './close-on-signal.ts'
+import { openDataDirectory } from './data-directory.ts'
+import { ignoredVariables, quorumVariable, withEnvironment } from './environment.ts'
+import { expectOthers } from './lonely.ts'
+import { buildNetwork } from './network.ts'
+import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
+import type { Environment, Network, NetworkOptions } from './types.ts'
+
+/** The options that go to `createEndpoint` as they are. */
+const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'zeroConfig', 'mainlineNodes', 'logger', 'metrics'] as const
+
+/**
+ * Starts a node. Resolves as soon as it listens; finding others continues by itself.
+ *
+ * Rejects with `ERR_INVALID_OPTION` for a bad option or variable, with `ERR_LISTEN` when an address of `listen` cannot be bound, with
+ * `ERR_STORAGE` when `dataDir` cannot be used or others may write to the directory that `zeroConfig` uses, and with `signal.reason` on abort.
+ */
+export function createNetwork(name: string, options?: NetworkOptions): Promise<Network> {
+  return ofNetwork(start(name, options))
+}
+
+const ofNetwork = mustAwait('createNetwork', [
+  ...['id', 'local', 'discovery', 'streams', 'groups', 'collections', 'metrics', 'isReady', 'ready', 'whyNotReady', 'close'],
+  Symbol.asyncDispose,
+])
+
+async function start(name: string, given: NetworkOptions | undefined): Promise<Network> {
+  const env = environmentOf(check.options('options', given))
+  const options = env === undefined ? (given ?? {}) : withEnvironment(given ?? {}, env)
+  const { dataDir = false, closeOnSignal = false, zeroConfig = false, inspect } = options
+  using starting = whileStarting(check.having('signal', options.signal, ['throwIfAborted', 'addEventListener']))
+  const discovery = discoveryOptions(options)
+  const streams = check.options('streams', options.streams)
+  const groups = groupsOptions(options.groups, options.quorum ?? quorumVariable(systemEnvironment()))
+  const closer = closeOnSignal === false ? undefined : new SignalCloser(closeOnSignal)
+  const data = dataDir === false ? undefined : await openDataDirectory(systemDisk, check.text('dataDir', dataDir), options.secretKey)
+  let endpoint: Endpoint | undefined
+  try {
+    endpoint = await openEndpoint(name, data === undefined ? options : { ...options, secretKey: data.secretKey }, starting.signal)
+    warnUnknownOptions(endpoint.logger, NETWORK, given)
+    for (const line of ignoredVariables(env ?? systemEnvironment(), env !== undefined, Boolean(options.secret)))
+      endpoint.logger.warn('%s', line)
+    const layers = {
+      discovery,
+      streams,
+      groups: data === undefined || groups.storage !== undefined ? groups : { ...groups, storage: data.storage },
+      ...(inspect !== undefined && { inspect }),
+      signal: starting.signal,
+    }
+    const network = await buildNetwork(endpoint, layers, {
+      isDraining: () => closer?.isDraining === true,
+      onClosed: async () => {
+        closer?.[Symbol.dispose]()
+        await data?.close()
+      },
+    })
+    if (zeroConfig !== false && zeroConfig !== 'off') expectOthers(network)
+    closer?.watch(network)
+    return network
+  } catch (error) {
+    await endpoint?.close()
+    await data?.close()
+    throw error
+  }
+}
+
+function environmentOf({ env = false }: NetworkOptions): Environment | undefined {
+  if (typeof env === 'boolean') return env ? systemEnvironment() : undefined
+  return check.options('env', env)
+}
+
+/** Without `listen`, the node tries the port of its bootstrap name first. Another process on this machine may have it already. */
+async function openEndpoint(name: string, options: NetworkOptions, signal: AbortSignal): Promise<Endpoint> {
+  const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))
+  const settings: EndpointOptions = {
+    metrics: createMetrics(),
+    ...Object.fromEntries(passed),
+    ...('secret' in options && { secret: options.secret }),
+    signal,
+  }
+  const ports = [options.bootstrap ?? []].flat().map((address) => /^[^/]+:(\d+)$/.exec(address)?.[1])
+  const port = options.listen === undefined ? ports.find((each) => each !== undefined) : undefined
+  if (port === undefined) return createEndpoint(name, settings)
+  try {
+    return await createEndpoint(name, { ...settings, listen: [port] })
+  } catch (error) {
+    if (!MosaikError.is(error, 'ERR_LISTEN')) throw error
+    const endpoint = await createEndpoint(name, settings)
+    endpoint.logger.info('port %s of the bootstrap address is not available, so this node listens on free ports', port)
+    return endpoint
+  }
+}
+
+/** The caller's signal, let go of when the start is over: a deadline for the start must not end the node later. */
+function whileStarting(signal: AbortSignal | undefined): { readonly signal: AbortSignal } & Disposable {
+  signal?.throwIfAborted()
+  const starting = new AbortController()
+  const abort = (): void => starting.abort(signal?.reason)
+  signal?.addEventListener('abort', abort, { once: true })
+  return { signal: starting.signal, [Symbol.dispose]: () => signal?.removeEventListener('abort', abort) }
+}

@@ -1,0 +1,68 @@
+import { generateSecretKey, MosaikError, secretKey, seedOf } from '@mosaik/core'
+import type { Disk, GroupId, SecretKey } from '@mosaik/core'
+import { fileLog } from '@mosaik/raft'
+import type { LogStore } from '@mosaik/raft'
+
+const KEY_FILE = 'secret-key'
+/** Enough for 64 hex digits and the white space that an editor adds. */
+const MAX_KEY_BYTES = 256
+
+/** The directory in which a node keeps its identity and the logs of its groups. It stays locked until `close`. */
+export interface DataDirectory {
+  readonly secretKey: SecretKey
+  storage(group: GroupId): LogStore
+  close(): Promise<void>
+}
+
+/**
+ * Creates the directory and the key if they are missing. A `given` key replaces the stored one, and is not written down.
+ * Rejects with `ERR_STORAGE`.
+ */
+export async function openDataDirectory(disk: Disk, path: string, given: SecretKey | undefined): Promise<DataDirectory> {
+  const directory = disk.absolute?.(path) ?? path
+  try {
+    await disk.makeDirectory(directory)
+    const lock = await disk.lock(`${directory}/lock`)
+    try {
+      return {
+        secretKey: given ?? (await readKey(disk, directory)) ?? (await createKey(disk, directory)),
+        storage: (group) => fileLog(`${directory}/groups/${group}`, { disk }),
+        close: () => lock.unlock(),
+      }
+    } catch (error) {
+      await lock.unlock()
+      throw error
+    }
+  } catch (cause) {
+    const advice = cause instanceof UnusableKey ? '' : '; give each process a writable directory of its own'
+    throw new MosaikError('ERR_STORAGE', `the data directory cannot be used: ${(cause as Error).message}${advice}`, { cause })
+  }
+}
+
+class UnusableKey extends Error {}
+
+async function readKey(disk: Disk, directory: string): Promise<SecretKey | undefined> {
+  const names = await disk.list(directory)
+  const path = `${directory}/${KEY_FILE}`
+  const advice = 'Restore that file or pass the former secretKey. With an empty directory, the node starts as a new member'
+  if (!names.includes(KEY_FILE)) {
+    if (names.includes('groups')) throw new UnusableKey(`${directory} has logs, but ${KEY_FILE} is missing. ${advice}`)
+    return undefined
+  }
+  const file = await disk.open(path, 'read')
+  const text = new TextDecoder().decode(await file.read(0, MAX_KEY_BYTES).finally(() => file.close())).trim()
+  if (!/^[0-9a-f]{64}$/i.test(text)) throw new UnusableKey(`${path} does not hold 64 hex digits. ${advice}`)
+  return secretKey(text.toLowerCase())
+}
+
+/** After a power failure the file is either complete or missing. */
+async function createKey(disk: Disk, directory: string): Promise<SecretKey> {
+  const key = generateSecretKey()
+  const draft = `${KEY_FILE}.new`
+  if ((await disk.list(directory)).includes(draft)) await disk.remove(`${directory}/${draft}`)
+  const file = await disk.open(`${directory}/${draft}`, 'create')
+  await file.writeDurably(0, Buffer.from(`${Buffer.from(seedOf(key)).toString('hex')}\n`)).finally(() => file.close())
+  await disk.rename(`${directory}/${draft}`, `${directory}/${KEY_FILE}`)
+  await disk.syncDirectory(directory)
+  return key
+}

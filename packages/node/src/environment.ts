@@ -1,0 +1,55 @@
+import { check, editDistance, secretOfTexts } from '@mosaik/core'
+import type { Environment, NetworkOptions } from './types.ts'
+
+const SECRET = 'MOSAIK_NETWORK_SECRET'
+const PREVIOUS_SECRET = 'MOSAIK_PREVIOUS_NETWORK_SECRET'
+const MAX_TYPOS = 2
+
+/** The variables that the option `env` reads. */
+const VARIABLES: readonly string[] = [
+  'MOSAIK_BOOTSTRAP',
+  'MOSAIK_PEERS',
+  'MOSAIK_LISTEN',
+  'MOSAIK_ANNOUNCE',
+  'MOSAIK_QUORUM',
+  'MOSAIK_DATA_DIR',
+  SECRET,
+  PREVIOUS_SECRET,
+]
+
+/** Fills in the options that the caller has left out. Bootstrap addresses are added to the caller's. Throws `ERR_INVALID_OPTION`. */
+export function withEnvironment(options: NetworkOptions, env: Environment): NetworkOptions {
+  const list = (name: string): string[] => env[name]?.split(/[\s,]+/).filter((part) => part !== '') ?? []
+  const [listen, announce] = [list('MOSAIK_LISTEN'), list('MOSAIK_ANNOUNCE')]
+  const fromEnvironment = {
+    listen: listen.length > 0 ? listen : undefined,
+    announce: announce.length > 0 ? announce : undefined,
+    quorum: options.quorum ?? quorumVariable(env),
+    dataDir: env['MOSAIK_DATA_DIR'] || undefined,
+    secret: options.secret ?? secretOfTexts(env[SECRET], env[PREVIOUS_SECRET]),
+  }
+  const added = Object.entries(fromEnvironment).filter(
+    ([name, value]) => value !== undefined && options[name as keyof NetworkOptions] === undefined,
+  )
+  const bootstrap = [options.bootstrap ?? [], list(env['MOSAIK_PEERS'] ? 'MOSAIK_PEERS' : 'MOSAIK_BOOTSTRAP')].flat()
+  return { ...options, ...Object.fromEntries(added), bootstrap }
+}
+
+/** Reads `MOSAIK_QUORUM`. Throws `ERR_INVALID_OPTION`. */
+export function quorumVariable(env: Environment): number | undefined {
+  const text = env['MOSAIK_QUORUM']?.trim() || undefined
+  // Text that is not a number is passed on as it is, so that the error shows it.
+  const value = /^\d+$/.test(text ?? '') ? Number(text) : (text as undefined)
+  return check.integer('MOSAIK_QUORUM', value, { min: 1, max: 255, default: undefined })
+}
+
+/** Describes variables that were probably meant for this node and have no effect. `isRead` says whether the option `env` is on. */
+export function ignoredVariables(env: Environment, isRead: boolean, hasSecret: boolean): readonly string[] {
+  if (!isRead) return env[SECRET] && !hasSecret ? [`${SECRET} is not read, so the network is open; pass env: true to createNetwork`] : []
+  return Object.keys(env).flatMap((name) => {
+    if (!/^mosai[ck]_/i.test(name) || VARIABLES.includes(name) || !env[name]) return []
+    if (name === 'MOSAIK_SECRET') return hasSecret ? [] : [`${name} is not read, so the network is open; did you mean ${SECRET}?`]
+    const meant = VARIABLES.find((known) => editDistance(name.toUpperCase(), known) <= MAX_TYPOS)
+    return meant === undefined ? [] : [`${name} is not read; did you mean ${meant}?`]
+  })
+}

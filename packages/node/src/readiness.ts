@@ -1,0 +1,25 @@
+import { sleep } from '@mosaik/core'
+import type { Groups } from '@mosaik/raft'
+import type { Network } from './types.ts'
+
+const POLL_MS = 20
+
+/** Lists what keeps a running node from being ready. */
+export function whyNotReady({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
+  const unready = groups.unready()
+  const behind = collections.describe().filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))
+  return [
+    ...(discovery.isBootstrapping === true && discovery.catalog.value.size === 0 ? ['no bootstrap node has responded yet'] : []),
+    ...unready.map(({ reason }) => reason),
+    ...behind.map(({ name, options }) => `${options.secret === undefined ? `collection ${name}` : 'a collection'} is catching up`),
+  ]
+}
+
+/** Resolves when there are no `reasons`. A group that has failed never becomes ready, so its error ends the wait. */
+export async function untilReady(groups: Groups, reasons: () => readonly string[], signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted()
+  while (reasons().length > 0) {
+    for (const { error } of groups.unready()) if (error !== undefined) throw error
+    await sleep(groups.endpoint.clock, POLL_MS, { signal })
+  }
+}

@@ -1,0 +1,182 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempDisposableSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createNetwork, defineCell, defineMap, generateSecretKey, groupKey, healthHandler, memoryLog, peerIdOf } from '../src/index.ts'
+
+const listen = ['/ip4/127.0.0.1/tcp/0/tls']
+const temporary = () => mkdtempDisposableSync(join(tmpdir(), 'data-'))
+
+describe('a data directory', () => {
+  it('keeps the identity, and every group and collection that has no store of its own', async () => {
+    using root = temporary()
+    const dataDir = join(root.path, 'not yet', 'there')
+    const start = async () => {
+      const network = await createNetwork('data', { listen, env: { MOSAIK_DATA_DIR: dataDir } })
+      let total = 0
+      const machine = {
+        name: 'sum',
+        apply: (n: number) => (total += n),
+        query: () => total,
+        snapshot: () => total,
+        install: (n: number) => void (total = n),
+      }
+      const sum = network.groups.join({ key: groupKey('k'), machine, consensus: 'fast' })
+      const options = { consensus: 'fast' } as const
+      const maps = [1, 2].map((version) =>
+        network.collections.writer(defineMap<string, number>('a/../b', undefined, { ...options, version })),
+      )
+      const cache = network.collections.writer(defineCell<string>('cache', undefined, options), { storage: memoryLog() })
+      await network.ready()
+      return { network, sum, maps, cache, total: () => total }
+    }
+    const first = await start()
+    await Promise.all([first.sum.execute(7), ...first.maps.map((map, i) => map.insert('k', i)), first.cache.write('gone')])
+    await first.network.close()
+
+    const second = await start()
+    await using network = second.network
+    expect(network.local.id).toBe(first.network.local.id)
+    expect([second.total(), ...second.maps.map((map) => map.get('k')), second.cache.read()]).toEqual([7, 0, 1, undefined])
+    expect(statSync(join(dataDir, 'secret-key')).mode & 0o777).toBe(0o600)
+  })
+
+  it('is refused while another node has it, and is released by a start that fails', async () => {
+    using dataDir = temporary()
+    await expect(createNetwork('data', { listen: ['nonsense'], dataDir: dataDir.path })).rejects.toMatchObject({
+      code: 'ERR_INVALID_OPTION',
+    })
+    await using _ = await createNetwork('data', { listen, dataDir: dataDir.path })
+    await expect(createNetwork('data', { listen, dataDir: dataDir.path })).rejects.toMatchObject({
+      code: 'ERR_STORAGE',
+      message: expect.stringMatching(/locked by process \d+.*a writable directory of its own/),
+    })
+  })
+
+  it('reads a key as an editor saves it, and never replaces one that is damaged or missing beside logs', async () => {
+    using dataDir = temporary()
+    const file = join(dataDir.path, 'secret-key')
+    const idOfRun = async () => {
+      await using network = await createNetwork('data', { listen, dataDir: dataDir.path })
+      network.groups.join({ key: groupKey('k'), consensus: 'fast' })
+      await network.ready()
+      return network.local.id
+    }
+    const id = await idOfRun()
+    const key = readFileSync(file, 'utf8').trim()
+    writeFileSync(file, `\uFEFF${key.toUpperCase()}\r\n`)
+    expect(await idOfRun()).toBe(id)
+    writeFileSync(file, key.slice(1))
+    await expect(idOfRun()).rejects.toThrow('does not hold 64 hex digits')
+    expect(readFileSync(file, 'utf8')).toBe(key.slice(1))
+    rmSync(file)
+    await expect(idOfRun()).rejects.toThrow('has logs, but secret-key is missing')
+  })
+
+  it('does not write down a key that the program gives', async () => {
+    using dataDir = temporary()
+    const secretKey = generateSecretKey()
+    await using network = await createNetwork('data', { listen, dataDir: dataDir.path, secretKey })
+    expect(network.local.id).toBe(peerIdOf(secretKey))
+    expect(readdirSync(dataDir.path)).not.toContain('secret-key')
+  })
+})
+
+it('a node listens on the port of its bootstrap address, or on another one if that is taken', async () => {
+  const probe = createServer().listen(0)
+  await once(probe, 'listening')
+  const { port } = probe.address() as AddressInfo
+  await probe[Symbol.asyncDispose]()
+  await using first = await createNetwork('port', { bootstrap: `127.0.0.1:${port}` })
+  await using second = await createNetwork('port', { bootstrap: `127.0.0.1:${port}` })
+  expect([first, second].map(({ local }) => local.addresses.some((address) => address.includes(`/tcp/${port}/`)))).toEqual([true, false])
+  await Promise.all([first.ready(), second.ready()])
+  expect(second.discovery.catalog.value.has(first.local.id)).toBe(true)
+})
+
+it('the handler serves its paths from node:http, and passes others on', async () => {
+  await using network = await createNetwork('health', { listen })
+  const health = healthHandler(network)
+  await using server = createServer((request, response) => health(request, response, () => response.end('mine'))).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const get = async (path: string) => {
+    const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`)
+    return `${response.status} ${await response.text()}`
+  }
+  expect([await get('/healthz'), await get('/readyz'), await get('/orders')]).toEqual(['200 ok\n', '200 peers 0\n', '200 mine'])
+  expect(await get('/metrics')).toMatch(/^200 [^]*^mosaik_/m)
+  await network.close()
+  expect(await get('/readyz')).toBe('503 peers 0\nthe node is stopping\n')
+})
+
+describe('closeOnSignal', () => {
+  /** Starts a process that would run for ever, sends it `signal`, and returns its exit code and output. */
+  async function signalled(signal: NodeJS.Signals, setup: string, again?: NodeJS.Signals) {
+    const program = `
+      import { setTimeout as delay } from 'node:timers/promises'
+      import { createNetwork, defineMap } from '@mosaik/node'
+      const start = (options) => createNetwork('signals', { listen: ${JSON.stringify(listen)}, ...options })
+      setInterval(() => {}, 1_000)
+      ${setup}
+      console.log('started')`
+    const child = spawn(process.execPath, ['--conditions=@mosaik/source', '--input-type=module', '--eval', program], {
+      cwd: import.meta.dirname,
+    })
+    onTestFinished(() => void child.kill('SIGKILL'))
+    let output = ''
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
+    const closed = once(child, 'close')
+    await expect.poll(() => output).toContain('started')
+    child.kill(signal)
+    if (again !== undefined) {
+      await expect.poll(() => output).toContain('draining')
+      child.kill(again)
+    }
+    const [code, by] = await closed
+    return { ended: code ?? by, output: output.replace('started\n', '') }
+  }
+
+  it.each(['SIGTERM', 'SIGINT'] as const)('at %s the node drains, hands its state to another node and exits with 0', async (signal) => {
+    await using other = await createNetwork('signals', { listen })
+    const copy = other.collections.reader(defineMap('m', undefined, { consensus: 'fast' }))
+    const result = await signalled(
+      signal,
+      `const drain = async () => { console.log(network.isReady); await map.insert('last', 'write') }
+       const network = await start({ bootstrap: '${other.local.addresses[0]}', closeOnSignal: { drain } })
+       const map = network.collections.writer(defineMap('m', undefined, { consensus: 'fast' }))
+       await network.ready()`,
+    )
+    expect(result).toEqual({ ended: 0, output: 'false\n' })
+    await expect.poll(() => [copy.get('last'), other.discovery.catalog.value.size]).toEqual(['write', 0])
+  })
+
+  it('waits for every network of the process', async () => {
+    const setup = `await start({ closeOnSignal: true }); await start({ closeOnSignal: { drain: () => delay(300).then(() => console.log('drained')) } })`
+    expect(await signalled('SIGTERM', setup)).toEqual({ ended: 0, output: 'drained\n' })
+  })
+
+  it('leaves the exit to a program that has its own listener', async () => {
+    const setup = `
+      process.once('SIGTERM', async () => { await ended; await delay(300); console.log('mine'); process.exit(7) })
+      const ended = (await start({ closeOnSignal: true })).discovery.catalog.until(() => false).catch(() => {})`
+    expect(await signalled('SIGTERM', setup)).toEqual({ ended: 7, output: 'mine\n' })
+  })
+
+  it('exits with 1 when the drain takes too long, and at a second signal', async () => {
+    const hang = (timeout: string) =>
+      `await start({ closeOnSignal: { timeout: '${timeout}', drain: () => new Promise(() => console.log('draining')) } })`
+    expect(await signalled('SIGTERM', hang('200ms'))).toEqual({ ended: 1, output: expect.stringContaining('longer than 200 ms') })
+    expect(await signalled('SIGTERM', hang('10m'), 'SIGINT')).toEqual({ ended: 1, output: 'draining\n' })
+  })
+
+  it('handles no signal without the option, or after the network was closed', async () => {
+    expect(await signalled('SIGTERM', `await start({}); await (await start({ closeOnSignal: true })).close()`)).toEqual({
+      ended: 'SIGTERM',
+      output: '',
+    })
+  })
+})

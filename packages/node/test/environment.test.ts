@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest'
+import { ignoredVariables, withEnvironment } from '../src/environment.ts'
+
+const ENV = {
+  MOSAIK_BOOTSTRAP: 'shop:4001, 10.0.0.7:4001,',
+  MOSAIK_LISTEN: '4001',
+  MOSAIK_ANNOUNCE: '/ip4/192.0.2.1/tcp/4001/tls',
+  MOSAIK_QUORUM: '2',
+  MOSAIK_DATA_DIR: '/data',
+  MOSAIK_NETWORK_SECRET: 'new, with a comma',
+  MOSAIK_PREVIOUS_NETWORK_SECRET: 'old',
+}
+
+it('takes every option from its variable', () => {
+  expect(withEnvironment({}, ENV)).toEqual({
+    bootstrap: ['shop:4001', '10.0.0.7:4001'],
+    listen: ['4001'],
+    announce: ['/ip4/192.0.2.1/tcp/4001/tls'],
+    quorum: 2,
+    dataDir: '/data',
+    secret: ['new, with a comma', 'old'],
+  })
+})
+
+it('prefers the options in the code, and adds up bootstrap addresses', () => {
+  const options = { listen: [], announce: [], quorum: 3, dataDir: false, secret: 'own' } as const
+  expect(withEnvironment({ ...options, bootstrap: 'a:1' }, { ...ENV, MOSAIK_PEERS: 'b:2' })).toEqual({
+    ...options,
+    bootstrap: ['a:1', 'b:2'],
+  })
+})
+
+it('treats empty variables as unset, except for the secret', () => {
+  const { MOSAIK_NETWORK_SECRET: _, ...others } = ENV
+  expect(withEnvironment({}, Object.fromEntries(Object.keys(others).map((name) => [name, ''])))).toEqual({ bootstrap: [] })
+  expect(() => withEnvironment({}, { MOSAIK_NETWORK_SECRET: '' })).toThrow('is empty')
+  expect(() => withEnvironment({}, others)).toThrow('MOSAIK_NETWORK_SECRET')
+})
+
+it.each([
+  [{ MOSAIK_NETWORK_SECRET: 's' }, false, 'MOSAIK_NETWORK_SECRET is not read, so the network is open; pass env: true to createNetwork'],
+  [{ MOSAIK_SECRET: 's' }, true, 'MOSAIK_SECRET is not read, so the network is open; did you mean MOSAIK_NETWORK_SECRET?'],
+  [{ MOSAIC_DATADIR: '/data' }, true, 'MOSAIC_DATADIR is not read; did you mean MOSAIK_DATA_DIR?'],
+  [{ MOSAIK_PORT: 'tcp://10.0.0.1:80', MOSAIK_ZERO_CONFIG: 'off', ...ENV }, true, undefined],
+])('warns of %j', (env, isRead, warning) => {
+  expect(ignoredVariables(env, isRead, false)).toEqual(warning === undefined ? [] : [warning])
+})

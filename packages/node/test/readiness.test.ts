@@ -1,0 +1,145 @@
+import { Hono } from 'hono'
+import { expect, it } from 'vitest'
+import { createMetrics, defineMap, groupKey, healthFetchHandler } from '../src/index.ts'
+import type { Network } from '../src/index.ts'
+import { simWorld } from '../src/testing/index.ts'
+
+const Orders = defineMap<number, string>('orders')
+const beside = (node: Network) => ({ discovery: { bootstrap: node.local.addresses } })
+
+function list(failAt?: number) {
+  let items: number[] = []
+  const apply = (item: number) => {
+    if (item === failAt) throw new Error('bad item')
+    items.push(item)
+  }
+  return { name: 'list', apply, query: () => items.length, snapshot: () => [...items], install: (state: number[]) => void (items = state) }
+}
+
+it('a node without groups is ready while it is alone, but not before its first dial has ended', async () => {
+  await using world = simWorld({ seed: 1 })
+  const first = await world.node('shop')
+  expect(first.isReady).toBe(true)
+  const second = await world.node('shop', beside(first))
+  expect(second.whyNotReady()).toEqual(['no bootstrap node has responded yet'])
+  await world.run(second.ready())
+  expect(second.discovery.catalog.value.size).toBe(1)
+})
+
+it('the only other replica may be killed the moment that a new one is ready', async () => {
+  await using world = simWorld({ seed: 1 })
+  const old = await world.node('shop')
+  const group = old.groups.join({ key: groupKey('k'), machine: list() })
+  const orders = old.collections.writer(Orders)
+  await world.run(orders.extend(Array.from({ length: 300 }, (_, i) => [i, 'x'.repeat(1_000)] as const)))
+  await world.run(group.executeMany(Array.from({ length: 50_000 }, (_, i) => i)))
+
+  const fresh = await world.node('shop', beside(old))
+  world.shapePath(old, fresh, { bandwidth: 100_000 })
+  const machine = list()
+  fresh.groups.join({ key: groupKey('k'), machine })
+  await world.run(fresh.ready())
+  expect(machine.query()).toBe(50_000)
+
+  const copy = fresh.collections.writer(Orders)
+  expect(fresh.whyNotReady()).toEqual([expect.stringMatching(/^collection orders: /)])
+  await world.run(fresh.ready())
+  world.crash(old)
+  expect([copy.size, copy.isOnline]).toEqual([300, true])
+})
+
+it('stays ready under constant writes, and is not ready while it is cut off from the majority', async () => {
+  await using world = simWorld({ seed: 1 })
+  const a = await world.node('shop', { quorum: 2 })
+  const [b, c] = [await world.node('shop', { quorum: 2, ...beside(a) }), await world.node('shop', { quorum: 2, ...beside(a) })]
+  const [orders, , copy] = [a, b, c].map((node) => node.collections.writer(Orders))
+  await world.run('15s')
+  for (let i = 0; i < 50; i++) {
+    await world.run(orders!.insert(i, 'x'))
+    expect([a, b, c].map((node) => node.isReady)).toEqual([true, true, true])
+  }
+
+  const heal = world.partition(c)
+  await world.run('10s')
+  expect([a.isReady, c.isReady]).toEqual([true, false])
+  await world.run(orders!.insert(-1, 'missed'))
+  heal()
+  await world.run(c.ready())
+  expect(copy!.get(-1)).toBe('missed')
+})
+
+it('a replica that has founded a lineage is not ready while it knows of a member that it cannot reach', async () => {
+  await using world = simWorld({ seed: 1 })
+  const hub = await world.node('shop')
+  const old = await world.node('shop', beside(hub))
+  await world.run(old.collections.writer(Orders).insert(1, 'kept'))
+  const fresh = await world.node('shop', beside(hub))
+  const heal = world.partition(old, fresh)
+  const copy = fresh.collections.writer(Orders)
+  await world.run(copy.when.online())
+  expect(fresh.whyNotReady()).toEqual([`collection orders: this member has not met ${old.local.id}`])
+  heal()
+  await world.run(fresh.ready())
+  expect(copy.get(1)).toBe('kept')
+})
+
+it('a group that has failed keeps the node unready until its handle is closed, and ends the wait with its error', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.node('shop')
+  const group = node.groups.join({ key: groupKey('k'), machine: list(13) })
+  await expect(world.run(group.execute(13))).rejects.toMatchObject({ code: 'ERR_GROUP_FAILED' })
+  expect(node.whyNotReady()).toEqual([expect.stringContaining('has failed on this node')])
+  await expect(world.run(node.ready())).rejects.toMatchObject({ code: 'ERR_GROUP_FAILED' })
+  await world.run(group.close())
+  expect(node.isReady).toBe(true)
+})
+
+it('the wait ends with its signal, and with the network', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.node('shop', { quorum: 2 })
+  node.collections.writer(Orders)
+  await world.run('5s')
+  const controller = new AbortController()
+  const aborted = node.ready({ signal: controller.signal })
+  controller.abort(new DOMException('timed out', 'TimeoutError'))
+  await expect(aborted).rejects.toThrow(/^timed out: collection orders: .*quorum/)
+  const [closed] = await world.run(Promise.allSettled([node.ready(), node.close()]))
+  expect(closed).toMatchObject({ reason: { code: 'ERR_CLOSED' } })
+  expect(node.whyNotReady()).toEqual(['the node is stopping'])
+})
+
+it('Hono serves health, readiness and metrics through the Fetch handler', async () => {
+  await using world = simWorld({ seed: 1 })
+  const node = await world.node('shop', { metrics: createMetrics() })
+  node.collections.writer(Orders)
+  node.collections.writer(defineMap('payroll', undefined, { secret: 'hidden' }))
+  const health = healthFetchHandler(node)
+  const app = new Hono().all('*', (c) => health(c.req.raw))
+  const get = async (path: string, init?: RequestInit) => {
+    const response = await app.request(path, init)
+    return { status: response.status, type: response.headers.get('content-type'), text: await response.text() }
+  }
+
+  expect(await get('/healthz')).toMatchObject({ status: 200, text: 'ok\n' })
+  const waiting = await get('/readyz')
+  expect(waiting).toMatchObject({ status: 503, text: expect.stringMatching(/^peers 0\ncollection orders: /) })
+  expect(waiting.text).not.toContain('payroll')
+  await world.run(node.ready())
+  expect(await get('/readyz?probe')).toMatchObject({ status: 200, text: 'peers 0\n' })
+  expect(await get('/readyz', { method: 'HEAD' })).toMatchObject({ status: 200, text: '' })
+  expect(await get('/readyz', { method: 'POST' })).toMatchObject({ status: 405 })
+  expect(await get('/other')).toMatchObject({ status: 404 })
+  expect(await get('/metrics?format=xml')).toMatchObject({ status: 400 })
+
+  for (const [path, accept, isOpenMetrics] of [
+    ['/metrics', '*/*', false],
+    ['/metrics', 'application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.3,*/*;q=0.2', true],
+    ['/metrics', 'text/plain;q=0.6, application/openmetrics-text;q=0.4', false],
+    ['/metrics?format=prometheus', 'application/openmetrics-text', false],
+    ['/metrics?format=openmetrics', '*/*', true],
+  ] as const) {
+    const { type, text } = await get(path, { headers: { accept } })
+    expect(text).toContain('mosaik_groups_raft_online')
+    expect([type?.startsWith('application/openmetrics-text'), text.endsWith('# EOF\n')], accept).toEqual([isOpenMetrics, isOpenMetrics])
+  }
+})
