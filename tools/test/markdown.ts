@@ -22,7 +22,7 @@ export const programs: readonly Block[] = blocks.filter(({ language }) => langua
 /** By path, the text of each program in `examples`, without those that are tests. */
 export const examples: ReadonlyMap<string, string> = new Map(
   files('examples/**/*.ts')
-    .filter((path) => !path.endsWith('.test.ts'))
+    .filter((path) => !path.endsWith('.test.ts') && !path.includes('/test/'))
     .map((path) => [path, read(path)]),
 )
 

@@ -1,0 +1,16 @@
+// Three replicas in memory on one machine. `pm2 reload shop` replaces them without losing the state.
+module.exports = {
+  apps: [
+    {
+      name: 'shop',
+      script: 'server.ts',
+      interpreter: 'node',
+      exec_mode: 'cluster',
+      instances: 3,
+      wait_ready: true,
+      listen_timeout: 120_000, // after this time pm2 stops the old process even if the new one is not ready
+      kill_timeout: 25_000, // covers the drain and the close
+      env: { MOSAIK_LISTEN: '127.0.0.1:0', MOSAIK_QUORUM: '2' },
+    },
+  ],
+}

@@ -1,0 +1,44 @@
+# The state is in memory, and survives as long as one replica runs. Apply this file or statefulset.yaml, not both.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: shop
+spec:
+  replicas: 3
+  strategy:
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+  selector:
+    matchLabels: { app: shop }
+  template:
+    metadata:
+      labels: { app: shop }
+    spec:
+      securityContext: { runAsNonRoot: true }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: shop }
+      containers:
+        - name: shop
+          image: shop:1.0.0
+          env:
+            - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
+            - { name: MOSAIK_QUORUM, value: '2' }
+            - name: MOSAIK_NETWORK_SECRET
+              valueFrom:
+                secretKeyRef: { name: shop, key: network-secret }
+          ports:
+            - { name: http, containerPort: 3000 }
+            - { name: health, containerPort: 9090 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 1
+            failureThreshold: 5 # longer than an election
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            timeoutSeconds: 5
+          lifecycle:
+            preStop:
+              sleep: { seconds: 5 } # until the load balancers have dropped this pod

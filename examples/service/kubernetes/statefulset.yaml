@@ -1,0 +1,54 @@
+# The state is on disks, and survives a restart of all replicas. Apply this file or deployment.yaml, not both.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: shop
+spec:
+  replicas: 3
+  serviceName: shop-peers
+  podManagementPolicy: Parallel # one replica alone is below the quorum, and would never become ready
+  selector:
+    matchLabels: { app: shop }
+  template:
+    metadata:
+      labels: { app: shop }
+    spec:
+      securityContext: { runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: shop }
+      containers:
+        - name: shop
+          image: shop:1.0.0
+          env:
+            - { name: MOSAIK_BOOTSTRAP, value: 'shop-peers:4001' }
+            - { name: MOSAIK_QUORUM, value: '2' }
+            - { name: MOSAIK_DATA_DIR, value: /data }
+            - name: MOSAIK_NETWORK_SECRET
+              valueFrom:
+                secretKeyRef: { name: shop, key: network-secret }
+          ports:
+            - { name: http, containerPort: 3000 }
+            - { name: health, containerPort: 9090 }
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 1
+            failureThreshold: 5 # longer than an election
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            timeoutSeconds: 5
+          lifecycle:
+            preStop:
+              sleep: { seconds: 5 } # until the load balancers have dropped this pod
+          volumeMounts:
+            - { name: data, mountPath: /data }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 1Gi }

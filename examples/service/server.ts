@@ -1,0 +1,44 @@
+import { createServer } from 'node:http'
+import Fastify from 'fastify'
+import { createNetwork, defineMap, healthHandler } from 'mosaik'
+import { z } from 'zod'
+
+// A loose object keeps the fields that a later release adds.
+const Order = z.looseObject({
+  item: z.string(),
+  quantity: z.number().int().positive(),
+  priority: z.number().default(0),
+})
+const Orders = defineMap('orders', { key: z.string(), value: Order })
+
+const app = Fastify({ logger: { level: 'warn' }, return503OnClosing: false })
+const network = await createNetwork('shop', {
+  zeroConfig: 'machine', // finds the other processes on a laptop, or under pm2
+  env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_QUORUM, MOSAIK_DATA_DIR
+  closeOnSignal: { drain: () => app.close() },
+})
+const orders = network.collections.writer(Orders)
+
+app.get('/orders', () => Object.fromEntries(orders))
+
+app.put<{ Params: { id: string } }>('/orders/:id', async ({ params, body }, reply) => {
+  const { data, error } = Order.safeParse(body)
+  if (error !== undefined) return reply.code(400).send({ error: z.prettifyError(error) })
+  await orders.insert(params.id, data)
+  return data
+})
+
+app.post<{ Params: { id: string } }>('/orders/:id/one-more', async ({ params }, reply) => {
+  for (;;) {
+    const order = orders.get(params.id)
+    const next = order && { ...order, quantity: order.quantity + 1 }
+    // The exchange fails if this replica's copy was behind. The copy is current afterwards.
+    const { result } = await orders.compareExchange(params.id, order, next)
+    if (result) return next ?? reply.code(404).send({ error: 'no such order' })
+  }
+})
+
+createServer(healthHandler(network)).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
+await network.ready()
+await app.listen({ host: '0.0.0.0', port: Number(process.env['PORT'] ?? 3000) })
+process.send?.('ready') // pm2 stops the old process after this message

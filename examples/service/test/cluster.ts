@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict'
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import dns from 'dns-packet'
+import { eventually, send } from './load.ts'
+import { ROOT } from './project.ts'
+
+const GATEWAY = '10.77.0.1'
+const SERVICE_NAME = 'shop-peers.default.svc.cluster.local'
+const VARIABLES = {
+  MOSAIK_ZERO_CONFIG: 'off',
+  MOSAIK_NETWORK_ID: 'shop',
+  MOSAIK_BOOTSTRAP: 'shop-peers:4001',
+  MOSAIK_QUORUM: '2',
+  MOSAIK_NETWORK_SECRET: 'a secret that only this test knows',
+}
+
+export interface Pod {
+  readonly name: string
+  readonly address: string
+  readonly dataDir: string | undefined
+  readonly child: ChildProcess
+  readonly exited: Promise<unknown[]>
+  /** Whether the load balancer sends requests to it. */
+  isServing: boolean
+}
+
+const run = (command: string): void => void execFileSync('sh', ['-ec', command])
+
+/**
+ * Plays the parts of Kubernetes that the manifests use: pods with an address, a host name and process ids of their own, a headless service,
+ * readiness probes and a load balancer. The calling process must be root in a network and mount namespace of its own.
+ */
+export class Cluster {
+  readonly pods: Set<Pod> = new Set()
+  /** The standard output and error of all pods. */
+  readonly log: string[] = []
+  readonly #resolver = createSocket('udp4').unref()
+  #started = 0
+  #turn = 0
+
+  constructor(directory: string) {
+    const configuration = join(directory, 'resolv.conf')
+    writeFileSync(configuration, `nameserver ${GATEWAY}\nsearch default.svc.cluster.local\noptions ndots:5\n`)
+    run(`mount --bind ${configuration} /etc/resolv.conf; mount -t tmpfs tmpfs /run; ip link set lo up`)
+    run(`ip link add pods type bridge; ip address add ${GATEWAY}/24 dev pods; ip link set pods up`)
+    this.#resolver.on('message', (bytes, { address, port }) => this.#resolver.send(this.#answer(bytes), port, address)).bind(53, GATEWAY)
+  }
+
+  readonly pick = (): string | undefined => {
+    const serving = [...this.pods].filter(({ isServing }) => isServing)
+    const pod = serving[this.#turn++ % serving.length]
+    return pod && `http://${pod.address}:3000`
+  }
+
+  /** Starts the service of `project` at a new address, and resolves when its readiness probe passes. */
+  async start(project: string, dataDir?: string): Promise<Pod> {
+    const name = `shop-${++this.#started}`
+    const address = `10.77.0.${this.#started + 1}`
+    run(`ip netns add ${name}; ip link add ${name} type veth peer name eth0 netns ${name}; ip link set ${name} master pods up
+      ip -n ${name} address add ${address}/24 dev eth0; ip -n ${name} link set eth0 up; ip -n ${name} link set lo up`)
+    const container = [
+      'unshare',
+      '--pid',
+      '--uts',
+      '--fork',
+      '--kill-child',
+      '--mount-proc',
+      'sh',
+      '-c',
+      `hostname ${name}; exec "$@"`,
+      '-',
+    ]
+    const program = [process.execPath, '--conditions=@mosaik/source', 'server.ts']
+    const child = spawn('ip', ['netns', 'exec', name, ...container, ...program], { cwd: project, env: environment(dataDir) })
+    for (const output of [child.stdout, child.stderr]) output.on('data', (text) => this.log.push(`${name}: ${text}`))
+    const pod: Pod = { name, address, dataDir, child, exited: once(child, 'exit'), isServing: false }
+    this.pods.add(pod)
+    await eventually(() => send('GET', `http://${address}:9090/readyz`))
+    pod.isServing = true
+    return pod
+  }
+
+  /** Sends a signal to the service and deletes its pod when it has ended. After SIGTERM the exit code must be 0. */
+  async stop(pod: Pod, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    pod.isServing = false
+    const { pid } = pod.child
+    process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), signal)
+    const [code] = await pod.exited
+    if (signal === 'SIGTERM') assert.equal(code, 0, `exit code of ${pod.name}`)
+    this.pods.delete(pod)
+    run(`ip link delete ${pod.name}; ip netns delete ${pod.name}`)
+  }
+
+  /** Runs the command `mosaik` inside a pod with the variables of its service, as `kubectl exec` does. */
+  async mosaik(pod: Pod, ...words: string[]): Promise<string> {
+    const program = [process.execPath, '--conditions=@mosaik/source', join(ROOT, 'apps/mosaik/src/main.ts')]
+    const command = ['netns', 'exec', pod.name, ...program, ...words]
+    return (await promisify(execFile)('ip', command, { env: environment(pod.dataDir), timeout: 90_000 })).stdout
+  }
+
+  #answer(bytes: Buffer): Buffer {
+    const { id, questions = [] } = dns.decode(bytes)
+    const isKnown = questions[0]?.name === SERVICE_NAME && this.pods.size > 0
+    const pods = isKnown && questions[0]?.type === 'A' ? [...this.pods] : []
+    const answers = pods.map(({ address }) => ({ type: 'A' as const, name: SERVICE_NAME, ttl: 5, data: address }))
+    const NAME_ERROR = 3
+    return dns.encode({
+      type: 'response',
+      id,
+      questions,
+      answers,
+      flags: dns.AUTHORITATIVE_ANSWER | dns.RECURSION_AVAILABLE | (isKnown ? 0 : NAME_ERROR),
+    })
+  }
+}
+
+function environment(dataDir: string | undefined): NodeJS.ProcessEnv {
+  return { ...process.env, ...VARIABLES, ...(dataDir !== undefined && { MOSAIK_DATA_DIR: dataDir }) }
+}

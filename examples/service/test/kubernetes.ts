@@ -1,0 +1,93 @@
+/** Operates the service under load as a Deployment (`memory`) or a StatefulSet (`disks`), and prints what its clients saw. */
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { Cluster } from './cluster.ts'
+import type { Pod } from './cluster.ts'
+import { eventually, Load, send } from './load.ts'
+import type { Orders } from './load.ts'
+import { createProject, deploy } from './project.ts'
+
+const [directory = '', storage] = process.argv.slice(2)
+const hasDisks = storage === 'disks'
+const [oldRelease, newRelease] = ([1, 2] as const).map((release) => {
+  const project = join(directory, `release-${release}`)
+  createProject(project)
+  deploy(project, release)
+  return project
+}) as [string, string]
+const cluster = new Cluster(directory)
+const load = new Load(cluster.pick)
+const pods = (): Pod[] => [...cluster.pods]
+const start = (project: string, disks: string[]): Promise<Pod[]> =>
+  Promise.all(disks.map((disk) => cluster.start(project, hasDisks ? join(directory, disk) : undefined)))
+
+/** The load balancer drops the pods first, which the manifests' `preStop` hook waits for. */
+async function terminate(leaving: readonly Pod[]): Promise<void> {
+  for (const pod of leaving) pod.isServing = false
+  await load.settled()
+  await Promise.all(leaving.map((pod) => cluster.stop(pod, 'SIGTERM')))
+}
+
+async function roll(): Promise<void> {
+  for (const pod of pods().toReversed()) {
+    if (hasDisks) await terminate([pod])
+    await cluster.start(newRelease, pod.dataDir)
+    if (!hasDisks) await terminate([pod])
+  }
+}
+
+async function killLeader(): Promise<void> {
+  const leads = async (pod: Pod): Promise<Pod> => {
+    assert.match(await send('GET', `http://${pod.address}:9090/metrics`), /^mosaik_groups_raft_role\{.*\} 3$/m)
+    return pod
+  }
+  const leader = await eventually(() => Promise.any(pods().map(leads)))
+  await cluster.stop(leader, 'SIGKILL')
+  await cluster.start(newRelease, leader.dataDir)
+}
+
+async function restartAll(): Promise<void> {
+  const stopped = pods()
+  await terminate(stopped)
+  await Promise.all(stopped.map(({ dataDir }) => cluster.start(newRelease, dataDir)))
+}
+
+/** Stops the load, and checks every replica's copy. */
+async function verify(): Promise<number> {
+  await load.stop()
+  const copies = pods().map(({ address }) =>
+    eventually(async () => {
+      const orders = JSON.parse(await send('GET', `http://${address}:3000/orders`)) as Orders
+      assert.equal(orders['order-1']?.priority, 0, 'an order of release 1 has the default of the new field')
+      return load.check(orders)
+    }),
+  )
+  return Math.min(...(await Promise.all(copies)))
+}
+
+try {
+  const backup = join(directory, 'shop.backup')
+  await start(oldRelease, ['0', '1', '2'])
+  await load.during('start', () => load.start())
+  await load.during('rolling release', roll)
+  await load.during('kill -9', killLeader)
+  await load.during('scale to five', () => start(newRelease, ['3', '4']))
+  await load.during('scale to three', () => terminate(pods().slice(3)))
+  if (hasDisks) await load.during('restart of all', restartAll)
+  const rewind = load.checkpoint()
+  await load.during('backup', () => cluster.mosaik(pods()[0] as Pod, 'backup', backup))
+  await verify()
+
+  await Promise.all(pods().map((pod) => cluster.stop(pod, 'SIGKILL')))
+  const [first] = await start(newRelease, ['new-0', 'new-1', 'new-2'])
+  await cluster.mosaik(first as Pod, 'restore', backup)
+  rewind()
+  await verify()
+  await load.during('after the restore', () => load.start())
+  const acknowledged = await verify()
+  await terminate(pods())
+  console.log(JSON.stringify({ acknowledged, steps: load.steps, log: cluster.log }))
+} catch (error) {
+  console.error(error, load.steps, cluster.log.join(''))
+  process.exit(1)
+}

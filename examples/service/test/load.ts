@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict'
+import { request } from 'node:http'
+import { setTimeout as delay } from 'node:timers/promises'
+
+const CLIENTS = 4
+const PAUSE_MS = 20
+
+export type Orders = Record<string, { readonly item: string; readonly quantity: number; readonly priority?: number }>
+
+/** What the clients saw of the requests that began during one step. */
+export interface Figures {
+  requests: number
+  longestMs: number
+  readonly failures: string[]
+}
+
+/** Sends one request on a new connection, as nginx does by default. Rejects unless the status is 200. */
+export function send(method: string, url: string, body?: object): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const headers = body === undefined ? {} : { 'content-type': 'application/json' }
+    const sent = request(url, { method, headers, agent: false, signal: AbortSignal.timeout(30_000) }, (response) => {
+      response.toArray().then((chunks) => {
+        const text = Buffer.concat(chunks).toString()
+        if (response.statusCode === 200) resolve(text)
+        else reject(new Error(`${response.statusCode} ${text}`))
+      }, reject)
+    })
+    sent.on('error', reject).end(JSON.stringify(body))
+  })
+}
+
+/** Resolves with the first result of `attempt` that does not reject. After 90 s it rejects with the last error. */
+export async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + 90_000
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (performance.now() > deadline) throw error
+      await delay(50)
+    }
+  }
+}
+
+/**
+ * Clients that write all the time, never retry, and record what was acknowledged. Each client alternates between creating an order and
+ * incrementing one that release 1 has written.
+ */
+export class Load implements AsyncDisposable {
+  readonly steps: Record<string, Figures> = {}
+  readonly #pick: () => string | undefined
+  /** For each order: the least and the greatest quantity that it may have. A least quantity of 0 means that it may be missing. */
+  #bounds = new Map<string, readonly [number, number]>()
+  readonly #pending = new Set<Promise<void>>()
+  #figures: Figures = { requests: 0, longestMs: 0, failures: [] }
+  #clients: Promise<void>[] = []
+  #isRunning = false
+  #acknowledged = 0
+  #orders = 0
+
+  /** @param pick the load balancer: returns the URL of a replica, or undefined if none is ready */
+  constructor(pick: () => string | undefined) {
+    this.#pick = pick
+  }
+
+  async start(): Promise<void> {
+    const counters = Array.from({ length: CLIENTS / 2 }, (_, i) => `counter-${i}`)
+    for (const id of counters) if (!this.#bounds.has(id)) await this.#create(id)
+    this.#isRunning = true
+    this.#clients = [...counters, ...counters].map(async (counter) => {
+      let n = 0
+      while (this.#isRunning) {
+        const sent = this.#timed(() => (n++ % 2 === 0 ? this.#create(`order-${++this.#orders}`) : this.#increment(counter)))
+        this.#pending.add(sent)
+        await sent
+        this.#pending.delete(sent)
+        await delay(PAUSE_MS)
+      }
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false
+    await Promise.all(this.#clients)
+  }
+
+  /** Records the requests during `operation`, and until 100 more have been acknowledged. */
+  async during(name: string, operation: () => Promise<unknown>): Promise<void> {
+    this.#figures = this.steps[name] = { requests: 0, longestMs: 0, failures: [] }
+    await operation()
+    const wanted = this.#acknowledged + 100
+    await eventually(async () => assert.ok(this.#acknowledged >= wanted, `${name}: writes have stopped: ${this.#figures.failures.at(-1)}`))
+    await Promise.all(this.#pending)
+  }
+
+  /** Resolves when the requests that are under way have ended. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#pending)
+  }
+
+  /** Returns a function that takes the expectations back to this moment, as a restore does. Later writes may or may not be there. */
+  checkpoint(): () => void {
+    const then = new Map(this.#bounds)
+    return () => void (this.#bounds = new Map([...this.#bounds].map(([id, [, most]]) => [id, [then.get(id)?.[0] ?? 0, most]])))
+  }
+
+  /** Throws unless `orders` has every acknowledged write once, and nothing that was never sent. Returns their number. */
+  check(orders: Orders): number {
+    for (const id of new Set([...this.#bounds.keys(), ...Object.keys(orders)])) {
+      const [least, most] = this.#bounds.get(id) ?? [0, 0]
+      const quantity = orders[id]?.quantity ?? 0
+      assert.ok(quantity >= least && quantity <= most, `${id} has the quantity ${quantity}, and should have ${least} to ${most}`)
+    }
+    return this.#acknowledged
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  #create(id: string): Promise<void> {
+    return this.#write(id, (url) => send('PUT', `${url}/orders/${id}`, { item: 'tea', quantity: 1 }))
+  }
+
+  #increment(id: string): Promise<void> {
+    return this.#write(id, (url) => send('POST', `${url}/orders/${id}/one-more`))
+  }
+
+  async #write(id: string, to: (url: string) => Promise<unknown>): Promise<void> {
+    const raise = (least: number, most: number): void => {
+      const [a, b] = this.#bounds.get(id) ?? [0, 0]
+      this.#bounds.set(id, [a + least, b + most])
+    }
+    const url = this.#pick() ?? assert.fail('no replica is ready')
+    raise(0, 1)
+    await to(url)
+    raise(1, 0)
+    this.#acknowledged++
+  }
+
+  async #timed(write: () => Promise<void>): Promise<void> {
+    const [figures, began] = [this.#figures, performance.now()]
+    await write().catch((error: Error) => figures.failures.push(error.message))
+    figures.requests++
+    figures.longestMs = Math.max(figures.longestMs, Math.round(performance.now() - began))
+  }
+}

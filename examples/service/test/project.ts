@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict'
+import { copyFileSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const SERVICE = join(import.meta.dirname, '..')
+const NEW_FIELD = '  priority: z.number().default(0),\n'
+export const ROOT: string = join(SERVICE, '../..')
+
+/** Makes `directory` a project with the service's dependencies, where `mosaik` is this checkout. */
+export function createProject(directory: string): void {
+  mkdirSync(join(directory, 'node_modules'), { recursive: true })
+  symlinkSync(ROOT, join(directory, 'node_modules/mosaik'))
+  for (const name of ['fastify', 'zod']) symlinkSync(realpathSync(join(ROOT, 'node_modules', name)), join(directory, 'node_modules', name))
+  for (const name of ['package.json', 'ecosystem.config.cjs']) copyFileSync(join(SERVICE, name), join(directory, name))
+}
+
+/** Writes a release of the service into a project. Release 2 is `server.ts`; release 1 lacks the field `priority`. */
+export function deploy(directory: string, release: 1 | 2): void {
+  const source = readFileSync(join(SERVICE, 'server.ts'), 'utf8')
+  assert.ok(source.includes(NEW_FIELD))
+  writeFileSync(join(directory, 'server.ts'), release === 2 ? source : source.replace(NEW_FIELD, ''))
+}
