@@ -5,6 +5,7 @@ import { sleep } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import { reportOutages } from '../outages.ts'
 import { streamOf } from '../streams/find.ts'
+import { awaitSubscribers } from '../streams/subscribers.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { shown } from '../terminal/text.ts'
 import { count, plural } from '../terminal/units.ts'
@@ -22,7 +23,7 @@ interface PubFlags {
 
 export const pub: ProgramCommand<PubFlags> = {
   name: 'pub',
-  description: 'Sends items to a stream: those of the command line, or a line of standard input each. Waits until somebody consumes it.',
+  description: 'Sends items to a stream: those of the command line, or a line of standard input each. Waits for its consumers.',
   json: 'values',
   operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it'), new Argument('[items...]', 'JSON, or text')],
   flags: [
@@ -40,6 +41,8 @@ export const pub: ProgramCommand<PubFlags> = {
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     await using producer = network.streams.produce(stream, { lagging: 'wait' })
     const { clock } = network.discovery.endpoint
+    const absent = await awaitSubscribers(producer, stream.id, overview, { clock, signal })
+    if (absent.length > 0) run.logger.warn('consumers on %s have not subscribed to this node, and may miss items', shown(absent.join(', ')))
     using _outages = reportOutages(clock, run.logger, {
       isUp: () => producer.consumers.length > 0,
       down: `no node receives ${shown(options.name)} from this node`,
