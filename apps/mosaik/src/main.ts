@@ -3,6 +3,7 @@
 import { runProgram } from '@mosaik/cli'
 import { withContext } from './contexts/environment.ts'
 import { readContexts } from './contexts/store.ts'
+import { besideService, inheritedSettings } from './inherited.ts'
 import { program } from './verbs/index.ts'
 
 const BAD_ARGUMENTS = 2
@@ -22,4 +23,8 @@ function environment(): NodeJS.ProcessEnv | undefined {
 }
 
 const env = environment()
-if (env !== undefined) await runProgram(program, argv, env)
+if (env !== undefined) {
+  const inherited = inheritedSettings(argv, process.env, env)
+  const commands = program.commands.map((verb) => (verb.name === 'beacon' ? verb : besideService(verb, inherited)))
+  await runProgram({ ...program, commands }, argv, env)
+}
