@@ -1,8 +1,11 @@
 import type { Codec } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
+import type { Collection } from '@mosaik/node'
 import { copyCollection } from '../collections/copy.ts'
+import type { Copy } from '../collections/copy.ts'
 import { definitionFor } from '../collections/find.ts'
-import { entryOf, unpack } from '../collections/items.ts'
+import { entryOf, pack, unpack } from '../collections/items.ts'
+import { HANDLING } from '../collections/kinds.ts'
 import { openCollection } from '../collections/open.ts'
 import { countDifferences, obstacleTo, replaceEntries } from '../collections/replace.ts'
 import type { Differences, Replacement } from '../collections/replace.ts'
@@ -111,9 +114,27 @@ async function restoreOne(seen: Visit, saved: SavedCollection, target: Collectio
   await using handle = await openCollection(seen, definitionFor(target, secret, target.name, types), options)
   const onProgress = (done: number): void => options.onProgress(titleOf(saved), done, written + removed)
   await replaceEntries(handle, replacement, { signal, onProgress })
-  const { items: current } = await copyCollection(seen, target, { secrets, stale: false, signal })
-  const left = countDifferences({ ...replacement, current })
-  return { ...result, differing: left.written + left.removed }
+  const copy = await copyCollection(seen, target, { secrets, stale: false, signal })
+  const left = countDifferences({ ...replacement, current: copy.items })
+  const differing = left.written + left.removed
+  if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
+    throw new MosaikError(
+      'ERR_INVALID_DATUM',
+      `its replicas refuse ${plural(left.written, 'entry', 'entries')}; give the program the codecs that wrote them`,
+    )
+  return { ...result, differing }
+}
+
+/** This node has no codecs and accepts every write. If it equals the file at a version at which a replica does not, the replicas have refused. */
+async function isRefused(
+  handle: Collection<unknown>,
+  { lineage, index }: Copy,
+  { kind, wanted }: Replacement,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (lineage !== handle.version.lineage) return false
+  await handle.when.reaches({ lineage, index }, { signal })
+  return handle.version.index === index && Buffer.compare(pack(kind, HANDLING[kind].entries(handle as never)), wanted) === 0
 }
 
 function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {

@@ -129,7 +129,7 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
       progress.finish(each, `${count(written)} written, ${count(removed)} removed`)
       output.value({ ...factsOf(each), written, removed, differing })
       if (hasOtherOptions) logger.warn('%s is now defined with other options or another secret than in the backup', titleOf(each))
-      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact copy, stop the writers and repeat', titleOf(each), plural(differing, 'entry', 'entries')) // prettier-ignore
+      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat', titleOf(each), plural(differing, 'entry', 'entries')) // prettier-ignore
     },
   })
   createScreen(output, options).line(`restored ${summary}`)

@@ -70,17 +70,12 @@ it('saves one version of a collection that is written all the time', () =>
   inWorld(async ({ node, save, restore, world }) => {
     const Pages = defineMap<number, { round: number; text: string }>('pages', undefined, FAST)
     const pages = (await node()).collections.writer(Pages)
-    await pages.extend(Array.from({ length: 40 }, (_, key) => [key, { round: 0, text: 'x'.repeat(50_000) }]))
-    const roundAt = new Map<number, number>()
-    const write = async (round: number): Promise<void> => {
-      const { version } = await pages.extend([0, 39].map((key) => [key, { round, text: '' }]))
-      roundAt.set(version.index, round)
-    }
-    await write(0)
-    const writes: Promise<void>[] = []
+    await pages.extend(Array.from({ length: 40 }, (_, key) => [key, { round: 0, text: 'x'.repeat(100_000) }]))
+    const write = (round: number): Promise<unknown> => pages.extend([0, 39].map((key) => [key, { round, text: '' }]))
+    const writes: Promise<unknown>[] = []
     const backup = await save({ onProgress: () => void writes.push(write(writes.length + 1)) })
     await Promise.all(writes)
-    expect(writes.length).toBeGreaterThan(5)
+    expect(pages.get(39)?.round).toBeGreaterThan(5)
 
     const restored = (await node('staging')).collections.writer(Pages)
     await sleep(world.clock, 1_000)
@@ -179,4 +174,12 @@ it('saves a collection whose members cannot send their state', () =>
     await map.clear()
     await restore(backup)
     expect(map.size).toBe(KEYS.length)
+  }))
+
+it('fails when the replicas have a codec that refuses the saved bytes', () =>
+  inWorld(async ({ node, save, restore }) => {
+    await (await node()).collections.writer(Stock).insert('bolts', 1)
+    const backup = await save()
+    await (await node('staging')).collections.writer(defineMap('stock', { value: decimal }, FAST)).when.online()
+    await expect(restore(backup, {}, 'staging')).rejects.toThrow('its replicas refuse 1 entry')
   }))
