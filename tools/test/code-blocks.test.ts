@@ -21,6 +21,7 @@ const DATA: Readonly<Record<string, string>> = { 'apps/orderbook/README.md': 'ap
 
 /** The tests that make the bytes in pages. */
 const PROTOCOL_PAGES: Readonly<Record<string, string>> = {
+  'docs/protocol/backup.md': 'apps/mosaik/test/backup/file.test.ts',
   'docs/protocol/collections.md': 'packages/collections/test/protocol-page.test.ts',
   'docs/protocol/discovery.md': 'packages/discovery/test/protocol-page.test.ts',
   'docs/protocol/groups.md': 'packages/raft/test/protocol-page.test.ts',

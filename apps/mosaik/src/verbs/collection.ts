@@ -1,8 +1,8 @@
 import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
-import type { Collection, Definition } from '@mosaik/node'
-import { definitionOf, verbOf } from '../collections/find.ts'
+import type { CellWriter, Collection, Definition } from '@mosaik/node'
+import { definitionOf, findCollection, verbOf } from '../collections/find.ts'
 import { HANDLING } from '../collections/kinds.ts'
 import type { Entry, Handling, Kind } from '../collections/kinds.ts'
 import { openCollection } from '../collections/open.ts'
@@ -14,10 +14,10 @@ import { plural } from '../terminal/units.ts'
 import { textOf, toJson } from '../values/json.ts'
 import { FORMATS } from '../transfer/write.ts'
 import { visit } from '../visit.ts'
-import { exportTo, importFrom, readFor } from './transfer.ts'
+import { checkTransferFlags, exportStale, exportTo, importFrom, readFor } from './transfer.ts'
 import type { TransferFlags } from './transfer.ts'
 
-const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import'] as const
+const ACTIONS = ['get', 'set', 'delete', 'ls', 'watch', 'export', 'import', 'clear'] as const
 type Action = (typeof ACTIONS)[number]
 
 interface Flags extends TransferFlags {
@@ -30,6 +30,7 @@ interface Flags extends TransferFlags {
 /** What an action works with. */
 interface Open {
   readonly run: Run<Flags>
+  readonly kind: Kind
   readonly handle: Collection<unknown>
   readonly handling: Handling<Collection<unknown>>
 }
@@ -47,17 +48,15 @@ const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
 export const collectionVerbs: readonly ProgramCommand<Flags>[] = Object.keys(HANDLING).map((kind) => collectionVerb(kind as Kind))
 
 function collectionVerb(kind: Kind): ProgramCommand<Flags> {
-  const { usage } = HANDLING[kind]
-  const takes = [`get ${usage.get}`, `set ${usage.set}`, `delete ${usage.delete}`, 'ls', 'watch', 'export [FILE]', 'import [FILE]'].map(
-    (each) => each.trim(),
-  )
+  const actions = ACTIONS.filter((action) => action !== 'clear' || kind !== 'once')
+  const takes = actions.map((action) => `${action} ${usageOf(kind, action)}`.trim())
   return {
     name: verbOf(kind),
     description: `${DESCRIPTIONS[kind]}: ${takes.join(', ')}.`,
     json: 'values',
     operands: [
       new Argument('<name>', 'of the collection, as `mosaik ls collections` shows it'),
-      new Argument('<action>', 'what to do').choices(ACTIONS),
+      new Argument('<action>', 'what to do').choices(actions),
       new Argument('[words...]', 'values are JSON, or text'),
     ],
     flags: [
@@ -66,14 +65,19 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
       new Option('--key <column>', 'that has the keys of an import').default('key'),
       new Option('--text', 'import cells of CSV as text, whatever they look like'),
       new Option('--skip <number>', 'entries of an import that are written already').argParser(wholeNumber(0)).default(0),
+      new Option('--replace', 'an import also removes the entries that are not in the file'),
+      new Option('--stale', 'without a majority, export the best remaining copy'),
       new Option('--group <id>', 'beginning of its group id, where several collections have one name'),
     ],
     async main(run) {
       const { name, action, words, collectionSecret: secret, group } = run.options
       checkWords(kind, action, words)
+      checkTransferFlags(action, run.options)
       const read = action === 'import' ? await readFor(run, kind) : undefined
       using seen = await visit(run, 'acting')
       const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
+      if (run.options.stale === true)
+        return exportStale(run, seen, findCollection({ name, kind, secret, group }, overview.collections), secret)
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
       const handle = await openCollection(seen, definition, run)
       using _outages = reportOutages(seen.network.discovery.endpoint.clock, run.logger, {
@@ -81,9 +85,9 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
         down: `${shown(name)} has no leader that this node can reach`,
         up: `${shown(name)} has a leader again`,
       })
-      const open: Open = { run, handle, handling: HANDLING[kind] as Handling<never> as Handling<Collection<unknown>> }
-      if (read !== undefined) await importFrom(run, read, open)
-      else if (action === 'export') await exportTo(run, open)
+      const open: Open = { run, kind, handle, handling: HANDLING[kind] as Handling<never> as Handling<Collection<unknown>> }
+      if (read !== undefined) await importFrom(run, read, kind, handle)
+      else if (action === 'export') await exportTo(run, kind, [...open.handling.entries(handle)])
       else await DO[action as keyof typeof DO](open)
     },
   }
@@ -105,6 +109,12 @@ const DO: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Open) => 
   async delete({ run: { options, output }, handle, handling }) {
     const deleted = await handling.delete(handle, options.words)
     if (deleted === 0) throw missing(options, handling, handle)
+    output.value({ deleted })
+    createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
+  },
+  async clear({ run: { options, output }, kind, handle }) {
+    const { result } = await (handle as Collection<unknown> & Pick<CellWriter<unknown>, 'clear'>).clear()
+    const deleted = kind === 'cell' ? Number(result !== undefined) : (result as number)
     output.value({ deleted })
     createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
   },
@@ -151,10 +161,13 @@ function missing({ words, name }: Flags, { entries, fields }: Handling<Collectio
   )
 }
 
+function usageOf(kind: Kind, action: Action): string {
+  return { ...HANDLING[kind].usage, ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '' }[action]
+}
+
 /** Before anything is connected. */
 function checkWords(kind: Kind, action: Action, words: readonly string[]): void {
-  const { get, set, delete: remove } = HANDLING[kind].usage
-  const usage = { get, set, delete: remove, ls: '', watch: '', export: '[FILE]', import: '[FILE]' }[action]
+  const usage = usageOf(kind, action)
   const wanted = usage.replace(/\s*\(.*/, '').split(' ').filter((word) => word !== '') // prettier-ignore
   const least = wanted.filter((word) => !word.startsWith('[')).length
   if (words.length >= least && (usage.includes('…') || words.length <= wanted.length)) return

@@ -1,7 +1,11 @@
 import type { Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import type { Collection } from '@mosaik/node'
-import type { Handling, Kind } from '../collections/kinds.ts'
+import { copyCollection } from '../collections/copy.ts'
+import { entryOf, unpack } from '../collections/items.ts'
+import { HANDLING } from '../collections/kinds.ts'
+import type { Entry, Handling, Kind } from '../collections/kinds.ts'
+import type { CollectionState } from '../overview/index.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { progressLine } from '../terminal/progress.ts'
 import { shown } from '../terminal/text.ts'
@@ -10,8 +14,10 @@ import { checkCapacity, checkTypes } from '../transfer/fit.ts'
 import { importEntries } from '../transfer/import.ts'
 import { readEntries } from '../transfer/read.ts'
 import type { ReadEntries } from '../transfer/read.ts'
+import { importReplacing } from '../transfer/replace.ts'
 import { linesOf, writeLines } from '../transfer/write.ts'
 import type { Format } from '../transfer/write.ts'
+import type { Visit } from '../visit.ts'
 
 export interface TransferFlags {
   readonly words: readonly string[]
@@ -19,16 +25,37 @@ export interface TransferFlags {
   readonly key: string
   readonly text?: boolean
   readonly skip: number
+  readonly replace?: boolean
+  readonly stale?: boolean
 }
 
-type Opened = { readonly handle: Collection<unknown>; readonly handling: Handling<Collection<unknown>> }
+/** Throws `ERR_INVALID_OPTION` for a flag that the action would ignore. */
+export function checkTransferFlags(action: string, { replace, stale, skip }: TransferFlags): void {
+  if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
+  if (replace !== true) return
+  if (action !== 'import') throw new MosaikError('ERR_INVALID_OPTION', `--replace is for import, not for ${action}`)
+  if (skip > 0) throw new MosaikError('ERR_INVALID_OPTION', '--replace skips the entries that are written already; leave out --skip')
+}
 
-export async function exportTo({ options, output, signal }: Run<TransferFlags>, { handle, handling }: Opened): Promise<void> {
+/** Exports the current version if a majority confirms one, and otherwise the most advanced replica. */
+export async function exportStale(
+  run: Run<TransferFlags>,
+  seen: Visit,
+  collection: CollectionState,
+  secret: string | undefined,
+): Promise<void> {
+  const kind = collection.kind as Kind
+  const secrets = secret === undefined ? [] : [secret]
+  const { items, staleFrom } = await copyCollection(seen, collection, { secrets, stale: true, signal: run.signal })
+  if (staleFrom !== undefined) run.logger.warn('exporting the copy of %s, which may lack acknowledged writes', shown(staleFrom))
+  await exportTo(run, kind, Array.from(unpack(items), (item) => entryOf(kind, item))) // prettier-ignore
+}
+
+export async function exportTo({ options, output, signal }: Run<TransferFlags>, kind: Kind, entries: readonly Entry[]): Promise<void> {
   const [file] = options.words
   const format = options.format ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
-  const entries = [...handling.entries(handle)]
   try {
-    await writeLines(linesOf(entries, handling.fields, format), file === '-' ? undefined : file, signal)
+    await writeLines(linesOf(entries, HANDLING[kind].fields, format), file === '-' ? undefined : file, signal)
   } catch (cause) {
     signal.throwIfAborted()
     throw new MosaikError('ERR_INVALID_OPTION', `${file ?? 'the output'} cannot be written: ${(cause as Error).message}`, { cause })
@@ -49,21 +76,31 @@ export async function readFor({ options, signal }: Run<TransferFlags>, kind: Kin
   }
 }
 
-export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, { handle, handling }: Opened): Promise<void> {
+export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, kind: Kind, handle: Collection<unknown>): Promise<void> {
+  const handling = HANDLING[kind] as Handling<Collection<unknown>>
   const { options, output, signal } = run
   const { entries, types, repeated, isWindows1252 } = read
   if (options.skip > entries.length)
     throw new MosaikError('ERR_INVALID_OPTION', `--skip is ${options.skip}, and the file has ${plural(entries.length, 'entry', 'entries')}`)
+  if (options.replace === true && entries.length === 0)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${shown(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
+    )
   checkTypes(read, handling.entries(handle), handling.fields)
-  checkCapacity(read, handle, options.skip)
   const screen = createScreen(output, options)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
-  const progress = (written: number): void => line.show(`${count(written)} of ${plural(entries.length, 'entry', 'entries')}`)
-  await importEntries(handle, handling, read, { skip: options.skip, signal, progress })
+  const progress = (done: number, total = entries.length): void => line.show(`${count(done)} of ${plural(total, 'entry', 'entries')}`)
+  const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { signal, progress }) : undefined
+  if (replaced === undefined) {
+    checkCapacity(read, handle, options.skip)
+    await importEntries(handle, handling, read, { skip: options.skip, signal, progress })
+  }
   line[Symbol.dispose]()
-  const written = entries.length - options.skip
+  const written = replaced?.written ?? entries.length - options.skip
   output.value({
     written,
+    ...replaced,
     types: Object.fromEntries(types),
     ...(repeated > 0 && { repeated }),
     ...(isWindows1252 && { encoding: 'windows-1252' }),
@@ -72,6 +109,7 @@ export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, { h
   if (isWindows1252) readAs.unshift('the file as Windows-1252')
   const notes = [
     `${plural(written, 'entry', 'entries')} written`,
+    ...(replaced === undefined ? [] : [`${count(replaced.removed)} removed`, `${count(entries.length - written)} unchanged`]),
     ...(repeated > 0 ? [`${plural(repeated, 'repeated value', 'repeated values')} left out`] : []),
     ...(readAs.length > 0 ? [`read ${readAs.join(', ')}`] : []),
   ]

@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { decodeBackup, encodeBackup } from '../../src/backup/file.ts'
+import { pack } from '../../src/collections/items.ts'
 
+const page = readFileSync(new URL('../../../../docs/protocol/backup.md', import.meta.url), 'utf8')
 const ID = 'ab'.repeat(32)
 /** The entry 'ETH' → 1 of a map. */
-const ITEM = '00000004 00000001 74455448 01'
+const ITEM = /^[0-9a-f ]{8,}$/m.exec(page)?.[0] ?? ''
 
 /** A file as docs/protocol/backup.md describes it, before compression. */
 function fileOf(items: string, { format = 1, entries = 1 } = {}): Buffer {
@@ -19,6 +22,10 @@ function fileOf(items: string, { format = 1, entries = 1 } = {}): Buffer {
 }
 
 const plain = fileOf(ITEM)
+
+it('stores an entry as the page shows it', () => {
+  expect(Buffer.from(pack('map', [{ key: 'ETH', value: 1 }])).toString('hex')).toBe(ITEM.replaceAll(' ', ''))
+})
 
 it.each([plain, gzipSync(plain), gzipSync(gzipSync(plain))])('reads and writes the documented format (%#)', async (stored) => {
   expect(gunzipSync(await buffer(encodeBackup(await decodeBackup(stored, 'f'))))).toEqual(plain)

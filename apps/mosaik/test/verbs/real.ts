@@ -23,6 +23,14 @@ function transferCases(verb: string, sample: Sample): Readonly<Record<string, Ca
       writeFileSync(file, `${JSON.stringify(sample.entry)}\n`)
       await mosaik([verb, 'it', 'import', file])
       expect(content()).toEqual(sample.full)
+
+      const replace = () => mosaik([verb, 'it', 'import', file, '--replace'])
+      writeFileSync(file, '')
+      await expect(replace()).rejects.toThrow(/no entries|empty/)
+      writeFileSync(file, `${JSON.stringify(sample.entry).replaceAll('"k"', '"l"').replace('"v"', '"w"')}\n`)
+      if (verb === 'once') return expect(replace()).rejects.toThrow('keeps its value')
+      await replace()
+      expect(JSON.stringify(content())).toBe(JSON.stringify(sample.full).replace('"k"', '"l"').replace('"v"', '"w"'))
     },
   }
 }

@@ -29,7 +29,7 @@ interface Voter {
 }
 
 /** Three voters of one collection, each with its log on a disk. */
-async function voters({ node }: Scene, world: SimWorld): Promise<readonly [Voter, Voter, Voter]> {
+export async function voters({ node }: Scene, world: SimWorld): Promise<readonly [Voter, Voter, Voter]> {
   const voter = async (label: string): Promise<Voter> => {
     const network = await node(label)
     const disk = world.disk(label).mount({ clock: network.discovery.endpoint.clock })
@@ -61,6 +61,13 @@ function collectionCases(verb: string, sample: Sample): Readonly<Record<string, 
       else expect(await deleted).toEqual([{ deleted: 1 }])
       expect(content()).toEqual(verb === 'once' ? sample.full : sample.empty)
     },
+    ...(verb !== 'once' && {
+      async [`${verb} clear`]({ node, mosaik }: Scene) {
+        const { content } = await opened(sample, await node('ann'), 'full')
+        expect(await mosaik([verb, 'it', 'clear'])).toEqual([{ deleted: 1 }])
+        expect(content()).toEqual(sample.empty)
+      },
+    }),
     async [`${verb} ls`]({ node, mosaik }) {
       await opened(sample, await node('ann'), 'full')
       expect(await mosaik([verb, 'it', 'ls'])).toEqual([sample.entry])

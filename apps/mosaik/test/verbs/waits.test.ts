@@ -1,11 +1,12 @@
 /** No verb waits for ever in silence: it ends with an error, or warns that it is still waiting. */
 import { format } from 'node:util'
 import { createWatch, silentLogger, sleep } from '@mosaik/core'
+import type { Logger } from '@mosaik/core'
 import { defineMap } from '@mosaik/node'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { BENCH } from '../../src/bench/stream.ts'
 import { FAST } from './collections.ts'
-import { simulate, Ticks } from './simulated.ts'
+import { simulate, Ticks, voters } from './simulated.ts'
 
 const Vault = defineMap<string, number>('vault', undefined, { ...FAST, secret: 'right' })
 
@@ -47,4 +48,35 @@ it('pub warns when a consumer stops reading', () =>
     await using _pub = background('pub ticks 1 --count 1000000', logger)
     await sleep(world.clock, 6_000)
     expect(warning.value).toContain('a consumer of ticks takes no more items; still waiting')
+  }))
+
+it('pub waits for every consumer that is there, also mosaik sub', () =>
+  simulate(async ({ node, mosaik, background }, world) => {
+    const [ann, bob] = [await node('ann'), await node('bob')]
+    const consumers = [ann, bob, bob].map(({ streams }) => streams.consume(Ticks))
+    await using sub = background('sub ticks')
+    await sleep(world.clock, 2_000)
+    expect(await mosaik('pub ticks 1')).toMatchObject([{ sent: 1, consumers: 3 }])
+    expect(await Promise.all([...consumers.map((each) => each.receive()), sub.next()])).toEqual([1, 1, 1, 1])
+  }))
+
+it('pub names a consumer that does not subscribe', () =>
+  simulate(async ({ node, mosaik }) => {
+    const [ann, bob] = [await node('ann'), await node('bob')]
+    ann.streams.consume(Ticks)
+    bob.streams.consume(Ticks, { require: () => false })
+    const warn = vi.fn<Logger['warn']>()
+    expect(await mosaik('pub ticks 1', { logger: { ...silentLogger, warn } })).toMatchObject([{ sent: 1, consumers: 1 }])
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('have not subscribed'), 'bob']])
+  }))
+
+it('export --stale does not wait for a majority', () =>
+  simulate(async (scene, world) => {
+    const [ann, bob, eve] = await voters(scene, world)
+    await eve.stock.insert('nuts', 2)
+    for (const { network } of [ann, bob]) world.crash(network)
+    await eve.stock.when.offline()
+    using write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+    await scene.mosaik('map stock export --stale --format csv')
+    expect(write.mock.calls.map(([text]) => text).join('')).toBe('key,value\nbolts,1\nnuts,2\n')
   }))
