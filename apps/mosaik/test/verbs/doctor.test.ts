@@ -64,7 +64,7 @@ describe('the timeline', () => {
   it('has each event once and in order, whatever the clocks say, and no visits', () =>
     withShop('memory', async ({ world, replicas: [, bob, eve], node, mosaik, doctor }) => {
       expect(await doctor()).toMatchObject({ complaints: [], texts: START })
-      world.stepClock(bob.network, -8_000)
+      world.stepClock(bob.network, 4_000)
       const before = world.clock.now()
       await mosaik('group stock transfer bob')
       const after = world.clock.now()
@@ -73,7 +73,7 @@ describe('the timeline', () => {
       const dan = await node('dan')
       await sleep(world.clock, 1_000)
       await dan.close()
-      world.stepClock(bob.network, 12_000)
+      world.stepClock(bob.network, -8_000)
       const { texts, events } = await doctor()
       expect(texts).toEqual([...START, 'bob became leader of stock', 'eve became unreachable (seen by ann, bob)', 'dan joined', 'dan left'])
       expect(events[4]).toMatchObject({ type: 'elected', nodes: [{ peerId: bob.network.local.id }], groups: [{ name: 'stock' }] })
