@@ -77,7 +77,7 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
       using seen = await visit(run, 'acting')
       const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
       if (run.options.stale === true)
-        return exportStale(run, seen, findCollection({ name, kind, secret, group }, overview.collections), secret)
+        return await exportStale(run, seen, findCollection({ name, kind, secret, group }, overview.collections), secret)
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
       const handle = await openCollection(seen, definition, run)
       using _outages = reportOutages(seen.network.discovery.endpoint.clock, run.logger, {
