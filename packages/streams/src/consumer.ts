@@ -1,4 +1,14 @@
-import { closedError, createClosing, CloseReasons, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
+import {
+  closedError,
+  createClosing,
+  CloseReasons,
+  explained,
+  showAs,
+  singleLine,
+  traced,
+  waitNames,
+  warnUnknownOptions,
+} from '@mosaik/core'
 import type { CloseReason, Codec, PeerId, WaitOptions, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings, DefinitionParts } from './config.ts'
@@ -25,6 +35,10 @@ export interface ConsumerParts {
 }
 
 const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
+/** Least time between two warnings about invalid items, ms. */
+const INVALID_WARNING_MS = 60_000
+/** Characters of the reason in such a warning. The reason may quote the peer's data. */
+const MAX_REASON = 500
 
 /** The consumer a user holds, and what the node's roster tells it. */
 export class StreamConsumer implements Consumer<unknown>, LaneHost {
@@ -45,6 +59,8 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   #datums = 0
   #bytes = 0
   #dropped = 0
+  #invalid = 0
+  #invalidWarnedAt = Number.NEGATIVE_INFINITY
   /** From so many missed items on the next warning is due. */
   #nextWarning = 1
   readonly #faults = new Set<number>()
@@ -96,7 +112,8 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   }
 
   get stats(): Stats {
-    return { datums: this.#datums, bytes: this.#bytes, dropped: this.#dropped, uptime: this.#presence.uptime }
+    const invalid = this.#invalid
+    return { datums: this.#datums, bytes: this.#bytes, dropped: this.#dropped + invalid, invalid, uptime: this.#presence.uptime }
   }
 
   get producers(): readonly ChannelInfo[] {
@@ -184,6 +201,22 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
     lane.count(bytes.length)
     this.#arrived.add(bytes.length)
     this.#queue.push(value, bytes.length, lane)
+  }
+
+  onInvalid(error: unknown, peerId: PeerId): void {
+    if (this.isClosed) return
+    const { clock, logger } = this.context
+    this.#invalid += 1
+    this.#metrics.invalid.add()
+    if (clock.monotonic() - this.#invalidWarnedAt < INVALID_WARNING_MS) return
+    this.#invalidWarnedAt = clock.monotonic()
+    logger.warn(
+      'the consumer of %s skips items that do not fit its type (skipped: %d so far, the last from %s); give both nodes the same definition: %s',
+      this.#name,
+      this.#invalid,
+      peerId,
+      singleLine(error instanceof Error ? error.message : String(error)).slice(0, MAX_REASON),
+    )
   }
 
   onDropped(count: number, peerId: PeerId): void {

@@ -47,7 +47,7 @@ export type Validators = TicketValidator | readonly TicketValidator[]
 /**
  * What happens to a matching consumer whose queue at the producer has no room when a datum is taken: it is ended with
  * `TooSlow`, it misses the datum (counted in its `dropped`), or `send` waits for it. Under `wait` a consumer also loses nothing with
- * its connection, when its node is connected again within 30 s.
+ * its connection, when its node is connected again within 30 s. Under `disconnect`, `send` first waits up to 0.5 s for it.
  */
 export type Lagging = 'disconnect' | 'drop' | 'wait'
 
@@ -138,9 +138,11 @@ export interface Stats {
   readonly bytes: number
   /**
    * Data that were missed under `drop`: at a producer once for each consumer that missed one. At a consumer also those that it missed while it
-   * was cut off for being slow (`disconnect`).
+   * was cut off for being slow (`disconnect`), and the invalid ones.
    */
   readonly dropped: number
+  /** Items that a consumer skipped because they do not fit its type. Missing at producers and channels. */
+  readonly invalid?: number
   /** Milliseconds since it went online (an end) or was connected (a channel); undefined while it is not. */
   readonly uptime: number | undefined
 }

@@ -171,14 +171,6 @@ describe('a hostile producer', () => {
       },
       400,
     ],
-    [
-      'an item that is no CBOR',
-      (link) => {
-        link.send(encodeStart('drop'))
-        link.send(Uint8Array.of(0xff, 0xff))
-      },
-      400,
-    ],
     ['silence', () => {}, 408],
   ]
 

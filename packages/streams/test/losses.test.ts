@@ -89,7 +89,7 @@ test('drop: the consumer warns, and less and less often', () =>
     expect(warnings.length).toBeLessThanOrEqual(3)
   }))
 
-test('a producer and a consumer whose definitions differ say so', () =>
+test('a consumer whose definition differs says so', () =>
   scenario(async ({ world }) => {
     const [one, two] = [listener(), listener()]
     const sender = await world.node({ logger: one.logger })
@@ -98,6 +98,6 @@ test('a producer and a consumer whose definitions differ say so', () =>
     const consumer = other.streams.consume(defineStream('numbers', z.string()))
     for (const n of [1, 2]) await producer.send(n)
     await world.pass('5s')
-    for (const { warnings } of [one, two]) expect(warnings).toEqual([expect.stringContaining('give both nodes the same definition')])
+    expect([one.warnings, two.warnings]).toEqual([[], [expect.stringContaining('give both nodes the same definition')]])
     await consumer.close()
   }))

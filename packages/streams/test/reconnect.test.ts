@@ -85,7 +85,7 @@ describe('a consumer comes back', () => {
       for (let i = 0; i < 20; i++) {
         await consumer.when.subscribed()
         const [channel] = consumer.producers
-        for (const n of range(0, 3)) await producer.send(n) // one more than fits
+        for (const n of range(0, 3)) producer.trySend(n) // one more than fits
         expect(await channel?.closed).toMatchObject({ code: 10413 })
         await take(fast, 3)
         await world.pass('10ms')

@@ -109,27 +109,6 @@ describe('what is sent', () => {
       expect(producer.stats.datums).toBe(1)
     }))
 
-  test('a datum that does not validate at a consumer ends that subscription; other producers are not affected', () =>
-    scenario(async ({ a, b, c }) => {
-      const Loose = defineStream<{ price: unknown }>('orders')
-      const Strict = defineStream('orders', z.object({ price: z.number() }))
-      const good = a.streams.produce(Strict)
-      const bad = b.streams.produce(Loose)
-      const consumer = c.streams.consume(Strict)
-      await Promise.all([good.when.online(), bad.when.online()])
-      const [outlet] = bad.consumers
-      const inlet = consumer.producers.find(({ peerId }) => peerId === b.endpoint.id)
-      await bad.send({ price: 'high' })
-      expect(await inlet?.closed).toMatchObject({ code: 400, name: 'ProtocolViolation' })
-      expect(await outlet?.closed).toMatchObject({ code: 400, name: 'ProtocolViolation' })
-      await good.send({ price: 1 })
-      expect(await consumer.receive()).toEqual({ price: 1 })
-      // it comes back, for the next datum may be a good one
-      await bad.when.online()
-      await bad.send({ price: 2 })
-      expect(await consumer.receive()).toEqual({ price: 2 })
-    }))
-
   test('16 MiB pass, one byte more is too large', () =>
     scenario(async ({ a, b }) => {
       const Blobs = defineStream('blobs', Bytes)

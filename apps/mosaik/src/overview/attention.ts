@@ -67,7 +67,9 @@ function streamNotice(stream: StreamState): Notice {
   const text =
     waiting > FULL * (consumer.bufferSize ?? Number.POSITIVE_INFINITY)
       ? `${consumer.name} does not keep up: ${count(waiting)} items wait there. Consume on more nodes, or only what is needed.`
-      : `The connection to ${consumer.name} is too slow for ${bytes(worst.rate?.bytes ?? 0)}/s.`
+      : droppedBy(worst) === 0
+        ? 'A consumer was cut off, or skips items that do not fit its schema. Its log says which.'
+        : `The connection to ${consumer.name} is too slow for ${bytes(worst.rate?.bytes ?? 0)}/s.`
   return { severity: 'critical', about, title, text }
 }
 

@@ -286,7 +286,7 @@ describe('a datum that does not fit', () => {
       expect(producer.stats.datums).toBe(1)
     }))
 
-  it('ends that subscription with ProtocolViolation at a consumer; other producers are unaffected', () =>
+  it('is skipped and counted at a consumer, whose subscription continues', () =>
     stage(31, async ({ nodes, pass }) => {
       const [a, b, c] = await nodes(3)
       const bad = a!.streams.produce(defineStream<number>('evens'))
@@ -297,11 +297,12 @@ describe('a datum that does not fit', () => {
       const there = bad.consumers[0]!
       await bad.send(2)
       await bad.send(3)
-      expect(await channel.closed).toMatchObject({ code: 400, name: 'ProtocolViolation' })
-      expect(await there.closed).toMatchObject({ code: 400, name: 'ProtocolViolation' })
-      await good.send(4)
+      await bad.send(4)
       await pass(100)
-      expect(drain(consumer)).toEqual([2, 4])
+      await good.send(6)
+      await pass(100)
+      expect(drain(consumer)).toEqual([2, 4, 6])
+      expect([channel.state, there.state, consumer.stats.invalid]).toEqual(['connected', 'connected', 1])
       expect(consumer.isOnline).toBe(true)
     }))
 

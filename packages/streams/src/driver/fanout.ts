@@ -83,7 +83,7 @@ export class Fanout {
       // The codec is the application's: it may have closed the producer, or cut this short.
       if (this.#closed) throw this.#refusal(datum)
       signal?.throwIfAborted()
-      if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes)) return TAKEN
+      if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
       return this.#wait(datum, bytes, signal)
     } catch (error) {
       return Promise.reject(error)
@@ -95,7 +95,7 @@ export class Fanout {
     const bytes = this.#encode(datum)
     if (this.#closed) return { ok: false, reason: 'closed', datum }
     if (!this.#options.isOnline()) return { ok: false, reason: 'offline', datum }
-    return this.#waiting.size === 0 && this.#take(datum, bytes) ? OK : { ok: false, reason: 'full', datum }
+    return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
   }
 
   /** Takes what waits, as far as it goes: something changed that sends wait for. */
@@ -103,7 +103,7 @@ export class Fanout {
     if (this.#settling || this.#closed) return
     this.#settling = true
     for (const waiting of this.#waiting) {
-      if (!this.#options.isOnline() || !this.#take(waiting.datum, waiting.bytes)) break
+      if (!this.#options.isOnline() || !this.#take(waiting.datum, waiting.bytes, true)) break
       this.#stopStall()
       this.#forget(waiting)
       waiting.resolve()
@@ -133,10 +133,11 @@ export class Fanout {
   }
 
   /** False: it has to wait. Otherwise it is in every queue where it belongs, and whoever had no room lags. */
-  #take(datum: unknown, bytes: Uint8Array): boolean {
+  #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
     const outlets = this.#outlets
     const matching = this.#selective ? outlets.filter((outlet) => outlet.matches?.(datum) ?? true) : outlets
     if (!mayTake(this.#options.lagging, matching)) return false
+    if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
     if (matching.length === 0) {
       this.absences.count(datum)
       this.#options.undelivered(datum)
@@ -147,6 +148,17 @@ export class Fanout {
     this.datums += 1
     this.bytes += bytes.length
     return true
+  }
+
+  /** Whether a send waits for consumers without room although another has room. Under `drop` any remote consumer sets the pace. */
+  #waitsInGrace(matching: readonly Outlet[]): boolean {
+    let waits = false
+    for (const outlet of matching) {
+      if (outlet.hasRoom) continue
+      if (this.#options.lagging === 'drop' && matching.some(({ hasRoom, isLocal }) => hasRoom && !isLocal)) return false
+      if (outlet.grace.wait()) waits = true
+    }
+    return waits
   }
 
   #setOutlets(outlets: readonly Outlet[]): void {

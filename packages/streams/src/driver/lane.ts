@@ -22,6 +22,8 @@ export interface LaneHost {
   readonly isClosed: boolean
   /** Decodes and queues an item. Throws what is wrong with it. */
   deliver(bytes: Uint8Array, lane: Lane): void
+  /** An item could not be decoded, or does not fit the schema. */
+  onInvalid(error: unknown, peerId: PeerId): void
   /** Items of this producer were missed. */
   onDropped(count: number, peerId: PeerId): void
   /** A channel ended, and not because either side was closed. */
@@ -106,8 +108,9 @@ export class Lane implements Member {
   /** There is a connection to the producer that was not there before. */
   connected(): void {
     this.#subscription?.reachable()
-    if (!this.#lost || (this.#phase !== 'waiting' && this.#phase !== 'dormant')) return
-    if (this.#phase === 'dormant') this.#retry.reset()
+    if (!this.#lost) return
+    this.#retry.reset() // a refusal that follows must not wait for the long delays of the outage
+    if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
   }
@@ -145,13 +148,12 @@ export class Lane implements Member {
     if (this.#subscription === undefined) return // left while its neighbours were being served
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
-    if (isFull && lagging === 'disconnect')
-      return this.#giveUpPlace({ ...StreamCloseReasons.TooSlow, detail: 'the queue of this consumer was full' })
+    if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
     try {
       this.#host.deliver(bytes, this)
     } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error)
-      return this.#giveUpPlace({ ...CloseReasons.ProtocolViolation, detail })
+      this.#subscription?.roomChanged() // the item has used credit, and the application will not take it
+      this.#host.onInvalid(error, this.peerId)
     }
   }
 
@@ -248,12 +250,10 @@ export class Lane implements Member {
   }
 
   /** This consumer's place behind the subscription ends, others may stay. */
-  #giveUpPlace(reason: CloseReason): void {
-    const subscription = this.#subscription
-    if (subscription !== undefined && reason.code === StreamCloseReasons.TooSlow.code)
-      this.#left = { subscription, received: subscription.received - 1 }
-    const held = this.#subscription?.leave(this, reason)
-    this.#afterEnd(reason, held ?? reason)
+  #leaveTooSlow(subscription: Subscription): void {
+    const reason = { ...StreamCloseReasons.TooSlow, detail: 'the queue of this consumer was full' }
+    this.#left = { subscription, received: subscription.received - 1 }
+    this.#afterEnd(reason, subscription.leave(this, reason))
   }
 
   /** What follows an end: one sync where that may help, another attempt later, or nothing. */

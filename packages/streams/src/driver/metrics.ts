@@ -22,6 +22,7 @@ export interface ConsumerMetrics {
   /** What the application took. */
   readonly items: readonly Counter[]
   readonly bytes: readonly Counter[]
+  readonly invalid: Counter
   /** What arrived. */
   readonly allItems: readonly Counter[]
   readonly allBytes: readonly Counter[]
@@ -69,6 +70,7 @@ export class StreamMetrics {
       producers: metrics.gauge('mosaik.streams.consumer.producers', labels),
       items: [metrics.counter('mosaik.streams.consumer.items.received', labels)],
       bytes: [metrics.counter('mosaik.streams.consumer.bytes.received', labels)],
+      invalid: metrics.counter('mosaik.streams.consumer.items.invalid', labels),
       allItems: [metrics.counter('mosaik.streams.datums.total', labels)],
       allBytes: [metrics.counter('mosaik.streams.bytes.total', labels)],
     }

@@ -5,6 +5,7 @@ import { Backlog } from '../logic/backlog.ts'
 import type { Countable } from '../logic/condition.ts'
 import type { Matcher } from '../logic/criteria.ts'
 import type { Place } from '../logic/fanout.ts'
+import { STABLE_MS } from '../logic/retry.ts'
 import { Window } from '../logic/window.ts'
 import type { Room } from '../logic/window.ts'
 import type { Lagging, PeerView } from '../types.ts'
@@ -13,12 +14,13 @@ import type { Credit, Resume } from '../wire/messages.ts'
 import { KEEP_MS, MAX_CREDIT_ITEMS, WINDOW_BYTES } from '../wire/protocol.ts'
 import { Channel } from './channel.ts'
 import type { NodeContext } from './context.ts'
+import { Grace } from './grace.ts'
 import type { ProducerMetrics } from './metrics.ts'
 import { Tally } from './tally.ts'
 
 /** Whoever fills outlets. */
 export interface OutletHost {
-  /** There is room where there may have been none. */
+  /** A waiting send may be taken now: there is room, or the grace is spent. */
   onRoom(): void
   /** Its connection was lost; it waits for its consumer node. */
   onAway(): void
@@ -56,6 +58,9 @@ export class Outlet implements Place, Countable {
   readonly channel: Channel
   readonly key: string
   readonly matches: Matcher | undefined
+  /** Whether the consumer is on the producer's node. */
+  readonly isLocal: boolean
+  readonly grace: Grace
   /** Cancels the expiry timer of its tickets. */
   cancelExpiry: () => void = () => {}
   /** The round trip that `require` has seen. */
@@ -97,6 +102,15 @@ export class Outlet implements Place, Countable {
     this.seenRtt = context.rttOf(entry.peerId)
     this.channel = new Channel(context, entry)
     this.channel.queued = () => this.#backlog.waiting
+    this.isLocal = entry.peerId === context.endpoint.id
+    this.grace = new Grace({
+      clock: context.clock,
+      sent: this.channel,
+      // A consumer that was cut off must not delay the others each time it returns.
+      from: context.clock.monotonic() + (options.missed > 0 ? STABLE_MS : 0),
+      rtt: () => context.rttOf(entry.peerId),
+      onSpent: () => this.#host.onRoom(),
+    })
     this.#next = options.missed
     this.#attach(link, options.credit)
     this.#pump()
@@ -224,6 +238,7 @@ export class Outlet implements Place, Countable {
     if (this.#over) return
     this.#over = true
     this.cancelExpiry()
+    this.grace.stop()
     this.#stopWaiting()
     const { waiting } = this.#backlog
     if (waiting > 0) this.#logger.info('%d items for %s were still queued and are lost', waiting, this.channel.peerId)
@@ -272,6 +287,7 @@ export class Outlet implements Place, Countable {
       if (this.#expected !== this.#next) this.#tellDrops(this.#next)
       for (const resolve of this.#drainWaits.splice(0)) resolve()
     }
+    if (this.hasRoom) this.grace.stop()
     if (this.#backlog.waiting < before) this.#host.onRoom()
   }
 

@@ -7,6 +7,7 @@ import type { Where } from '../where.ts'
 import { CAN_RESUME, decodeKept, decodeNotice, decodeStart, encodeCredit, encodeSubscribe, violation } from '../wire/messages.ts'
 import { ANSWER_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WINDOW_BYTES } from '../wire/protocol.ts'
 import type { NodeContext } from './context.ts'
+import type { HandshakeLimiter } from './handshake-limiter.ts'
 import { COME_BACK } from './search.ts'
 
 /** One of the consumers behind a subscription. */
@@ -32,6 +33,7 @@ export interface SubscriptionOptions {
   readonly producer: PeerId
   readonly stream: StreamId
   readonly where: Where | undefined
+  readonly handshakes: HandshakeLimiter
   /** Opens a byte stream to the producer. */
   readonly open: (signal: AbortSignal) => Promise<ByteStream>
   readonly onEnded: () => void
@@ -70,6 +72,8 @@ export class Subscription {
   #received = 0
   /** Ends the pause before the next attempt to come back. */
   #wake: () => void = () => {}
+  /** Lets the next subscribe to this producer start. */
+  #endHandshake: () => void = () => {}
   #over = false
   /** The last message was empty: the next one is a notice. */
   #escaped = false
@@ -145,9 +149,10 @@ export class Subscription {
 
   /** One connection, from opening it to its end. */
   async #converse(): Promise<Ending> {
-    const { context, producer, open } = this.#options
+    const { context, producer, handshakes, open } = this.#options
     const { clock, metrics } = context.endpoint
     try {
+      this.#endHandshake = await handshakes.acquire(producer, this.#opening.signal)
       const stream = await open(this.#opening.signal)
       if (this.#over) {
         stream.abort()
@@ -163,6 +168,8 @@ export class Subscription {
       return { reason, lost: reason.code === CloseReasons.UnexpectedClose.code || reason.code === CloseReasons.Timeout.code }
     } catch (error) {
       return { reason: failure(error), lost: true }
+    } finally {
+      this.#endHandshake()
     }
   }
 
@@ -225,6 +232,7 @@ export class Subscription {
   }
 
   #onStart(lagging: Lagging): void {
+    this.#endHandshake()
     this.#started = true
     this.#lagging = lagging
     this.#setMembers(this.#members)

@@ -2,6 +2,7 @@ import type { ByteStream, PeerId, StreamId } from '@mosaik/core'
 import type { Where } from '../where.ts'
 import { PROTOCOL } from '../wire/protocol.ts'
 import type { NodeContext } from './context.ts'
+import { HandshakeLimiter } from './handshake-limiter.ts'
 import { localPair } from './local-pair.ts'
 import { Subscription } from './subscription.ts'
 import type { Member } from './subscription.ts'
@@ -10,12 +11,14 @@ import type { Member } from './subscription.ts'
 export class Subscriptions {
   readonly #context: NodeContext
   readonly #acceptLocal: (stream: ByteStream) => void
+  readonly #handshakes: HandshakeLimiter
   readonly #live = new Map<string, Subscription>()
 
   /** `acceptLocal` takes the producer's end of a stream from this node to itself. */
   constructor(context: NodeContext, acceptLocal: (stream: ByteStream) => void) {
     this.#context = context
     this.#acceptLocal = acceptLocal
+    this.#handshakes = new HandshakeLimiter(context.clock)
   }
 
   /** Joins the subscription there is, or begins one. */
@@ -31,6 +34,7 @@ export class Subscriptions {
       producer,
       stream,
       where,
+      handshakes: this.#handshakes,
       open: (signal) => this.#open(producer, signal),
       onEnded: () => {
         if (this.#live.get(key) === started) this.#live.delete(key)

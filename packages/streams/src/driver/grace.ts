@@ -1,0 +1,59 @@
+import type { Clock } from '@mosaik/core'
+
+/** Time that sends wait for one consumer while others have room, ms, in addition to two round trips. */
+export const GRACE_MS = 500
+/** A consumer that has received this many items or bytes gets the full time again. */
+const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
+
+export interface GraceOptions {
+  readonly clock: Clock
+  /** Live counts of what was sent to the consumer. */
+  readonly sent: { readonly datums: number; readonly bytes: number }
+  /** Monotonic time before which no send waits for the consumer. */
+  readonly from: number
+  readonly rtt: () => number | undefined
+  readonly onSpent: () => void
+}
+
+/**
+ * Limits how long sends wait for a consumer with a full queue. In a burst the nearest consumer gets room first, and the others are one round
+ * trip behind without being slow. Only waiting counts, since a producer that keeps its event loop busy receives no credit.
+ */
+export class Grace {
+  readonly #options: GraceOptions
+  #spentMs = 0
+  #renewedAt = { datums: 0, bytes: 0 }
+  #waiting: { readonly since: number; readonly cancel: () => void } | undefined
+
+  constructor(options: GraceOptions) {
+    this.#options = options
+  }
+
+  /** Starts or continues to wait. Returns false if no time is left. */
+  wait(): boolean {
+    if (this.#waiting !== undefined) return true
+    const { clock, sent, from, rtt, onSpent } = this.#options
+    if (sent.datums - this.#renewedAt.datums >= RENEWAL.datums || sent.bytes - this.#renewedAt.bytes >= RENEWAL.bytes) {
+      this.#renewedAt = { datums: sent.datums, bytes: sent.bytes }
+      this.#spentMs = 0
+    }
+    const since = clock.monotonic()
+    const left = GRACE_MS + 2 * (rtt() ?? 0) - this.#spentMs
+    if (left <= 0 || since < from) return false
+    const cancel = clock.after(left, () => {
+      this.#waiting = undefined
+      this.#spentMs = Number.POSITIVE_INFINITY
+      onSpent()
+    })
+    this.#waiting = { since, cancel }
+    return true
+  }
+
+  /** The consumer has room again, or is gone. */
+  stop(): void {
+    if (this.#waiting === undefined) return
+    this.#waiting.cancel()
+    this.#spentMs += this.#options.clock.monotonic() - this.#waiting.since
+    this.#waiting = undefined
+  }
+}
