@@ -90,3 +90,20 @@ describe('more streams than a node admits at a time', () => {
       expect(producers.filter(({ isOnline }) => !isOnline)).toHaveLength(0)
     }))
 })
+
+test('a refusal after an outage is not waited out with the delays of the outage', () =>
+  scenario(async ({ world, a, b, c }) => {
+    a.streams.produce(Numbers, { maxConsumers: 1 })
+    const consumer = b.streams.consume(Numbers, { backoff: { jitter: 0 } })
+    await consumer.when.subscribed()
+    const heal = world.sim.partition([b.endpoint])
+    const other = c.streams.consume(Numbers)
+    await world.pass('3m')
+    heal()
+    await b.endpoint.connect(a.endpoint.id)
+    await world.pass('200ms')
+    expect(consumer.producers[0]?.state).toBe('connecting')
+    await other.close()
+    await world.pass('2s')
+    expect(consumer.producers[0]?.state).toBe('connected')
+  }))
