@@ -95,6 +95,7 @@ const COUNTERS = {
   'streams.producer.items.dropped': 'Items that lagging subscriptions missed.',
   'streams.consumer.items.received': 'Items that the application took from its consumers.',
   'streams.consumer.bytes.received': 'Bytes of the items that the application took from its consumers.',
+  'streams.consumer.items.invalid': 'Items that consumers skipped because they do not fit their type.',
   'streams.datums.total': "Items that this node's producers sent or that arrived at its consumers.",
   'streams.bytes.total': "Bytes of the items that this node's producers sent or that arrived at its consumers.",
   'groups.bonds.ended': 'Bonds that were refused or ended, by reason.',
