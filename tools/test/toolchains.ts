@@ -101,6 +101,19 @@ function itRunsOnDeno(project: Project): void {
     const printed = await runDocumented(project, 'deno run')
     expect(printed.trim().split('\n').toSorted()).toEqual(['3200', '3200', '3200 quic,tls'])
   })
+
+  it('Deno: a dial over TLS succeeds although the event loop is blocked for longer than a near host may take', async () => {
+    const program = `
+      import { subscribe } from 'node:diagnostics_channel'
+      import { createEndpoint } from 'mosaik/libp2p'
+      await using alice = await createEndpoint('busy', { listen: ['/ip4/127.0.0.1/tcp/0/tls'] })
+      await using bob = await createEndpoint('busy', { listen: [] })
+      const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400) && console.log('blocked')
+      subscribe('net.client.socket', () => queueMicrotask(block))
+      console.log(String((await bob.connect(alice.addresses[0])) === alice.id))`
+    write(project, 'main.ts', program)
+    expect(await runDocumented(project, 'deno run')).toBe('blocked\ntrue\n')
+  })
 }
 
 function itRunsInJest(project: Project): void {

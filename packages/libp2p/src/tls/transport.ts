@@ -29,6 +29,7 @@ export interface TlsComponents {
 
 /** A machine that is near answers within this time, ms. Otherwise TCP does not get through, or the path is one for QUIC. */
 export const NEAR_MS = 250
+const NEAR_STEPS = 5
 
 /** TLS over TCP for libp2p, with streams of our own: much quicker than QUIC between machines that are near each other. */
 export function tls(onStalled?: OnStalled): (components: TlsComponents) => SecureTransport {
@@ -109,9 +110,11 @@ function expectSoon(socket: TLSSocket): void {
   const judge = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // The answer may be there already when this process was busy: it is read before the immediate.
-  const timer = setTimeout(() => setImmediate(judge), NEAR_MS)
-  socket.once('connect', () => clearTimeout(timer)).once('close', () => clearTimeout(timer))
+  // The answer may be there already when this process was busy. Node reads it before the next immediate, but Deno needs further iterations of
+  // its event loop. A busy period uses up only one of the steps.
+  let steps = 0
+  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(judge), NEAR_MS / NEAR_STEPS)
+  socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
 }
 
 /** Waits for the handshake, and for both sides to mean the same by it. */
