@@ -48,7 +48,7 @@ export async function join({ options, connect, logger }: Run, part: Part): Promi
   const { network } = await connect({
     dataDir: false,
     discovery: { tags: [...(part === 'acting' ? [VISITOR] : []), ...options.tags], hidden: part === 'looking' },
-    logger: discreet(logger, heard),
+    logger: part === 'staying' ? logger : discreet(logger, heard),
   })
   warnings.set(network, heard)
   return network

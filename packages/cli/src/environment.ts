@@ -8,6 +8,8 @@ export type Environment = Readonly<Record<string, string | undefined>>
 const SHARED: ReadonlySet<string> = new Set([
   'network-id',
   'secret',
+  'network-secret',
+  'previous-network-secret',
   'peers',
   'relays',
   'announce',
@@ -48,9 +50,10 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
     if (option.long === '--version' && command.version() !== undefined) continue
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
-    const variable = variablesOf(program, option)
-      .flatMap(spellingsOf)
-      .find((name) => (env[name] ?? '') !== '')
+    const variables = variablesOf(program, option).flatMap(spellingsOf)
+    // An empty variable counts as unset. An empty network secret is kept and refused later, since it would open the network.
+    const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
+    const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
     if (variable === undefined) continue
     const text = env[variable] ?? ''
     try {

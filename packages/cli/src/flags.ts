@@ -21,6 +21,10 @@ export interface ConnectionOptions extends OutputOptions {
   readonly networkId: string | undefined
   /** 64 hex digits are the key itself, other text is its seed. Undefined: a fresh identity. */
   readonly secret: string | undefined
+  /** Value of `--network-secret`. Undefined: the name alone admits a node. */
+  readonly networkSecretText?: string
+  /** Value of `--previous-network-secret`: a second accepted secret, or `none` to admit nodes without one. */
+  readonly previousNetworkSecretText?: string
   /** Addresses or peer ids of nodes to dial first. */
   readonly peers: readonly string[]
   /** How far to look for others by the network's name alone. Undefined: not at all. */
@@ -55,6 +59,11 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
   return [
     new Option('-n, --network-id <text>', 'network: a name, or 64 hex digits').default(defaults.networkId, defaults.networkId ?? 'random'),
     new Option('-s, --secret <text>', 'identity: 64 hex digits are the key, other text is its seed; fresh when absent'),
+    storedAs('networkSecretText', new Option('--network-secret <text>', 'only nodes with this secret connect; prefer the variable')),
+    storedAs(
+      'previousNetworkSecretText',
+      new Option('--previous-network-secret <text>', 'also accepted during a rotation; none admits nodes without a secret'),
+    ),
     new Option('-p, --peers <address>', 'address or peer id of another node, repeatable').argParser(peers).default([], 'none'),
     new Option('--zero-config <reach>', 'how far to look for others without an address')
       .choices(REACHES)
@@ -71,6 +80,11 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     new Option('--metrics <address>', 'serve /metrics, /healthz and /readyz here: host:port or port').argParser(hostAndPort),
     ...outputFlags(json),
   ]
+}
+
+/** Stores a flag's value under another name. A program may have a flag of its own that is spelt the same, whose value means something else. */
+function storedAs(name: keyof ConnectionOptions, option: Option): Option {
+  return Object.assign(option, { attributeName: () => name })
 }
 
 /** Each call makes new ones. */

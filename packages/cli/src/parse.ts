@@ -1,3 +1,4 @@
+import { secretOfTexts } from '@mosaik/core'
 import { Command, Option } from 'commander'
 import type { Argument } from 'commander'
 import { fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
@@ -89,7 +90,10 @@ function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): v
 
 function flagsOf(line: CommandLine): readonly Option[] {
   const shared = line.isLocal === true ? outputFlags(line.json) : connectionFlags(line.defaults, line.json)
-  return [...(line.flags ?? []), ...shared]
+  const own = line.flags ?? []
+  // Programs may have defined these flags before they were built in.
+  const isTaken = ({ long }: Option): boolean => long?.endsWith('-network-secret') === true && own.some((option) => option.long === long)
+  return [...own, ...shared.filter((option) => !isTaken(option))]
 }
 
 function addFlags(command: Command, program: string, line: CommandLine): void {
@@ -107,6 +111,11 @@ function optionsOf(command: Command, line: CommandLine): ConnectionOptions & Rec
   if (given.quiet && given.verbose > 0) command.error('error: --quiet and --verbose exclude each other')
   const operands = Object.fromEntries(command.registeredArguments.map((operand, i) => [operand.name(), command.processedArgs[i]]))
   if (line.isLocal === true) return { ...given, ...operands }
+  try {
+    secretOfTexts(given.networkSecretText, given.previousNetworkSecretText)
+  } catch (error) {
+    command.error(`error: ${(error as Error).message}`)
+  }
   return {
     ...given,
     ...operands,
@@ -141,7 +150,7 @@ class FlagCommand extends Command {
       }
     }
     // Otherwise a flag that is required and misspelt would only be called missing.
-    const [flag = ''] = parsed.unknown
+    const [flag = ''] = (parsed.unknown[0] ?? '').split('=', 1) // The value may be a secret.
     if (flag.startsWith('-')) (this as unknown as { unknownOption(flag: string): void }).unknownOption(flag)
     return parsed
   }

@@ -12,6 +12,8 @@ const KEPT = {
   relays: 'MOSAIK_RELAYS',
   listen: 'MOSAIK_LISTEN',
   secret: 'MOSAIK_SECRET',
+  networkSecretText: 'MOSAIK_NETWORK_SECRET',
+  previousNetworkSecretText: 'MOSAIK_PREVIOUS_NETWORK_SECRET',
 } as const
 
 /** Variables that may be printed. Every other one is withheld, also one that was added to the file by hand. */

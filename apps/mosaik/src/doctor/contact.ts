@@ -1,3 +1,4 @@
+import { isSecretMismatch } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { Finding } from './diagnose.ts'
@@ -10,6 +11,7 @@ const HELP: Readonly<Record<string, string>> = {
   ERR_INVALID_OPTION: 'give an address as `mosaik-bootstrap` prints it, like /ip4/192.0.2.1/udp/4001/quic-v1',
   ERR_PROTOCOL: 'is it a node of Mosaik, and of a version that is still supported?',
 }
+const SECRET_HELP = 'use the secret of the program there, byte for byte; a secret read from a file may end in a newline'
 
 /** Whether somebody of this network is at an address. */
 export async function contact({ discovery }: Network, address: string, signal: AbortSignal): Promise<Finding> {
@@ -20,9 +22,15 @@ export async function contact({ discovery }: Network, address: string, signal: A
   } catch (error) {
     signal.throwIfAborted()
     const code = MosaikError.is(error) ? error.code : ''
-    const help = HELP[code]
+    const help = isSecretMismatch(error) ? SECRET_HELP : HELP[code]
     return { check, verdict: 'problem', text: error instanceof Error ? error.message : String(error), ...(help !== undefined && { help }) }
   }
+}
+
+/** Returns a finding if a node with this network's name has refused this one because of the secret. */
+export function secretRefusal({ discovery }: Network): Finding | undefined {
+  const warning = discovery.endpoint.warnings?.().find(({ text }) => /^no connection: .* network secret/.test(text))
+  return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }
 }
 
 /** Where this node can be reached. */

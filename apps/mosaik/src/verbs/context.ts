@@ -28,7 +28,8 @@ export const context: ProgramCommand<ContextFlags> = {
     if (action === 'ls') {
       for (const [each, variables] of Object.entries(saved.contexts)) {
         const hasSecret = 'MOSAIK_SECRET' in variables
-        output.value({ name: each, isCurrent: each === saved.current, variables: withoutSecrets(variables), hasSecret })
+        const closed = 'MOSAIK_NETWORK_SECRET' in variables && { hasNetworkSecret: true }
+        output.value({ name: each, isCurrent: each === saved.current, variables: withoutSecrets(variables), hasSecret, ...closed })
       }
       return list(saved, screen)
     }

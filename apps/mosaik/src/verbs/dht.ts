@@ -1,6 +1,6 @@
 import { Argument, Option, wholeNumber } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
-import { deriveId, publicKeyOf, sleep } from '@mosaik/core'
+import { deriveId, isSecretMismatch, publicKeyOf, sleep } from '@mosaik/core'
 import { MosaikError, peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { Network, NetworkId } from '@mosaik/node'
 import { createScreen } from '../terminal/screen.ts'
@@ -63,7 +63,7 @@ export function placesOf(network: NetworkId): readonly (readonly [place: string,
 
 interface Met {
   readonly addresses: readonly string[]
-  readonly state: 'answers' | 'does not answer'
+  readonly state: 'answers' | 'does not answer' | 'secret differs'
 }
 
 /** Whoever shows up in that time, each node once, and whether it answers. */
@@ -74,7 +74,7 @@ async function* search({ discovery }: Network, ms: number, signal: Run['signal']
     const [first = ''] = addresses
     const peer = first.slice(first.lastIndexOf('/') + 1)
     if (met.has(peer)) return
-    const state = discovery.syncWith(first).then(() => 'answers' as const).catch(() => 'does not answer' as const) // prettier-ignore
+    const state = discovery.syncWith(first).then(() => 'answers' as const).catch((error) => (isSecretMismatch(error) ? 'secret differs' : 'does not answer')) // prettier-ignore
     met.set(peer, state.then((now) => ({ addresses, state: now }))) // prettier-ignore
   })
   try {

@@ -1,7 +1,8 @@
 import { Argument } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
-import { contact, ownReach } from '../doctor/contact.ts'
+import type { Network } from '@mosaik/node'
+import { contact, ownReach, secretRefusal } from '../doctor/contact.ts'
 import { diagnose } from '../doctor/diagnose.ts'
 import type { Finding } from '../doctor/diagnose.ts'
 import type { Overview } from '../overview/index.ts'
@@ -42,7 +43,7 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
     tell({ check: 'network', verdict: 'ok', text: `${options.networkId}, id ${network.id.slice(0, 10)}` })
     tell(ownReach(network))
     if (options.address !== undefined) tell(await contact(network, options.address, signal))
-    if (await isMet(run, () => meet(network, run), tell)) {
+    if (await isMet(run, network, tell)) {
       using seen = withLookout(network)
       const overview = await seen.lookout.refresh({ measure: MEASURE_MS, signal })
       for (const finding of diagnose(overview, Date.now())) tell(finding)
@@ -63,16 +64,16 @@ function showTimeline({ timeline, at: now }: Overview, screen: Screen): void {
     screen.line(`  ${screen.paint('gray', `${timeOfDay(at)}  ${padded(age, width, 'left')}`)}  ${shown(text)}`)
 }
 
-async function isMet({ signal }: Pick<Run, 'signal'>, meeting: () => Promise<void>, tell: (finding: Finding) => void): Promise<boolean> {
+async function isMet(run: Pick<Run, 'options' | 'signal'>, network: Network, tell: (finding: Finding) => void): Promise<boolean> {
   try {
-    await meeting()
+    await meet(network, run)
     return true
   } catch (error) {
-    signal.throwIfAborted()
+    run.signal.throwIfAborted()
     if (!MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
     const help =
       'give the address of a node: mosaik doctor ADDRESS; it prints addresses when it starts, or with --json in the event `started`'
-    tell({ check: 'nodes', verdict: 'problem', text: 'nobody was found by the name of the network', help })
+    tell(secretRefusal(network) ?? { check: 'nodes', verdict: 'problem', text: 'nobody was found by the name of the network', help })
     return false
   }
 }

@@ -39,9 +39,11 @@ const MISMATCHES: Readonly<Record<SecretMismatch, string>> = {
 /** Checks the `secret` of an endpoint's options, and warns if it protects little. Throws `ERR_INVALID_OPTION`, which never carries the value. */
 export function createNetworkSecrets(options: { readonly secret?: NetworkSecret }, logger: Logger, clock: Clock): NetworkSecrets {
   check.guard(options, 'secret')
-  const items = check.list('secret', options.secret ?? false, checkSecret, { min: 1, max: MAX_SECRETS })
+  const { secret = false } = options
+  // The copy has undefined where a sparse list has holes, which a check of each item would skip.
+  const items = check.list('secret', Array.isArray(secret) ? [...secret] : secret, checkSecret, { min: 1, max: MAX_SECRETS })
   const values = items.filter((item) => item !== false)
-  const isOpen = values.length < items.length
+  const isOpen = items.includes(false)
   if (values.some((value) => value.length < MIN_BYTES))
     logger.warn(`a network secret is shorter than ${MIN_BYTES} bytes and may be guessed; ${GENERATE}`)
   if (isOpen && values.length > 0)
