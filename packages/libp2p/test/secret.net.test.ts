@@ -15,7 +15,7 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { Connections } from '../src/connections.ts'
 import { encodeControl } from '../src/control/frames.ts'
 import { gateConnection } from '../src/control/gate.ts'
-import { deriveKeys } from '../src/control/secret-keys.ts'
+import { deriveKeys, secretProof } from '../src/control/secret-keys.ts'
 import { createEndpoint, type EndpointOptions } from '../src/index.ts'
 import { createAddressBook } from '../src/logic/address-book.ts'
 import { networkMetrics } from '../src/network-metrics.ts'
@@ -116,6 +116,30 @@ test('a dialled node that never proves the secret gets the hello and no other st
   await member.rendezvous.join({ kind: 'private', bootstrap: [addressOf(plain)], serve: true })
   expect(await served.promise).toBe('nothing')
   expect(opened).toEqual([])
+})
+
+test('a stream that overtakes the ack is served after it', async () => {
+  const [member, plain] = [await start({ secret }), await startPlain()]
+  const [key] = await deriveKeys(resolveOptions({ secret }).secrets, uniqueId(NETWORK))
+  const proof = secretProof(key!, 'ack', plain.libp2p.peerId.toString() as PeerId, member.id)
+  const early = Promise.withResolvers<unknown>()
+  member.handle('/shop/orders/1.0', (stream) => stream.end())
+  await plain.libp2p.handle(CONTROL[0]!, async (control, connection) => {
+    await byteStream(control).read()
+    connection.newStream('/shop/orders/1.0').then(early.resolve, early.reject)
+    await new Promise((resolve) => setTimeout(resolve, 200)) // The ack is late.
+    control.send(encodeControl({ type: 'ack', version: 1, proof, incarnation: '07'.repeat(16), crossing: 0 }))
+  })
+  const [, stream] = await Promise.all([member.connect(addressOf(plain)), early.promise])
+  expect(stream).toMatchObject({ protocol: '/shop/orders/1.0' })
+})
+
+test('a connection that moves from QUIC to TLS needs the secret there', async () => {
+  const server = await start({ secret, listen: [QUIC, '/ip4/127.0.0.1/tcp/0/tls'] })
+  const quic = server.addresses.find((address) => address.includes('/quic-v1'))!
+  const member = await start({ secret })
+  expect(member.connection!(await member.connect(quic))?.address).toMatch(/\/tls$/)
+  await expect((await start({})).connect(quic)).rejects.toThrow('requires a network secret')
 })
 
 test('a connection gets one hello', async () => {
