@@ -32,13 +32,13 @@ export function exampleOf({ code }: Block): string | undefined {
   return undefined
 }
 
-/** Whether it is an example that a test of `examples` starts, or a command of a page: then it need not end by itself. */
+/** Whether it is an example that a test starts, or a command of a page: then it need not end by itself. */
 export function hasTestOfItsOwn(block: Block): boolean {
   const example = exampleOf(block)
   return example !== undefined && (TESTS.includes(`'${example}'`) || COMMANDS.some(({ command }) => command.includes(example)))
 }
 
-const TESTS = files('examples/**/*.test.ts').map(read).join('\n')
+const TESTS = files('examples/**/*.test.ts', 'tools/test/toolchains.ts').map(read).join('\n')
 
 function blocksOf(page: string): readonly Block[] {
   const text = read(page)
