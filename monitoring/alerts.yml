@@ -131,6 +131,17 @@ groups:
           summary: The producer of {{ $labels.name }} on {{ $labels.instance }} keeps dropping items for a slow consumer.
           description: Run `mosaik top` to find the consumer. Make it faster, or raise `bufferSize` if the items come in bursts.
 
+      - alert: MosaikStreamSkipsItems
+        expr: |
+          (
+            increase(mosaik_streams_consumer_items_invalid_total[5m]) > 0 or increase(mosaik_streams_consumer_items_invalid[5m]) > 0
+          ) * on (network, stream) group_left (name) mosaik:stream:name
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The consumer of {{ $labels.name }} on {{ $labels.instance }} keeps skipping items that do not fit its schema.
+          description: Complete or roll back the release, so that producers and consumers have the same definition. The log of the node gives the reason.
+
       - alert: MosaikConnectionsRefused
         expr: |
           (

@@ -51,6 +51,7 @@ const CASES: Readonly<Record<string, Case>> = {
   MosaikCommitsSlow: { ...ofGroup('', '0+90x120', '0+100x120'), series: `mosaik_groups_raft_commit_seconds_bucket{${GROUP},le="0.5"}` },
   MosaikSchemaMismatch: steady(`mosaik_collections_misfits*{${GROUP},store="c"}`, 'invoices'),
   MosaikStreamDropsItems: steady(`mosaik_streams_producer_items_dropped*{${NETWORK},stream="s"}`, 'orders'),
+  MosaikStreamSkipsItems: steady(`mosaik_streams_consumer_items_invalid*{${NETWORK},stream="s"}`, 'orders'),
   MosaikConnectionsRefused: steady(`mosaik_network_connections_refused*{${NETWORK},reason="secret"}`, 'shop'),
   MosaikConnectionsStall: steady(`mosaik_network_connections_suspect*{${NETWORK}}`, 'shop'),
   MosaikClockSkew: { ...steady(`mosaik_discovery_clock_skewed*{${NETWORK}}`, 'shop'), harmless: '0x20 1x100' },
