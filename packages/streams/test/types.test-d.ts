@@ -3,7 +3,7 @@ import type { Codec, StandardSchemaV1, Watch } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { z } from 'zod'
 import { createStreams, defineStream } from '../src/index.ts'
-import type { ChannelInfo, Consumer, Producer, StreamDef, Streams } from '../src/index.ts'
+import type { ChannelInfo, Consumer, Producer, Sent, StreamDef, Streams } from '../src/index.ts'
 
 declare const discovery: Discovery
 
@@ -102,3 +102,10 @@ export async function inputs(streams: Streams): Promise<unknown> {
   const inferred = [firstOf(Jobs), lastOf(producer), sent.ok ? job : sent.datum]
   return [definitions, producers, writable, inferred.map(({ priority }) => priority.toFixed())]
 }
+
+/** The signatures of the releases, as a test double implements them. */
+interface Released {
+  trySend(datum: Reading): Sent<Reading>
+  produce<T>(definition: StreamDef<T>): Producer<T>
+}
+export const double = (released: Released): Pick<Producer<Reading>, 'trySend'> & Pick<Streams, 'produce'> => released
