@@ -2,7 +2,7 @@ import { describe, it } from 'vitest'
 import { KINDS } from './kinds.ts'
 import { current, journal, unstamped } from './mixed.ts'
 import * as scenarios from './scenarios.ts'
-import { play } from './upgrade.ts'
+import { play, running } from './upgrade.ts'
 
 describe('a rolling upgrade from 5ff6c4d under writes, and a client of 5ff6c4d that joins afterwards', () => {
   it.each([
@@ -37,3 +37,17 @@ describe.each([
     play(`${what} ${continues}`, 'memory', KINDS.Vec, (group) => scenarios.newcomer(group, version, continues)),
   )
 })
+
+it('an idle leader takes the commands of an observer of 5ff6c4d soon after the state that it expected has failed to come', () =>
+  play('1', 'memory', KINDS.Vec, async (group) => {
+    const [a, , c] = await group.begin(current)
+    const observer = await group.add(unstamped, true)
+    const heal = await group.fork([c, observer])
+    await group.write(c, 'child', 1)
+    await group.write(a, 'parent', 3)
+    await group.settled([c, observer])
+    heal()
+    for await (const { type } of running(c).group.events()) if (type === 'superseded') break
+    await group.stop(c, 'killed')
+    await group.until('handed over', () => running(a).lines().includes('child 00'))
+  }))
