@@ -38,8 +38,8 @@ export class Resubmission {
   /** Since when there is a leader. */
   #ledAt: number | undefined
   #onDone: (() => void)[] = []
-  /** Commands before the batches that this member has applied and no longer holds, and how many of them were missing since when. */
-  #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number } | undefined
+  /** Commands before the batches that this member has applied and no longer holds, how many of them were missing since when, and the last look. */
+  #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
   constructor(init: ResubmissionInit) {
     this.#init = init
@@ -70,7 +70,7 @@ export class Resubmission {
     this.#triedAt = undefined
     this.#onDone.push(onDone)
     const ranges = [...(this.#earlier?.ranges ?? []), ...before(covered, proposals)]
-    this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0 }
+    this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
     if (proposals.length > 0) this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
     if (!this.isBusy) this.#finish()
   }
@@ -123,6 +123,9 @@ export class Resubmission {
     if (earlier === undefined) return false
     const { coverage, tryTimeout, logger } = this.#init
     const missing = coverage().countMissing(earlier.ranges)
+    // Nobody can propose without a leader, so such a pause counts as one try at most.
+    earlier.since += Math.max(0, now - earlier.lookedAt - tryTimeout)
+    earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
     if (missing > 0 && now - earlier.since < EARLIER_TRIES * tryTimeout) return true
     if (missing > 0)

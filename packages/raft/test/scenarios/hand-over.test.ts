@@ -112,3 +112,28 @@ it("a session's commands arrive in order when the member with only the end of th
   await cluster.until(() => a!.machine.lines.length === 61, 'the merge')
   expect(a!.machine.lines).toEqual([...lines('line', 60), 'last'])
 })
+
+it('time without a leader does not end the wait for earlier commands of a session', async () => {
+  await using cluster = await start({ storage: 'durable', retention: { entries: 8 } })
+  const [a, b, c] = cluster.members
+  cluster.partition([a!, b!])
+  await cluster.pass('5s')
+  await cluster.run(c!.group.recover())
+  for (const line of lines('line', 600)) await cluster.run(c!.group.execute(line))
+  const late = await cluster.add()
+  await cluster.pass('3s')
+  await cluster.run(c!.group.execute('last'))
+  await cluster.pass('1s')
+  const moves = [c!, late].map(async (member) => {
+    for await (const { type } of member.group.events()) if (type === 'superseded') return member === c && cluster.crash(member)
+  })
+  cluster.heal()
+  await cluster.run(Promise.all(moves))
+  await cluster.pass('500ms')
+  for (const member of [a!, b!]) cluster.crash(member)
+  await cluster.restart(c!)
+  await cluster.pass('8s')
+  for (const member of [a!, b!]) await cluster.restart(member)
+  await cluster.until(() => late.machine.lines.length === 601, 'the merge')
+  expect(late.machine.lines).toEqual([...lines('line', 600), 'last'])
+})
