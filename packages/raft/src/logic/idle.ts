@@ -11,8 +11,8 @@ export function isQuiet(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // Ticked time runs slowly in an idle group, and replayed commands would be refused for that much longer.
-  if (s.now < s.meeting.expectsStateUntil) return false
+  // Ticked time runs slowly in an idle group, which would stretch the deadlines of a merge.
+  if (s.now < s.meeting.expectsStateUntil || log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
     if (progress === undefined || isLeaving || progress.feeding !== 'replicate') return false
