@@ -131,15 +131,3 @@ it('a rolling restart adds quorum to a running group, whose members warn once wh
   expect((await cluster.converged()).machine.lines).toEqual(cluster.members.map(({ name }) => name))
   expect(lineagesOf(cluster.members)).toEqual([lineage])
 })
-
-it('a minority with the majority of the voters joins the lineage in which the others have continued', async () => {
-  await using cluster = await start({ quorum: 2, consensus: ONE_VOTER })
-  const leader = await cluster.leader()
-  const other = cluster.members.find((member) => member !== leader)!
-  cluster.partition(leader)
-  await cluster.run(other.group.execute('majority', { timeout: LONG }))
-  expect(other.group.lineage).not.toBe(leader.group.lineage)
-  expect(await cluster.run(outcome(leader.group.execute('minority', BRIEFLY)))).toBe('ERR_OFFLINE')
-  cluster.heal()
-  expect((await cluster.converged()).machine.lines).toEqual(['majority'])
-})
