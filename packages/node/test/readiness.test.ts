@@ -83,6 +83,36 @@ it('a replica that has founded a lineage is not ready while it knows of a member
   expect(copy.get(1)).toBe('kept')
 })
 
+it("a replica whose own lineage continues is ready only with the other one's state", async () => {
+  await using world = simWorld({ seed: 1 })
+  const hub = await world.node('shop')
+  const old = await world.node('shop', beside(hub))
+  await world.run(old.collections.writer(Orders).extend(Array.from({ length: 100 }, (_, i) => [i, 'x'.repeat(5_000)] as const)))
+  const fresh = await world.node('shop', beside(hub))
+  const heal = world.partition(old, fresh)
+  world.shapePath(old, fresh, { bandwidth: 200_000 })
+  const copy = fresh.collections.writer(Orders)
+  await world.run(copy.when.online())
+  for (let i = 0; i < 150; i++) await world.run(copy.insert(-1, 'own'))
+  heal()
+  await world.run(fresh.ready())
+  expect(copy.size).toBe(101)
+})
+
+it('two replicas that have founded a lineage together are not ready while they know of a member that they cannot reach', async () => {
+  await using world = simWorld({ seed: 1 })
+  const hub = await world.node('shop')
+  const old = await world.node('shop', beside(hub))
+  await world.run(old.collections.writer(Orders).insert(1, 'kept'))
+  const fresh = [await world.node('shop', beside(hub)), await world.node('shop', beside(hub))]
+  const heal = world.partition(old, fresh)
+  const copies = fresh.map((node) => node.collections.writer(Orders))
+  const seen = Promise.all(fresh.map((node, i) => node.ready().then(() => copies[i]!.get(1))))
+  await world.run('20s')
+  heal()
+  expect(await world.run(seen)).toEqual(['kept', 'kept'])
+})
+
 it('a group that has failed keeps the node unready until its handle is closed, and ends the wait with its error', async () => {
   await using world = simWorld({ seed: 1 })
   const node = await world.node('shop')

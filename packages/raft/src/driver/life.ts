@@ -86,6 +86,9 @@ export class Life {
   readonly #gaps = new Gaps()
   #holdings: Holdings | undefined
   #isObserver: boolean
+  #isHandingOver = false
+  /** Bonded peers that have announced a handover. */
+  readonly handingOver = new Set<PeerId>()
   readonly #processes: ProcessWatch
   #tickedAt: number
   #cancelElection = (): void => {}
@@ -143,7 +146,11 @@ export class Life {
   }
 
   /** Tells the core and the peers what this member could hand over, if that has changed. */
-  report(holdings: Holdings): void {
+  report(holdings: Holdings, isHandingOver: boolean): void {
+    if (isHandingOver !== this.#isHandingOver) {
+      this.#isHandingOver = isHandingOver
+      this.#announce()
+    }
     const before = this.#holdings
     if (before?.hasStamps === holdings.hasStamps && before.first === holdings.first && before.isClosing === holdings.isClosing) return
     this.#holdings = holdings
@@ -154,7 +161,8 @@ export class Life {
   /** An observer announces the quorum 0, since its value decides nothing. */
   #announce(): void {
     const quorum = this.#isObserver ? 0 : this.#init.settings.quorum
-    this.membership.setStatus(encodeStatus({ hasStamps: this.#holdings?.hasStamps === true, quorum, process: this.#init.processes?.self }))
+    const [hasStamps, isHandingOver] = [this.#holdings?.hasStamps === true, this.#isHandingOver]
+    this.membership.setStatus(encodeStatus({ hasStamps, isHandingOver, quorum, process: this.#init.processes?.self }))
   }
 
   /** Begins to leave; with `force`, says goodbye at once. */
@@ -265,12 +273,15 @@ export class Life {
           this.#passNow()
         }
         this.runner.submit({ type: 'bond-down', peerId, broken: reason.code === CloseReasons.UnexpectedClose.code })
+        this.handingOver.delete(peerId)
         this.#init.onBondDown(peerId)
         this.#init.onBonds()
       },
       onStatus: (peerId, status) => {
         const announced = decodeStatus(status)
         if (announced === undefined) return
+        if (announced.isHandingOver) this.handingOver.add(peerId)
+        else this.handingOver.delete(peerId)
         this.runner.submit({ type: 'peer-version', peerId, ...announced })
         this.#init.onQuorum(peerId, announced.quorum)
         if (announced.process !== undefined) this.#processes.onAnnounced(peerId, announced.process)

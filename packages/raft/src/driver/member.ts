@@ -292,7 +292,7 @@ export class GroupMember {
   whyNotReady(): string | undefined {
     const life = this.#life
     if (life === undefined || this.outlook.leader.value === undefined || this.#passage.isHandingOver) return this.missing()
-    return this.#readiness.check(life, () => this.#passage.unfinished())
+    return this.#readiness.check(life, this.init.clock.monotonic(), () => this.#passage.unfinished())
   }
 
   status(): GroupStatus {
@@ -420,13 +420,14 @@ export class GroupMember {
   #report(): void {
     const { settings, store } = this.init
     const { mergesStates, hasStamps, hasMerged } = this.#applier.merger
-    this.#life?.report({
+    const holdings = {
       mergesStates,
       hasStamps,
       resubmits: settings.resubmit,
       isClosing: this.#closing.hasBegun,
       first: hasMerged ? Number.MAX_SAFE_INTEGER : store.first,
-    })
+    }
+    this.#life?.report(holdings, this.#passage.isHandingOver || this.#readiness.foundsBesideOthers(this.#life))
   }
 
   /** What it acknowledged is no longer here, or counts no longer: it comes back as another member, with nothing. */
