@@ -65,11 +65,14 @@ export class Resubmission {
     onDone: () => void,
     covered: readonly StampRange[] = [],
   ): void {
-    this.#batches = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data)).concat(proposals)
+    const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
+    // An older lineage may be read from the store after a newer one, which has only the end of its commands, has been queued.
+    const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
+    this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
     this.#awaited.clear()
     this.#triedAt = undefined
     this.#onDone.push(onDone)
-    const ranges = [...(this.#earlier?.ranges ?? []), ...before(covered, proposals)]
+    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
     if (proposals.length > 0) this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
     if (!this.isBusy) this.#finish()
@@ -175,6 +178,12 @@ export class Resubmission {
 
 function keyOf(session: string, number: number): string {
   return `${session} ${number}`
+}
+
+/** Whether one of `batches` lies in `ranges`. */
+function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]): boolean {
+  const sizeOfAll = (all: readonly StampRange[]): number => all.reduce((sum, { from, to }) => sum + to - from + 1, 0)
+  return sizeOfAll(before(ranges, batches)) < sizeOfAll(ranges)
 }
 
 /** Returns the parts of `ranges` that come before the first batch of their session among `batches`. */
