@@ -2,7 +2,7 @@ import { canonical, decodeCanonical, MosaikError, validateDatum, validateDecoded
 import type { CanonicalValue, StandardSchemaV1 } from '@mosaik/core'
 import { copyOf } from './copy.ts'
 import { invalid, reasonOf } from './invalid.ts'
-import { completed, hasBytes, isCopyOf, isSameData, unconverted } from './shape.ts'
+import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted } from './shape.ts'
 
 /**
  * This member's schema for one part of a collection. It converts between what callers hold and what is stored, before a command is sent and
@@ -15,6 +15,8 @@ export class Schema {
   /** Whether this member has stored an output that is not valid input. Rejections of stored data then prove nothing. */
   #storesRejected = false
   #hasRejectedStored = false
+  /** Whether the schema may reject a value that a read has returned, or its copy through JSON. */
+  #mayRejectReads = false
 
   constructor(schema: StandardSchemaV1) {
     this.#schema = schema
@@ -79,10 +81,13 @@ export class Schema {
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
   }
 
-  /** The data that members must compare with, for a caller that expects `given` while this replica holds `current`. */
+  /**
+   * The data that members must compare with, for a caller that expects `given` while this replica holds `current`. Throws `ERR_INVALID_DATUM`
+   * if `given` neither fits nor can come from a read: no retry would succeed.
+   */
   expected(given: unknown, current: unknown): unknown {
     if (current !== undefined && this.matches(current, given)) return current
-    const output = this.parse(given)
+    const output = this.#mayRejectReads ? this.parse(given) : this.#output(given)
     // A stale read must fail the comparison. It must neither throw nor be transformed into a match.
     if (output === undefined || !this.isSettled(output)) return given
     return current !== undefined && this.matches(current, output) ? current : this.#stored(given, output)
@@ -110,10 +115,13 @@ export class Schema {
 
   #viewOf(data: unknown): unknown {
     const output = this.parse(copyOf(data))
+    if (output === data) return data // a scalar that fits
     const merged = completed(data, output)
     const view = merged === data ? data : asData(merged)
+    const again = view === data ? output : this.parse(copyOf(view))
+    this.#mayRejectReads ||= again === undefined || hasDatesOrBytes(data) || (view !== data && hasDatesOrBytes(view))
     // A transform that wraps its input would wrap the stored output again.
-    if (view === undefined || (view !== data && completed(view, this.parse(copyOf(view))) !== view)) return data
+    if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }
 }

@@ -87,8 +87,17 @@ export function isSameData(a: unknown, b: unknown): boolean {
 /** Whether `test` holds for any typed array in `value`, which must not be cyclic. */
 export function hasBytes(value: unknown, test: (bytes: unknown) => boolean = () => true): boolean {
   if (typeof value !== 'object' || value === null) return false
-  if (ArrayBuffer.isView(value)) return test(value)
-  return (Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.values(value)).some((part) => hasBytes(part, test))
+  return ArrayBuffer.isView(value) ? test(value) : partsOf(value).some((part) => hasBytes(part, test))
+}
+
+/** Whether decoded data has a part whose type JSON changes, and that `isCopyOf` still recognizes. */
+export function hasDatesOrBytes(data: unknown): boolean {
+  if (typeof data !== 'object' || data === null) return false
+  return ArrayBuffer.isView(data) || kindOf(data) === 'date' || partsOf(data).some(hasDatesOrBytes)
+}
+
+function partsOf(value: object): unknown[] {
+  return Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.values(value)
 }
 
 function fieldOf(object: unknown, name: string): unknown {

@@ -179,6 +179,16 @@ test('a key that does not fit is neither added nor looked for', () => {
   expect(() => reader.write('compareExchange', 5, undefined, 'b')).toThrow('does not fit')
 })
 
+test('an expected value that neither fits nor can come from a read is rejected, so that a retry loop ends', () => {
+  for (const { create, put, exchange } of EXCHANGING) {
+    const { writer, reader } = group(create, Job, Prioritized)
+    const attempt = (expected: unknown) => () => reader.write(...exchange, expected, { n: 2 })
+    expect(attempt(reader.state.get('k') ?? null)).toThrow('does not fit')
+    writer.write(...put, { n: 1 })
+    expect(attempt(JSON.stringify(reader.state.get('k')))).toThrow('does not fit')
+  }
+})
+
 test('a priority that a read returned bounds a range', () => {
   const queue = new Replica(priorityQueueMachine({ id }, { priority: z.string().transform(Number) }))
   queue.write('extend', [['9', 'a', 1], ['10', 'b', 1]]) // prettier-ignore
