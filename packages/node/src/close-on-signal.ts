@@ -7,6 +7,8 @@ const DEFAULT_TIMEOUT_MS = 10_000
 /** Closes a network at SIGTERM or SIGINT, until it is disposed. */
 export class SignalCloser {
   isDraining = false
+  /** Whether the process exits after the close. */
+  willExit = false
   readonly #drain: CloseOnSignalOptions['drain']
   readonly #timeout: number
   #unregister: (() => void) | undefined
@@ -22,8 +24,9 @@ export class SignalCloser {
     const { clock, logger } = network.discovery.endpoint
     const timeout = this.#timeout
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `it took longer than ${timeout} ms; raise closeOnSignal.timeout`)
-    this.#unregister = onStopSignal(async () => {
+    this.#unregister = onStopSignal(async (willExit) => {
       this.isDraining = true
+      this.willExit = willExit
       try {
         await deadline(clock, timeout, () => Promise.try(() => this.#drain?.()), late)
       } catch (error) {

@@ -54,6 +54,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
     }
     const network = await buildNetwork(endpoint, layers, {
       isDraining: () => closer?.isDraining === true,
+      willExit: () => closer?.willExit === true,
       onClosed: async () => {
         closer?.[Symbol.dispose]()
         await data?.close()

@@ -19,6 +19,8 @@ type LayerOptions = Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'q
 export interface Lifecycle {
   /** Whether the node has been asked to stop, and is finishing its work. */
   readonly isDraining: () => boolean
+  /** Whether a signal has arrived after which the process exits. */
+  readonly willExit: () => boolean
   /** Runs after the endpoint has closed. */
   readonly onClosed: () => Promise<void>
 }
@@ -97,11 +99,16 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
         given,
         (signal) => untilReady(groups, reasons, signal),
         () => reasons().join('; '),
-      ),
+      ).catch((error: unknown) => rejectUnlessExiting(error, lifecycle)),
     whyNotReady: reasons,
     close,
     [Symbol.asyncDispose]: () => close(),
   }
+}
+
+/** A rejected top-level await would crash the process in the middle of the close. */
+function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): Promise<never> {
+  return MosaikError.is(error, 'ERR_CLOSED') && lifecycle?.willExit() === true ? new Promise(() => {}) : Promise.reject(error)
 }
 
 async function upperFloors(

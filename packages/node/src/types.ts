@@ -104,7 +104,7 @@ export interface Network extends AsyncDisposable {
   readonly isReady: boolean
   /**
    * Resolves when `isReady` holds. Open the collections and groups first. Rejects with `signal.reason`, with `ERR_CLOSED`, or with the
-   * error of a group that has failed on this node.
+   * error of a group that has failed on this node. Stays pending when `closeOnSignal` ends the process.
    */
   ready(options?: WaitOptions): Promise<void>
   /** Says why the node is not ready, one sentence for each cause. Empty while `isReady` holds. */

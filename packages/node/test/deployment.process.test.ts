@@ -154,6 +154,17 @@ describe('closeOnSignal', () => {
     await expect.poll(() => [copy.get('last'), other.discovery.catalog.value.size]).toEqual(['write', 0])
   })
 
+  it('exits with 0 while the program awaits ready(), which rejects only if the program has its own listener', async () => {
+    const setup = `
+      const network = await start({ closeOnSignal: true, quorum: 2 })
+      network.collections.writer(defineMap('m'))
+      console.log('started')
+      await network.ready()`
+    expect(await signalled('SIGTERM', setup)).toEqual({ ended: 0, output: '' })
+    const own = `process.on('SIGTERM', () => {}); ${setup}.catch(({ code }) => process.exit(code === 'ERR_CLOSED' ? 7 : 8))`
+    expect(await signalled('SIGTERM', own)).toEqual({ ended: 7, output: '' })
+  })
+
   it('waits for every network of the process', async () => {
     const setup = `await start({ closeOnSignal: true }); await start({ closeOnSignal: { drain: () => delay(300).then(() => console.log('drained')) } })`
     expect(await signalled('SIGTERM', setup)).toEqual({ ended: 0, output: 'drained\n' })

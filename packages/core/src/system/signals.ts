@@ -13,15 +13,15 @@ export function isRepeatedSignal(first: StopRequest, next: StopRequest): boolean
 }
 
 /** Signals belong to the process, so all nodes in it share one handler, and the process exits after the last task. */
-const tasks = new Set<() => Promise<void>>()
+const tasks = new Set<(willExit: boolean) => Promise<void>>()
 let first: StopRequest | undefined
 
 /**
  * Runs `task` at the first SIGINT or SIGTERM. When all such tasks have ended, the process exits, unless the program has its own
- * listener for that signal. A task that rejects sets the exit code to 1. A second signal ends the process at once, with code 1.
+ * listener for that signal; `willExit` says which. A task that rejects sets the exit code to 1. A second signal ends the process at once, with code 1.
  * Returns a function that removes the task.
  */
-export function onStopSignal(task: () => Promise<void>): () => void {
+export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
   // The handler runs first, so that it can still count listeners that were added with `once`.
   if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
   tasks.add(task)
@@ -36,7 +36,7 @@ function stop(signal: NodeJS.Signals): void {
   if (first !== undefined) return isRepeatedSignal(first, request) ? undefined : process.exit(1)
   first = request
   const isOnlyListener = process.listenerCount(signal) === 1
-  void Promise.allSettled([...tasks].map((task) => task())).then((results) => {
+  void Promise.allSettled([...tasks].map((task) => task(isOnlyListener))).then((results) => {
     if (results.some(({ status }) => status === 'rejected')) process.exitCode = 1
     if (isOnlyListener) process.exit()
   })
