@@ -64,6 +64,14 @@ describe('what needs attention', () => {
     expect(found[1]?.text).toContain('desk does not keep up: 99 items wait there')
   })
 
+  it('does not blame the connection for items that a consumer skips', () => {
+    const found = notices(
+      sighting('a', { streams: [stream('ticks', 'producer', { rate: traffic(90), peers: [channel('desk', { rate: traffic(90) })] })] }),
+      sighting('desk', { streams: [stream('ticks', 'consumer', { rate: traffic(70, 20), peers: [channel('a')] })] }),
+    )
+    expect(found).toMatchObject([{ title: 'ticks loses 20 items per second', text: expect.stringContaining('do not fit its schema') }])
+  })
+
   it('counts nodes where many are missing', () => {
     const gone = Array.from({ length: 5 }, (_, i) => unreachable(sighting(`n-${i}`), 1_000 * (i + 1)))
     expect(notices(...gone)).toMatchObject([{ title: '5 nodes are missing', text: 'n-4 has been unreachable for 5 s.' }])
