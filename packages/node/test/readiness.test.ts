@@ -1,6 +1,6 @@
 import { Hono } from 'hono'
 import { expect, it } from 'vitest'
-import { createMetrics, defineMap, groupKey, healthFetchHandler } from '../src/index.ts'
+import { createMetrics, createTicket, defineMap, groupKey, healthFetchHandler, uniqueId } from '../src/index.ts'
 import type { Network } from '../src/index.ts'
 import { simWorld } from '../src/testing/index.ts'
 
@@ -109,6 +109,53 @@ it('two replicas that have founded a lineage together are not ready while they k
   const copies = fresh.map((node) => node.collections.writer(Orders))
   const seen = Promise.all(fresh.map((node, i) => node.ready().then(() => copies[i]!.get(1))))
   await world.run('20s')
+  heal()
+  expect(await world.run(seen)).toEqual(['kept', 'kept'])
+})
+
+it.each([1, 2, 3, 4])('two founders stay unready from their first bond with the old replica until the merge (seed %d)', async (seed) => {
+  await using world = simWorld({ seed, latency: { min: 1, max: 5 } })
+  const hub = await world.node('shop')
+  const old = await world.node('shop', beside(hub))
+  await world.run(old.collections.writer(Orders).extend(Array.from({ length: 100 }, (_, i) => [i, 'x'.repeat(5_000)] as const)))
+  const fresh = [await world.node('shop', beside(hub)), await world.node('shop', beside(hub))]
+  const heal = world.partition(old, fresh)
+  for (const node of fresh) world.shapePath(old, node, { bandwidth: 200_000 })
+  const copies = fresh.map((node) => node.collections.writer(Orders))
+  const seen = Promise.all(fresh.map((node, i) => node.ready().then(() => copies[i]!.size)))
+  await world.run('20s')
+  heal()
+  expect(await world.run(seen)).toEqual([100, 100])
+})
+
+it('a node without a ticket does not keep the founders unready', async () => {
+  await using world = simWorld({ seed: 1 })
+  const ticket = createTicket('club', Uint8Array.of(1))
+  const requireTicket = { class: ticket.class, signature: uniqueId('club'), validate: () => 'never' as const }
+  const Guarded = defineMap<number, string>('guarded', undefined, { requireTicket })
+  const outsider = await world.node('shop')
+  outsider.collections.reader(Guarded)
+  const fresh = [await world.node('shop', beside(outsider)), await world.node('shop', beside(outsider))]
+  for (const node of fresh) node.discovery.addTicket(ticket)
+  for (const node of fresh) node.collections.writer(Guarded)
+  await world.run('30s')
+  expect(fresh.map((node) => node.whyNotReady())).toEqual([[], []])
+})
+
+it.each(['closed', 'killed'])('new replicas stay unready beside a member that they cannot reach when their founder is %s', async (how) => {
+  await using world = simWorld({ seed: 1 })
+  const hub = await world.node('shop')
+  const old = await world.node('shop', beside(hub))
+  await world.run(old.collections.writer(Orders).insert(1, 'kept'))
+  const fresh = [await world.node('shop', beside(hub)), await world.node('shop', beside(hub)), await world.node('shop', beside(hub))]
+  const heal = world.partition(old, fresh)
+  const copies = new Map(fresh.map((node) => [node, node.collections.writer(Orders)]))
+  await world.run('20s')
+  const founder = fresh.find((node) => node.groups.describe()[0]?.role === 'leader')!
+  const seen = Promise.all(fresh.filter((node) => node !== founder).map((node) => node.ready().then(() => copies.get(node)!.get(1))))
+  if (how === 'closed') await world.run(founder.close())
+  else world.crash(founder)
+  await world.run('15s')
   heal()
   expect(await world.run(seen)).toEqual(['kept', 'kept'])
 })

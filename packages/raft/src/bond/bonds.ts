@@ -106,6 +106,10 @@ class PartyMembership implements Membership {
     return this.#node.company.unbonded(this.#party)
   }
 
+  admits(entry: PeerEntry): boolean {
+    return this.#node.company.admits(this.#party, entry)
+  }
+
   setStatus(status: Uint8Array): void {
     if (status.length > MAX_STATUS_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `a status of ${status.length} bytes; ${MAX_STATUS_BYTES} are allowed`)

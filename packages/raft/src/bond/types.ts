@@ -92,6 +92,8 @@ export interface Membership {
   hasMetAll(ms: number): boolean
   /** The entries of nodes that advertise the group and have no bond with this one. */
   unbonded(): readonly PeerEntry[]
+  /** Whether the tickets in `entry` hold for the group now. */
+  admits(entry: PeerEntry): boolean
   /** Told to every bonded peer with the next heartbeat, at most 64 bytes. Of several only the last. Throws `ERR_TOO_LARGE`. */
   setStatus(status: Uint8Array): void
   /**

@@ -1,4 +1,5 @@
 import type { PeerId } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
 import { hasAnnounced } from '../logic/lineage/stamps.ts'
 import { MERGES } from '../logic/peer.ts'
 import { isForeign } from '../logic/reach.ts'
@@ -10,10 +11,12 @@ import type { Life } from './life.ts'
 export class Readiness {
   /** The index that the lineage had reached when this incarnation learned of a leader. Only a handover moves it. */
   #target: { readonly life: Life; index: Index; isReached: boolean } | undefined
-  /** The incarnation that has been ready. It only has to catch up after an election, so that a slow merge does not take all replicas out of service. */
+  /** The incarnation that has been ready. After an election it only has to catch up, so that a slow merge takes no replica out of service. */
   #established: Life | undefined
   /** Members that may hold writes of another lineage, and when each was last seen so. They leave their bonds for a moment when they join. */
   readonly #awaited = new Map<PeerId, number>()
+  /** The incarnation that has waited for its leader. If it leads before it is ready, it takes the founder's place. */
+  #heir: Life | undefined
 
   /**
    * Says what a member with a leader still lacks, or returns undefined once it has caught up.
@@ -23,16 +26,18 @@ export class Readiness {
   check(life: Life, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = life.core
     const { isCurrent, reached } = standpointOf(state)
+    // The next leader needs time to announce that it waits, too.
+    if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.life !== life || this.#target.index > reached) this.#target = { life, index: reached, isReached: false }
     const target = this.#target
     if (target.isReached) return undefined
     const isNew = this.#established !== life
     if (this.#awaited.size > 0) target.index = reached // what they hand over lies beyond the first target
     if (isNew) this.#noteAwaited(life, now)
-    if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
     if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
-    const unmet = isNew ? unmetMembers(life) : []
+    const unmet = isNew ? unmetMembers(life, this.#isFounder(life)) : []
     if (unmet.length > 0) return `this member has not met ${unmet.join(', ')}`
+    if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
     const merge = isNew ? unfinishedMerge() : undefined
     if (merge !== undefined) return merge
     target.isReached = true
@@ -40,19 +45,30 @@ export class Readiness {
     return undefined
   }
 
-  /** Whether this member founds a lineage, or may do so, without having met all members. Its peers are then not ready either. */
+  /** Whether this member founds a lineage, or may do so, without having met all members and merged what they hold. Its peers are then not ready either. */
   foundsBesideOthers(life: Life): boolean {
-    const { lineage, leading } = life.core.state
+    const { lineage } = life.core.state
     if (this.#established === life) return false
-    return (lineage === undefined || leading?.start === 1) && unbondedMembers(life).length > 0
+    if (this.#isFounder(life) && this.#awaited.size > 0) return true
+    return (lineage === undefined || this.#isFounder(life)) && unbondedMembers(life).length > 0
   }
 
-  #noteAwaited({ core: { state }, handingOver }: Life, now: number): void {
+  #isFounder(life: Life): boolean {
+    const { leading } = life.core.state
+    return leading !== undefined && (leading.start === 1 || this.#heir === life)
+  }
+
+  #noteAwaited(life: Life, now: number): void {
+    const { state } = life.core
+    if (state.leader !== undefined && life.handingOver.has(state.leader)) this.#heir = life
+    // A new bond does not tell at once which lineage its peer has.
+    if (this.#isFounder(life)) for (const peerId of unbondedMembers(life)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.meeting.postponed.has(peer.introduction?.lineage as LineageId)
       const mayJoin = isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !isPostponed
       const isUnknown = peer.introduction === undefined || !hasAnnounced(state, peer)
-      if (mayJoin || handingOver.has(peerId) || (isUnknown && this.#awaited.has(peerId))) this.#awaited.set(peerId, now)
+      const isHandingOver = life.handingOver.has(peerId) && !isPostponed
+      if (mayJoin || isHandingOver || (isUnknown && this.#awaited.has(peerId))) this.#awaited.set(peerId, now)
       else this.#awaited.delete(peerId)
     }
     for (const [peerId, at] of this.#awaited) if (now - at >= state.options.timing.electionTimeout) this.#awaited.delete(peerId)
@@ -65,13 +81,18 @@ export class Readiness {
 }
 
 /** A founder, or a member that is alone in its lineage, may be beside another lineage, which has the state. */
-function unmetMembers(life: Life): readonly PeerId[] {
-  const { peers, lineage, leading } = life.core.state
+function unmetMembers(life: Life, isFounder: boolean): readonly PeerId[] {
+  const { peers, lineage } = life.core.state
   const isAlone = !peers.values().some(({ introduction }) => introduction?.lineage === lineage?.id)
-  if (isAlone) return [...peers.keys(), ...unbondedMembers(life)]
-  return leading?.start === 1 ? unbondedMembers(life) : []
+  if (isAlone) return [...peers.keys(), ...unbondedNodes(life).map(({ peerId }) => peerId)]
+  return isFounder ? unbondedMembers(life) : []
 }
 
-function unbondedMembers({ membership }: Life): readonly PeerId[] {
-  return membership.unbonded().flatMap(({ peerId, unreachableSince }) => (unreachableSince === undefined ? [peerId] : []))
+/** Leaves out the nodes that `requireTicket` keeps out, since no bond with them is to come. */
+function unbondedMembers(life: Life): readonly PeerId[] {
+  return unbondedNodes(life).flatMap((entry) => (life.membership.admits(entry) ? [entry.peerId] : []))
+}
+
+function unbondedNodes({ membership }: Life): readonly PeerEntry[] {
+  return membership.unbonded().filter(({ unreachableSince }) => unreachableSince === undefined)
 }

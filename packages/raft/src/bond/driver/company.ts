@@ -44,6 +44,10 @@ export class Company {
     return [...unbonded].flatMap((peerId) => this.#context.discovery.catalog.value.get(peerId) ?? [])
   }
 
+  admits(party: Party, entry: PeerEntry): boolean {
+    return this.#context.judge(party, entry).allowed
+  }
+
   #add({ peerId, groups }: PeerEntry): void {
     for (const groupId of groups) this.#present.set(groupId, (this.#present.get(groupId) ?? new Set<PeerId>()).add(peerId))
   }
