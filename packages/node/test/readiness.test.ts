@@ -160,6 +160,35 @@ it.each(['closed', 'killed'])('new replicas stay unready beside a member that th
   expect(await world.run(seen)).toEqual(['kept', 'kept'])
 })
 
+it.each([
+  ['is elected again', 2],
+  ['hands over', 3],
+])('new replicas stay unready beside a member that they cannot reach when their founder %s', async (how, count) => {
+  for (const seed of [1, 2, 3]) {
+    await using world = simWorld({ seed, latency: { min: 1, max: 10 } })
+    const hub = await world.node('shop')
+    const old = await world.node('shop', beside(hub))
+    await world.run(old.collections.writer(Orders).insert(1, 'kept'))
+    const fresh: Network[] = []
+    while (fresh.length < count) fresh.push(await world.node('shop', beside(hub)))
+    const heal = world.partition(old, fresh)
+    const copies = fresh.map((node) => node.collections.writer(Orders))
+    await world.run('20s')
+    const founder = copies[fresh.findIndex((node) => node.groups.describe()[0]?.role === 'leader')]!
+    const seen = Promise.all(fresh.map((node, i) => node.ready().then(() => copies[i]!.get(1))))
+    if (how === 'hands over') await world.run(founder.group.transferLeadership())
+    else {
+      const mend = world.partition(fresh[0]!, fresh[1]!)
+      founder.insert(2, 'gives it the longer log').catch(() => {})
+      await world.run('5s')
+      mend()
+    }
+    await world.run('15s')
+    heal()
+    expect(await world.run(seen)).toEqual(fresh.map(() => 'kept'))
+  }
+})
+
 it('a group that has failed keeps the node unready until its handle is closed, and ends the wait with its error', async () => {
   await using world = simWorld({ seed: 1 })
   const node = await world.node('shop')

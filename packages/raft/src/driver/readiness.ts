@@ -4,7 +4,7 @@ import { hasAnnounced } from '../logic/lineage/stamps.ts'
 import { MERGES } from '../logic/peer.ts'
 import { isForeign } from '../logic/reach.ts'
 import { standpointOf } from '../logic/standpoint.ts'
-import type { Index, LineageId } from '../logic/types.ts'
+import type { Index, LineageId, Term } from '../logic/types.ts'
 import type { Life } from './life.ts'
 
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
@@ -15,8 +15,10 @@ export class Readiness {
   #established: Life | undefined
   /** Members that may hold writes of another lineage, and when each was last seen so. They leave their bonds for a moment when they join. */
   readonly #awaited = new Map<PeerId, number>()
-  /** The incarnation that has waited for its leader. If it leads before it is ready, it takes the founder's place. */
+  /** The incarnation that has founded, or waited for its leader. If it leads before it is ready, it takes the founder's place. */
   #heir: Life | undefined
+  /** The latest term with a leader, and until when that leader may still announce that it has taken the founder's place. */
+  #succession: { readonly term: Term; readonly until: number } | undefined
 
   /**
    * Says what a member with a leader still lacks, or returns undefined once it has caught up.
@@ -60,14 +62,18 @@ export class Readiness {
 
   #noteAwaited(life: Life, now: number): void {
     const { state } = life.core
-    if (state.leader !== undefined && life.handingOver.has(state.leader)) this.#heir = life
+    if (this.#heir !== life) this.#succession = { term: state.term, until: now }
+    else if (this.#succession?.term !== state.term)
+      this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
+    const successor = now < this.#succession.until ? state.leader : undefined
+    if (this.#isFounder(life) || (state.leader !== undefined && life.handingOver.has(state.leader))) this.#heir = life
     // A new bond does not tell at once which lineage its peer has.
     if (this.#isFounder(life)) for (const peerId of unbondedMembers(life)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
       const isPostponed = state.meeting.postponed.has(peer.introduction?.lineage as LineageId)
       const mayJoin = isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !isPostponed
       const isUnknown = peer.introduction === undefined || !hasAnnounced(state, peer)
-      const isHandingOver = life.handingOver.has(peerId) && !isPostponed
+      const isHandingOver = (life.handingOver.has(peerId) || peerId === successor) && !isPostponed
       if (mayJoin || isHandingOver || (isUnknown && this.#awaited.has(peerId))) this.#awaited.set(peerId, now)
       else this.#awaited.delete(peerId)
     }
