@@ -87,10 +87,11 @@ export class Load implements AsyncDisposable {
   /** Records the requests during `operation`, and until 100 more have been acknowledged. */
   async during(name: string, operation: () => Promise<unknown>): Promise<void> {
     this.#figures = this.steps[name] = { requests: 0, longestMs: 0, failures: [] }
+    await this.settled() // an earlier step's request must not suffer from this operation
     await operation()
     const wanted = this.#acknowledged + 100
     await eventually(async () => assert.ok(this.#acknowledged >= wanted, `${name}: writes have stopped: ${this.#figures.failures.at(-1)}`))
-    await Promise.all(this.#pending)
+    await this.settled()
   }
 
   /** Resolves when the requests that are under way have ended. */
