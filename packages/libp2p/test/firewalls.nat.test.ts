@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { describeInLab } from './nat/in-lab.ts'
 import { makeLab, type Lab } from './nat/lab.ts'
-import { meet, startPeer, WAYS } from './nat/peers.ts'
+import { isRelayed, meet, startPeer, WAYS } from './nat/peers.ts'
 
 const network = (site: number): string => `2001:db8:${site}::`
 
@@ -37,6 +37,8 @@ describeInLab('two nodes behind firewalls of IPv6', () => {
       startPeer(lab, 'home1', { listen, relay: { servers: servers('/ip6/2001') } }),
       startPeer(lab, 'home2', { listen, relay: { servers: servers('/ip4/203') } }),
     ])
+    // Without this connection, the dial of the other node's circuit would reach the relay by IPv4.
+    await a.until('a slot at the relay', ({ addresses }) => addresses.some(isRelayed))
     await meet(a, b)
     await a.until('a way through both firewalls', ({ lines }) => lines.some(WAYS.punched(b.id)))
     await a.until('IPv6', ({ lines }) => lines.some((line) => line.startsWith(`connected to ${b.id} at /ip6/${network(3)}2/udp/`)))
