@@ -142,14 +142,11 @@ describe.each([60_000, 8 * 3_600_000])('after all clocks were %d ms ahead and ha
     expect([a.discovery.catalog.value.size, metric(a.metrics, 'mosaik.discovery.peers.departed')]).toEqual([2, departures])
   })
 
-  test('a node that crashed meanwhile is removed after purgeAfter, and a newcomer is not sent its entry', async () => {
+  test('a node that crashed meanwhile is removed after purgeAfter', async () => {
     await using world = simWorld({ seed: step })
     const [a, , c] = await setRight(world, (nodes) => world.crash(nodes[2]!.endpoint))
-    await world.run('10s')
-    const newcomer = await simNode(world, { bootstrap: a.address })
-    await world.run('30s')
+    await world.run('40s')
     expect(a.discovery.catalog.value.has(c.id)).toBe(false)
-    expect(newcomer.log.filter((line) => line.includes('check both clocks'))).toEqual([])
   })
 
   test('a node that departed meanwhile can return', async () => {

@@ -62,9 +62,12 @@ export function deltaOf(
     const other = unseen.get(held.key)
     unseen.delete(held.key)
     const mine = summarize(held)
-    const order = isFuture(mine, now, rules) ? -1 : other === undefined ? 1 : compareVersions(mine, other)
+    const order = other === undefined ? 1 : compareVersions(mine, other)
+    // A statement that is misdated by this node's clock is still sent, since the other node judges it by its own.
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
-    else if (order < 0 && other !== undefined && isAdmissible(other, now, rules)) want.push({ key: held.key, details: mine.details })
+    if (other === undefined || !isAdmissible(other, now, rules)) continue
+    const replacesMisdated = other.startedAt !== mine.startedAt && isFuture(mine, now, rules)
+    if (order < 0 || replacesMisdated) want.push({ key: held.key, details: mine.details })
   }
   for (const other of unseen.values()) if (isAdmissible(other, now, rules)) want.push({ key: other.key, details: NO_DETAILS })
   return { send, want }
