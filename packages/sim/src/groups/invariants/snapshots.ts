@@ -15,7 +15,10 @@ export const snapshots: Invariant = {
     const installed = new WeakMap<MemberRun, RegistersState>()
     return {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
-      onSnapshot: (run, { lineage, index, root }) => {
+      onSnapshot: (run, { lineage: named, index, root }) => {
+        // A snapshot before a fork names the parent, although only the child may have committed its entries.
+        const isOfParent = run.lineage !== undefined && run.truth.ownerOf(run.lineage, index) === named.id
+        const lineage = isOfParent ? { id: run.lineage } : named
         const key = `${run.plan.index} ${run.truth.ownerOf(lineage.id, index)} ${index}`
         const known = roots.get(key)
         if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with another root than others`)
