@@ -1,3 +1,7 @@
 import { campaign } from './campaign.ts'
 
 campaign('groups', 1, 150)
+// A snapshot names the parent for entries that only the child has committed.
+campaign('groups', 161, 161)
+// A new leader and a snapshot overtake a member's first call.
+campaign('groups', 345, 345)

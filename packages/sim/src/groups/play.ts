@@ -1,6 +1,7 @@
 import type { Outcome } from '../outcome.ts'
 import { runClient } from './actors/calling.ts'
 import type { Ask } from './actors/calling.ts'
+import type { Call } from './history/record.ts'
 import { bondsUp, oneHistory, rightVoters, sameEverywhere } from './invariants/liveness.ts'
 import type { Goal } from './invariants/liveness.ts'
 import { allArrives } from './invariants/nothing-lost.ts'
@@ -125,8 +126,18 @@ async function reach(sim: MembersSim, goals: readonly Goal[], within: number): P
 async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: Script<Run>['writeFresh']): Promise<void> {
   const runs = sim.open.flatMap((life) => sim.runsIn(life))
   const before = sim.calls.length
-  await Promise.race([Promise.all(runs.map((run, i) => write(-1 - i, run, WRITE_MS))), pass(sim, WRITE_MS)])
-  const late = sim.calls.slice(before).find(({ state, client }) => client < 0 && state !== 'done')
+  const excused = new Set<Call>()
+  const writeOn = async (run: Run, i: number): Promise<void> => {
+    const [term, snapshot] = [run.group.term, run.asked.snapshot]
+    await write(-1 - i, run, WRITE_MS)
+    // A member's first call may end as unknown if both a new leader and a snapshot overtake it (docs/consistency.md, errors). The next one must succeed.
+    const [first, ...others] = sim.calls.filter((call) => call.run === run)
+    if (first?.state !== 'unknown' || others.length > 0 || run.group.term === term || run.asked.snapshot === snapshot) return
+    excused.add(first)
+    await write(-1 - i, run, WRITE_MS)
+  }
+  await Promise.race([Promise.all(runs.map(writeOn)), pass(sim, WRITE_MS)])
+  const late = sim.calls.slice(before).find((call) => call.client < 0 && call.state !== 'done' && !excused.has(call))
   if (late !== undefined)
     sim.fail(
       'writes-succeed-again',
