@@ -10,7 +10,8 @@ module.exports = {
       wait_ready: true,
       listen_timeout: 120_000, // after this time pm2 stops the old process even if the new one is not ready
       kill_timeout: 25_000, // covers the drain and the close
-      env: { MOSAIK_LISTEN: '127.0.0.1:0', MOSAIK_QUORUM: '2' },
+      // There is no MOSAIK_QUORUM, because pm2 starts the second process only when the first one is ready.
+      env: { MOSAIK_LISTEN: '127.0.0.1:0' },
     },
   ],
 }

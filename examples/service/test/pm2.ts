@@ -16,8 +16,9 @@ const env = {
   PM2_HOME: join(directory, 'pm2'),
   PM2_DISABLE_VERSION_CHECK: 'true',
 }
+// The timeout is below `listen_timeout`, so a process that pm2 gives up on fails the test.
 const run = async (command: string, ...words: string[]): Promise<string> =>
-  (await promisify(execFile)(command, words, { cwd: directory, env, timeout: 150_000 })).stdout
+  (await promisify(execFile)(command, words, { cwd: directory, env, timeout: 100_000 })).stdout
 const pm2 = (...words: string[]): Promise<string> => run(process.execPath, join(ROOT, 'node_modules/pm2/bin/pm2'), ...words)
 const pids = async (): Promise<string[]> => (await pm2('pid', 'shop')).trim().split('\n')
 const log = (): string[] =>
