@@ -88,7 +88,7 @@ export class Life {
   #isObserver: boolean
   #isHandingOver = false
   /** Bonded peers that have announced a handover. */
-  readonly handingOver = new Set<PeerId>()
+  readonly handingOver: Set<PeerId> = new Set()
   readonly #processes: ProcessWatch
   #tickedAt: number
   #cancelElection = (): void => {}
