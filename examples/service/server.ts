@@ -1,4 +1,5 @@
 import { createServer } from 'node:http'
+import { setTimeout as delay } from 'node:timers/promises'
 import Fastify from 'fastify'
 import { createNetwork, defineMap, healthHandler } from 'mosaik'
 import { z } from 'zod'
@@ -15,7 +16,7 @@ const app = Fastify({ logger: { level: 'warn' }, return503OnClosing: false })
 const network = await createNetwork('shop', {
   zeroConfig: 'machine', // finds the other processes on a laptop, or under pm2
   env: true, // reads MOSAIK_BOOTSTRAP, MOSAIK_NETWORK_SECRET, MOSAIK_QUORUM, MOSAIK_DATA_DIR
-  closeOnSignal: { drain: () => app.close() },
+  closeOnSignal: { drain },
 })
 const orders = network.collections.writer(Orders)
 
@@ -37,6 +38,13 @@ app.post<{ Params: { id: string } }>('/orders/:id/one-more', async ({ params }, 
     if (result) return next ?? reply.code(404).send({ error: 'no such order' })
   }
 })
+
+async function drain(): Promise<void> {
+  // Closing at once would reset connections whose request has not been read yet.
+  app.server.maxConnections = 0 // under pm2, new connections go to the other processes
+  await delay(500)
+  await app.close()
+}
 
 createServer(healthHandler(network)).listen(Number(process.env['HEALTH_PORT'] ?? 9090))
 await network.ready()
