@@ -155,6 +155,7 @@ describe('groups', () => {
     ]
     const { groups } = merged(uniqueId('test'), NOW, nodes, { me: peer('me') })
     expect(groups[0]?.members.map(({ name, standing }) => `${name} ${standing}`)).toEqual(['a voter', 'cache observer', 'b gone'])
+    expect(groups[0]?.members.at(-1)?.missingSince).toBeTypeOf('number')
   })
 
   it('need no further machine while a learner waits for its vote', () => {

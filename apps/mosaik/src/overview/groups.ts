@@ -108,7 +108,7 @@ function membersOf(
       standing: isGone ? 'gone' : authority === undefined ? 'unknown' : 'apart',
       isLeader: false,
       isReachable: !isGone,
-      missingSince: unreachableSince,
+      missingSince: unreachableSince ?? (isGone ? authority?.at : undefined),
       lag: undefined,
       isDurable: durable.get(peerId),
     })
