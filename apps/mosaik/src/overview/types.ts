@@ -15,7 +15,7 @@ export interface Overview {
   readonly groups: readonly GroupState[]
   readonly streams: readonly StreamState[]
   readonly collections: readonly CollectionState[]
-  /** Of the last hour, from all nodes, the latest first. Warnings of a wait for peers or a leader are left out once it has ended. */
+  /** All nodes' warnings of the last hour, the latest first. Those about a wait for peers or a leader are left out once it has ended. */
   readonly warnings: readonly NodeWarning[]
   /** Names of lost nodes that are still in the catalog, and of the nodes that have replaced them. */
   readonly replaced: readonly { readonly name: string; readonly by: string }[]

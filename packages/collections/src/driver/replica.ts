@@ -16,7 +16,7 @@ const ASK_AGAIN_MS = 1_000
 const NO_LINEAGE = '0'.repeat(64) as LineageId
 
 export interface ReplicaInit<State> {
-  /** Of the definition, for errors. */
+  /** The name in the definition. Errors use it. */
   readonly name: string
   /** The name in logs, which other nodes can read through inspect. It is the short id for a collection with a secret. */
   readonly publicName: string
