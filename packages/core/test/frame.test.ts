@@ -111,7 +111,7 @@ describe('writer', () => {
     for (let i = 0; i < 4000; i++) writer.message(new Uint8Array(256))
     const sizes: number[] = []
     for (let batch = writer.take(); batch !== undefined; batch = writer.take()) sizes.push(batch.bytes.length)
-    expect(Math.max(...sizes)).toBeLessThanOrEqual(64 * 1024)
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(65 * 1024)
     expect(sizes.length).toBeLessThan(24)
   })
 
@@ -145,6 +145,20 @@ describe('reader', () => {
       ),
       { numRuns: 300 },
     )
+  })
+
+  it('lends split messages in one buffer, which parts do not share', () => {
+    const seen: { readonly copy: Uint8Array; readonly buffer: ArrayBufferLike }[] = []
+    const onMessage = (payload: Uint8Array): void => void seen.push({ copy: payload.slice(), buffer: payload.buffer })
+    const reader = new FrameReader({ onMessage, onCredit: () => {}, onClose: () => {} }, 4 * MEBIBYTE)
+    reader.grant(2 ** 40)
+    reader.lends = true
+    const long = pattern(MEBIBYTE + 5000, 3)
+    const short = [pattern(9000, 1), pattern(3000, 2)]
+    const all = concat([...short.map(messageFrame), frame(1, long.subarray(0, MEBIBYTE)), messageFrame(long.subarray(MEBIBYTE))])
+    for (const chunk of cut(all, [2000])) expect(reader.push(chunk)).toBeUndefined()
+    expect([...short, long].map((message, i) => Buffer.compare(message, seen[i]?.copy as Uint8Array))).toEqual([0, 0, 0])
+    expect(seen[1]?.buffer).toBe(seen[0]?.buffer)
   })
 
   it('puts parts together, with control frames between them', () => {
@@ -289,6 +303,20 @@ describe('memory of batches', () => {
     const again = fill(writer, 200).map(({ bytes }) => bytes.buffer)
     expect(kept.slice(-2).every(({ bytes }) => again.includes(bytes.buffer))).toBe(true)
     expect(kept.slice(0, -2).some(({ bytes }) => again.includes(bytes.buffer))).toBe(false)
+  })
+
+  it('is written again for payloads of 64 KiB with a header, between small ones', () => {
+    const writer = new FrameWriter()
+    const buffers = new Set<ArrayBufferLike>()
+    for (let n = 0; n < 100; n += 1) {
+      writer.message(new Uint8Array(64 * 1024 + 5))
+      writer.message(payload(n))
+      for (let batch = writer.takeFull(); batch !== undefined; batch = writer.takeFull()) {
+        buffers.add(batch.bytes.buffer)
+        batch.done()
+      }
+    }
+    expect(buffers.size).toBeLessThan(12)
   })
 
   it('of a slab that served several batches is written again when all of them are done', () => {

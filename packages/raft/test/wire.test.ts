@@ -91,6 +91,21 @@ describe('messages on the wire', () => {
     )
   })
 
+  it('keep nothing of their frame, whose buffer the bond reuses', () => {
+    fc.assert(
+      fc.property(messages, (message) => {
+        const frame = Buffer.from(encodeMessage(message))
+        const decoded = decodeMessage(frame)
+        frame.fill(0xff)
+        expect(bare(decoded)).toEqual(bare(message))
+      }),
+    )
+    const frame = encodeSnapshotFrame({ type: 'part', index: 1, part: 1, bytes: Uint8Array.of(1, 2) })
+    const decoded = decodeSnapshotFrame(frame)
+    frame.fill(0xff)
+    expect(decoded).toMatchObject({ bytes: Buffer.of(1, 2) })
+  })
+
   it('are refused with ERR_PROTOCOL when they are cut or changed, if they are refused', () => {
     fc.assert(
       fc.property(messages, fc.nat(), fc.nat(255), fc.boolean(), (message, at, value, cut) => {

@@ -122,9 +122,10 @@ class StreamLink implements Link {
     return message
   }
 
-  onMessage(handler: (message: Uint8Array) => void): void {
+  onMessage(handler: (message: Uint8Array) => void, { borrow = false }: { readonly borrow?: boolean } = {}): void {
     if (this.#inbox.awaited) throw new MosaikError('ERR_INVALID_OPTION', 'onMessage() while receive() waits for the next message')
     this.#handler = handler
+    this.#reader.lends = borrow
     for (;;) {
       const message = this.#inbox.tryTake()
       if (message === undefined) break

@@ -30,6 +30,8 @@ export interface FrameHandler {
  * only a frame that was split between chunks is copied, into memory that never exceeds twice what has arrived.
  */
 export class FrameReader {
+  /** Whether the handler is done with a message when it returns, so that the memory of a split one can be reused. */
+  lends = false
   readonly #handler: FrameHandler
   readonly #maxMessageBytes: number
   /** Largest length of a message frame. */
@@ -160,7 +162,7 @@ export class FrameReader {
     this.#missing -= bytes
     if (this.#missing > 0) return undefined
     const rest = this.#split.subarray(0, needed)
-    this.#split = EMPTY
+    if (this.#kind === FrameKind.Part || !this.lends) this.#split = EMPTY
     this.#splitBytes = 0
     return this.#frame(rest)
   }

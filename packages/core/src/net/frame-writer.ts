@@ -5,6 +5,8 @@ import { FRAME_HEADER_BYTES, FrameKind } from './frame.ts'
 /** Frames are gathered into batches of about this size. */
 export const BATCH_BYTES: number = 64 * 1024
 const SMALLEST_SLAB_BYTES = 1024
+/** The size of the slabs that are reused. A payload of `BATCH_BYTES` fits in with its headers. */
+const FULL_SLAB_BYTES = BATCH_BYTES + 256
 /** A batch smaller than this moves to the next slab with what does not fit; a larger one is done. */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
 /** A slab that served fewer batches was too small. */
@@ -136,11 +138,12 @@ export class FrameWriter {
   }
 
   #nextSlab(needed: number): void {
-    if (this.#end - this.#start >= SMALL_BATCH_BYTES) this.#cut()
+    const begunBytes = this.#end - this.#start
+    if (begunBytes >= SMALL_BATCH_BYTES || begunBytes + needed > FULL_SLAB_BYTES) this.#cut()
     const old = this.#slab
     const begun = old.memory.subarray(this.#start, this.#end)
-    if (old.memory.length > 0 && this.#served < FEW_BATCHES) this.#slabBytes = Math.min(this.#slabBytes * 4, BATCH_BYTES)
-    else if (this.#served > MANY_BATCHES) this.#slabBytes = Math.max(this.#slabBytes / 2, SMALLEST_SLAB_BYTES)
+    if (old.memory.length > 0 && this.#served < FEW_BATCHES) this.#slabBytes = Math.min(this.#slabBytes * 4, FULL_SLAB_BYTES)
+    else if (this.#served > MANY_BATCHES) this.#slabBytes = Math.max(this.#slabBytes >> 1, SMALLEST_SLAB_BYTES)
     this.#slab = this.#slabOf(Math.max(this.#slabBytes, begun.length + needed))
     this.#slab.memory.set(begun)
     old.retire()
@@ -150,14 +153,14 @@ export class FrameWriter {
   }
 
   #slabOf(bytes: number): Slab {
-    const spare = bytes === BATCH_BYTES ? this.#spare.pop() : undefined
+    const spare = bytes === FULL_SLAB_BYTES ? this.#spare.pop() : undefined
     if (spare !== undefined) return spare.reuse()
     // not cleared, which would cost a quarter of the writing: only what was written is ever handed out
     return new Slab(new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer), this.#onFree)
   }
 
   readonly #onFree = (slab: Slab): void => {
-    if (slab.memory.length === BATCH_BYTES && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab)
+    if (slab.memory.length === FULL_SLAB_BYTES && this.#spare.length < MAX_SPARE_SLABS) this.#spare.push(slab)
   }
 
   #cut(): void {

@@ -48,8 +48,11 @@ export interface Link {
   /**
    * Takes every message from now on, synchronously; messages that came before are delivered first. Credit for a
    * message returns when the handler does. A handler that throws ends the link with `ProtocolViolation` and the error's message.
+   *
+   * With `borrow` (default false) a message is valid only until the handler returns. The link then reuses one buffer, of at most 1 MiB, for messages
+   * that arrive in several chunks.
    */
-  onMessage(handler: (message: Uint8Array) => void): void
+  onMessage(handler: (message: Uint8Array) => void, options?: { readonly borrow?: boolean }): void
   /**
    * Sends what is queued, then the reason, then waits until the other side has hung up (at most `timeoutMs`, default 2 s).
    * Never rejects. The first reason stands; when both sides close at once, that of the side that opened the stream.

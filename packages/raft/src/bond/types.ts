@@ -61,7 +61,7 @@ export interface BondingOptions {
   /** It is no longer. Follows each `onUp` once, unless `leave` came before. What was sent last may not have arrived. */
   onDown(peer: PeerId, reason: CloseReason): void
   /**
-   * A frame of a bonded peer. The bytes are the group's to keep; they may be a part of a larger buffer. Frames of one kind
+   * A frame of a bonded peer. The bytes are valid only during the call: the group copies what it keeps. Frames of one kind
    * come in order; control frames overtake bulk. A throw ends this group's part in the bond: `ERR_PROTOCOL` as a
    * violation by the peer, anything else as a failure here. Both are tried again with growing pauses.
    */

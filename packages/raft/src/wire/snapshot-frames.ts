@@ -1,4 +1,4 @@
-import { FrameReader, FrameWriter } from './bytes.ts'
+import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
 import type { Index } from '../logic/types.ts'
 import { CHUNK_BYTES } from './chunks.ts'
 import { count, malformed } from './shape.ts'
@@ -39,7 +39,7 @@ export function isSnapshotFrame([kind = 0]: Uint8Array): boolean {
   return kind >= ASK && kind < ANNEX_ASK + TYPES.length
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Throws `ERR_PROTOCOL`. The result shares no memory with `bytes`. */
 export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const kind = bytes[0] ?? 0
   const reader = new FrameReader(bytes, 'snapshot')
@@ -49,5 +49,7 @@ export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   if (!isSnapshotFrame(bytes)) throw malformed(`frame: kind ${kind}`)
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
-  return type === 'part' ? { type, ...name, bytes: reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : CHUNK_BYTES) } : { type, ...name }
+  return type === 'part'
+    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : CHUNK_BYTES)) }
+    : { type, ...name }
 }

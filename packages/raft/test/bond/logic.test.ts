@@ -246,4 +246,26 @@ describe('Assembly', () => {
     expect(assembly.finish(3, new Uint8Array(11))).toMatch(/above 20/)
     expect(assembly.finish(4, piece)).toBe(piece)
   })
+
+  test('copies pieces, and reuses the buffer of a finished frame for one other frame', () => {
+    const assembly = new Assembly(100, 2)
+    const piece = new Uint8Array(2)
+    assembly.part(1, piece.fill(1))
+    assembly.part(1, piece.fill(2))
+    const first = assembly.finish(1, piece.fill(3)) as Uint8Array
+    expect([...first]).toEqual([1, 1, 2, 2, 3, 3])
+    assembly.part(1, piece.fill(4))
+    assembly.part(2, piece.fill(5))
+    const second = assembly.finish(1, Uint8Array.of(6)) as Uint8Array
+    expect(second.buffer).toBe(first.buffer)
+    expect([...second]).toEqual([4, 4, 6])
+    expect([...(assembly.finish(2, Uint8Array.of(7)) as Uint8Array)]).toEqual([5, 5, 7])
+  })
+
+  test('does not keep the buffer of a very large frame', () => {
+    const assembly = new Assembly(2 ** 24, 1)
+    const assemble = (piece: Uint8Array): Uint8Array => (assembly.part(1, piece), assembly.finish(1, piece) as Uint8Array)
+    assemble(new Uint8Array(2 ** 20))
+    expect(assemble(new Uint8Array(8)).buffer.byteLength).toBe(16)
+  })
 })

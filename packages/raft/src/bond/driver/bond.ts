@@ -72,13 +72,7 @@ export class PeerBond implements HeartHost, OpeningHost {
       for (const n of this.#transmitter.drained()) this.#sessions.at(n)?.party.ready(this.peerId)
     }
     void this.link.closed.then((reason) => this.#end(reason))
-    this.link.onMessage((message) => {
-      this.#context.meters.receivedBytes.add(message.length)
-      if (this.#isOver) return
-      const frame = decodeFrame(message)
-      if (frame.type !== 'beat') this.#heart.receivedData(message.length)
-      this.#onFrame(frame)
-    })
+    this.link.onMessage((message) => this.#onMessage(message), { borrow: true })
   }
 
   /** Groups that are up. */
@@ -167,6 +161,14 @@ export class PeerBond implements HeartHost, OpeningHost {
   onBegun(session: Session): void {
     this.#reviewLinger()
     this.#judge(session)
+  }
+
+  #onMessage(message: Uint8Array): void {
+    this.#context.meters.receivedBytes.add(message.length)
+    if (this.#isOver) return
+    const frame = decodeFrame(message)
+    if (frame.type !== 'beat') this.#heart.receivedData(message.length)
+    this.#onFrame(frame)
   }
 
   #onFrame(frame: BondFrame): void {

@@ -1,7 +1,7 @@
 import type { Link } from '@mosaik/core'
 import { Outbound } from '../logic/outbound.ts'
 import type { OutboundLimits } from '../logic/outbound.ts'
-import { encodeFrame } from '../wire/frames.ts'
+import { encodeFrame, encodeTransient } from '../wire/frames.ts'
 import type { BondFrame } from '../wire/frames.ts'
 import { MAX_PARTIAL, PIECE_BYTES } from '../wire/protocol.ts'
 import type { BondMeters } from './meters.ts'
@@ -63,9 +63,11 @@ export class Transmitter {
     return !this.#outbound.overrun
   }
 
-  /** Sends a frame of a group. False: there was no room. */
+  /** Sends a frame of an open group. False: there was no room. */
   push(n: number, bytes: Uint8Array, bulk: boolean): boolean {
-    if (!this.#outbound.push(n, bytes, bulk)) {
+    if (!this.#isFull && bytes.length <= PIECE_BYTES && this.#outbound.isEmpty) {
+      this.#sendData(encodeTransient({ type: bulk ? 'bulk' : 'control', n, payload: bytes }))
+    } else if (!this.#outbound.push(n, bytes, bulk)) {
       this.#meters.lostFrames.add()
       return false
     }
@@ -89,10 +91,14 @@ export class Transmitter {
 
   pump(): void {
     while (!this.#isFull) {
-      const bytes = this.#next()
-      if (bytes === undefined) return
-      this.#meters.sentBytes.add(bytes.length)
-      this.#isFull = !this.#link.send(bytes)
+      const beat = this.#beats.next(this.#outbound.ownBytes === 0)
+      if (beat !== undefined) {
+        this.#send(encodeFrame(beat))
+        continue
+      }
+      const next = this.#outbound.next()
+      if (next === undefined) return
+      this.#sendData(next.type === 'ready' ? next.bytes : encodeTransient(next))
     }
   }
 
@@ -105,13 +111,13 @@ export class Transmitter {
     }
   }
 
-  #next(): Uint8Array | undefined {
-    const beat = this.#beats.next(this.#outbound.ownBytes === 0)
-    if (beat !== undefined) return encodeFrame(beat)
-    const next = this.#outbound.next()
-    if (next === undefined) return undefined
-    const bytes = next.type === 'ready' ? next.bytes : encodeFrame(next)
+  #sendData(bytes: Uint8Array): void {
     this.#beats.sentData(bytes.length)
-    return bytes
+    this.#send(bytes)
+  }
+
+  #send(bytes: Uint8Array): void {
+    this.#meters.sentBytes.add(bytes.length)
+    this.#isFull = !this.#link.send(bytes)
   }
 }

@@ -72,6 +72,10 @@ export class Outbound {
     return this.#ownBytes
   }
 
+  get isEmpty(): boolean {
+    return this.#totalBytes === 0 && this.#ownBytes === 0
+  }
+
   get overrun(): boolean {
     return this.#ownBytes > this.#limits.ownBytes
   }
@@ -124,6 +128,7 @@ export class Outbound {
 
   /** What to send next; undefined when nothing waits. */
   next(): Next | undefined {
+    if (this.isEmpty) return undefined
     const own = this.#own.shift()
     if (own !== undefined) {
       this.#ownBytes -= own.length + FRAME_COST

@@ -22,7 +22,16 @@
 import { idFromBytes, MosaikError, toBytes } from '@mosaik/core'
 import type { CloseReason, GroupId, UniqueId } from '@mosaik/core'
 import { FrameReader, FrameWriter } from '../../wire/bytes.ts'
-import { MAX_HELLO_BYTES, MAX_STATUS_BYTES, MAX_STATUSES, NONCE_BYTES, PIECE_BYTES, PIECE_HEADER_BYTES, PROOF_BYTES } from './protocol.ts'
+import {
+  MAX_FRAME_BYTES,
+  MAX_HELLO_BYTES,
+  MAX_STATUS_BYTES,
+  MAX_STATUSES,
+  NONCE_BYTES,
+  PIECE_BYTES,
+  PIECE_HEADER_BYTES,
+  PROOF_BYTES,
+} from './protocol.ts'
 
 export interface Start {
   readonly type: 'start'
@@ -45,6 +54,12 @@ export interface Beat {
   readonly ack: number
   readonly statuses: readonly Status[]
 }
+/** A frame of a group, or a piece of one. */
+export interface Piece {
+  readonly type: 'control' | 'part' | 'bulk'
+  readonly n: number
+  readonly payload: Uint8Array
+}
 export type BondFrame =
   | Start
   | { readonly type: 'welcome'; readonly run: bigint }
@@ -57,7 +72,7 @@ export type BondFrame =
   | { readonly type: 'close'; readonly n: number; readonly reason: CloseReason }
   | { readonly type: 'standing'; readonly n: number; readonly observer: boolean }
   | Beat
-  | { readonly type: 'control' | 'part' | 'bulk'; readonly n: number; readonly payload: Uint8Array }
+  | Piece
 
 const Kind = {
   start: 1, welcome: 2, ask: 3, deny: 4, open: 5, answer: 6, prove: 7, up: 8, close: 9, standing: 10, beat: 11, control: 12, part: 13, bulk: 14,
@@ -66,6 +81,7 @@ const Types: readonly (BondFrame['type'] | undefined)[] = [undefined, ...(Object
 const ID_BYTES = 32
 const MAX_NAME_BYTES = 64
 const MAX_DETAIL_BYTES = 256
+const scratch = new ArrayBuffer(MAX_FRAME_BYTES)
 
 export function encodeFrame(frame: BondFrame): Uint8Array {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- encodeOther has the others, all of them
@@ -73,7 +89,7 @@ export function encodeFrame(frame: BondFrame): Uint8Array {
     case 'control':
     case 'part':
     case 'bulk':
-      return encodePiece(frame.type, frame.n, frame.payload)
+      return writePiece(new Uint8Array(PIECE_HEADER_BYTES + frame.payload.length), frame)
     case 'beat':
       return encodeBeat(frame)
     default:
@@ -81,7 +97,7 @@ export function encodeFrame(frame: BondFrame): Uint8Array {
   }
 }
 
-type Other = Exclude<BondFrame, Beat | { type: 'control' | 'part' | 'bulk' }>
+type Other = Exclude<BondFrame, Beat | Piece>
 
 function encodeOther(frame: Other): Uint8Array {
   const to = new FrameWriter(Kind[frame.type])
@@ -124,9 +140,12 @@ function cut(text: string, max: number): Uint8Array {
   return bytes.subarray(0, new TextEncoder().encodeInto(text, bytes).written)
 }
 
-function encodePiece(type: 'control' | 'part' | 'bulk', n: number, payload: Uint8Array): Uint8Array {
-  // not cleared, and small ones from a shared pool: all of it is written here, and then copied by the link
-  const bytes = Buffer.allocUnsafe(PIECE_HEADER_BYTES + payload.length)
+/** Like `encodeFrame`, without an allocation: the next call overwrites the result. */
+export function encodeTransient(piece: Piece): Uint8Array {
+  return writePiece(new Uint8Array(scratch, 0, PIECE_HEADER_BYTES + piece.payload.length), piece)
+}
+
+function writePiece(bytes: Uint8Array, { type, n, payload }: Piece): Uint8Array {
   bytes[0] = Kind[type]
   bytes[1] = n >>> 24
   bytes[2] = n >>> 16
@@ -177,9 +196,9 @@ function decodeBody(type: BondFrame['type'], from: FrameReader): BondFrame {
 function decodeNumbered(type: 'open' | 'answer' | 'prove' | 'up' | 'close' | 'standing', n: number, from: FrameReader): BondFrame {
   switch (type) {
     case 'open':
-      return { type, n, groupId: idFromBytes(from.bytes(ID_BYTES)), nonce: from.bytes(NONCE_BYTES), observer: from.flag() }
+      return { type, n, groupId: idFromBytes(from.bytes(ID_BYTES)), nonce: readNonce(from), observer: from.flag() }
     case 'answer':
-      return { type, n, nonce: from.bytes(NONCE_BYTES), proof: from.bytes(PROOF_BYTES), observer: from.flag() }
+      return { type, n, nonce: readNonce(from), proof: from.bytes(PROOF_BYTES), observer: from.flag() }
     case 'prove':
       return { type, n, proof: from.bytes(PROOF_BYTES), hello: from.rest(MAX_HELLO_BYTES) }
     case 'up':
@@ -189,6 +208,11 @@ function decodeNumbered(type: 'open' | 'answer' | 'prove' | 'up' | 'close' | 'st
     case 'standing':
       return { type, n, observer: from.flag() }
   }
+}
+
+/** Returns a copy, because a handshake keeps the nonce. */
+function readNonce(from: FrameReader): Uint8Array {
+  return new Uint8Array(from.bytes(NONCE_BYTES))
 }
 
 function readReason(from: FrameReader): CloseReason {

@@ -86,7 +86,7 @@ export class BondWorld implements AsyncDisposable {
       hello: () => bytesOf(`life ${life}`),
       onUp: (peer, hello) => void happened.push({ type: 'up', peer, hello: textOf(hello) }),
       onDown: (peer, reason) => void happened.push({ type: 'down', peer, reason }),
-      onFrame: (peer, bytes, kind) => void happened.push({ type: 'frame', peer, bytes, kind }),
+      onFrame: (peer, bytes, kind) => void happened.push({ type: 'frame', peer, bytes: new Uint8Array(bytes), kind }),
       onStatus: (peer, status) => void happened.push({ type: 'status', peer, status: textOf(status) }),
       onReady: (peer) => void ready.push(peer),
       ...options,
