@@ -181,6 +181,19 @@ describe('decodeCanonical', () => {
     expect(back[0].constructor).toBe(Uint8Array)
   })
 
+  test('an input ends at its own length, whatever was decoded before it', () => {
+    const bytes = canonical(['some text', { name: 1.1 }, 70_000])
+    for (let length = 0; length < bytes.length; length++) {
+      decodeCanonical(bytes)
+      expect(() => decodeCanonical(bytes.subarray(0, length))).toThrow('not canonical: a length beyond the end')
+    }
+  })
+
+  test('thousands of property names of one length keep their values', () => {
+    const record = Object.fromEntries(Array.from({ length: 5_000 }, (_, n) => [`n${9_999 - n}`, n]))
+    expect(decodeCanonical(canonical(record))).toEqual(record)
+  })
+
   test('views into a larger buffer are read where they are', () => {
     const framed = Buffer.concat([Buffer.alloc(5), canonical({ a: [1.5, 2n ** 60n, new Uint8Array(2)] }), Buffer.alloc(5)])
     expect(decodeCanonical(framed.subarray(5, framed.length - 5))).toEqual({ a: [1.5, 2n ** 60n, new Uint8Array(2)] })

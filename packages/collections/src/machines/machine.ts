@@ -189,7 +189,7 @@ function received(methods: ReadonlyMap<string, Method>, command: readonly Canoni
   if (found === undefined) throw invalid(REFUSALS.method, name)
   const { length } = found.args
   if (command.length !== length + 1) throw invalid(REFUSALS.arguments(length), name)
-  const args: unknown[] = []
-  for (let i = 0; i < length; i++) args.push((found.args[i] as Argument<unknown>).receive(command[i + 1] as CanonicalValue))
+  const args = new Array<unknown>(length)
+  for (let i = 0; i < length; i++) args[i] = (found.args[i] as Argument<unknown>).receive(command[i + 1] as CanonicalValue)
   return { method: name as string, args }
 }

@@ -1,4 +1,4 @@
-import { canonical, decodeCanonical } from '@mosaik/core'
+import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
 import type { Element } from '../logic/element.ts'
 import type { Outcome, Reply } from './types.ts'
@@ -19,11 +19,11 @@ export function replyCodec(element: ResultElement): Codec<Reply> {
   return {
     encode: (reply) => {
       const outcome = outcomeOf(reply)
-      if ('refused' in outcome) return canonical({ refused: outcome.refused })
+      if ('refused' in outcome) return canonicalPooled({ refused: outcome.refused })
       const { result } = outcome
-      if (result === undefined) return canonical({})
-      if (typeof result === 'number' || typeof result === 'boolean') return canonical({ result })
-      return canonical({ value: element.dataOf(result as never) })
+      if (result === undefined) return canonicalPooled({})
+      if (typeof result === 'number' || typeof result === 'boolean') return canonicalPooled({ result })
+      return canonicalPooled({ value: element.dataOf(result as never) })
     },
     decode: (bytes) => {
       const found = decodeCanonical(bytes) as { refused?: string; result?: number | boolean; value?: CanonicalValue }

@@ -2,6 +2,7 @@ import { MosaikError } from '../check/error.ts'
 import { CANONICAL_BIGINT_BYTES, CANONICAL_DEPTH } from './canonical-encode.ts'
 import type { CanonicalValue } from './canonical-encode.ts'
 import { dateOfSeconds } from './dates.ts'
+import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
 import { typedArrayOf } from './typed-arrays.ts'
 
 export interface CanonicalLimits {
@@ -14,11 +15,16 @@ const TAG_POSITIVE = 2
 const TAG_NEGATIVE = 3
 const TAG_SET = 258
 const TAG_MAP = 259
-/** V8 puts longer texts together as ropes, which are slow to make, to compare and to keep. */
-const SHORT_TEXT = 12
+/** The heads of the texts that have fewer than 24 bytes. */
+const [FIRST_SHORT_HEAD, LAST_SHORT_HEAD] = [0x60, 0x77]
+/** Arrays of up to this many items are allocated with their exact size. V8 gives an array that grows room for 17. */
+const SMALL_ARRAY = 16
 const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+/** Small inputs are read from a copy in this buffer, since copying them takes less time than creating views of them. */
+const scratch = Buffer.allocUnsafeSlow(2_048)
+const scratchView = new DataView(scratch.buffer)
 
 /**
  * The value of canonical bytes, strictly: what `canonical` would not have written (longer heads, unsorted or repeated
@@ -36,25 +42,19 @@ export function decodeCanonical(bytes: Uint8Array, limits: CanonicalLimits = {})
 
 class Reader {
   position = 0
-  readonly #bytes: Uint8Array
+  readonly #bytes: Buffer
+  readonly #view: DataView
+  readonly #end: number
   readonly #depth: number
-  /** Made when it is needed: most values have neither floats nor long heads. */
-  #lazyView: DataView | undefined
-  #lazyLetters: Buffer | undefined
 
   constructor(bytes: Uint8Array, depth: number) {
-    this.#bytes = bytes
+    const { length } = bytes
+    const isSmall = length <= scratch.length
+    if (isSmall) scratch.set(bytes)
+    this.#bytes = isSmall ? scratch : Buffer.from(bytes.buffer, bytes.byteOffset, length)
+    this.#view = isSmall ? scratchView : new DataView(bytes.buffer, bytes.byteOffset, length)
+    this.#end = length
     this.#depth = depth
-  }
-
-  get #letters(): Buffer {
-    const { buffer, byteOffset, byteLength } = this.#bytes
-    return (this.#lazyLetters ??= Buffer.from(buffer as ArrayBuffer, byteOffset, byteLength))
-  }
-
-  get #view(): DataView {
-    const { buffer, byteOffset, byteLength } = this.#bytes
-    return (this.#lazyView ??= new DataView(buffer, byteOffset, byteLength))
   }
 
   value(depth: number): CanonicalValue {
@@ -96,35 +96,29 @@ class Reader {
     if (initial === 0xf6) return null
     const at = this.position
     if (initial === 0xf9) {
-      this.#take(2)
+      this.#skip(2)
       const value = this.#view.getFloat16(at)
       return floatOf(value, !Number.isNaN(value) || this.#view.getUint16(at) === 0x7e00)
     }
     if (initial === 0xfa) {
-      this.#take(4)
+      this.#skip(4)
       const value = this.#view.getFloat32(at)
       return floatOf(value, Math.f16round(value) !== value && !Number.isNaN(value))
     }
     if (initial === 0xfb) {
-      this.#take(8)
+      this.#skip(8)
       const value = this.#view.getFloat64(at)
       return floatOf(value, Math.fround(value) !== value && !Number.isNaN(value))
     }
     return refuse(`the simple value 0x${initial.toString(16)}`)
   }
 
-  #text(length: number): string {
-    this.#need(length)
-    const start = this.position
-    const end = (this.position += length)
-    if (length <= SHORT_TEXT) {
-      // Most keys are a few ASCII characters, which a decoder takes longer to set up for than to read.
-      let text = ''
-      let at = start
-      for (; at < end && (this.#bytes[at] as number) < 0x80; at++) text += String.fromCharCode(this.#bytes[at] as number)
-      if (at === end) return text
-    }
-    const text = this.#letters.toString('utf8', start, end)
+  #text(length: number, readShort = shortText): string {
+    const start = this.#skip(length)
+    const end = this.position
+    const short = length <= MAX_SHORT_TEXT ? readShort(this.#bytes, start, end) : undefined
+    if (short !== undefined) return short
+    const text = this.#bytes.toString('utf8', start, end)
     // The sign for what is no UTF-8 may also be part of a text: then the strict decoder tells, which takes twice as long.
     return text.includes(REPLACED) ? this.#strictText(start, end) : text
   }
@@ -139,24 +133,36 @@ class Reader {
 
   #array(length: number, depth: number): CanonicalValue[] {
     this.#need(length)
-    const items: CanonicalValue[] = []
-    for (let i = 0; i < length; i++) items.push(this.value(depth))
+    const items = length <= SMALL_ARRAY ? new Array<CanonicalValue>(length) : []
+    for (let i = 0; i < length; i++) items[i] = this.value(depth)
     return items
   }
 
   #record(length: number, depth: number): Record<string, CanonicalValue> {
     this.#need(2 * length)
     const record: Record<string, CanonicalValue> = {}
-    this.#sorted(
-      length,
-      (key) => {
-        if (typeof key !== 'string') return refuse('an object key that is not text')
-        if (key === '__proto__') return refuse('a property called __proto__')
-        record[key] = this.value(depth)
-      },
-      depth,
-    )
+    let previousStart = 0
+    let previousEnd = 0
+    for (let i = 0; i < length; i++) {
+      const start = this.position
+      const key = this.#key(depth)
+      if (i > 0 && !this.#ascends(previousStart, previousEnd, start)) refuse('keys out of order or repeated')
+      previousStart = start
+      previousEnd = this.position
+      if (typeof key !== 'string') return refuse('an object key that is not text')
+      if (key === '__proto__') return refuse('a property called __proto__')
+      record[key] = this.value(depth)
+    }
     return record
+  }
+
+  /** Like `value`, where a property name is expected. */
+  #key(depth: number): CanonicalValue {
+    this.#need(1)
+    const initial = this.#bytes[this.position] as number
+    if (initial < FIRST_SHORT_HEAD || initial > LAST_SHORT_HEAD) return this.value(depth)
+    this.position++
+    return this.#text(initial - FIRST_SHORT_HEAD, shortName)
   }
 
   #tagged(tag: number, depth: number): CanonicalValue {
@@ -221,14 +227,17 @@ class Reader {
   }
 
   #take(length: number): Uint8Array {
+    return this.#bytes.subarray(this.#skip(length), this.position)
+  }
+
+  /** Returns the position before the skipped bytes. */
+  #skip(length: number): number {
     this.#need(length)
-    const start = this.position
-    this.position += length
-    return this.#bytes.subarray(start, this.position)
+    return (this.position += length) - length
   }
 
   #need(count: number): void {
-    if (count > this.#bytes.length - this.position) refuse('a length beyond the end')
+    if (count > this.#end - this.position) refuse('a length beyond the end')
   }
 }
 

@@ -33,7 +33,8 @@ const TAG_DATE = 1
 const TAG_SET = 258
 const TAG_MAP = 259
 const UINT64_END = 1n << 64n
-const BEYOND_ASCII = /[^\0-\x7f]/
+/** Up to this many property names, an insertion sort is faster than `Array.prototype.sort`. */
+const FEW_NAMES = 16
 
 let pooled: ByteWriter | undefined = new ByteWriter()
 
@@ -120,15 +121,7 @@ function writeObject(out: ByteWriter, value: object, depth: number): void {
 }
 
 function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: number): void {
-  const keys = Object.keys(value)
-  if (keys.some((key) => BEYOND_ASCII.test(key))) {
-    keys.forEach(checkName)
-    const encoded = keys.map((key) => ({ key, bytes: alone(key, depth) }))
-    encoded.sort((a, b) => compareBytes(a.bytes, b.bytes))
-    for (let i = 0; i < keys.length; i++) keys[i] = (encoded[i] as { key: string }).key
-  } else {
-    keys.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)) // heads grow with the length, ASCII orders as its bytes do
-  }
+  const keys = sortedNames(Object.keys(value), depth)
   const start = out.length
   out.head(5, keys.length)
   for (const key of keys) {
@@ -138,9 +131,36 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
       out.rewind(start) // its head counts one that is not there
       return writeRecord(out, definedOf(value), depth)
     }
-    writeText(out, key)
+    out.text(key)
     write(out, property, depth)
   }
+}
+
+/** Returns the names in the order of their encoded bytes. May change `names`. Throws for a name that UTF-8 cannot represent. */
+function sortedNames(names: string[], depth: number): string[] {
+  if (!names.every(isAscii)) {
+    names.forEach(checkName)
+    const encoded = names.map((name) => ({ name, bytes: alone(name, depth) }))
+    return encoded.sort((a, b) => compareBytes(a.bytes, b.bytes)).map(({ name }) => name)
+  }
+  if (names.length > FEW_NAMES) return names.sort(compareAscii)
+  for (let i = 1; i < names.length; i++) {
+    const name = names[i] as string
+    let at = i
+    for (; at > 0 && compareAscii(names[at - 1] as string, name) > 0; at--) names[at] = names[at - 1] as string
+    names[at] = name
+  }
+  return names
+}
+
+/** Heads grow with the length, and ASCII orders as its bytes do. */
+function compareAscii(a: string, b: string): number {
+  return a.length - b.length || (a < b ? -1 : 1)
+}
+
+function isAscii(text: string): boolean {
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return false
+  return true
 }
 
 function writeMap(out: ByteWriter, map: ReadonlyMap<unknown, unknown>, depth: number): void {

@@ -1,0 +1,29 @@
+/** Texts of up to this many bytes are built in JavaScript, which is faster than a call into the runtime. */
+export const MAX_SHORT_TEXT = 24
+const CACHED_NAMES = 1_024
+
+/** One argument list for each length. */
+const codes = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) => Array.from({ length }, () => 0))
+/** Recently read property names, by a hash of their bytes. A name replaces the one that has the same hash. */
+const names = Array.from({ length: CACHED_NAMES }, () => '')
+
+/** Reads at most `MAX_SHORT_TEXT` bytes. Returns undefined unless all of them are ASCII. */
+export function shortText(bytes: Uint8Array, start: number, end: number): string | undefined {
+  const list = codes[end - start] as number[]
+  let bits = 0
+  for (let i = 0; i < list.length; i++) bits |= list[i] = bytes[start + i] as number
+  return bits < 0x80 ? String.fromCharCode.apply(null, list) : undefined
+}
+
+/** Like `shortText`, for property names. V8 must look up a new string in its table of names before it can use it, but not a string that it has seen. */
+export function shortName(bytes: Uint8Array, start: number, end: number): string | undefined {
+  let hash = 0
+  for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] as number)) % CACHED_NAMES
+  const cached = names[hash] as string
+  let isSame = cached.length === end - start
+  for (let i = 0; isSame && i < cached.length; i++) isSame = cached.charCodeAt(i) === bytes[start + i]
+  if (isSame) return cached
+  const name = shortText(bytes, start, end)
+  if (name !== undefined) names[hash] = name
+  return name
+}
