@@ -1,6 +1,7 @@
 import { appendOwn } from './append.ts'
 import { isVoter, majorityOf, voterOf } from './configuration.ts'
 import type { SnapshotReport } from './messages.ts'
+import type { Limits } from './options.ts'
 import { MERGES } from './peer.ts'
 import type { Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot.ts'
@@ -17,8 +18,16 @@ const MAX_TAKEN = 4
 const PENDING_FACTOR = 8
 /** For so many chunks the log may grow by its limit once more before the next mark: snapshots cost a share of what entries do. */
 const CHEAP_CHUNKS = 64
+/** Chunks that are hashed at most for each `snapshotEntries` entries. With the defaults, that is two items for each entry. */
+const CHUNKS_PER_INTERVAL = 8
 /** The tail behind a snapshot may be so many times longer for those who are fetching an older one. */
 const FETCHER_FACTOR = 8
+
+interface LastSnapshot {
+  readonly chunks: number
+  /** Whether the last mark has no root yet. */
+  readonly isPending: boolean
+}
 
 /** The snapshot that may be offered: a majority has agreed on its root. */
 export function settledMeta({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
@@ -51,12 +60,15 @@ export function proposeMark(s: State): void {
     log.lastIndex - s.commit >= options.limits.uncommittedEntries
   )
     return
-  const { snapshotEntries, snapshotBytes } = options.limits
-  const isPending = s.lastMark > (s.snapshot?.index ?? 0)
-  const times = (isPending ? PENDING_FACTOR : 1) * (1 + s.chunks / CHEAP_CHUNKS)
-  const isDue = s.commit - s.lastMark >= times * snapshotEntries || log.bytesBetween(s.lastMark, s.commit) >= times * snapshotBytes
-  if (!isDue) return
+  const last = { chunks: s.chunks, isPending: s.lastMark > (s.snapshot?.index ?? 0) }
+  if (!isSnapshotDue(options.limits, last, s.commit - s.lastMark, log.bytesBetween(s.lastMark, s.commit))) return
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
+}
+
+/** `entries` and `bytes` have been committed since the last mark. */
+export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
+  const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
+  return entries >= Math.max(times, last.chunks / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
 }
 
 export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0): void {

@@ -115,7 +115,7 @@ export class Chunker {
     const next = this.#items.next()
     if (next.done === true) return undefined
     const [key] = next.value
-    if (this.#last !== undefined && Buffer.compare(this.#last, key) >= 0) {
+    if (this.#last !== undefined && !isBelow(this.#last, key)) {
       throw new MosaikError('ERR_GROUP_FAILED', 'the state machine gave the items of its snapshot out of order')
     }
     this.#last = key
@@ -185,6 +185,13 @@ export function hashOf(bytes: Uint8Array): Uint8Array {
 /** Of its key: the chunk that it came in is not held for it. */
 function copyOf(item: SnapshotItem | undefined): Uint8Array | undefined {
   return item === undefined ? undefined : new Uint8Array(item[0])
+}
+
+/** Keys are short, and `Buffer.compare` takes longer to call than this loop takes to run. */
+function isBelow(a: Uint8Array, b: Uint8Array): boolean {
+  const length = Math.min(a.length, b.length)
+  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return (a[i] as number) < (b[i] as number)
+  return a.length < b.length
 }
 
 function recordSize([key, value]: SnapshotItem): number {
