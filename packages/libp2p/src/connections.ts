@@ -132,6 +132,19 @@ export class Connections {
     this.#refuse(oldest, 'crowded', new MosaikError('ERR_CLOSED', `${MAX_UNVERIFIED} newer connections wait for a hello`))
   }
 
+  /** Ends a connection that this node has dialled and no longer needs. */
+  abandon(connection: Connection, error: Error): void {
+    const session = this.#byConnection.get(connection)
+    if (session?.state === 'new') this.countAbandoned(session.peer)
+    connection.abort(error)
+  }
+
+  /** Counts a dial that was given up, by the connection that the peer has instead. */
+  countAbandoned(peer: PeerId | undefined): void {
+    const winner = peer === undefined ? undefined : this.current(peer)?.connection.direction
+    this.#init.metrics.dialsAbandoned(winner === undefined ? 'cancelled' : winner === 'inbound' ? 'crossed' : 'superseded').add()
+  }
+
   /** A control stream that the dialer of this connection has opened. */
   onControlStream(stream: Stream, connection: Connection): void {
     const session = this.#sessions.get(connection.id)
@@ -208,6 +221,7 @@ export class Connections {
       case 'ack':
         return session.control?.send({ type: 'ack', ...session.ack!, crossing: this.#attempts })
       case 'drop':
+        if (session.connection.direction === 'outbound') this.countAbandoned(peer)
         session.outcome.resolve()
         return session.abort(new Error('there is a better connection to this peer'))
       case 'replace':
@@ -231,6 +245,7 @@ export class Connections {
       const signal = AbortSignal.timeout(HELLO_MS)
       stream = await session.connection.newStream(protocols, { signal, runOnLimitedConnection: true })
     } catch (error) {
+      if (session.state === 'closed' && this.current(session.peer) !== undefined) return // It was dropped for another connection.
       const foreign = (error as Error).name === 'UnsupportedProtocolError'
       const what = foreign ? 'the peer does not speak Mosaik' : `the connection broke before the hello: ${(error as Error).message}`
       return this.#refuse(session, foreign ? 'foreign' : 'broken', new MosaikError('ERR_UNREACHABLE', what, { cause: error }))
@@ -239,6 +254,7 @@ export class Connections {
     this.#attachControl(session, stream)
     if (stream.protocol === WAYS_PROTOCOL) session.successor = await ways.take(session.connection, await session.ways.promise)
     if (session.successor !== undefined) {
+      this.#init.metrics.dialsAbandoned('superseded').add()
       session.outcome.resolve()
       return session.abort(new Error('a better connection takes its place'))
     }

@@ -1,7 +1,8 @@
-import { abortable, isPeerId, joinAddress, MosaikError, sleep, splitAddress } from '@mosaik/core'
+import { abortable, deadline, isPeerId, joinAddress, MosaikError, sleep, splitAddress } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
 import type { Connections } from './connections.ts'
+import { Handshakes, isPatient, isTimeout, type HandshakesInit } from './handshakes.ts'
 import type { AddressBook } from './logic/address-book.ts'
 import type { NetworkMetrics } from './network-metrics.ts'
 import { Race } from './race.ts'
@@ -10,7 +11,7 @@ import type { Ways } from './ways.ts'
 
 /** Transport dials under way at once, over all peers; more wait for their turn. */
 export const MAX_PARALLEL_DIALS = 64
-/** One address may take this long, ms. */
+/** Time for which a dial waits for one address, ms. */
 const ADDRESS_MS = 5000
 /** A peer that runs on this machine or on the local network is shown within this time, ms. */
 const SHOWN_MS = 1000
@@ -20,13 +21,15 @@ const SELF_DIAL = "this node's own peer id answered: the address leads back to t
 export interface DialerInit {
   readonly id: PeerId
   readonly clock: Clock
+  /** Aborts when the endpoint closes. */
+  readonly closing: AbortSignal
   readonly connections: Connections
   readonly book: AddressBook
   readonly metrics: NetworkMetrics
   /** Where peers are looked for without an address, in words. They show a peer that starts a moment later. */
   readonly places: readonly string[]
   /** Dials one address by whichever transport takes it. */
-  readonly dial: (address: string, signal: AbortSignal) => Promise<Connection>
+  readonly dial: HandshakesInit['dial']
   readonly ways: Ways
   /** The addresses that an address stands for; mostly itself. */
   readonly lookUp: (address: string, signal: AbortSignal) => Promise<readonly string[]>
@@ -56,10 +59,17 @@ export class Dialer {
   readonly #init: DialerInit
   readonly #shared = new Map<string, SharedDial>()
   readonly #queue: (() => void)[] = []
+  readonly #handshakes: Handshakes
   #free = MAX_PARALLEL_DIALS
 
   constructor(init: DialerInit) {
     this.#init = init
+    this.#handshakes = new Handshakes({
+      clock: init.clock,
+      closing: init.closing,
+      dial: (address, signal, onStalled) => this.#countedDial(address, signal, onStalled),
+      hello: (connection) => init.connections.sessionOf(connection)?.outcome.promise,
+    })
   }
 
   /** A verified connection to a peer id or an address. Rejects with why there is none, or with the signal's reason. */
@@ -158,7 +168,9 @@ export class Dialer {
       return await abortable(shared.race.result, signal)
     } finally {
       if (--shared.waiting === 0)
-        shared.controller.abort(new MosaikError('ERR_CLOSED', 'the last caller that waited for this dial has given up'))
+        shared.controller.abort(
+          new MosaikError('ERR_CLOSED', 'the last caller that waited for this dial has given up', { cause: signal.reason }),
+        )
     }
   }
 
@@ -176,7 +188,8 @@ export class Dialer {
 
   async #attempt(address: string, peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Promise<Session> {
     const { connections, book } = this.#init
-    const connection = await this.#dial(peer === undefined ? address : joinAddress(address, peer), signal)
+    const target = peer === undefined ? address : joinAddress(address, peer)
+    const connection = await this.#dial(target, signal)
     const found = connection.remotePeer.toString()
     if (peer !== undefined && found !== peer) {
       connection.abort(new Error(`another peer answered: ${found}`))
@@ -189,29 +202,44 @@ export class Dialer {
     } catch (error) {
       // The peer may have moved to a connection that upgrades another, and ended that one: this side then hears of it in a moment.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      if (signal.aborted && isUnwanted) connection.abort(error as Error)
+      const isAwaited = isPatient(target) && isTimeout(signal.reason) // The next caller joins this hello.
+      if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error
     }
   }
 
   /** One transport dial, when it is its turn. libp2p's transports listen to their signal even later, so it is one of its own. */
   async #dial(address: string, signal: AbortSignal): Promise<Connection> {
-    const { dial, clock, metrics } = this.#init
+    const { clock } = this.#init
+    const released = this.#handshakes.released(address)
+    const busy = (): MosaikError =>
+      new MosaikError('ERR_TIMEOUT', 'not tried: the host accepts TCP, and a TLS handshake is still under way')
+    if (released !== undefined) await deadline(clock, ADDRESS_MS, () => released, busy, { signal })
     await this.#turn(signal)
     const controller = new AbortController()
     const onAbort = (): void => controller.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
     const cancel = clock.after(ADDRESS_MS, () => controller.abort(new MosaikError('ERR_TIMEOUT', `no answer within ${ADDRESS_MS} ms`)))
     try {
-      return await dial(address, controller.signal)
+      return await this.#handshakes.dial(address, controller.signal)
     } catch (error) {
-      if (!signal.aborted) metrics.dialFailures.add()
       if (controller.signal.aborted) throw controller.signal.reason
       throw (error as Error).message === LIBP2P_SELF_DIAL ? new Error(SELF_DIAL, { cause: error }) : error
     } finally {
       cancel()
       signal.removeEventListener('abort', onAbort)
       this.#release()
+    }
+  }
+
+  async #countedDial(address: string, signal: AbortSignal, onStalled: (() => void) | undefined): Promise<Connection> {
+    const { connections, dial, metrics } = this.#init
+    try {
+      return await dial(address, signal, onStalled)
+    } catch (error) {
+      if (!signal.aborted || MosaikError.is(signal.reason, 'ERR_TIMEOUT')) metrics.dialFailures.add()
+      else connections.countAbandoned(splitAddress(address).peerId)
+      throw error
     }
   }
 

@@ -155,6 +155,7 @@ class Libp2pEndpoint implements Endpoint {
     this.#dialer = new Dialer({
       id,
       clock,
+      closing: this.#closing.signal,
       connections: this.#connections,
       book: this.#book,
       metrics,

@@ -9,6 +9,8 @@ export interface NetworkMetrics {
   readonly ingress: Counter
   readonly suspects: Counter
   readonly dialFailures: Counter
+  /** Dials that were started, did not fail, and did not become the connection to their peer. */
+  dialsAbandoned(reason: 'cancelled' | 'crossed' | 'superseded'): Counter
   /** Connections ended before or instead of verification, by reason. */
   refused(reason: string): Counter
   /** Verified connections that ended, by reason. */
@@ -26,6 +28,7 @@ export function networkMetrics(metrics: Metrics, labels: Labels): NetworkMetrics
     ingress: metrics.counter(name('ingress.bytes'), labels),
     suspects: metrics.counter(name('connections.suspect'), labels),
     dialFailures: metrics.counter(name('dials.failed'), labels),
+    dialsAbandoned: (reason) => metrics.counter(name('dials.abandoned'), { ...labels, reason }),
     refused: (reason) => metrics.counter(name('connections.refused'), { ...labels, reason }),
     lost: (reason) => metrics.counter(name('connections.lost'), { ...labels, reason }),
     streamRefused: (reason) => metrics.counter(name('streams.refused'), { ...labels, reason }),

@@ -18,7 +18,7 @@ import { isTlsText } from './logic/dial-order.ts'
 import type { NodeParts } from './seam.ts'
 import type { OnStalled } from './tls/connection.ts'
 import { withTls } from './tls/shared-port.ts'
-import { tls, type TlsComponents } from './tls/transport.ts'
+import { tls, type TlsComponents, type TlsDialOptions } from './tls/transport.ts'
 
 // libp2p's own limits are out of the way where Mosaik has its own: dialling, liveness, streams. What remains is a net
 // below those against floods of connections.
@@ -41,7 +41,7 @@ const YAMUX_STREAMS = 1024
 /** The parts of libp2p that are used beside its interface. */
 interface NodeInternals {
   readonly transportManager: {
-    dial(address: unknown, options: { signal: AbortSignal; maxOutboundStreams: number }): Promise<Connection>
+    dial(address: unknown, options: { signal: AbortSignal; maxOutboundStreams: number } & TlsDialOptions): Promise<Connection>
     getTransports(): readonly { start?(): unknown; stop?(): unknown }[]
     getAddrs(): readonly Multiaddr[]
     listen(addresses: readonly Multiaddr[]): Promise<void>
@@ -66,7 +66,7 @@ export interface Node {
   /** Makes these the addresses that libp2p tells others: in tables, by mDNS, in identify and as a relay. */
   tell(addresses: readonly string[]): void
   /** Dials exactly this address, past libp2p's dial queue. */
-  dial(address: string, signal: AbortSignal): Promise<Connection>
+  dial(address: string, signal: AbortSignal, onStalled?: () => void): Promise<Connection>
   /** True for what `dial` has brought: libp2p does not use it for purposes of its own. */
   isOwn(connection: Connection): boolean
 }
@@ -120,8 +120,9 @@ export async function createNode(options: ResolvedOptions, parts: NodeParts): Pr
       internals.addressManager._updatePeerStoreAddresses()
     },
     // The limit is for the streams at a relay, of which libp2p allows 64.
-    dial: async (address, signal) => {
-      const connection = await internals.transportManager.dial(multiaddr(address), { signal, maxOutboundStreams: MAX_RELAYED })
+    dial: async (address, signal, onHandshakeStalled) => {
+      const dialOptions = { signal, maxOutboundStreams: MAX_RELAYED, onHandshakeStalled }
+      const connection = await internals.transportManager.dial(multiaddr(address), dialOptions)
       dialled.add(connection)
       return connection
     },

@@ -1,6 +1,6 @@
 import { abortable, MosaikError } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
-import { dialOrder, staggerMs } from './logic/dial-order.ts'
+import { byPreference, dialOrder, staggerMs } from './logic/dial-order.ts'
 import type { Session } from './session.ts'
 
 export interface RaceInit {
@@ -39,7 +39,8 @@ export class Race {
   /** Tries these as well. False when it is too late for that. */
   add(addresses: readonly string[]): boolean {
     if (this.#isLost || this.#init.signal.aborted) return false
-    this.#candidates.push(...dialOrder(addresses).filter((address) => !this.#candidates.includes(address)))
+    const added = dialOrder(addresses).filter((address) => !this.#candidates.includes(address))
+    this.#candidates.push(...[...this.#candidates.splice(this.#started), ...added].toSorted(byPreference))
     if (!this.#isStarting) void this.#start()
     return true
   }
@@ -47,6 +48,8 @@ export class Race {
   /** Starts the attempts: the next one after a pause, or as soon as the one before has failed. */
   async #start(): Promise<void> {
     this.#isStarting = true
+    // Callers often name a peer's addresses one by one. The best of them must be first, or the peer is asked for two handshakes.
+    await new Promise<void>((resolve) => this.#init.clock.turn(resolve))
     while (this.#started < this.#candidates.length && !this.#signal.aborted) {
       const address = this.#candidates[this.#started++]!
       const { promise, resolve } = Promise.withResolvers<void>()

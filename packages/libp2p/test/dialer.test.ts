@@ -37,6 +37,7 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
     dialer: new Dialer({
       id,
       clock,
+      closing: new AbortController().signal,
       connections,
       book: createAddressBook(),
       metrics,

@@ -54,6 +54,15 @@ describeInLab('two machines of one network', () => {
     }
   }, 60_000)
 
+  test('are connected over QUIC when TCP answers but loses the large packets of the handshake', async () => {
+    await using lab = await makeLab({ near: 'home' }, { far: 'near' })
+    const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])
+    drop(lab, 'meta l4proto tcp meta length gt 900')
+    const { at, ms } = await connect(near, far, [QUIC, TLS])
+    expect(at).toBe(QUIC)
+    latencyBound(ms, 2000)
+  }, 60_000)
+
   test('move to what is left when their way dies, within seconds', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
-import { createServer, type AddressInfo, type Server } from 'node:net'
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { format } from 'node:util'
-import { joinAddress, randomId } from '@mosaik/core'
+import { createMetrics, deadline, joinAddress, MosaikError, randomId } from '@mosaik/core'
 import type { Endpoint, Logger } from '@mosaik/core'
 import { describe, expect, it, type TestContext } from 'vitest'
 import { latencyBound } from '../../../tools/test/time.ts'
@@ -75,6 +75,38 @@ describe('peers that are near each other', () => {
     await a.endpoint.connect(b.endpoint.id)
     latencyBound(performance.now() - began, 1000)
     expect(connectedAt(a.lines).map(isTls)).toEqual([false])
+  })
+})
+
+describe('a near peer that is busy', () => {
+  it('is asked for one handshake, over TLS, by callers that time out and name its addresses one by one', async (t) => {
+    const network = randomId()
+    const metrics = createMetrics()
+    const [a, b] = [await start(t, network, { listen: [], metrics }), await start(t, network, { listen: [QUIC, TLS] })]
+    // Like the kernel of a busy process, this port accepts connections and leaves them unread.
+    const held: Socket[] = []
+    const busy = createServer({ pauseOnConnect: true }, (socket) => void held.push(socket)).listen(0, '127.0.0.1')
+    t.onTestFinished(() => void busy.close())
+    await once(busy, 'listening')
+    const addresses = [
+      addressOf(b.endpoint, '/quic-v1'),
+      `/ip4/127.0.0.1/tcp/${(busy.address() as AddressInfo).port}/tls/p2p/${b.endpoint.id}`,
+    ]
+    const dial = (signal?: AbortSignal): Promise<unknown> =>
+      Promise.all(addresses.map((to) => a.endpoint.connect(to, { ...(signal && { signal }) })))
+
+    const late = new MosaikError('ERR_TIMEOUT', 'late')
+    await expect(deadline(a.endpoint.clock, 1000, dial, () => late)).rejects.toBe(late)
+    const again = dial()
+    await expect.poll(() => held.length).toBe(2) // the handshake and the probe
+    const port = Number(addressOf(b.endpoint, '/tls').split('/')[4])
+    for (const socket of held) socket.on('error', () => undefined)
+    held[0]!.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(held[0]!)
+    await again
+    held[1]!.destroy()
+    expect(connectedAt(a.lines).map(isTls)).toEqual([true])
+    expect(held).toHaveLength(2)
+    expect(metrics.text()).not.toMatch(/dials_(?:failed|abandoned)\{[^}]*\} [1-9]/)
   })
 })
 

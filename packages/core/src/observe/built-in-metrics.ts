@@ -56,6 +56,7 @@ const COUNTERS = {
   'network.connections.lost': 'Verified connections that were lost, by reason.',
   'network.connections.suspect': 'Times that a connection was silent for 7.5 s.',
   'network.dials.failed': 'Failed dials of one address.',
+  'network.dials.abandoned': 'Dials of one address that were cancelled or lost to another connection, by reason.',
   'network.streams.refused': 'Transport streams that this node refused or reset, by reason.',
   'network.ingress.bytes': "Bytes received on Mosaik's protocols.",
   'network.egress.bytes': "Bytes sent on Mosaik's protocols.",

@@ -20,6 +20,12 @@ export const isNear = (address: string): boolean => NEAR[distance(address)] <= N
 /** True for TLS over TCP with streams of our own. */
 export const isTlsText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+\/tls(?:\/p2p\/[^/]+)?$/.test(address)
 
+/** True for TLS to this machine or a private network. TCP answers there within 250 ms, or the dial fails. */
+export const isNearTls = (address: string): boolean => isTlsText(address) && isNear(address)
+
+/** The machine that a direct address leads to, such as `/ip4/10.0.0.1`. An address through a relay is returned whole. */
+export const hostOf = (address: string): string => (distance(address) === 'relay' ? address : address.split('/', 3).join('/'))
+
 /** True for a direct connection over TCP, with or without TLS. */
 export const isTcpText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+(?:\/tls)?(?:\/p2p\/[^/]+)?$/.test(address)
 
@@ -48,10 +54,14 @@ export function spread(addresses: readonly string[], max: number): string[] {
  * `MAX_CANDIDATES`.
  */
 export function dialOrder(addresses: readonly string[]): string[] {
-  const rank = (address: string): number => NEAR[distance(address)] * 8 + preference(address) * 2 + (address.startsWith('/ip6/') ? 0 : 1)
   const dialable = addresses.filter((address) => !isUnspecified(address) && !isZoneless(address))
-  return spread(dialable, MAX_CANDIDATES).toSorted((a, b) => rank(a) - rank(b))
+  return spread(dialable, MAX_CANDIDATES).toSorted(byPreference)
 }
+
+/** Compares two addresses by their place in `dialOrder`. */
+export const byPreference = (a: string, b: string): number => rank(a) - rank(b)
+
+const rank = (address: string): number => NEAR[distance(address)] * 8 + preference(address) * 2 + (address.startsWith('/ip6/') ? 0 : 1)
 
 function preference(address: string): number {
   if (isTlsText(address)) return isNear(address) ? 0 : 2

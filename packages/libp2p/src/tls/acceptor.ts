@@ -6,7 +6,7 @@ import { MUX_PROTOCOL, TlsConnection } from './connection.ts'
 import type { Identity } from './identity.ts'
 
 /** A handshake may take this long, ms. */
-export const HANDSHAKE_MS = 5000
+export const HANDSHAKE_MS = 10_000
 /** Half-open handshakes per listener; one more is refused. */
 export const MAX_HANDSHAKES = 1024
 

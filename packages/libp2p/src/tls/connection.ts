@@ -18,6 +18,11 @@ const KEEP_ALIVE_TRIES = 3
 /** A host that can be reached answers within this time, ms. */
 const PROBE_MS = 900
 
+/** Has the kernel end the socket when the peer's machine is gone. */
+export function keepAlive(socket: TLSSocket): void {
+  socket.setKeepAlive(true, KEEP_ALIVE_MS, KEEP_ALIVE_MS, KEEP_ALIVE_TRIES)
+}
+
 /** Told when a busy connection that this node has dialled falls silent. */
 export type OnStalled = (connection: TlsConnection) => void
 
@@ -64,7 +69,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
       onFailure: (error) => this.abort(error),
     })
     socket.setNoDelay(true)
-    socket.setKeepAlive(true, KEEP_ALIVE_MS, KEEP_ALIVE_MS, KEEP_ALIVE_TRIES)
+    keepAlive(socket)
     socket.on('data', (chunk: Buffer) => {
       // A mark alone is the peer's own question, which also arrives over a path that is blocked in the other direction.
       if (chunk.length !== HEADER_BYTES || chunk[0] !== FrameType.Mark) pulse.heard()

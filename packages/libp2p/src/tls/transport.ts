@@ -11,12 +11,13 @@ import type {
 } from '@libp2p/interface'
 import { CODE_P2P, type Multiaddr } from '@multiformats/multiaddr'
 import { once } from 'node:events'
+import { connect as connectTcp, type Socket } from 'node:net'
 import { connect, type TLSSocket } from 'node:tls'
 import { dnsAnswers } from '../names.ts'
 import { isNear } from '../logic/dial-order.ts'
 import { TlsAcceptor } from './acceptor.ts'
 import { isTlsAddress, placeOf } from './address.ts'
-import { MUX_PROTOCOL, TlsConnection, type OnStalled } from './connection.ts'
+import { keepAlive, MUX_PROTOCOL, TlsConnection, type OnStalled } from './connection.ts'
 import { peerOf } from './certificate.ts'
 import { createIdentity, type Identity } from './identity.ts'
 import { TlsListener } from './listener.ts'
@@ -27,9 +28,15 @@ export interface TlsComponents {
   readonly upgrader: Upgrader
 }
 
+export interface TlsDialOptions {
+  /** Called if the handshake makes no progress although the peer's process is not busy. */
+  readonly onHandshakeStalled?: (() => void) | undefined
+}
+
 /** A machine that is near answers within this time, ms. Otherwise TCP does not get through, or the path is one for QUIC. */
 export const NEAR_MS = 250
 const NEAR_STEPS = 5
+const STEP_MS = NEAR_MS / NEAR_STEPS
 
 /** TLS over TCP for libp2p, with streams of our own: much quicker than QUIC between machines that are near each other. */
 export function tls(onStalled?: OnStalled): (components: TlsComponents) => SecureTransport {
@@ -70,7 +77,7 @@ class TlsTransport implements SecureTransport {
     return new TlsAcceptor({ identity: () => this.#own(), logger: this.#components.logger, options })
   }
 
-  async dial(address: Multiaddr, { signal, upgrader }: DialTransportOptions): Promise<Connection> {
+  async dial(address: Multiaddr, { signal, upgrader, onHandshakeStalled }: DialTransportOptions & TlsDialOptions): Promise<Connection> {
     signal.throwIfAborted()
     await dnsAnswers(address, signal)
     const identity = await this.#own()
@@ -86,6 +93,7 @@ class TlsTransport implements SecureTransport {
     })
     try {
       if (isNear(address.toString())) expectSoon(socket)
+      if (onHandshakeStalled !== undefined) socket.once('connect', () => detectStall(socket, host, port, onHandshakeStalled))
       await secured(socket, signal)
       const remotePeer = await peerOf(socket.getPeerX509Certificate())
       const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
@@ -106,15 +114,41 @@ class TlsTransport implements SecureTransport {
   }
 }
 
-function expectSoon(socket: TLSSocket): void {
+function expectSoon(socket: Socket): void {
   const judge = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
   // The answer may be there already when this process was busy. Node reads it before the next immediate, but Deno needs further iterations of
   // its event loop. A busy period uses up only one of the steps.
   let steps = 0
-  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(judge), NEAR_MS / NEAR_STEPS)
+  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(judge), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
+}
+
+/**
+ * Tells a busy peer from a path that loses the handshake's large packets. If the handshake is late, a second connection is opened and ended
+ * at once. The peer's process serves its sockets in order, so it closes that connection only after it has answered a handshake that arrived.
+ */
+function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
+  keepAlive(socket)
+  let isOver = false
+  let probe: Socket | undefined
+  let timer: NodeJS.Timeout | undefined
+  // The answer may have arrived while this process was busy. It is read before the immediate.
+  const ifLate = (ms: number, task: () => void): void => {
+    if (!isOver) timer = setTimeout(() => setImmediate(() => isOver || task()), ms)
+  }
+  const stop = (): void => {
+    isOver = true
+    clearTimeout(timer)
+    probe?.destroy()
+  }
+  socket.once('secureConnect', stop).once('close', stop)
+  ifLate(NEAR_MS - STEP_MS, () => {
+    probe = connectTcp({ host, port }).end().resume()
+    probe.on('error', () => undefined).once('close', () => ifLate(STEP_MS, onStalled))
+    expectSoon(probe)
+  })
 }
 
 /** Waits for the handshake, and for both sides to mean the same by it. */
