@@ -1,6 +1,6 @@
 import type { Collections, OpenOptions } from '@mosaik/collections'
 import type { Groups, JoinOptions } from '../../src/index.ts'
-import { current, RETAINED } from './mixed.ts'
+import { RETAINED, unstamped } from './mixed.ts'
 import type { Join, Part } from './mixed.ts'
 import type { Release } from './released.ts'
 
@@ -30,7 +30,7 @@ function kind(
   return (program, groups, storage, reads) => {
     const options = { storage, preference: reads ? 'observer' : 'normal' } as const
     const part =
-      program === current
+      program !== unstamped
         ? open(program, program.createCollections(groups), { ...options, retention: { ...retention, resubmitBytes: 0 } })
         : open(program, program.createCollections(withRetention(groups)), options)
     const pop = async (): Promise<string | undefined> => {

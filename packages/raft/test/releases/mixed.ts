@@ -19,6 +19,8 @@ import type { Release } from './released.ts'
 export const released: Release = release('c52e8b1')
 /** The last release that merged lineages by proposing their commands again. It has no stamps, and writes stores of format 2. */
 export const unstamped: Release = release('5ff6c4d')
+/** The last release that proposed each call on its own. */
+export const ungathered: Release = release('dcdaa29')
 export const current: Release = {
   ...collections,
   createDiscovery,

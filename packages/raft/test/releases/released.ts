@@ -38,7 +38,8 @@ function require(id: string): unknown {
     }
   })
   if (found === undefined) throw new Error(`no package of the workspace depends on ${id}`)
-  return found(id)
+  // A bundle takes all of a module for its default export, and weald is an ES module.
+  return id === 'weald' ? (found(id) as { default: unknown }).default : found(id)
 }
 
 /** The release of that commit, which `bundle.ts` has packed. */

@@ -1,0 +1,66 @@
+import { describe, expect, it } from 'vitest'
+import type { JournalGroup } from '../group/world.ts'
+import { KINDS } from './kinds.ts'
+import { current, journal, ungathered } from './mixed.ts'
+import type { Part, Place } from './mixed.ts'
+import { diverge, play, running } from './upgrade.ts'
+
+const BURST = 150
+
+const linesOf = ({ name }: Place, round: string): string[] => Array.from({ length: BURST }, (_, i) => `${name} ${round} ${i}`)
+
+/** Makes a burst of calls in one event-loop iteration, and then a burst of strong queries. Returns the index of each call. */
+async function burst(place: Place, round: string): Promise<number[]> {
+  const [run, lines] = [running(place), linesOf(place, round)]
+  const group = run.group as JournalGroup
+  const answers = await Promise.all(lines.map((line) => group.execute(line)))
+  const positions = answers.map(({ reply }) => reply)
+  const applied = run.lines()
+  expect(positions.map((position) => applied[position - 1])).toEqual(lines)
+  expect(positions).toEqual(positions.toSorted((a, b) => a - b))
+  const sizes = await Promise.all(lines.slice(0, 5).map(() => group.query('size')))
+  for (const { result } of sizes) expect(result).toBeGreaterThanOrEqual(applied.length)
+  return answers.map(({ index }) => index)
+}
+
+describe.each([
+  ['dcdaa29', ungathered, current],
+  ['this version', current, ungathered],
+])('a member of %s leads members of both versions', (what, leading, other) => {
+  it('each call of a burst has its own index and reply, also if the leader is killed', () =>
+    play<Part>(what, 'disk', journal, async (group) => {
+      const [leader, ...followers] = [
+        await group.add(leading),
+        await group.add(other),
+        await group.add(other),
+        await group.add(leading, true),
+      ]
+      await (await group.settled()).group.transferLeadership(leader.endpoint.id)
+      const indexes = await Promise.all(group.places.map((place) => burst(place, 'calm')))
+      const cut = Promise.all(followers.map((place) => burst(place, 'cut')))
+      await group.world.run(5)
+      // The other version opens the store that the leader leaves.
+      await group.stop(leader, 'killed')
+      await group.start(leader, other)
+      indexes.push(...(await cut))
+      expect(new Set(indexes.flat()).size).toBe(7 * BURST)
+      for (const line of group.places.flatMap((place) => linesOf(place, 'calm'))) group.expected.add(line)
+      for (const line of followers.flatMap((place) => linesOf(place, 'cut'))) group.expected.add(line)
+      await group.merged()
+    }))
+
+  it.each(['Map', 'PriorityQueue'] as const)('a %s reaches a newcomer by snapshot after a burst, and merges after a fork', (kind) =>
+    play(`${what} ${kind}`, 'memory', KINDS[kind], async (group) => {
+      const [first, , last] = await group.begin(leading)
+      const lines = linesOf(first, 'burst')
+      await Promise.all(lines.map((line) => running(first).write(line)))
+      for (const line of lines) group.expected.add(line)
+      await group.replace(last, other, 'closed')
+      await group.merged()
+      const heal = await group.fork([last])
+      await diverge(group, [first, last])
+      heal()
+      await group.merged()
+    }),
+  )
+})
