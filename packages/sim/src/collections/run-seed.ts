@@ -1,6 +1,6 @@
 import { playSeed } from '../groups/play.ts'
 import type { Outcome, RunOptions } from '../outcome.ts'
-import { ask, drawWrite, write } from './actors/client.ts'
+import { ask, burstCalls, drawWrite, write } from './actors/client.ts'
 import { COLLECTION_INVARIANTS } from './invariants/index.ts'
 import { allOnline, allTold } from './invariants/liveness.ts'
 import { drawCollectionsPlan } from './plan/plan.ts'
@@ -20,6 +20,7 @@ export async function runCollectionsSeed(seed: string, options: CollectionsRunOp
   return playSeed(sim, {
     world: 'collections',
     ask: (client, run, of) => ask(sim, client, run, of),
+    burstCalls: burstCalls(sim),
     writeFresh: async (client, run, timeout) => {
       if (!run.mayWrite) return
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })

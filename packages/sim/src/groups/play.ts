@@ -1,4 +1,6 @@
 import type { Outcome } from '../outcome.ts'
+import { Bursts } from './actors/bursts.ts'
+import type { BurstCalls } from './actors/bursts.ts'
 import { runClient } from './actors/calling.ts'
 import type { Ask } from './actors/calling.ts'
 import type { Call } from './history/record.ts'
@@ -27,6 +29,7 @@ const WITHIN_MS = 600_000
 export interface Script<Run extends MemberRun> {
   readonly world: Outcome['world']
   readonly ask: Ask<Run>
+  readonly burstCalls: BurstCalls<Run>
   /** Writes something as this client within so many ms, where members write at all; it is among the calls then. */
   readonly writeFresh: (client: number, run: Run, timeout: number) => Promise<void>
   readonly makeStale?: StaleLeader<Run>
@@ -76,6 +79,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
     processes: new Set(sim.runs.map(({ life }) => life)).size,
     changes: sim.calls.length,
     answers: sim.calls.filter(({ state }) => state === 'done').length,
+    bursts: sim.seen.bursts,
     ...counts(),
     histories: histories.length,
     children: histories.filter(({ parent }) => parent !== undefined).length,
@@ -86,7 +90,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
 
 /** Answers how long the healing took. */
 async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<number> {
-  const { ask, disturb, goals, makeStale, writeFresh } = script
+  const { ask, burstCalls, disturb, goals, makeStale, writeFresh } = script
   const nemesis = new Nemesis(sim, makeStale)
   let isOver = false
   for (const machine of sim.machines) {
@@ -94,8 +98,10 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
     else void pass(sim, machine.plan.joinAtMs).then(() => (machine.life === undefined ? start(sim, machine) : undefined))
   }
   const clients = Array.from({ length: sim.plan.clients }, (_, i) => runClient(sim, i, () => isOver, ask))
+  const bursts = new Bursts(sim, burstCalls)
+  const bursting = bursts.run(() => isOver)
   const disturbed = disturb?.()
-  await nemesis.rage(sim.now + sim.plan.safetyMs)
+  await nemesis.rage(sim.now + sim.plan.safetyMs, (ms) => bursts.beforeFault(ms))
   sim.phase = 'healing'
   const healedAt = sim.now
   await nemesis.heal()
@@ -104,7 +110,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   isOver = true
   await freshWrites(sim, writeFresh)
   const took = sim.now - healedAt
-  await Promise.all([...clients, disturbed])
+  await Promise.all([...clients, disturbed, bursting, bursts.last(WRITE_MS)])
   await reach(sim, [oneHistory, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
   sim.tell((probe) => probe.end?.())
   if (sim.draw.chance(0.3)) await farewell(sim)

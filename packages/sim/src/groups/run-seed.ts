@@ -1,5 +1,5 @@
 import type { Outcome, RunOptions } from '../outcome.ts'
-import { ask, change } from './actors/client.ts'
+import { ask, burstCalls, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
@@ -21,6 +21,7 @@ export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}
   return playSeed(sim, {
     world: 'groups',
     ask: (client, run, of) => ask(sim, client, run, of),
+    burstCalls: burstCalls(sim),
     writeFresh: (client, run, timeout) => {
       const id = sim.moment()
       const changes = [{ id, key: draw.int(0, run.plan.keys - 1), what: 'write' as const, value: id }]

@@ -1,5 +1,8 @@
+import { drawBurstSize, playBurst } from '../burst.ts'
+import type { Limits } from '../calls.ts'
 import type { Draw } from '../draw.ts'
 import type { Cluster, Process } from './cluster.ts'
+import { CALL_MS } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 import { WriteSource } from './writes.ts'
@@ -10,6 +13,8 @@ const BURST_STEP_WRITES = 10
 const BURST_STEP_MS = 5
 const PRELOAD_BATCH = 500
 const PATIENT_MS = 120_000
+/** Large values stay in the state and in each snapshot, so they are smaller than in the other worlds. */
+const LARGE_BYTES = [17_000, 17_000, 70_000]
 
 /** The application: it writes on the processes that run. */
 export class Load {
@@ -18,6 +23,7 @@ export class Load {
   readonly #run: OperationsRun
   readonly #cluster: Cluster
   readonly #draw: Draw
+  readonly #atOnce: Draw
   readonly #sources: readonly WriteSource[]
   #isStopped = false
 
@@ -25,6 +31,7 @@ export class Load {
     this.#run = run
     this.#cluster = cluster
     this.#draw = run.draw.under('load')
+    this.#atOnce = run.draw.under('calls at once')
     this.#sources = run.oracles.map(({ kind }) => new WriteSource(kind, run.draw.under(kind)))
     this.holdsOnce = run.plan.operations.some(({ type }) => type === 'partition')
   }
@@ -46,8 +53,40 @@ export class Load {
     }
   }
 
-  /** Starts the plan's burst, and resolves somewhere in the middle of it. */
+  /** Starts the plan's bursts, and resolves while they are in flight. */
   async burst(): Promise<void> {
+    await this.#burstSteadily()
+    if (this.callAtOnce()) await this.#run.pass(this.#atOnce.float(0, 2 * this.#run.plan.system.maxLatencyMs))
+  }
+
+  /** Sometimes makes many calls of one replica in one event-loop iteration, without waiting for them. Returns whether it did. */
+  callAtOnce(): boolean {
+    const [run, draw, { writers }] = [this.#run, this.#atOnce, this.#cluster]
+    if (!run.plan.system.callsAtOnce || this.#isStopped || writers.length === 0 || draw.chance(0.4)) return false
+    const [{ replicas, network }, i] = [draw.pick(writers), draw.int(0, this.#sources.length - 1)]
+    const [replica, source] = [replicas[i] as Replica, this.#sources[i] as WriteSource]
+    if (this.#isHeld(replica)) return false
+    const mayPad = ['map', 'vec', 'queue'].includes(replica.oracle.kind)
+    const writeFor = ({ flaw, padding }: Limits): Write => {
+      if (flaw === 'unencodable') return source.unencodable()
+      return padding !== undefined && mayPad ? source.addition(padding) : source.any(replica.content)
+    }
+    const size = drawBurstSize(draw)
+    run.log(`burst of ${size} calls on ${replica.name} ${replica.oracle.kind}`)
+    run.count('bursts')
+    void playBurst({
+      draw,
+      size,
+      clock: network.discovery.endpoint.clock,
+      timeout: CALL_MS,
+      flightMs: 2 * run.plan.system.maxLatencyMs,
+      largeBytes: LARGE_BYTES,
+      call: (limits) => replica.call(writeFor(limits), limits),
+    })
+    return true
+  }
+
+  async #burstSteadily(): Promise<void> {
     const steps = this.#run.plan.system.burst / BURST_STEP_WRITES
     if (steps === 0 || this.#draw.chance(0.5)) return
     for (let step = 0; step < steps; step++) void this.#run.pass(step * BURST_STEP_MS).then(() => this.write(BURST_STEP_WRITES))

@@ -215,6 +215,7 @@ export class Operator {
     if (ending === undefined) return
     await run.until(() => merging().length > 0 || !isSplit(), withinMs, 4)
     this.#load.write(this.#draw.int(0, 10))
+    this.#load.callAtOnce()
     await run.pass(this.#draw.pick([0, 0, 0, 1, 3]) * run.plan.system.maxLatencyMs)
     if (merging().length === 0) return
     run.count(ending === 'kill' ? 'kills during a merge' : 'closes during a merge')

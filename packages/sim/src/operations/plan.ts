@@ -49,6 +49,8 @@ export interface SystemPlan {
   readonly writesPerSecond: number
   /** Writes of a burst, at 2 000 a second. Bursts begin just before processes end. */
   readonly burst: number
+  /** Processes also make many calls in one event-loop iteration. */
+  readonly callsAtOnce: boolean
   readonly maxLatencyMs: number
   /** Replaces the default timeout of `close()`. */
   readonly closeTimeoutMs?: number
@@ -93,6 +95,7 @@ function drawSystem(draw: Draw, givenWriters: number | undefined): SystemPlan {
     stallsAtStart: draw.chance(0.25),
     writesPerSecond: draw.pick([0, 1, 2, 4]),
     burst: draw.pick([0, 0, 10, 40, 150]),
+    callsAtOnce: !isLarge && draw.under('calls at once').chance(0.5),
     maxLatencyMs: draw.pick([2, 5, 20]),
   }
 }

@@ -1,5 +1,8 @@
 import { mapWatch, MosaikError } from '@mosaik/core'
 import type { Change, Collection, Committed, Version } from '@mosaik/node'
+import { checkEnd, isRejectedForFlaw, optionsOf } from '../calls.ts'
+import type { Limits } from '../calls.ts'
+import { Answers } from './oracle/answers.ts'
 import { textOf, versionText } from './oracle/calls.ts'
 import type { Call } from './oracle/calls.ts'
 import { contentOf, numberOf } from './oracle/content.ts'
@@ -11,6 +14,8 @@ import type { Write } from './writes.ts'
 type Method = (...args: unknown[]) => Promise<Committed<unknown>>
 type Displaced = readonly { readonly kept?: unknown; readonly value: unknown }[]
 
+/** The default timeout of a call. */
+export const CALL_MS = 15_000
 const UNKNOWN_OUTCOMES = ['ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED'] as const
 
 /** One collection on one process. It makes the calls, and reports to the oracle all that the handle shows. */
@@ -29,12 +34,15 @@ export class Replica {
   readonly #pending = new Map<Call, boolean>()
   /** States at recent versions: a `reset` is read after later writes may have been applied. */
   readonly #states = new Map<string, unknown>()
+  readonly #answers: Answers
+  #callCount = 0
   #lineage: string | undefined
   #isCurrent = false
   #hasLagged = false
   #isKilled = false
 
   constructor(run: OperationsRun, name: string, handle: Collection<unknown>, oracle: Oracle, copy: Copy) {
+    this.#answers = new Answers(run, `${name} ${oracle.kind}`)
     this.#run = run
     this.name = name
     this.handle = handle
@@ -48,8 +56,10 @@ export class Replica {
     for (const following of [this.#followChanges(), this.#followEvents()]) following.catch((error: unknown) => this.#onError(error))
   }
 
-  /** Resolves, with whether the call was answered, when it has ended. Never rejects. */
-  async call(write: Write, timeout?: number): Promise<boolean> {
+  /** Resolves, with whether the call was answered, when it has ended. Never rejects. `given` is its limits or its timeout. */
+  async call(write: Write, given?: Limits | number): Promise<boolean> {
+    const limits = typeof given === 'object' ? given : { timeout: given ?? CALL_MS, signal: undefined }
+    const number = ++this.#callCount
     const [run, { group }] = [this.#run, this.handle]
     const call: Call = { ...write, caller: this.name, at: run.now, state: 'pending', endedAt: Infinity, spansLeaders: false }
     const { lineage, term } = group
@@ -58,8 +68,11 @@ export class Replica {
     run.count('writes')
     try {
       const method = (this.handle as unknown as Record<string, Method>)[write.method] as Method
-      const { version, result } = await method.call(this.handle, ...write.args, timeout === undefined ? {} : { timeout })
+      const sent = method.call(this.handle, ...write.args, given === undefined ? {} : optionsOf(limits))
+      checkEnd(sent, limits, run.world.clock, (problem) => run.violate('calls-fail-alone', `${textOf(write)} of ${this.name} ${problem}`))
+      const { version, result } = await sent
       if (this.#isKilled) return false
+      this.#answers.returned(number, { write, version, result })
       const isRefused = this.oracle.kind !== 'set' && (result === false || (write.method === 'set' && result === undefined))
       call.version = version
       call.spansLeaders = group.lineage !== lineage || group.term !== term
@@ -68,9 +81,12 @@ export class Replica {
       run.availability.answered(this.oracle.kind, version.lineage, call)
       return true
     } catch (error) {
-      const isUnsent = MosaikError.is(error, 'ERR_OFFLINE')
-      if (!isUnsent && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
+      const isUnsent = MosaikError.is(error, 'ERR_OFFLINE') || isRejectedForFlaw(limits, error)
+      const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
+      if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
+      // A call that was given up early is still in flight.
+      if (isAborted || limits.timeout < CALL_MS) call.endedAt = Math.max(call.endedAt, call.at + CALL_MS)
       return false
     }
   }
@@ -141,6 +157,7 @@ export class Replica {
     } else if (!this.#hasLagged) {
       const { type: _type, result, version, method, ...named } = change
       const write = { method: method as string, args: Object.values(named) }
+      this.#answers.reported({ write, version, result })
       // The content has only the number of a padded value, so it cannot compare it.
       const isMismatch = result === false && write.method.startsWith('compareExchange')
       const effect = isMismatch ? { added: [], removed: [], touched: [] } : this.content.apply(write.method, write.args)

@@ -1,3 +1,5 @@
+import { FAILS_ALONE } from '../calls.ts'
+
 /** The invariants of this world, and what each of them promises. */
 export const RULES = {
   'nothing-lost': 'an acknowledged write stays until it is removed, overwritten or reported, if a copy survives (docs/consistency.md)',
@@ -6,6 +8,9 @@ export const RULES = {
   'refusals-hold': 'a write that was refused or never sent has no effect (docs/consistency.md)',
   'calls-run-once': 'a call runs once, so nothing is removed that its caller did not receive (docs/consistency.md)',
   'pushes-keep-order': "one caller's pushes keep their order (docs/consistency.md)",
+  'own-version': 'each call returns the version and the result of its own write (README of @mosaik/collections, writing)',
+  'calls-keep-order': 'calls on one handle take effect in the order in which they were made (docs/consistency.md)',
+  'calls-fail-alone': FAILS_ALONE,
   'changes-tell-all': "a replica's changes() lead to the state that it shows (Collection.changes)",
   'replicas-converge': 'without faults, all replicas come online, take writes and have the same state (docs/consistency.md)',
   'nobody-fails': 'no member emits diverged or failed (docs/consistency.md)',
@@ -25,6 +30,7 @@ export const COUNTS = [
   'kills',
   'writes',
   'timed writes',
+  'bursts',
   'lineages',
   'forks',
   'lineage changes',

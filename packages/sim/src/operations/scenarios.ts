@@ -2,6 +2,7 @@ import type { Cluster, Process, Role } from './cluster.ts'
 import type { Load } from './load.ts'
 import type { Operator } from './operator.ts'
 import type { Plan, SystemPlan } from './plan.ts'
+import { CALL_MS } from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
@@ -18,8 +19,6 @@ export interface Scenario {
   play(stage: Stage): Promise<void>
 }
 
-/** The default timeout of a call. */
-const CALL_MS = 15_000
 const PATIENT_MS = 120_000
 /** A writer that has stayed for this long has a vote, if one is due. */
 const PROMOTED_MS = 12_000
@@ -38,6 +37,7 @@ const SYSTEM: Omit<SystemPlan, 'maxLatencyMs'> = {
   stallsAtStart: false,
   writesPerSecond: 0,
   burst: 0,
+  callsAtOnce: false,
 }
 
 const SCENARIOS: readonly Scenario[] = [

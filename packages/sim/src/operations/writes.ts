@@ -1,3 +1,4 @@
+import { UNENCODABLE } from '../calls.ts'
 import type { Draw } from '../draw.ts'
 import type { Content } from './oracle/content.ts'
 import type { Kind } from './plan.ts'
@@ -57,6 +58,12 @@ export class WriteSource {
     if (this.#kind === 'map') return { method: 'insert', args: [key, value], values }
     if (this.#kind === 'queue') return { method: 'insert', args: [this.#priority(), key, value], values }
     return { method: { vec: 'pushBack', set: 'insert', cell: 'write', once: 'write' }[this.#kind], args: [value], values }
+  }
+
+  /** An addition whose value cannot be encoded. */
+  unencodable(): Write {
+    const { method, args } = this.addition()
+    return { method, args: args.with(-1, UNENCODABLE), values: [] }
   }
 
   #vecArgs(method: string, length: number): readonly unknown[] {

@@ -1,8 +1,10 @@
 import type { Committed, Version } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
+import { optionsOf, UNENCODABLE } from '../../calls.ts'
+import type { Limits } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
-import { drawLimits, fateOf, optionsOf, settles } from '../../groups/actors/calling.ts'
-import type { Limits } from '../../groups/actors/calling.ts'
+import type { BurstCalls } from '../../groups/actors/bursts.ts'
+import { alone, drawLimits, fateOf, fateOfCall, settles } from '../../groups/actors/calling.ts'
 import type { Call } from '../../groups/history/record.ts'
 import { pass } from '../../groups/world/sim.ts'
 import type { Write } from '../kinds/kind.ts'
@@ -18,6 +20,8 @@ const REACH_MS = 1_500
 export interface CollectionCall extends Call {
   readonly run: CollectionRun
   readonly change: NumberedWrite
+  /** Bytes by which its command is made larger. */
+  readonly padding: number
   reply: string | undefined
 }
 
@@ -31,6 +35,32 @@ export async function ask(sim: CollectionsSim, client: number, run: CollectionRu
   const others = sim.running.flatMap((life) => sim.runsIn(life)).filter((other) => other.plan === run.plan)
   const version = call && versionOf(call)
   if (version !== undefined && others.length > 0 && draw.chance(0.3)) await reach(sim, draw.pick(others), version)
+}
+
+export function burstCalls(sim: CollectionsSim): BurstCalls<CollectionRun> {
+  return {
+    write: (client, run, draw, limits) => {
+      const drawn = limits.flaw === 'unencodable' ? unencodableWrite(run) : drawWrite(sim, run, draw)
+      return write(sim, { client, run, write: drawn, limits })
+    },
+    readStrongly: (run, _draw, limits) => readStrongly(sim, run, limits),
+  }
+}
+
+function unencodableWrite({ plan: { kind, keys } }: CollectionRun): Write {
+  const [key] = keys
+  if (kind === 'cell' || kind === 'once') return { method: 'write', args: [UNENCODABLE] }
+  return { method: 'insert', args: [...{ map: [key], vec: [0], set: [], queue: [0, key] }[kind], UNENCODABLE] }
+}
+
+/** Makes the strong query by which a replica learns that it is current. */
+async function readStrongly(sim: CollectionsSim, run: CollectionRun, limits: Limits): Promise<void> {
+  const calledAt = sim.moment()
+  const work = alone(sim, run, run.group.query(null, optionsOf(limits)), 'a strong query', limits).then(
+    ({ index }) => sim.tell((probe) => probe.onStrongRead?.({ run, calledAt, index, lineage: run.group.lineage })),
+    (error: unknown) => void fateOfCall(sim, run, limits, error),
+  )
+  await settles(sim, run, work, 'a strong query', limits.timeout)
 }
 
 /** What it resolved to. */
@@ -57,19 +87,19 @@ export async function write(
   const id = sim.moment()
   const call: CollectionCall = {
     run, client, change: { id, method, args }, kind: 'execute', offset: 0, calledAt: id, endedAt: Number.POSITIVE_INFINITY, state: 'pending', index: 0,
-    lineage: undefined, reply: undefined,
+    lineage: undefined, padding: limits.padding ?? 0, reply: undefined,
   } // prettier-ignore
   const isWrite = !(args.length === 1 && Array.isArray(args[0]) && args[0].length === 0)
-  if (isWrite) sim.calls.push(call)
+  if (isWrite) sim.record(call)
   sim.calling = isWrite ? id : 0
-  const sent = send(run, call.change, limits)
+  const sent = alone(sim, run, send(run, call.change, limits), `${method} ${id}`, limits)
   sim.calling = 0
   const work = sent.then(
     ({ version, result }) => {
       Object.assign(call, { state: 'done', ...version, reply: textOf({ result }), endedAt: sim.moment() })
       if (isWrite) sim.tell((probe) => probe.onWritten?.(call, run.read()))
     },
-    (error: unknown) => void (call.state = fateOf(sim, run, limits.signal, error)),
+    (error: unknown) => void (call.state = fateOfCall(sim, run, limits, error)),
   )
   const told = work.then(() => (isWrite ? sim.tell((probe) => probe.onCalled?.(call)) : undefined))
   await settles(sim, run, told, `${method} ${id}`, limits.timeout)

@@ -1,4 +1,5 @@
 import { bounded } from '../../groups/invariants/bounded.ts'
+import { callOrder, currentReads, ownIndex } from '../../groups/invariants/calls.ts'
 import { exactlyOnce } from '../../groups/invariants/exactly-once.ts'
 import { nothingLost } from '../../groups/invariants/nothing-lost.ts'
 import { sameState } from '../../groups/invariants/same-state.ts'
@@ -14,5 +15,6 @@ import { asWritten, ownWrites, reaching } from './writes.ts'
 
 /** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
 export const COLLECTION_INVARIANTS: readonly Invariant[] = [
-  sameState, replicas, forwards, models, linearizable, onceForEver, exactlyOnce, asWritten, ownWrites, reaching, online, nothingLost, changes, bounded, surprises,
+  sameState, replicas, forwards, models, linearizable, onceForEver, exactlyOnce, ownIndex, callOrder, currentReads,
+  asWritten, ownWrites, reaching, online, nothingLost, changes, bounded, surprises,
 ] // prettier-ignore

@@ -24,11 +24,10 @@ export const linearizable: Invariant = {
   rule: 'within a history, writes of a key of a Map, of a Cell and of a Once take effect at one moment between call and answer (docs/consistency.md, promise 2)',
   watch: (sim, fail) => ({
     end: () => {
-      const calls = new Map(sim.calls.map((call) => [call.change.id, call]))
       for (const plan of sim.plan.groups) {
         for (const lineage of sim.truths[plan.index]?.histories.keys() ?? []) {
           for (const key of keysOf(plan)) {
-            const operations = operationsOf(sim, { plan, lineage, key, calls })
+            const operations = operationsOf(sim, { plan, lineage, key })
             if (!isLinearizable(operations, EMPTY, textOf))
               fail(`the ${operations.length} writes of ${key} in ${lineage.slice(0, 8)} have no order in which all answers are right`)
           }
@@ -47,10 +46,9 @@ interface Part {
   readonly plan: CollectionPlan
   readonly lineage: LineageId
   readonly key: Key
-  readonly calls: ReadonlyMap<number, CollectionCall>
 }
 
-function operationsOf(sim: CollectionsSim, { plan, lineage, key, calls }: Part): Operation<Held>[] {
+function operationsOf(sim: CollectionsSim, { plan, lineage, key }: Part): Operation<Held>[] {
   const truth = sim.truths[plan.index]
   return [...(truth?.histories.get(lineage)?.committed.values() ?? [])].flatMap((entry): Operation<Held>[] => {
     const merge = truth?.merges.get(entry)
@@ -58,7 +56,7 @@ function operationsOf(sim: CollectionsSim, { plan, lineage, key, calls }: Part):
       const value = merge.values.get(plan.kind === 'map' ? key : undefined) as Value | undefined
       return [{ calledAt: 0, endedAt: Number.POSITIVE_INFINITY, step: () => ({ value }) }]
     }
-    const call = calls.get(entry.applied[0]?.change.id ?? 0)
+    const call = sim.callOf(entry.applied[0]?.change.id ?? 0)
     if (call === undefined || !isOf(call, plan, key)) return []
     const reply = truth?.placeOf(call)?.entry === entry ? call.reply : undefined
     return [

@@ -11,7 +11,7 @@ export const asWritten: Invariant = {
   watch: (sim, fail) => ({
     onApply: (run, { change }, first) => {
       if (first !== undefined) return
-      const call = sim.calls.findLast((one) => one.change.id === change.id)
+      const call = sim.callOf(change.id)
       const [wrote, applied] = [call?.change, change as NumberedWrite].map((one) => one && asSent(one))
       if (wrote !== applied) fail(`${applied} was applied, and ${wrote} was written by ${call?.run.name}`)
     },

@@ -43,7 +43,7 @@ export class CollectionRun extends MemberRun implements Witness {
     this.kind = KINDS_BY_NAME[plan.kind]
   }
 
-  get mayWrite(): boolean {
+  override get mayWrite(): boolean {
     return this.life.machine.plan.preference !== 'observer'
   }
 
@@ -73,6 +73,10 @@ export class CollectionRun extends MemberRun implements Witness {
   calling(): number {
     if (this.#sim.calling === 0) throw new Error('something is sent that nobody has asked for')
     return this.#sim.calling
+  }
+
+  paddingOf(id: number): number {
+    return this.#sim.callOf(id)?.padding ?? 0
   }
 
   joined(group: MemberRun['group']): void {

@@ -23,6 +23,8 @@ export interface Witness {
   readonly retention: number
   /** The number of the call that is being made. */
   calling(): number
+  /** Bytes that stand between the number of this call and its command. */
+  paddingOf(id: number): number
   joined(group: Any): void
   /** `stamp` is given if the write has entered the coverage, so that a merge carries it. */
   wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void
@@ -51,8 +53,11 @@ function watchedMachine(machine: Machine, witness: Witness): MergingStateMachine
     ...(machine.version !== undefined && { version: machine.version }),
     codecs: {
       command: {
-        encode: (write) => numbered(witness.calling(), commands.encode(write)),
-        decode: (bytes) => ({ ...commands.decode(bytes.subarray(NUMBER_BYTES)), id: viewOf(bytes).getUint32(0) }),
+        encode: (write) => numbered(witness.calling(), witness.paddingOf(witness.calling()), commands.encode(write)),
+        decode: (bytes) => {
+          const id = viewOf(bytes).getUint32(0)
+          return { ...commands.decode(bytes.subarray(NUMBER_BYTES + witness.paddingOf(id))), id }
+        },
       },
       ...(machine.codecs?.reply !== undefined && { reply: machine.codecs.reply }),
     },
@@ -95,10 +100,10 @@ function outcomeOf(reply: Reply): WriteReply {
   return typeof reply === 'object' && reply !== null ? reply : { result: reply }
 }
 
-function numbered(id: number, bytes: Uint8Array): Uint8Array {
-  const all = new Uint8Array(NUMBER_BYTES + bytes.length)
+function numbered(id: number, padding: number, bytes: Uint8Array): Uint8Array {
+  const all = new Uint8Array(NUMBER_BYTES + padding + bytes.length)
   viewOf(all).setUint32(0, id)
-  all.set(bytes, NUMBER_BYTES)
+  all.set(bytes, NUMBER_BYTES + padding)
   return all
 }
 

@@ -1,11 +1,13 @@
 import { MosaikError } from '@mosaik/core'
+import { checkEnd, FAILS_ALONE, isRejectedForFlaw } from '../../calls.ts'
+import type { Limits } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
 import type { CallState } from '../history/record.ts'
 import type { MemberRun } from '../world/member.ts'
 import { pass } from '../world/sim.ts'
 import type { MembersSim } from '../world/sim.ts'
 
-const CALL_MS = 6_000
+export const CALL_MS = 6_000
 /** After the deadline of a call it must have settled; timers of a member come half a heartbeat interval (50 ms) apart. */
 const SETTLE_MS = 200
 
@@ -31,11 +33,6 @@ export async function runClient<Run extends MemberRun>(
   }
 }
 
-export interface Limits {
-  readonly timeout: number
-  readonly signal: AbortSignal | undefined
-}
-
 /** Some calls are given up early: what becomes of them is then unknown. */
 export function drawLimits(sim: MembersSim, draw: Draw): Limits {
   const timeout = draw.chance(0.1) ? draw.int(20, 400) : CALL_MS
@@ -45,9 +42,12 @@ export function drawLimits(sim: MembersSim, draw: Draw): Limits {
   return { timeout, signal: controller.signal }
 }
 
-/** As options of a call. */
-export function optionsOf({ timeout, signal }: Limits): { timeout: number; signal?: AbortSignal } {
-  return { timeout, ...(signal !== undefined && { signal }) }
+/** Returns the call, and checks that no other call's deadline, signal or command ends it. */
+export function alone<T>(sim: MembersSim, run: MemberRun, call: Promise<T>, what: string, limits: Limits): Promise<T> {
+  checkEnd(call, limits, run.life.endpoint.clock, (problem) =>
+    sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} ${problem}`),
+  )
+  return call
 }
 
 /** A call ends by its deadline, by the time of its process, which may stand still or end. */
@@ -63,6 +63,11 @@ export async function settles(sim: MembersSim, run: MemberRun, work: Promise<voi
   if (isSettled || !run.isOpen) return
   const rule = 'every call ends, at its deadline at the latest (docs/consistency.md, promise 6)'
   sim.fail('everything-settles', rule, `${what} at ${run.name} did not end within ${timeout} ms`)
+}
+
+/** Like `fateOf`, for a call that may have a flaw. */
+export function fateOfCall(sim: MembersSim, run: MemberRun, limits: Limits, error: unknown): CallState {
+  return isRejectedForFlaw(limits, error) ? 'lost' : fateOf(sim, run, limits.signal, error)
 }
 
 /** What an error says of the fate of a call. Whatever is not documented is a violation. */

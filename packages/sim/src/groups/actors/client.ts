@@ -1,17 +1,37 @@
+import { isDeepStrictEqual } from 'node:util'
+import { MosaikError } from '@mosaik/core'
+import { FAILS_ALONE, optionsOf, UNENCODABLE } from '../../calls.ts'
+import type { Limits } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
 import type { CallState, RegisterCall } from '../history/record.ts'
 import type { GroupsSim } from '../world/groups-sim.ts'
 import type { RegisterRun } from '../world/register-run.ts'
-import { drawLimits, fateOf, optionsOf, settles } from './calling.ts'
-import type { Limits } from './calling.ts'
+import type { BurstCalls } from './bursts.ts'
+import { alone, drawLimits, fateOfCall, settles } from './calling.ts'
 import type { Change, Reply } from './register.ts'
 
 export async function ask(sim: GroupsSim, client: number, run: RegisterRun, draw: Draw): Promise<void> {
   const what = draw.float(0, 1)
   if (what < 0.25) return read(sim, run, { draw, isStrong: draw.chance(0.75), key: draw.int(0, run.plan.keys - 1) })
   const kind = what < 0.8 ? 'execute' : what < 0.9 ? 'batch' : 'feed'
-  const changes = Array.from({ length: kind === 'batch' ? draw.int(2, 4) : 1 }, () => drawChange(sim, run, draw))
-  await change(sim, { client, run, kind, changes, limits: drawLimits(sim, draw) })
+  await change(sim, { client, run, kind, changes: drawChanges(sim, run, draw, kind), limits: drawLimits(sim, draw) })
+}
+
+export function burstCalls(sim: GroupsSim): BurstCalls<RegisterRun> {
+  return {
+    write: (client, run, draw, limits) => {
+      const kind = draw.chance(0.75) ? 'execute' : draw.pick(['feed', 'feed', 'batch'] as const)
+      const changes = drawChanges(sim, run, draw, kind)
+      const extra = limits.flaw === 'unencodable' ? UNENCODABLE : limits.padding && 'x'.repeat(limits.padding)
+      if (extra !== undefined) Object.assign(draw.pick(changes), { extra })
+      return change(sim, { client, run, kind, changes, limits })
+    },
+    readStrongly: (run, draw, limits) => read(sim, run, { draw, isStrong: true, key: draw.int(0, run.plan.keys - 1), limits }),
+  }
+}
+
+function drawChanges(sim: GroupsSim, run: RegisterRun, draw: Draw, kind: RegisterCall['kind']): Change[] {
+  return Array.from({ length: kind === 'batch' ? draw.int(2, 4) : 1 }, () => drawChange(sim, run, draw))
 }
 
 function drawChange(sim: GroupsSim, run: RegisterRun, draw: Draw): Change {
@@ -41,7 +61,8 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
       reply: undefined,
     }), // prettier-ignore
   )
-  sim.calls.push(...calls)
+  for (const call of calls) sim.record(call)
+  const { lineage, term } = run.group
   const settle = (state: CallState, index = 0, replies: readonly Reply[] = []): void => {
     const endedAt = sim.moment()
     calls.forEach((call, i) => {
@@ -49,17 +70,23 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
         state,
         index,
         lineage: run.group.lineage,
+        term: run.group.lineage === lineage && run.group.term === term ? term : undefined,
         reply: replies[i],
         endedAt: state === 'done' ? endedAt : Number.POSITIVE_INFINITY,
       })
       sim.tell((probe) => probe.onCalled?.(call))
     })
   }
-  const work = perform(run, kind, changes, limits).then(
+  const what = `${kind} of change ${changes[0]?.id}`
+  const work = alone(sim, run, perform(run, kind, changes, limits), what, limits).then(
     ({ index, replies }) => settle('done', index, replies),
-    (error: unknown) => settle(fateOf(sim, run, limits.signal, error)),
+    (error: unknown) => {
+      const commands = MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN') ? error.commands : changes
+      if (!isDeepStrictEqual(commands, changes)) sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} got other commands back`)
+      settle(fateOfCall(sim, run, limits, error))
+    },
   )
-  await settles(sim, run, work, `${kind} of change ${changes[0]?.id}`, limits.timeout)
+  await settles(sim, run, work, what, limits.timeout)
 }
 
 async function perform(
@@ -81,18 +108,26 @@ export interface Reading {
   readonly draw: Draw
   readonly isStrong: boolean
   readonly key: number
+  /** Default: drawn. */
+  readonly limits?: Limits
 }
 
-export async function read(sim: GroupsSim, run: RegisterRun, { draw, isStrong, key }: Reading): Promise<void> {
-  const limits = drawLimits(sim, draw)
+export async function read(
+  sim: GroupsSim,
+  run: RegisterRun,
+  { draw, isStrong, key, limits = drawLimits(sim, draw) }: Reading,
+): Promise<void> {
+  const what = `${isStrong ? 'strong' : 'weak'} query of ${key}`
   const calledAt = sim.moment()
-  const work = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' }).then(
+  const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
+  const work = alone(sim, run, query, what, limits).then(
     ({ result: seen, index }) => {
       const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member: run.memberId }
       sim.readings.push(reading)
       sim.tell((probe) => probe.onRead?.(reading))
+      if (isStrong) sim.tell((probe) => probe.onStrongRead?.(reading))
     },
-    (error: unknown) => void fateOf(sim, run, limits.signal, error),
+    (error: unknown) => void fateOfCall(sim, run, limits, error),
   )
-  await settles(sim, run, work, `${isStrong ? 'strong' : 'weak'} query of ${key}`, limits.timeout)
+  await settles(sim, run, work, what, limits.timeout)
 }

@@ -7,6 +7,9 @@ export interface Operation<S> {
   readonly step: (state: S) => S | undefined
 }
 
+/** Orders that a search tries. A burst has too many to try them all. */
+const MAX_TRIED = 200_000
+
 interface Moment {
   readonly operation: number
   readonly isCall: boolean
@@ -19,7 +22,8 @@ interface Moment {
 /**
  * Whether all operations can be put in an order that agrees with real time and in which each is possible (Wing and Gong's search, with
  * Lowe's cache of what was tried: the same set of operations and the same state are not tried twice). States are compared by `key`.
- * The order in which they are given is tried first: the search takes too long where many have no end.
+ * The order in which they are given is tried first: the search takes too long where many have no end. A search that has tried
+ * `MAX_TRIED` orders in vain returns false.
  */
 export function isLinearizable<S>(operations: readonly Operation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true
@@ -36,7 +40,7 @@ export function isLinearizable<S>(operations: readonly Operation<S>[], initial: 
       const after = (operations[at.operation] as Operation<S>).step(state)
       const mark = after === undefined ? '' : `${(set | bit).toString(36)} ${key(after)}`
       if (after !== undefined && !tried.has(mark)) {
-        tried.add(mark)
+        if (tried.add(mark).size > MAX_TRIED) return false
         done.push({ call: at, before: state })
         set |= bit
         state = after

@@ -22,6 +22,8 @@ export interface Call {
   /** Where it stands, once it is done, and in which history its member was then. */
   index: number
   lineage: LineageId | undefined
+  /** Its member's term, if that and the lineage were the same throughout the call. */
+  term?: number | undefined
   reply: unknown
 }
 
@@ -29,6 +31,14 @@ export interface RegisterCall extends Call {
   readonly run: RegisterRun
   readonly change: Change
   reply: Reply | undefined
+}
+
+/** One answered strong query, whatever the machine. */
+export interface StrongRead {
+  readonly run: MemberRun
+  readonly calledAt: number
+  readonly index: number
+  readonly lineage: LineageId | undefined
 }
 
 /** One answered query. */

@@ -1,5 +1,6 @@
 import type { Invariant } from '../world/register-probe.ts'
 import { bounded } from './bounded.ts'
+import { callOrder, currentReads, ownIndex } from './calls.ts'
 import { committedStays } from './committed-stays.ts'
 import { configurations } from './configurations.ts'
 import { durableFirst } from './durable-first.ts'
@@ -23,5 +24,6 @@ import { yielding } from './yielding.ts'
 /** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
 export const GROUP_INVARIANTS: readonly Invariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
-  sameState, snapshots, pruning, exactlyOnce, reads, linearizable, nothingLost, recovery, yielding, bounded, surprises,
+  sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
+  nothingLost, recovery, yielding, bounded, surprises,
 ] // prettier-ignore

@@ -2,7 +2,6 @@ import { changed, EMPTY } from '../actors/register.ts'
 import type { Register } from '../actors/register.ts'
 import { isLinearizable } from '../history/linearizable.ts'
 import type { Operation } from '../history/linearizable.ts'
-import type { RegisterCall } from '../history/record.ts'
 import type { Invariant } from '../world/register-probe.ts'
 import type { GroupsSim } from '../world/groups-sim.ts'
 import type { History, Truth } from '../world/truth.ts'
@@ -16,12 +15,11 @@ export const linearizable: Invariant = {
   rule: 'within a history, commands and strong queries of a key take effect at one moment between question and answer (docs/consistency.md, promises 2 and 3)',
   watch: (sim, fail) => ({
     end: () => {
-      const calls = new Map(sim.calls.map((call) => [call.change.id, call]))
       sim.plan.groups.forEach(({ keys }, group) => {
         const truth = sim.truths[group] as Truth
         for (const history of truth.histories.values()) {
           for (let key = 0; key < keys; key++) {
-            const operations = operationsOf(sim, { truth, history, key, calls })
+            const operations = operationsOf(sim, { truth, history, key })
             if (!isLinearizable(operations, EMPTY, ({ value, count }) => `${value} ${count}`))
               fail(
                 `the ${operations.length} operations of key ${key} in history ${history.id.slice(0, 8)} have no order in which all answers are right`,
@@ -37,14 +35,13 @@ interface Part {
   readonly truth: Truth
   readonly history: History
   readonly key: number
-  readonly calls: ReadonlyMap<number, RegisterCall>
 }
 
 /** In the order of the log, each query behind the index that it was answered at. */
-function operationsOf(sim: GroupsSim, { truth, history, key, calls }: Part): Operation<Register>[] {
+function operationsOf(sim: GroupsSim, { truth, history, key }: Part): Operation<Register>[] {
   const operations: (Operation<Register> & { readonly index: number })[] = []
   for (const { change, entry } of truth.lineOf(history.id)) {
-    const call = calls.get(change.id)
+    const call = sim.callOf(change.id)
     if (call?.change.key !== key) continue
     const reply = call.kind !== 'feed' && truth.placeOf(call)?.entry === entry ? call.reply : undefined
     // A fed command has only been appended when its caller hears of it.

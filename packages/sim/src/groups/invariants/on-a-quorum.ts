@@ -18,6 +18,7 @@ export const onAQuorum: MemberInvariant = {
       if (run.life.machine.plan.preference === 'observer') return
       const { log } = run.asked
       const inForce = configurationBefore(run.truth, entry, log.entries)
+      if (inForce !== undefined && hasMajority(inForce, entry.holders)) return
       const later = log.entries.flatMap((one) => (one.index >= entry.index ? (configurationOf(one) ?? []) : []))
       const choices = [...(inForce === undefined ? [] : [inForce]), ...later]
       if (choices.length === 0 || choices.some((choice) => hasMajority(choice, entry.holders))) return

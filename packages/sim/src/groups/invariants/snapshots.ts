@@ -2,7 +2,7 @@ import type { LineageId } from '@mosaik/raft'
 import type { RegistersState } from '../actors/register.ts'
 import type { MemberRun } from '../world/member.ts'
 import type { Invariant } from '../world/register-probe.ts'
-import type { Truth } from '../world/truth.ts'
+import type { Applied, Truth } from '../world/truth.ts'
 
 export const snapshots: Invariant = {
   name: 'snapshots-are-the-state',
@@ -26,7 +26,8 @@ export const snapshots: Invariant = {
         // what was fetched, or one of its own that it was about to keep before that
         const state = installed.get(run)
         const choices = [...(taken.get(run) ?? []), ...(state === undefined ? [] : [state])]
-        const problems = choices.map((one) => problemOf(run.truth, lineage.id, index, one))
+        const last = lastApplied(run.truth, lineage.id, index)
+        const problems = choices.map((one) => problemOf(last, one))
         if (state !== undefined && problems.at(-1) === undefined) installed.delete(run)
         if (problems.length > 0 && !problems.includes(undefined)) fail(`${run.name} keeps a snapshot of ${index}: ${problems.at(-1)}`)
       },
@@ -34,16 +35,19 @@ export const snapshots: Invariant = {
         const { snapshot } = run.asked
         if (run.lineage === undefined) return // it begins anew
         // what was fetched is installed first, and then kept
-        if (snapshot === undefined || problemOf(run.truth, snapshot.lineage.id, snapshot.index, state) !== undefined)
+        if (snapshot === undefined || problemOf(lastApplied(run.truth, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },
     }
   },
 }
 
+function lastApplied(truth: Truth, lineage: LineageId, index: number): Applied | undefined {
+  return [...truth.lineOf(lineage, index)].at(-1)
+}
+
 /** Those who took it had applied everything before. */
-function problemOf(truth: Truth, lineage: LineageId, index: number, state: RegistersState): string | undefined {
-  const last = [...truth.lineOf(lineage, index)].at(-1)
+function problemOf(last: Applied | undefined, state: RegistersState): string | undefined {
   if (last === undefined) return state.index === 0 ? undefined : 'it has changes, where there had been none'
   if (last.entry.index === state.index && last.offset === state.offset && last.chain === state.chain) return undefined
   return `it is the state after ${state.index}.${state.offset}, not after ${last.entry.index}.${last.offset}`

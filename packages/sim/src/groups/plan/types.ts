@@ -17,6 +17,8 @@ export interface MembersPlan {
   readonly clients: number
   /** The mean time between two calls of a client, ms. */
   readonly thinkMs: number
+  /** Members also make many calls in one event-loop iteration. */
+  readonly hasBursts: boolean
   /** How long faults are made, ms. */
   readonly safetyMs: number
   /** The mean time between two faults, ms. */

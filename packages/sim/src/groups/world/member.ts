@@ -77,6 +77,11 @@ export abstract class MemberRun {
     return this.life.isOpen
   }
 
+  /** Whether its handle has methods that write. */
+  get mayWrite(): boolean {
+    return true
+  }
+
   /** Whether its group has a reason to end on this node. */
   get mayFail(): boolean {
     return this.#hasThrown || this.life.machine.isRotten

@@ -26,10 +26,13 @@ export class Nemesis<Run extends MemberRun> {
     this.#faults = new Undoing((ms) => pass(sim, ms))
   }
 
-  async rage(until: number): Promise<void> {
+  /** `onPlanned` receives the ms until each fault. */
+  async rage(until: number, onPlanned: (ms: number) => void): Promise<void> {
     const sim = this.#sim
     for (;;) {
-      await pass(sim, this.#draw.around(sim.plan.faultEveryMs))
+      const ms = this.#draw.around(sim.plan.faultEveryMs)
+      onPlanned(ms)
+      await pass(sim, ms)
       if (sim.now >= until || sim.violation !== undefined) return
       this.#strike(this.#draw.pick(sim.plan.faults))
     }

@@ -1,7 +1,7 @@
 import type { Promised } from '../../watched-run.ts'
 import type { GroupEvent, LogEntry, Term } from '@mosaik/raft'
 import type { SnapshotMeta, StoredState } from '@mosaik/raft/testing'
-import type { Call } from '../history/record.ts'
+import type { Call, StrongRead } from '../history/record.ts'
 import type { Life } from './machine.ts'
 import type { MemberRun } from './member.ts'
 import type { MembersSim } from './sim.ts'
@@ -32,6 +32,7 @@ export interface MemberProbe {
   onEvent?(run: MemberRun, event: GroupEvent): void
   /** A call has been answered, one way or another. */
   onCalled?(call: Call): void
+  onStrongRead?(read: StrongRead): void
   onCrash?(life: Life): void
   /** What was acknowledged and has not arrived yet, once everything has healed. */
   lacking?(): string | undefined

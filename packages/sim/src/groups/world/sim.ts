@@ -25,8 +25,9 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   readonly runs: Run[] = []
   abstract readonly calls: Call[]
   /** How often things happened that are worth having in a campaign. */
-  readonly seen = { superseded: 0, fetched: 0 }
+  readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
+  readonly #callsById = new Map<number, Call>()
   #moment = 0
 
   /** `name`: of the seed in its world. */
@@ -47,6 +48,16 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
 
   /** A process begins to take part in the groups of the plan. Answers what is to be closed when it leaves. */
   abstract enter(life: Life): { close(): Promise<void> }
+
+  record(call: this['calls'][number]): void {
+    this.calls.push(call)
+    this.#callsById.set(call.change.id, call)
+  }
+
+  /** The call that made the change with this id. */
+  callOf(id: number): this['calls'][number] | undefined {
+    return this.#callsById.get(id)
+  }
 
   /** Later than all moments before. */
   moment(): number {

@@ -1,0 +1,105 @@
+import { drawBurstSize, playBurst } from '../../burst.ts'
+import { FAILS_ALONE } from '../../calls.ts'
+import type { Limits } from '../../calls.ts'
+import type { Draw } from '../../draw.ts'
+import type { MemberRun } from '../world/member.ts'
+import { pass } from '../world/sim.ts'
+import type { MembersSim } from '../world/sim.ts'
+import { CALL_MS } from './calling.ts'
+
+/** The mean time between two bursts that no fault prompts. */
+const EVERY_MS = 2_000
+/** More than the first window of a follower, a piece of a bond's frame, and a frame of entries. */
+const LARGE_BYTES = [17_000, 17_000, 17_000, 70_000, 70_000, 270_000]
+/** Client numbers: of calls that may fail, and of calls that must succeed. */
+const CLIENT = 200
+const SURE_CLIENT = 201
+
+/** The calls of which the bursts of a world consist. Each resolves when the call has ended. */
+export interface BurstCalls<Run> {
+  readonly write: (client: number, run: Run, draw: Draw, limits: Limits) => Promise<unknown>
+  readonly readStrongly: (run: Run, draw: Draw, limits: Limits) => Promise<void>
+}
+
+/** Makes many calls of one member in one event-loop iteration, if the plan has bursts. */
+export class Bursts<Run extends MemberRun> {
+  readonly #sim: MembersSim<Run>
+  readonly #calls: BurstCalls<Run>
+  readonly #draw: Draw
+  readonly #begun: Promise<void>[] = []
+  /** About as long as a follower's call takes, ms. */
+  readonly #flightMs: number
+
+  constructor(sim: MembersSim<Run>, calls: BurstCalls<Run>) {
+    const { world, storage, diskMs } = sim.plan
+    this.#sim = sim
+    this.#calls = calls
+    this.#draw = sim.draw.under('bursts')
+    this.#flightMs = 2 * (world.latency.min + world.latency.max) + (storage === 'memory' ? 0 : diskMs)
+  }
+
+  /** Makes bursts at random times until `isOver` holds, and then waits for all bursts. */
+  async run(isOver: () => boolean): Promise<void> {
+    while (this.#sim.plan.hasBursts) {
+      await pass(this.#sim, Math.min(EVERY_MS, this.#draw.around(EVERY_MS)))
+      if (isOver()) break
+      this.#begin()
+    }
+    await Promise.all(this.#begun)
+  }
+
+  /** A fault strikes in `ms`. Sometimes begins a burst that will be in flight then. */
+  beforeFault(ms: number): void {
+    if (!this.#sim.plan.hasBursts || this.#draw.chance(0.4)) return
+    void pass(this.#sim, ms - this.#draw.float(0, this.#flightMs)).then(() => this.#begin())
+  }
+
+  /** Makes a burst in a group without faults, where each ordinary write must succeed within `timeout` ms. */
+  async last(timeout: number): Promise<void> {
+    const sim = this.#sim
+    // A member's first call may end as unknown, so this member is one that has written before.
+    const writers = new Set(sim.calls.filter(({ state }) => state === 'done').map(({ run }) => run))
+    const runs = this.#running().filter((run) => writers.has(run))
+    if (!sim.plan.hasBursts || runs.length === 0) return
+    await this.#play(this.#draw.pick(runs), this.#draw.int(2, 20), SURE_CLIENT, timeout)
+    const failed = sim.calls.find(({ client, state }) => client === SURE_CLIENT && state !== 'done')
+    if (failed !== undefined)
+      sim.fail('calls-fail-alone', FAILS_ALONE, `change ${failed.change.id} at ${failed.run.name} is ${failed.state} without any fault`)
+  }
+
+  #running(): Run[] {
+    return this.#sim.running.flatMap((life) => this.#sim.runsIn(life))
+  }
+
+  #begin(): void {
+    const [draw, runs] = [this.#draw, this.#running()]
+    const leaders = runs.filter(({ group }) => group.isLeader)
+    if (runs.length === 0) return
+    const run = draw.pick(leaders.length > 0 && draw.chance(0.3) ? leaders : runs)
+    this.#begun.push(this.#play(run, drawBurstSize(draw), CLIENT, CALL_MS))
+  }
+
+  async #play(run: Run, size: number, client: number, timeout: number): Promise<void> {
+    const [sim, draw, flightMs] = [this.#sim, this.#draw, this.#flightMs]
+    const { write, readStrongly } = this.#calls
+    const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
+    sim.log(`burst of ${size} calls at ${run.name}`)
+    sim.seen.bursts += 1
+    // This member reads while the burst is in flight, and again as soon as a write has ended. The second read must not share the first one's confirmation.
+    const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
+    const read = async (): Promise<void> => {
+      if (reader.life.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
+    }
+    const call = async (limits: Limits, isOrdinary: boolean): Promise<void> => {
+      if (draw.chance(readShare) && (limits.flaw !== 'unencodable' || !run.mayWrite))
+        return readStrongly(run, draw, limits.flaw === 'unencodable' ? { timeout, signal: undefined } : limits)
+      await write(isOrdinary ? client : CLIENT, run, draw, limits)
+      if (draw.chance(3 / size)) await read()
+    }
+    const { clock } = run.life.endpoint
+    await Promise.all([
+      playBurst({ draw, size, clock, timeout, flightMs, largeBytes: LARGE_BYTES, call }),
+      ...Array.from({ length: 2 }, () => pass(sim, draw.float(0, flightMs)).then(read)),
+    ])
+  }
+}

@@ -1,0 +1,77 @@
+import type { MemberRun } from '../world/member.ts'
+import type { MemberInvariant } from '../world/probe.ts'
+import type { Applied } from '../world/truth.ts'
+
+/** `exactly-once` checks the index and the reply that `execute` returns. */
+export const ownIndex: MemberInvariant = {
+  name: 'own-index',
+  rule: 'each call has a log entry of its own, and `feed` returns the index of that entry (docs/consistency.md, promise 2)',
+  watch: (sim, fail) => ({
+    onApply: (_run, { change, entry, offset }, first) => {
+      if (first === undefined && offset !== sim.callOf(change.id)?.offset)
+        fail(`change ${change.id} shares the entry at ${entry.index} with change ${entry.applied[0]?.change.id} of another call`)
+    },
+    end: () => {
+      for (const { run, change, kind, state, lineage, index, term } of sim.calls) {
+        if (kind !== 'feed' || state !== 'done' || lineage === undefined) continue
+        const entries = run.truth.histories.get(lineage)?.entries.get(index)
+        const entry = entries?.find((one) => one.term === term)
+        const id = entry?.data.kind === 'commands' ? entry.applied[0]?.change.id : entry?.data.kind
+        if (id !== undefined && id !== change.id) fail(`change ${change.id} was fed at ${run.name} with index ${index}, which holds ${id}`)
+      }
+    },
+  }),
+}
+
+export const callOrder: MemberInvariant = {
+  name: 'calls-keep-order',
+  rule: 'calls on one handle take effect in the order in which they were made (docs/consistency.md, promises)',
+  watch: (sim, fail) => {
+    const newest = new WeakMap<MemberRun, Applied>()
+    return {
+      onApply: ({ lineage, truth }, applied, first) => {
+        const { change, entry } = applied
+        const caller = sim.callOf(change.id)?.run
+        // A command that an ended lineage hands over may come late.
+        const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
+        if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
+        const before = newest.get(caller)
+        if (before !== undefined && before.change.id > change.id && truth.isOnLine(lineage, before.entry))
+          fail(
+            `change ${change.id} of ${caller.name} was applied at ${entry.index}, after its change ${before.change.id} at ${before.entry.index}`,
+          )
+        newest.set(caller, applied)
+      },
+    }
+  },
+}
+
+export const currentReads: MemberInvariant = {
+  name: 'strong-reads-are-current',
+  rule: 'a strong query sees all that was acknowledged or strongly read in its lineage before it began (docs/consistency.md, promise 3)',
+  watch: (sim, fail) => {
+    /** For each lineage, the moments at which callers learned of a higher index than before. */
+    const known = new Map<string, { readonly at: number; readonly index: number }[]>()
+    const stepsOf = ({ plan }: MemberRun, lineage: string): { readonly at: number; readonly index: number }[] => {
+      const key = `${plan.index} ${lineage}`
+      const steps = known.get(key) ?? []
+      known.set(key, steps)
+      return steps
+    }
+    const learn = (run: MemberRun, lineage: string, index: number): void => {
+      const steps = stepsOf(run, lineage)
+      if (index > (steps.at(-1)?.index ?? 0)) steps.push({ at: sim.moment(), index })
+    }
+    return {
+      onCalled: ({ run, kind, state, lineage, index }) => {
+        if (state === 'done' && kind !== 'feed' && lineage !== undefined) learn(run, lineage, index)
+      },
+      onStrongRead: ({ run, lineage, index, calledAt }) => {
+        if (lineage === undefined) return
+        const due = stepsOf(run, lineage).findLast(({ at }) => at < calledAt)?.index ?? 0
+        if (index < due) fail(`a strong query at ${run.name} saw index ${index}; a caller had seen ${due} before the query began`)
+        learn(run, lineage, index)
+      },
+    }
+  },
+}

@@ -1,0 +1,62 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { Version } from '@mosaik/node'
+import type { Reporter } from '../rules.ts'
+import type { Write } from '../writes.ts'
+import { textOf, versionText } from './calls.ts'
+import { ensure } from './ensure.ts'
+
+/** A write with its version and result, as a call returned them or as `changes()` reported them. */
+interface Outcome {
+  readonly write: Pick<Write, 'method' | 'args'>
+  readonly version: Version
+  readonly result: unknown
+}
+
+/** Checks that each call of one replica gets its own version and its own result, in the order of the calls. */
+export class Answers {
+  readonly #reporter: Reporter
+  readonly #name: string
+  /** The answered calls of each lineage, in the order in which they were made. */
+  readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
+  /** Versions that only a call has returned so far, and those that only `changes()` has reported. */
+  readonly #returned = new Map<string, Outcome>()
+  readonly #reported = new Map<string, Outcome>()
+
+  constructor(reporter: Reporter, name: string) {
+    this.#reporter = reporter
+    this.#name = name
+  }
+
+  /** `number` grows with each call of the replica. */
+  returned(number: number, outcome: Outcome): void {
+    const calls = ensure(this.#answered, outcome.version.lineage, () => [])
+    const at = calls.findLastIndex((call) => call.number < number) + 1
+    calls.splice(at, 0, { ...outcome, number })
+    this.#checkOrder(calls[at - 1], outcome)
+    this.#checkOrder(outcome, calls[at + 1])
+    this.#match(outcome, this.#returned, this.#reported)
+  }
+
+  reported(outcome: Outcome): void {
+    this.#match(outcome, this.#reported, this.#returned)
+  }
+
+  #checkOrder(earlier: Outcome | undefined, later: Outcome | undefined): void {
+    if (earlier === undefined || later === undefined || earlier.version.index < later.version.index) return
+    const invariant = earlier.version.index === later.version.index ? 'own-version' : 'calls-keep-order'
+    this.#reporter.violate(invariant, `${this.#name} called ${describe(earlier)} before ${describe(later)}`)
+  }
+
+  #match(outcome: Outcome, own: Map<string, Outcome>, others: Map<string, Outcome>): void {
+    const key = versionText(outcome.version)
+    const other = others.get(key)
+    if (other === undefined) return void own.set(key, outcome)
+    others.delete(key)
+    if (textOf(other.write) !== textOf(outcome.write) || !isDeepStrictEqual(other.result, outcome.result))
+      this.#reporter.violate('own-version', `a call and the changes of ${this.#name} differ: ${describe(other)} and ${describe(outcome)}`)
+  }
+}
+
+function describe({ write, version, result }: Outcome): string {
+  return `${textOf(write)} (${versionText(version)}, result ${JSON.stringify(result)?.slice(0, 40)})`
+}
