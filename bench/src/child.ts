@@ -22,18 +22,26 @@ interface Message {
 const WAIT_MS = 60_000
 const STOP_MS = 5_000
 
-/** `row` is what errors call the benchmark that this process belongs to. */
-export function startChild(row: string, role: string, options: Readonly<Record<string, unknown>> = {}): Child {
-  const child = fork(fileURLToPath(new URL('./role.ts', import.meta.url)), [role, JSON.stringify(options)], {
-    execArgv: process.execArgv, // from source or as built, profiled or not
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-  })
-  return childOf(row, role, child, {
-    listen: (heard) => void child.on('message', heard),
-    tell: (message) => void (child.connected && child.send(message)),
-    hangUp: () => void (child.connected && child.disconnect()),
-  })
+/** Starts a role in a process of its own. `row` names the benchmark in errors. */
+export type Launcher = (row: string, role: string, options?: Readonly<Record<string, unknown>>) => Child
+
+/** The entry of the roles as TypeScript, which import the workspace's packages. */
+export const SOURCE_ROLES: string = fileURLToPath(new URL('./role.ts', import.meta.url))
+
+/** Launches the roles of the file `entry`. `wrapper` is a command that runs Node, such as `ip netns exec NAME`. */
+export function launcher(entry: string, wrapper: readonly string[] = []): Launcher {
+  const [execPath, ...execArgv] = [...wrapper, process.execPath, ...process.execArgv] // keeps --conditions and --cpu-prof
+  return (row, role, options = {}) => {
+    const child = fork(entry, [role, JSON.stringify(options)], { execPath, execArgv, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+    return childOf(row, role, child, {
+      listen: (heard) => void child.on('message', heard),
+      tell: (message) => void (child.connected && child.send(message)),
+      hangUp: () => void (child.connected && child.disconnect()),
+    })
+  }
 }
+
+export const startChild: Launcher = launcher(SOURCE_ROLES)
 
 /** As `startChild`, for a program that is not ours: it exchanges lines of JSON over its standard streams, and ends with its input. */
 export function startProgram(row: string, role: string, command: string, args: readonly string[]): Child {

@@ -1,18 +1,22 @@
-import { execFileSync, fork } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
+import { execFileSync } from 'node:child_process'
+import { launcher } from './child.ts'
+import type { Child, Launcher } from './child.ts'
 
 const ip = (...words: string[]): void => void execFileSync('ip', words, { stdio: 'pipe' })
+const SIGNALS = ['SIGINT', 'SIGTERM']
+const exit = (): never => process.exit(1)
+
+export const canMakeMachines: boolean = process.platform === 'linux' && process.getuid?.() === 0
 
 /** Network namespaces of one switch, which stand for the machines of a network. Needs root on Linux, and `iproute2`. */
 export class Machines implements Disposable {
   readonly #names: string[] = []
-  readonly #children: ChildProcess[] = []
+  readonly #children: Child[] = []
   readonly #switch = `mosaik-${process.pid}`
 
   constructor(count: number) {
     process.once('exit', this.#end)
-    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
+    for (const signal of SIGNALS) process.once(signal, exit)
     try {
       this.#add(this.#switch)
       ip('-n', this.#switch, 'link', 'add', 'switch', 'type', 'bridge')
@@ -28,25 +32,34 @@ export class Machines implements Disposable {
     return `10.77.0.${n}`
   }
 
-  /** Starts a role on a machine; they are numbered from 1. */
-  start(n: number, role: string, options: object): ChildProcess {
-    const child = fork(fileURLToPath(new URL('./role.ts', import.meta.url)), [role, JSON.stringify(options)], {
-      execPath: 'ip',
-      execArgv: ['netns', 'exec', `${this.#switch}-${n}`, process.execPath, ...process.execArgv],
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-    })
-    this.#children.push(child)
-    return child
+  /** The command that runs a program on a machine. Machines are numbered from 1. */
+  wrapper(n: number): readonly string[] {
+    return ['ip', 'netns', 'exec', `${this.#switch}-${n}`]
+  }
+
+  /** Launches the roles of the file `entry` on a machine. */
+  launcher(n: number, entry: string): Launcher {
+    return (...role) => {
+      const child = launcher(entry, this.wrapper(n))(...role)
+      this.#children.push(child)
+      return child
+    }
+  }
+
+  /** Drops every packet to and from a machine. No link goes down and no connection is reset, so peers notice only the silence. */
+  disconnect(n: number): void {
+    ip('-n', this.#switch, 'link', 'set', `port${n}`, 'nomaster')
   }
 
   [Symbol.dispose](): void {
     this.#end()
     process.off('exit', this.#end)
+    for (const signal of SIGNALS) process.off(signal, exit)
   }
 
   /** Namespaces outlive whoever made them. */
   readonly #end = (): void => {
-    for (const child of this.#children.splice(0)) child.kill('SIGKILL')
+    for (const child of this.#children.splice(0)) child.kill()
     for (const name of this.#names.splice(0)) ip('netns', 'delete', name)
   }
 

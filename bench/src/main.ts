@@ -1,12 +1,13 @@
 /**
- * `pnpm bench [--runs 5] [--seconds 3] [--trials 20] [--only text] [--write] [--json file]`: every figure beside its floor or peer,
- * in one run, interleaved. `--write` puts the tables into bench/README.md.
+ * `pnpm bench [--quick [--write]] [--only text] [--runs n] [--seconds n] [--trials n] [--json file]`: measures Mosaik beside its peers.
+ * bench/README.md describes the flags.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import { cpus, loadavg, totalmem } from 'node:os'
 import { parseArgs } from 'node:util'
 import { startNats } from './nats-server.ts'
 import type { NatsServer } from './nats-server.ts'
+import { quick } from './quick/quick.ts'
 import { attestation } from './rows/attestation.ts'
 import { idling, starting } from './rows/clusters.ts'
 import { allKinds } from './rows/collections/kinds.ts'
@@ -25,23 +26,26 @@ import { manyGroups, thousandGroups } from './rows/groups/many.ts'
 import { original } from './rows/original.ts'
 import { orderBook } from './rows/orderbook.ts'
 import { syncing } from './rows/sync.ts'
-import { withTables } from './readme.ts'
+import { withResults } from './readme.ts'
 import { failed, markdown, progress } from './table.ts'
 import type { Settings, Table } from './table.ts'
 
 const { values } = parseArgs({
   options: {
-    runs: { type: 'string', default: '5' },
-    seconds: { type: 'string', default: '3' },
+    quick: { type: 'boolean', default: false },
+    runs: { type: 'string' },
+    seconds: { type: 'string' },
     trials: { type: 'string', default: '20' },
     only: { type: 'string', default: '' },
     write: { type: 'boolean', default: false },
     json: { type: 'string', default: '' },
   },
 })
+if (values.write && (!values.quick || values.only !== ''))
+  throw new Error('--write replaces the whole table: use it with --quick, and without --only')
 const settings: Settings = {
-  runs: positive('runs', values.runs),
-  ms: positive('seconds', values.seconds) * 1_000,
+  runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
+  ms: positive('seconds', values.seconds ?? (values.quick ? '1' : '3')) * 1_000,
   trials: positive('trials', values.trials),
   only: values.only.toLowerCase(),
 }
@@ -71,24 +75,27 @@ const allBenches = [
   orderBook,
   attestation,
 ]
-const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))
-if (benches.length === 0) throw new Error(`no table is called anything like '${values.only}'`)
 
 const machine = `${cpus().length} × ${cpus()[0]?.model.trim() ?? 'CPU'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Node ${process.version}`
-const code = process.execArgv.some((argument) => argument.includes('@mosaik/source')) ? 'from source' : 'as built'
+const isSource = !values.quick && process.execArgv.some((argument) => argument.includes('@mosaik/source'))
+const code = isSource ? 'from source' : 'as built'
 const load = loadavg()[0] ?? NaN
 const nats = await startNats()
 if (nats === undefined) progress('nats-server is not installed: its columns stay empty')
 const tables = await measured(nats).finally(() => nats?.stop())
 
-process.stdout.write(`\n${tables.map(markdown).join('\n')}`)
+const conditions = `${machine}, ${code}; \`--runs ${settings.runs} --seconds ${settings.ms / 1_000}\`; load average before the start: ${load.toFixed(2)}.`
+process.stdout.write(`\n${tables.map(markdown).join('')}${conditions}\n`)
 if (values.json !== '') await writeFile(values.json, `${JSON.stringify({ machine, code, settings, load, tables }, undefined, 2)}\n`)
 if (values.write && process.exitCode === undefined) {
   const readme = new URL('../README.md', import.meta.url)
-  await writeFile(readme, withTables(await readFile(readme, 'utf8'), allBenches, tables, { machine, code, settings, load }))
-}
+  await writeFile(readme, withResults(await readFile(readme, 'utf8'), tables[0] as Table, conditions))
+} else if (values.write) progress('bench/README.md is unchanged, because a measurement failed')
 
 async function measured(server: NatsServer | undefined): Promise<readonly Table[]> {
+  if (values.quick) return [await quick(settings, server)]
+  const benches = allBenches.filter(({ title }) => title.toLowerCase().includes(settings.only))
+  if (benches.length === 0) throw new Error(`no table is called anything like '${values.only}'`)
   const done: Table[] = []
   for (const bench of benches) {
     progress(bench.title)

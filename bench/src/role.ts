@@ -2,6 +2,8 @@
 import type { Role } from './roles/role.ts'
 
 const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
+  bare: () => import('./roles/bare.ts'),
+  idle: () => import('./roles/idle.ts'),
   'raw-sink': () => import('./roles/raw-sink.ts'),
   'raw-source': () => import('./roles/raw-source.ts'),
   consumer: () => import('./roles/consumer.ts'),
@@ -21,6 +23,7 @@ const roles: Readonly<Record<string, () => Promise<{ readonly run: Role }>>> = {
   keeper: () => import('./roles/keeper.ts'),
   'late-reader': () => import('./roles/late-reader.ts'),
   local: () => import('./roles/local.ts'),
+  replica: () => import('./roles/replica.ts'),
   stamps: () => import('./roles/stamps.ts'),
   machine: () => import('./roles/machine.ts'),
   market: () => import('./roles/market.ts'),

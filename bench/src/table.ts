@@ -42,7 +42,7 @@ export function markdown({ title, head, rows, note, goals = [] }: Table): string
   return `### ${title}\n\n${parts.join('\n')}\n`
 }
 
-function grid(head: readonly string[], rows: readonly (readonly string[])[]): string {
+export function grid(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`
   return `${line(head)}${line(head.map(() => '---'))}${rows.map(line).join('')}`
 }

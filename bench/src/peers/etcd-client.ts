@@ -1,5 +1,6 @@
 import { connect } from 'node:http2'
 import type { ClientHttp2Session } from 'node:http2'
+import { createConnection } from 'node:net'
 
 // gRPC is HTTP/2 with five bytes in front of a message. A client of our own costs etcd less than a general one would.
 
@@ -28,8 +29,13 @@ export interface EtcdStatus {
 export class EtcdClient {
   readonly #session: ClientHttp2Session
 
-  constructor(port: number) {
-    this.#session = connect(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: WINDOW_BYTES } })
+  /** `port` is a TCP port on loopback, or the path of a Unix socket. */
+  constructor(port: number | string) {
+    const settings = { initialWindowSize: WINDOW_BYTES }
+    this.#session =
+      typeof port === 'number'
+        ? connect(`http://127.0.0.1:${port}`, { settings })
+        : connect('http://localhost', { settings, createConnection: () => createConnection(port) })
     this.#session.on('error', () => {}) // each request is told
     this.#session.on('connect', () => {
       if (!this.#session.destroyed) this.#session.setLocalWindowSize(WINDOW_BYTES)

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Machines } from '../machines.ts'
 import { freePorts } from '../ports.ts'
 import { startServer } from './server.ts'
 import { ended, until } from './until.ts'
@@ -19,7 +20,8 @@ export interface EtcdTiming {
 }
 
 export interface EtcdMember {
-  readonly port: number
+  /** Port for clients on loopback, or the path of a Unix socket if the member is on another machine. */
+  readonly port: number | string
   readonly process: ChildProcess
 }
 
@@ -29,17 +31,19 @@ export class EtcdCluster implements AsyncDisposable {
   readonly #directory: string
   readonly #ports: readonly number[]
   readonly #timing: EtcdTiming | undefined
+  readonly #machines: Machines | undefined
 
-  private constructor(directory: string, ports: readonly number[], timing: EtcdTiming | undefined) {
+  private constructor(directory: string, ports: readonly number[], timing?: EtcdTiming, machines?: Machines) {
     this.#directory = directory
     this.#ports = ports
     this.#timing = timing
+    this.#machines = machines
     for (let n = 0; n < MEMBERS; n += 1) this.members.push(this.#start(n, MEMBERS))
   }
 
-  /** `room`: where their data goes. */
-  static async start(room: string, timing?: EtcdTiming): Promise<EtcdCluster> {
-    return new EtcdCluster(await mkdtemp(join(room, 'bench-etcd-')), await freePorts(2 * (MEMBERS + 1)), timing)
+  /** `room`: where their data goes. With `machines`, each member runs on a machine of its own. */
+  static async start(room: string, timing?: EtcdTiming, machines?: Machines): Promise<EtcdCluster> {
+    return new EtcdCluster(await mkdtemp(join(room, 'bench-etcd-')), await freePorts(2 * (MEMBERS + 1)), timing, machines)
   }
 
   get pids(): readonly number[] {
@@ -75,7 +79,8 @@ export class EtcdCluster implements AsyncDisposable {
 
   #start(n: number, count: number): EtcdMember {
     const port = this.#ports[2 * n] as number
-    const client = `http://127.0.0.1:${port}`
+    const socket = `m${n}:${port}` // etcd 3.4 accepts only this form, and creates the file in its working directory
+    const client = this.#machines === undefined ? `http://127.0.0.1:${port}` : `unix://${socket}`
     const cluster = Array.from({ length: count }, (_, i) => `m${i}=${this.#peerUrl(i)}`).join(',')
     const timing = this.#timing
     const args = [
@@ -85,11 +90,15 @@ export class EtcdCluster implements AsyncDisposable {
       ...['--initial-cluster', cluster, '--initial-cluster-state', count === MEMBERS ? 'new' : 'existing'],
       ...(timing === undefined ? [] : ['--heartbeat-interval', `${timing.heartbeatMs}`, '--election-timeout', `${timing.electionMs}`]),
     ]
-    return { port, process: startServer('etcd', args) }
+    const [command = '', ...words] = [...(this.#machines?.wrapper(n + 1) ?? []), 'etcd', ...args]
+    return {
+      port: this.#machines === undefined ? port : join(this.#directory, socket),
+      process: startServer(command, words, this.#directory),
+    }
   }
 
   #peerUrl(n: number): string {
-    return `http://127.0.0.1:${this.#ports[2 * n + 1]}`
+    return `http://${this.#machines?.address(n + 1) ?? '127.0.0.1'}:${this.#ports[2 * n + 1]}`
   }
 
   async #status({ port }: EtcdMember): ReturnType<EtcdClient['status']> {

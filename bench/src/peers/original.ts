@@ -1,10 +1,13 @@
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { startProgram } from '../child.ts'
-import type { Child } from '../child.ts'
+import type { Child, Launcher } from '../child.ts'
 import { progress } from '../table.ts'
 
 const SOURCE = fileURLToPath(new URL('../../peers/original', import.meta.url))
+const PROGRAM = resolve(SOURCE, process.env['CARGO_TARGET_DIR'] ?? 'target', 'release/original')
 const LOOPBACK = 'ip link set lo up && exec "$@"'
 
 /**
@@ -12,25 +15,25 @@ const LOOPBACK = 'ip link set lo up && exec "$@"'
  * live in a network namespace with nothing but a loopback, and with a relay of their own.
  */
 export class Originals implements AsyncDisposable {
-  readonly #program: string
   readonly #relay: Child
   readonly #address: string
 
-  private constructor(program: string, relay: Child, address: string) {
-    this.#program = program
+  private constructor(relay: Child, address: string) {
     this.#relay = relay
     this.#address = address
   }
 
-  /** Undefined, with a word why, where it cannot be built or kept apart. */
+  /** Undefined, with a word why, where it is not built or cannot be kept apart. */
   static async start(): Promise<Originals | undefined> {
-    const program = built()
-    if (program === undefined) return undefined
+    if (!existsSync(PROGRAM)) {
+      progress('the original is not built, so its rows are left out; `pnpm bench --only original` builds it with cargo')
+      return undefined
+    }
     const apart = ['--user', '--map-root-user', '--net', 'sh', '-c', LOOPBACK, 'sh']
-    const relay = startProgram('the original', 'relay', 'unshare', [...apart, program, 'relay'])
+    const relay = startProgram('the original', 'relay', 'unshare', [...apart, PROGRAM, 'relay'])
     try {
       const { address } = await relay.next<{ address: string }>('ready', 10_000)
-      return new Originals(program, relay, address)
+      return new Originals(relay, address)
     } catch {
       progress('no network namespace can be made here: the original is left out')
       await relay.stop()
@@ -39,11 +42,11 @@ export class Originals implements AsyncDisposable {
   }
 
   /** Takes the options of our own roles of that name. */
-  readonly begin = (row: string, role: string, options: Readonly<Record<string, unknown>>): Child => {
+  readonly begin: Launcher = (row, role, options) => {
     const into = ['--target', `${this.#relay.pid}`, '--user', '--net', '--preserve-credentials']
     return startProgram(row, `original ${role}`, 'nsenter', [
       ...into,
-      ...[this.#program, role, JSON.stringify({ ...options, relay: this.#address })],
+      ...[PROGRAM, role, JSON.stringify({ ...options, relay: this.#address })],
     ])
   }
 
@@ -52,15 +55,8 @@ export class Originals implements AsyncDisposable {
   }
 }
 
-/** Minutes for the first time. */
-function built(): string | undefined {
-  if (spawnSync('cargo', ['--version']).status !== 0) {
-    progress('cargo is not installed: the original, which is written in Rust, is left out')
-    return undefined
-  }
-  const target = process.env['CARGO_TARGET_DIR'] ?? `${SOURCE}/target`
-  const { status } = spawnSync('cargo', ['build', '--release', '--locked'], { cwd: SOURCE, stdio: ['ignore', 'ignore', 'inherit'] })
-  if (status === 0) return `${target}/release/original`
-  progress('the original does not build: it is left out')
-  return undefined
+/** Takes 10 to 20 minutes the first time. Does nothing where `cargo` is not installed. */
+export function buildOriginal(): void {
+  const { status, error } = spawnSync('cargo', ['build', '--release', '--locked'], { cwd: SOURCE, stdio: ['ignore', 'ignore', 'inherit'] })
+  if (error === undefined && status !== 0) throw new Error(`cargo could not build ${SOURCE}; see its output above`)
 }

@@ -7,8 +7,8 @@ process.once('exit', () => {
 })
 
 /** A server of a peer. It does not outlive this process, whatever ends that, but for SIGKILL. */
-export function startServer(command: string, args: readonly string[]): ChildProcess {
-  const server = spawn(command, args, { stdio: 'ignore' })
+export function startServer(command: string, args: readonly string[], cwd?: string): ChildProcess {
+  const server = spawn(command, args, { stdio: 'ignore', cwd })
   running.add(server)
   server.once('exit', () => running.delete(server))
   return server

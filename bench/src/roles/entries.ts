@@ -21,6 +21,8 @@ const values = Array.from({ length: VALUES }, (_, n) => `${n}`.padStart(VALUE_CH
 export const scattered = (n: number, count: number): number => (n * STRIDE) % count
 
 export const keyOf = (n: number): string => `account:${String(n).padStart(8, '0')}`
+/** The key as it is decoded from bytes: a flat string, so that reading it does not pay for joining its parts. */
+export const flatKeyOf = (n: number): string => Buffer.from(keyOf(n), 'latin1').toString('latin1')
 export const valueOf = (n: number): string => values[n % VALUES] as string
 export const textOf = (n: number): string => keyOf(n).padEnd(TEXT_CHARACTERS, '.')
 

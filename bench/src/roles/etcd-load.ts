@@ -5,7 +5,7 @@ import { readyMade, tell } from './role.ts'
 const KEYS = Array.from({ length: 1_000 }, (_, n) => Buffer.from(`key-${n}`))
 
 /** Puts and gets of a thousand keys at one member. */
-export async function run({ port }: { port: number }): Promise<void> {
+export async function run({ port }: { port: number | string }): Promise<void> {
   const client = new EtcdClient(port)
   const value = readyMade()
   let n = 0

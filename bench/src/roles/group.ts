@@ -1,8 +1,11 @@
 import { createMetrics, createNetwork, fileLog, groupKey, secretKey } from '@mosaik/node'
 import type { Group, JoinOptions, Metrics, Network } from '@mosaik/node'
+import type { CallOptions } from '@mosaik/raft'
 import { LISTEN } from '../listen.ts'
 import { collectGarbage } from './garbage.ts'
 import { serveLoads } from './load.ts'
+import type { Load } from './load.ts'
+import { metricSum } from './metrics.ts'
 import { cpuSeconds, now, readyMade, tell } from './role.ts'
 import { stateMachine } from './state.ts'
 import type { State } from './state.ts'
@@ -36,11 +39,21 @@ type Order =
 const MEMBERS = 3
 /** A thousand instructions of the order book. */
 const BATCH_BYTES = 27_000
+const TIMEOUT_MS = 5_000
+const SHARED_SIGNAL = new AbortController().signal
+
+const CALL_OPTIONS: Readonly<Record<NonNullable<Load['options']> | 'none', () => CallOptions | undefined>> = {
+  none: () => undefined,
+  timeout: () => ({ timeout: TIMEOUT_MS }),
+  'shared signal': () => ({ signal: SHARED_SIGNAL }),
+  'own signal': () => ({ signal: AbortSignal.timeout(TIMEOUT_MS) }),
+  // The baseline of 'own signal': it pays for creating the signal, which is Node's cost.
+  'unused signal': () => void AbortSignal.timeout(TIMEOUT_MS),
+}
 
 /** A member of one or more groups of three, which keep a count, and bytes where they are told to. */
 export async function run(options: GroupOptions): Promise<void> {
   const { bootstrap, listen = LISTEN } = options
-  const begun = now()
   const metrics = createMetrics()
   const network = await createNetwork('bench', {
     listen,
@@ -52,7 +65,7 @@ export async function run(options: GroupOptions): Promise<void> {
   const groups = Array.from({ length: options.groups ?? 1 }, (_, n) =>
     join(network, n, options, n === 0 ? state : { count: 0, values: [] }),
   )
-  tell({ type: 'listening', addresses: network.local.addresses, createdMs: now() - begun, sinceStart: Date.now() - performance.timeOrigin })
+  tell({ type: 'listening', addresses: network.local.addresses })
   serve(network, groups, metrics)
   if (options.writes === true) void groups[0]?.execute(readyMade()()).then(() => tell({ type: 'written', at: now() }))
   await Promise.all(
@@ -79,15 +92,17 @@ function serve(network: Network, groups: readonly Bytes[], metrics: Metrics): vo
   const batch = new Uint8Array(BATCH_BYTES)
   let driven = groups
   let turn = 0
+  let options = CALL_OPTIONS.none
   const next = (): Bytes => driven[(turn = (turn + 1) % driven.length)] as Bytes
   serveLoads({
-    begin: () => {
+    begin: (load) => {
+      options = CALL_OPTIONS[load.options ?? 'none']
       // Of many, this process drives those that it leads.
       driven = groups.length === 1 || ledOf(groups).length === 0 ? groups : ledOf(groups)
     },
-    write: () => next().execute(command()),
+    write: () => next().execute(command(), options()),
     batch: () => next().execute(batch),
-    read: () => next().query(null),
+    read: () => next().query(null, options()),
     stale: () => next().query(null, { consistency: 'weak' }),
   })
   process.on('message', (order: Order) => void obey(order, network, groups[0] as Bytes, metrics))
@@ -123,15 +138,7 @@ export interface Usage {
 }
 
 function usage(metrics: Metrics): Usage {
-  const text = metrics.text()
+  const sum = (name: string): number => metricSum(metrics, `mosaik_groups_${name}`)
   const { heapUsed, rss } = process.memoryUsage()
-  return { cpu: cpuSeconds(), at: now(), heap: heapUsed, rss, sentBytes: sum(text, 'bytes_sent'), heartbeats: sum(text, 'heartbeats_sent') }
-}
-
-/** Of all series of one metric of groups. */
-function sum(text: string, name: string): number {
-  return [...text.matchAll(new RegExp(`^mosaik_groups_${name}(?:\\{.*\\})? (\\S+)$`, 'gm'))].reduce(
-    (total, [, value]) => total + Number(value),
-    0,
-  )
+  return { cpu: cpuSeconds(), at: now(), heap: heapUsed, rss, sentBytes: sum('bytes_sent'), heartbeats: sum('heartbeats_sent') }
 }

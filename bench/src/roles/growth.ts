@@ -1,6 +1,6 @@
 import { simWorld } from '@mosaik/node/testing'
-import type { Network } from '@mosaik/node'
 import { collectGarbage } from './garbage.ts'
+import { syncBytes } from './metrics.ts'
 import { cpuSeconds, tell } from './role.ts'
 
 /** All nodes together: what is measured of them is their mean. */
@@ -44,10 +44,4 @@ export async function run({ nodes }: { nodes: number }): Promise<void> {
 function heapNow(): number {
   collectGarbage()
   return process.memoryUsage().heapUsed
-}
-
-/** What its catalog syncs have sent. */
-export function syncBytes({ discovery }: Network): number {
-  const found = /^mosaik_discovery_sync_bytes_sent(?:\{.*\})? (\S+)$/m.exec(discovery.endpoint.metrics.text())
-  return Number(found?.[1] ?? 0)
 }

@@ -26,7 +26,7 @@ const FILL_CONCURRENCY = 16
 /** One of three nodes that keep collections, and groups beside them. */
 export async function run({ bootstrap, stores: names }: KeeperOptions): Promise<void> {
   const network = await createNetwork('bench', { listen: LISTEN, discovery: { bootstrap } })
-  const stores = new Map(names.map((name) => [name, openStore(network, name)]))
+  const stores = new Map(await Promise.all(names.map(async (name) => [name, await openStore(network, name)] as const)))
   const holdUps = new HoldUps()
   tell({ type: 'listening', addresses: network.local.addresses })
   let driven = [...stores.values()][0] as Store

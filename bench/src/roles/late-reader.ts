@@ -3,6 +3,7 @@ import type { Version } from '@mosaik/node'
 import { LISTEN } from '../listen.ts'
 import { HoldUps } from './hold-ups.ts'
 import type { HeldUp } from './hold-ups.ts'
+import { metricSum } from './metrics.ts'
 import { now, tell, told } from './role.ts'
 import { Entries } from './stores.ts'
 
@@ -23,7 +24,6 @@ export async function run({ bootstrap }: { readonly bootstrap: readonly string[]
   const holdUps = new HoldUps()
   await map.when.reaches((await wanted).version)
   const at = now()
-  const received = [...metrics.text().matchAll(/^mosaik_groups_bytes_received(?:\{.*\})? (\S+)$/gm)]
-  const bytes = received.reduce((sum, [, value]) => sum + Number(value), 0)
+  const bytes = metricSum(metrics, 'mosaik_groups_bytes_received')
   tell({ type: 'reached', size: map.size, at, bytes, ...holdUps.longest() })
 }

@@ -4,7 +4,7 @@ import { now, tell } from './role.ts'
 /** What a role can be told to do again and again. */
 export interface Calls {
   /** Before each load. */
-  begin?(): void
+  begin?(load: Load): void
   /** One item; resolves when acknowledged. */
   write(): Promise<unknown>
   /** A thousand items in one write. */
@@ -27,6 +27,8 @@ export interface Load {
   readonly type: 'load'
   readonly what: 'write' | 'batch' | 'read' | 'stale'
   readonly concurrency: number
+  /** Options of each write or strong read of a group. Default: none. */
+  readonly options?: 'timeout' | 'shared signal' | 'own signal' | 'unused signal'
   readonly ms?: number
   readonly items?: number
 }
@@ -64,10 +66,11 @@ export function serveLoads(calls: Calls): void {
   })
 }
 
-async function closed(calls: Calls, { what, concurrency, ms = Infinity, items = Infinity }: Load): Promise<Closed> {
+async function closed(calls: Calls, load: Load): Promise<Closed> {
+  const { what, concurrency, ms = Infinity, items = Infinity } = load
   const call = calls[what]?.bind(calls)
   if (call === undefined) throw new Error(`this role has no '${what}'`)
-  calls.begin?.()
+  calls.begin?.(load)
   const took: number[] = []
   const begun = performance.now()
   let issued = 0

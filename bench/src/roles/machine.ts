@@ -1,6 +1,6 @@
 import { createNetwork } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
-import { syncBytes } from './growth.ts'
+import { metricSum, syncBytes } from './metrics.ts'
 import { cpuSeconds, tell, told } from './role.ts'
 
 export interface Machine {
@@ -21,6 +21,14 @@ export interface Used {
   readonly entries: number
 }
 
+/** Counts of all nodes of the process. */
+export interface Handshakes {
+  /** Handshakes that failed, were given up or refused, or whose connection was lost. Both ends may count the same one. */
+  readonly repeated: number
+  /** Dials that lost to a simultaneous dial by the peer. They repeat nothing. */
+  readonly crossed: number
+}
+
 /** Some nodes of a network that spans several machines. They start at once. */
 export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<void> {
   const listen = [`/ip4/${ip}/tcp/0/tls`, `/ip4/${ip}/udp/0/quic-v1`]
@@ -37,10 +45,22 @@ export async function run({ nodes, total, ip, bootstrap }: Machine): Promise<voi
     entries: networks.reduce((sum, { discovery }) => sum + discovery.exportMe().length, 0),
   })
   tell({ type: 'full', ...used(cpuSeconds()) })
+  await told('count')
+  tell({ type: 'counted', ...handshakes(networks) })
   for (;;) {
     const { ms } = await told<{ ms: number }>('idle')
     const before = cpuSeconds()
     await new Promise((resolve) => setTimeout(resolve, ms))
     tell({ type: 'idled', ...used((cpuSeconds() - before) / (ms / 1_000)) })
+  }
+}
+
+function handshakes(networks: readonly Network[]): Handshakes {
+  const sum = (name: string, label?: string): number =>
+    networks.reduce((total, { discovery }) => total + metricSum(discovery.endpoint.metrics, `mosaik_network_${name}`, label), 0)
+  const crossed = sum('dials_abandoned', 'reason="crossed"')
+  return {
+    repeated: sum('dials_failed') + sum('dials_abandoned') - crossed + sum('connections_refused') + sum('connections_lost'),
+    crossed,
   }
 }

@@ -23,6 +23,7 @@ export async function run({ port, perSecond }: { port: number; perSecond?: numbe
 async function flood(connection: NatsConnection, meter: Meter): Promise<void> {
   const next = readyMade()
   for (let burst = 1; ; burst += 1) {
+    if (meter.paused !== undefined) await meter.paused
     for (let n = 0; n < BURST; n += 1) connection.publish('bench', next())
     meter.items += BURST
     if (burst % 50 === 0) await connection.flush()

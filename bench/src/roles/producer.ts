@@ -34,6 +34,7 @@ export async function run({ listen, bootstrap, items, consumers, perSecond }: Op
 /** As an application would: `trySend` while there is room, and wait where there is none. */
 async function flood<T>(producer: Producer<T>, make: () => T, meter: Meter): Promise<void> {
   for (;;) {
+    if (meter.paused !== undefined) await meter.paused
     const item = make()
     if (!producer.trySend(item).ok) await producer.send(item)
     meter.items += 1

@@ -67,8 +67,13 @@ export interface Measured {
 export class Meter {
   items = 0
   readonly latencies: number[] = []
+  /** Set from a 'pause' until the next 'resume'. A sender awaits it. */
+  paused: Promise<void> | undefined
 
   async serve(): Promise<void> {
+    process.on('message', ({ type }: { readonly type: string }) => {
+      if (type === 'pause') this.paused = told('resume').then(() => (this.paused = undefined))
+    })
     void this.#tellWarm()
     for (;;) {
       const { ms } = await told<{ ms: number }>('measure')

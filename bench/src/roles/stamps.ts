@@ -3,7 +3,7 @@ import type { ApplyContext } from '@mosaik/node'
 import * as current from '../../../packages/collections/src/machines/index.ts'
 import type { CollectionMachine, Command } from '../../../packages/collections/src/machines/index.ts'
 import { release } from '../../../packages/raft/test/releases/released.ts'
-import { keyOf, scattered } from './entries.ts'
+import { flatKeyOf, keyOf, scattered } from './entries.ts'
 import { collectGarbage } from './garbage.ts'
 import { tell, threadCpuSeconds } from './role.ts'
 
@@ -46,18 +46,17 @@ const CONTEXT = {} as ApplyContext
 const SESSIONS = ['a', 'b', 'c'].map((letter) => letter.repeat(32))
 /** The two machines take turns of this many calls, so that a busy moment slows both. */
 const TURN = 10_000
-const flatKey = (n: number): string => Buffer.from(keyOf(n), 'latin1').toString('latin1')
 /** Coverage belongs to the group, and is not measured. */
 const NOTHING = { has: () => false, add: () => {} }
 
 const KINDS: Readonly<Record<StampedKind, Kind>> = {
-  Map: { create: (machines) => machines.mapMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n), n] }), place: flatKey },
-  Set: { create: (machines) => machines.setMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n)] }), place: flatKey },
+  Map: { create: (machines) => machines.mapMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n), n] }), place: flatKeyOf },
+  Set: { create: (machines) => machines.setMachine({ id }), insert: (n) => ({ method: 'insert', args: [keyOf(n)] }), place: flatKeyOf },
   Vec: { create: (machines) => machines.vecMachine({ id }), insert: (n) => ({ method: 'pushBack', args: [n] }), place: (n) => n },
   PriorityQueue: {
     create: (machines) => machines.priorityQueueMachine({ id }),
     insert: (n) => ({ method: 'insert', args: [n % 1_000, keyOf(n), n] }),
-    place: flatKey,
+    place: flatKeyOf,
   },
 }
 

@@ -1,6 +1,5 @@
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, groupKey } from '@mosaik/node'
 import type { Group, MapWriter, Network } from '@mosaik/node'
-import { byHand } from './by-hand.ts'
 import { BATCH, ENTRY_BYTES, keyOf, rounds, textOf, valueOf } from './entries.ts'
 import type { Entry } from './entries.ts'
 import type { Calls } from './load.ts'
@@ -49,7 +48,8 @@ const open = {
     return { group: queue.group, calls: { write: () => queue.insert(...one()), batch: () => queue.extend(many()) } }
   },
   /** A group's own command of the same size with the same work behind it. */
-  'by hand': (network: Network) => {
+  'by hand': async (network: Network) => {
+    const { byHand } = await import('./by-hand.ts') // it imports sources, which a built package does not have
     const group = network.groups.join({ key: groupKey('bench by hand'), ...OPTIONS, machine: byHand() })
     const { one, many } = rounds((n): Entry => [keyOf(n), valueOf(n)])
     return { group, calls: { write: () => group.execute([one()]), batch: () => group.execute(many()) } }
@@ -61,11 +61,11 @@ const open = {
     const batch = new Uint8Array(BATCH * ENTRY_BYTES).fill(7)
     return { group, calls: { write: () => group.execute(single), batch: () => group.execute(batch) } }
   },
-} satisfies Record<string, (network: Network) => Store>
+} satisfies Record<string, (network: Network) => Store | Promise<Store>>
 
 export type StoreName = keyof typeof open
 
-export const openStore = (network: Network, name: StoreName): Store => open[name](network)
+export const openStore = async (network: Network, name: StoreName): Promise<Store> => await open[name](network)
 
 function mapStore(map: MapWriter<string, string>): Store {
   const { one, many } = rounds((n): Entry => [keyOf(n), valueOf(n)])

@@ -47,10 +47,7 @@ export const oneToOne: { readonly title: string; run(settings: Settings, nats: N
       title: this.title,
       head: ['1 → 1, 256 B', 'items/s', '× bare stream', '× NATS', 'CPU µs/item, both ends', 'bare ÷ this, CPU'],
       rows,
-      goals: [
-        goal('more', 'bytes ÷ NATS', byNats(flows, 'streams, bytes, TLS'), [0.7, 4]),
-        goal('more', 'objects ÷ NATS', byNats(flows, 'streams, objects, TLS'), [undefined, 1.5]),
-      ],
+      goals: [goal('more', 'bytes ÷ NATS', byNats(flows, 'streams, bytes, TLS'), [0.7, 4])],
       note: 'Floors beside the bare stream: 0.8 for bytes, 0.5 for objects.',
     }
   },
@@ -121,7 +118,6 @@ export const fanOut: typeof oneToOne = {
       title: this.title,
       head: ['1 → 8, 256 B', 'deliveries/s', '× NATS', 'producer CPU µs/delivery', 'consumer CPU µs/delivery', 'ratio', 'producer MiB'],
       rows,
-      goals: [goal('more', 'deliveries ÷ NATS', byNats(flows, 'streams, bytes, TLS'), [0.5, 2])],
       note: 'The producer may take 1.3 times the CPU time of one consumer per delivery. For NATS the sender is the publisher alone, without its server.',
     }
   },

@@ -1,5 +1,6 @@
 import { startChild } from '../child.ts'
-import type { Child } from '../child.ts'
+import type { Child, Launcher } from '../child.ts'
+import { pause } from '../pause.ts'
 import type { Measured } from '../roles/role.ts'
 
 /** Rates and costs of one run of one flow. */
@@ -30,9 +31,20 @@ const WARM_ITEMS = 200_000
 /** By then all consumers are subscribed. */
 const SUBSCRIBED_MS = 30_000
 
-/** Lets the flow run warm, then measures everyone over the same `ms`. */
-async function measure(sender: Child, receivers: readonly Child[], ms: number, isPaced: boolean): Promise<Flow> {
-  await Promise.all([warm(), ...(isPaced ? [] : receivers.map((child) => warm(child)))])
+/** The processes of a running flow. */
+export interface Ends {
+  readonly sender: Child
+  readonly receivers: readonly Child[]
+}
+
+/** Lets the flow run warm, then measures it. */
+async function measure(ends: Ends, ms: number, isPaced: boolean): Promise<Flow> {
+  await warm(isPaced ? [] : ends.receivers)
+  return await sample(ends, ms)
+}
+
+/** Measures all processes of a flow over the same `ms`. */
+export async function sample({ sender, receivers }: Ends, ms: number): Promise<Flow> {
   const children = [sender, ...receivers]
   for (const child of children) child.tell({ type: 'measure', ms })
   const [sent, ...received] = await Promise.all(children.map((child) => child.next<Measured>('measured', 2 * ms + 30_000)))
@@ -51,18 +63,13 @@ async function measure(sender: Child, receivers: readonly Child[], ms: number, i
   }
 }
 
-async function warm(receiver?: Child): Promise<void> {
-  if (receiver === undefined) return new Promise((resolve) => setTimeout(resolve, WARM_MS))
-  receiver.tell({ type: 'warm', items: WARM_ITEMS })
-  await receiver.next('warmed')
+export async function warm(receivers: readonly Child[] = []): Promise<void> {
+  for (const child of receivers) child.tell({ type: 'warm', items: WARM_ITEMS })
+  await Promise.all([pause(WARM_MS), ...receivers.map((child) => child.next('warmed'))])
 }
 
 /** `work` with processes that end with it; `begin` starts each of them. */
-export async function withChildren<T>(
-  row: string,
-  work: (start: Start) => Promise<T>,
-  begin: (row: string, ...of: Parameters<Start>) => Child = startChild,
-): Promise<T> {
+export async function withChildren<T>(row: string, work: (start: Start) => Promise<T>, begin: Launcher = startChild): Promise<T> {
   const children: Child[] = []
   try {
     return await work((role, options) => {
@@ -82,7 +89,7 @@ export function rawFlow(row: string, listen: string, ms: number, perSecond?: num
     const { address } = await sink.next<Ready>('ready')
     const source = start('raw-source', { listen, address, perSecond })
     await source.next('ready')
-    return measure(source, [sink], ms, perSecond !== undefined)
+    return measure({ sender: source, receivers: [sink] }, ms, perSecond !== undefined)
   })
 }
 
@@ -94,29 +101,31 @@ export interface StreamFlow {
 }
 
 /** `begin`: another runtime's nodes in place of ours. */
-export function streamFlow(row: string, flow: StreamFlow, ms: number, begin?: Parameters<typeof withChildren>[2]): Promise<Flow> {
-  const { listen, items, consumers, perSecond } = flow
-  const work = async (start: Start): Promise<Flow> => {
-    const first = start('consumer', { listen, bootstrap: [], items, timed: perSecond !== undefined })
-    const { address } = await first.next<Ready>('ready')
-    const rest = Array.from({ length: consumers - 1 }, () => start('consumer', { listen, bootstrap: [address], items, timed: false }))
-    const others = await Promise.all(rest.map((child) => child.next<Ready>('ready')))
-    const bootstrap = [address, ...others.map((other) => other.address)]
-    const producer = start('producer', { listen, bootstrap, items, consumers, perSecond })
-    await producer.next('ready', SUBSCRIBED_MS)
-    return measure(producer, [first, ...rest], ms, perSecond !== undefined)
-  }
-  return withChildren(row, work, begin)
+export function streamFlow(row: string, flow: StreamFlow, ms: number, begin?: Launcher): Promise<Flow> {
+  return withChildren(row, async (start) => measure(await startStream(start, flow), ms, flow.perSecond !== undefined), begin)
+}
+
+export async function startStream(start: Start, { listen, items, consumers, perSecond }: StreamFlow): Promise<Ends> {
+  const first = start('consumer', { listen, bootstrap: [], items, timed: perSecond !== undefined })
+  const { address } = await first.next<Ready>('ready')
+  const rest = Array.from({ length: consumers - 1 }, () => start('consumer', { listen, bootstrap: [address], items, timed: false }))
+  const others = await Promise.all(rest.map((child) => child.next<Ready>('ready')))
+  const bootstrap = [address, ...others.map((other) => other.address)]
+  const sender = start('producer', { listen, bootstrap, items, consumers, perSecond })
+  await sender.next('ready', SUBSCRIBED_MS)
+  return { sender, receivers: [first, ...rest] }
 }
 
 export function natsFlow(row: string, port: number, subscribers: number, ms: number, perSecond?: number): Promise<Flow> {
-  return withChildren(row, async (start) => {
-    const all = Array.from({ length: subscribers }, () => start('nats-subscriber', { port, timed: perSecond !== undefined }))
-    await Promise.all(all.map((child) => child.next('ready')))
-    const publisher = start('nats-publisher', { port, perSecond })
-    await publisher.next('ready')
-    return measure(publisher, all, ms, perSecond !== undefined)
-  })
+  return withChildren(row, async (start) => measure(await startSubject(start, port, subscribers, perSecond), ms, perSecond !== undefined))
+}
+
+export async function startSubject(start: Start, port: number, subscribers: number, perSecond?: number): Promise<Ends> {
+  const receivers = Array.from({ length: subscribers }, () => start('nats-subscriber', { port, timed: perSecond !== undefined }))
+  await Promise.all(receivers.map((child) => child.next('ready')))
+  const sender = start('nats-publisher', { port, perSecond })
+  await sender.next('ready')
+  return { sender, receivers }
 }
 
 /** Round trips on one bare stream; the client is both ends of what is measured. */

@@ -1,8 +1,8 @@
-import { once } from 'node:events'
-import type { ChildProcess } from 'node:child_process'
-import { startChild } from '../child.ts'
-import { Machines } from '../machines.ts'
-import type { Machine, Used } from '../roles/machine.ts'
+import { SOURCE_ROLES, startChild } from '../child.ts'
+import type { Child } from '../child.ts'
+import { canMakeMachines, Machines } from '../machines.ts'
+import { pause } from '../pause.ts'
+import type { Handshakes, Machine, Used } from '../roles/machine.ts'
 import type { Grown } from '../roles/growth.ts'
 import { fixed } from '../stats.ts'
 import { failed, progress } from '../table.ts'
@@ -12,7 +12,7 @@ import type { Bench } from '../table.ts'
 const SIZES = [100, 200, 400, 1000]
 const SIMULATED_MS = 1_200_000
 /** Real ones: so many machines, each with so many nodes in one process. */
-const MACHINES = 20
+export const MACHINES = 20
 const NODES_EACH = 10
 const REAL_MS = 600_000
 /** After a start connections are made and given up for a while. */
@@ -34,8 +34,7 @@ export const growth: Bench = {
       }
     }
     for (const nodes of SIZES) await add(`${nodes}, simulated`, () => simulated(nodes))
-    if (process.platform === 'linux' && process.getuid?.() === 0)
-      await add(`${MACHINES * NODES_EACH}, in ${MACHINES} network namespaces`, real)
+    if (canMakeMachines) await add(`${MACHINES * NODES_EACH}, in ${MACHINES} network namespaces`, real)
     else progress('  network namespaces need root on Linux: that row is left out')
     return {
       title: this.title,
@@ -63,26 +62,37 @@ async function simulated(nodes: number): Promise<Grown> {
   }
 }
 
+interface Started extends Handshakes {
+  readonly children: readonly Child[]
+  readonly fullMs: number
+  /** What each machine had used when its catalogs were full. */
+  readonly full: readonly Used[]
+}
+
+/** Starts ten nodes on the first machine, and then the nodes of all others at once. Resolves when every node knows every other. */
+export async function startAtOnce(row: string, machines: Machines, entry: string, timeoutMs: number): Promise<Started> {
+  const total = MACHINES * NODES_EACH
+  const start = (n: number, bootstrap: readonly string[]): Child =>
+    machines.launcher(n, entry)(row, 'machine', { nodes: NODES_EACH, total, ip: machines.address(n), bootstrap } satisfies Machine)
+  const first = start(1, [])
+  const { addresses } = await first.next<{ addresses: readonly string[] }>('listening')
+  const begun = performance.now()
+  const children = [first, ...Array.from({ length: MACHINES - 1 }, (_, n) => start(n + 2, addresses))]
+  const full = await Promise.all(children.map((child) => child.next<Used>('full', timeoutMs)))
+  const fullMs = performance.now() - begun
+  for (const child of children) child.tell({ type: 'count' })
+  const counts = await Promise.all(children.map((child) => child.next<Handshakes>('counted')))
+  const sum = (what: keyof Handshakes): number => counts.reduce((all, count) => all + count[what], 0)
+  return { children, fullMs, full, repeated: sum('repeated'), crossed: sum('crossed') }
+}
+
 async function real(): Promise<Grown> {
   using machines = new Machines(MACHINES)
   const total = MACHINES * NODES_EACH
-  const signal = AbortSignal.timeout(REAL_MS + SETTLE_MS + IDLE_MS)
-  const start = (n: number, bootstrap: readonly string[]): ChildProcess =>
-    machines.start(n, 'machine', { nodes: NODES_EACH, total, ip: machines.address(n), bootstrap } satisfies Machine)
-  const first = start(1, [])
-  const firstFull = next<Used>(first, 'full', signal)
-  const { addresses } = await next<{ addresses: readonly string[] }>(first, 'listening', signal)
-  const begun = performance.now()
-  const children = [first, ...Array.from({ length: MACHINES - 1 }, (_, n) => start(n + 2, addresses))]
-  const full = await Promise.all(children.map((child) => (child === first ? firstFull : next<Used>(child, 'full', signal))))
-  const fullMs = performance.now() - begun
-  await new Promise((resolve) => setTimeout(resolve, SETTLE_MS))
-  const idled = await Promise.all(
-    children.map((child) => {
-      child.send({ type: 'idle', ms: IDLE_MS })
-      return next<Used>(child, 'idled', signal)
-    }),
-  )
+  const { children, fullMs, full } = await startAtOnce('Growth', machines, SOURCE_ROLES, REAL_MS)
+  await pause(SETTLE_MS)
+  for (const child of children) child.tell({ type: 'idle', ms: IDLE_MS })
+  const idled = await Promise.all(children.map((child) => child.next<Used>('idled', 2 * IDLE_MS)))
   const each = (all: readonly Used[], what: keyof Used): number => all.reduce((sum, used) => sum + used[what], 0) / total
   return {
     fullMs,
@@ -91,12 +101,5 @@ async function real(): Promise<Grown> {
     cpuMs: each(full, 'cpu') * 1_000,
     heap: each(idled, 'rss'),
     idle: each(idled, 'cpu'),
-  }
-}
-
-async function next<T>(child: ChildProcess, type: string, signal: AbortSignal): Promise<T> {
-  for (;;) {
-    const [message] = (await once(child, 'message', { signal })) as [{ readonly type: string }]
-    if (message.type === type) return message as T
   }
 }

@@ -1,7 +1,7 @@
 import { loadavg } from 'node:os'
-import type { Child } from '../child.ts'
+import type { Child, Launcher } from '../child.ts'
 import { LISTEN } from '../listen.ts'
-import { Originals } from '../peers/original.ts'
+import { buildOriginal, Originals } from '../peers/original.ts'
 import { now } from '../roles/role.ts'
 import { figure, median, short } from '../stats.ts'
 import { failed, progress } from '../table.ts'
@@ -22,8 +22,6 @@ const OURS = 'this one'
 
 /** What one side did in one run, by the name of the row. */
 type Figures = ReadonlyMap<string, number>
-/** Starts a process of either side. */
-type Begin = Parameters<typeof withChildren>[2]
 
 interface Row {
   readonly name: string
@@ -57,6 +55,7 @@ export const original: Bench = {
   title: 'Beside the original, in Rust',
   async run(settings) {
     const load = loadavg()[0] ?? NaN
+    buildOriginal()
     await using theirs = await Originals.start()
     const sides: Readonly<Record<string, Side>> = { [OURS]: ourSide(), ...(theirs !== undefined && { original: theirSide(theirs) }) }
     const runs: Readonly<Record<string, Figures>>[] = []
@@ -90,7 +89,7 @@ const shown = (value: number, { unit }: Row): string =>
   Number.isNaN(value) ? '–' : `${unit === '/s' ? short(value) : figure(value)}${unit === '%' ? '' : unit === '/s' ? '/s' : ` ${unit}`}`
 
 interface Side {
-  readonly begin?: Begin
+  readonly begin?: Launcher
   group(row: string): Promise<Running>
   map(row: string): Promise<Running>
 }
@@ -105,11 +104,11 @@ const ourSide = (): Side => ({
 
 const theirSide = (originals: Originals): Side => ({
   begin: originals.begin,
-  group: (row) => trio(originals, row, 'group'),
-  map: (row) => trio(originals, row, 'map'),
+  group: (row) => startOriginals(originals, row, 'group'),
+  map: (row) => startOriginals(originals, row, 'map'),
 })
 
-async function trio({ begin }: Originals, row: string, role: string): Promise<Running> {
+export async function startOriginals({ begin }: Originals, row: string, role: 'group' | 'map'): Promise<Running> {
   const children: Child[] = []
   const stop = async (): Promise<void> => void (await Promise.all(children.map((child) => child.stop())))
   try {
@@ -162,7 +161,7 @@ async function measured(title: string, side: Side, settings: Settings): Promise<
 }
 
 /** A consumer is there; how long after the start of its process has a producer reached it? */
-const firstDatum = (begin: Begin): Promise<number> =>
+const firstDatum = (begin: Launcher | undefined): Promise<number> =>
   withChildren(
     FIRST.name,
     async (start) => {

@@ -1,4 +1,5 @@
 import { simWorld } from '@mosaik/node/testing'
+import { metricSum } from '../roles/metrics.ts'
 import { fixed } from '../stats.ts'
 import { progress } from '../table.ts'
 import type { Settings, Table } from '../table.ts'
@@ -52,14 +53,8 @@ async function formation(nodes: number): Promise<Cost> {
   }
   await world.run(Promise.all(all.map(({ discovery }) => discovery.catalog.until((catalog) => catalog.size === nodes - 1))))
   await world.run('60s')
-  const sum = (name: string): number => all.reduce((total, { discovery }) => total + seriesSum(discovery.endpoint.metrics.text(), name), 0)
+  const sum = (name: string): number => all.reduce((total, { discovery }) => total + metricSum(discovery.endpoint.metrics, name), 0)
   const [bytes, messages] = [sum('mosaik_discovery_sync_bytes_sent'), sum('mosaik_discovery_sync_messages_sent')]
   if (bytes === 0 || messages === 0) throw new Error('Catalog sync: the counters of discovery show nothing; have they been renamed?')
   return { nodes, bytes: bytes / nodes, messages: messages / nodes }
 }
-
-const seriesSum = (text: string, name: string): number =>
-  text
-    .split('\n')
-    .filter((line) => line.startsWith(name) && !line.startsWith('#'))
-    .reduce((total, line) => total + Number(line.slice(line.lastIndexOf(' ') + 1)), 0)

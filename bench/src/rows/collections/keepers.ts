@@ -1,5 +1,5 @@
 import { startChild } from '../../child.ts'
-import type { Child } from '../../child.ts'
+import type { Child, Launcher } from '../../child.ts'
 import type { KeeperOptions } from '../../roles/keeper.ts'
 import { MEMBERS } from '../../roles/stores.ts'
 import type { StoreName } from '../../roles/stores.ts'
@@ -22,13 +22,13 @@ export class Keepers implements AsyncDisposable {
   }
 
   /** Resolves when all of them are formed and led. */
-  static async start(row: string, stores: readonly StoreName[]): Promise<Keepers> {
+  static async start(row: string, stores: readonly StoreName[], launch: Launcher = startChild): Promise<Keepers> {
     const children: Child[] = []
     try {
       let bootstrap: readonly string[] = []
       for (let n = 0; n < MEMBERS; n += 1) {
         const options: KeeperOptions = { bootstrap, stores }
-        const child = startChild(row, 'keeper', { ...options })
+        const child = launch(row, 'keeper', { ...options })
         children.push(child)
         const { addresses } = await child.next<{ addresses: readonly string[] }>('listening', START_MS)
         if (n === 0) bootstrap = addresses

@@ -1,6 +1,6 @@
 import { loadavg } from 'node:os'
 import { startChild } from '../../child.ts'
-import type { Child } from '../../child.ts'
+import type { Child, Launcher } from '../../child.ts'
 import { ENTRY_BYTES } from '../../roles/entries.ts'
 import type { HeldUp } from '../../roles/hold-ups.ts'
 import type { Read } from '../../roles/late-reader.ts'
@@ -16,7 +16,7 @@ const MAX_RUNS = 3
 const FILL_MS = 120_000
 const READ_MS = 120_000
 
-interface Late extends Read {
+export interface Late extends Read {
   /** From the start of its process until it has everything. */
   readonly seconds: number
   /** The writers' longest meanwhile. */
@@ -30,7 +30,7 @@ export const lateReader: Bench = {
     const all: Late[] = []
     for (let run = 1; run <= Math.min(runs, MAX_RUNS); run += 1) {
       try {
-        all.push(await readLate(this.title))
+        all.push(await fillAndRead(this.title))
         progress(`  ${run}/${runs}: ${cells(all.at(-1) as Late).join('  ')}`)
       } catch (error) {
         failed(error)
@@ -58,13 +58,6 @@ export const lateReader: Bench = {
         goal('less', 'bytes moved ÷ canonical size', mid(shareOf), [1.2]),
         goal(
           'less',
-          'reader held up at a time, its own CPU',
-          mid(({ cpuMs }) => cpuMs),
-          [10],
-          ' ms',
-        ),
-        goal(
-          'less',
           'writers held up at a time, their own CPU',
           mid(({ writers }) => writers.cpuMs),
           [10],
@@ -83,14 +76,22 @@ function cells(late: Late): string[] {
   return [fixed(late.seconds, 2), fixed(shareOf(late), 3), heldUp(late), heldUp(late.writers)]
 }
 
-async function readLate(row: string): Promise<Late> {
+async function fillAndRead(row: string): Promise<Late> {
   await using keepers = await Keepers.start(row, ['Map'])
+  return await readLate(row, keepers, await fill(keepers))
+}
+
+/** Puts a million entries into the Map, and returns its version. */
+export async function fill(keepers: Keepers): Promise<unknown> {
   const { leader } = keepers.drive('Map')
   leader.tell({ type: 'fill', entries: ENTRIES })
-  const { version } = await leader.next<{ version: unknown }>('filled', FILL_MS)
+  return (await leader.next<{ version: unknown }>('filled', FILL_MS)).version
+}
+
+export async function readLate(row: string, keepers: Keepers, version: unknown, launch: Launcher = startChild): Promise<Late> {
   await Promise.all(keepers.children.map(heldUpOf)) // so far, which is forgotten
   const begun = now()
-  const reader = startChild(row, 'late-reader', { bootstrap: keepers.bootstrap })
+  const reader = launch(row, 'late-reader', { bootstrap: keepers.bootstrap })
   try {
     reader.tell({ type: 'reach', version })
     const read = await reader.next<Read>('reached', READ_MS)

@@ -11,7 +11,6 @@ const WRITES = [write(1), write(64), write(1_024)] as const
 const [ONE, MANY, FLOOD] = WRITES.map(({ name }) => name) as [string, string, string]
 const AT_FOLLOWER = 'write at a follower, 1 at once'
 const READ = 'strong read, 1 at once'
-const READS = 'strong read, 64 at once'
 const FOLLOWER_READS = 'strong read at a follower, 64 at once'
 const STALE = 'weak read, 64 at once'
 
@@ -19,7 +18,7 @@ const MEMORY_CASES: readonly Case[] = [
   ...WRITES,
   { name: AT_FOLLOWER, what: 'write', at: 'follower', concurrency: 1 },
   { name: READ, what: 'read', at: 'leader', concurrency: 1 },
-  { name: READS, what: 'read', at: 'leader', concurrency: 64 },
+  { name: 'strong read, 64 at once', what: 'read', at: 'leader', concurrency: 64 },
   { name: FOLLOWER_READS, what: 'read', at: 'follower', concurrency: 64 },
   { name: STALE, what: 'stale', at: 'leader', concurrency: 64 },
 ]
@@ -95,24 +94,16 @@ function memoryGoals(results: Results): Goal[] {
   return [
     goal('less', 'write, 1 at once: p50 ÷ round trip', trips(ONE), [2.5, 1.6, 1.25]),
     goal('more', 'write, 1 at once ÷ etcd', ratio(ONE, ETCD), [1.5, 3]),
-    goal('more', 'write, 64 at once ÷ etcd', ratio(MANY, ETCD), [3, 12, 15]),
     goal('more', 'write, 64 at once ÷ best peer', best(MANY), [1.2, 3]),
     goal('more', 'write, 64 at once ÷ bare replication over TLS', ratio(MANY, TLS_CEILING), [undefined, undefined, 0.6]),
-    goal('more', 'write, 1024 at once ÷ etcd', ratio(FLOOD, ETCD), [4, 18, 25]),
     goal('less', "write, 1024 at once: p99 ÷ etcd's", ratio(FLOOD, ETCD, p99Of), [0.5, 0.25, 0.1]),
     goal('less', 'write at a follower: p50 ÷ round trip', trips(AT_FOLLOWER), [3.5, 2.6, 2.2]),
     goal('less', 'strong read, 1 at once: p50 ÷ round trip', trips(READ), [undefined, 1.3]),
-    goal('more', 'strong read, 64 at once ÷ etcd', ratio(READS, ETCD), [3, 15, 20]),
     goal('more', 'strong read at a follower ÷ etcd', ratio(FOLLOWER_READS, ETCD), [3, 10, 20]),
     goal('more', 'weak reads/s', results.mid(GROUPS, STALE, rateOf), [undefined, undefined, 3e6]),
   ]
 }
 
 function diskGoals(results: Results): Goal[] {
-  const ratio = (name: string): number => results.ratio([GROUPS, name], [ETCD, name], rateOf)
-  return [
-    goal('more', 'write, 1 at once ÷ etcd', ratio(ONE), [1.1, 1.5, 1.8]),
-    goal('more', 'write, 64 at once ÷ etcd', ratio(MANY), [2, 5, 9]),
-    goal('more', 'write, 1024 at once ÷ etcd', ratio(FLOOD), [undefined, 12, 25]),
-  ]
+  return [goal('more', 'write, 1 at once ÷ etcd', results.ratio([GROUPS, ONE], [ETCD, ONE], rateOf), [1.1, 1.5, 1.8])]
 }

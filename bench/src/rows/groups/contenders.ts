@@ -4,7 +4,7 @@ import { existsSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startChild } from '../../child.ts'
-import type { Child } from '../../child.ts'
+import type { Child, Launcher } from '../../child.ts'
 import { LISTEN, QUIC, TLS } from '../../listen.ts'
 import { EtcdCluster, hasEtcd } from '../../peers/etcd.ts'
 import { hasNats, JetStreamCluster } from '../../peers/jetstream.ts'
@@ -45,9 +45,9 @@ export const ECHO = 'bare round trip, our TLS'
 /** Whom to measure, by name. Who is not installed is left out, which is said once. */
 export function contenders(storage: Storage): Readonly<Record<string, Contender>> {
   return {
-    [GROUPS]: (row) => ours(row, storage),
-    ...(storage === 'memory' && { [OVER_QUIC]: (row: string) => ours(row, storage, [QUIC]) }),
-    ...(hasEtcd && { [ETCD]: (row: string) => etcd(row, storage) }),
+    [GROUPS]: (row) => startGroup(row, storage),
+    ...(storage === 'memory' && { [OVER_QUIC]: (row: string) => startGroup(row, storage, startChild, [QUIC]) }),
+    ...(hasEtcd && { [ETCD]: (row: string) => startEtcd(row, storage) }),
     ...(hasNats && { [NATS]: (row: string) => jetStream(row, storage) }),
   }
 }
@@ -67,9 +67,18 @@ export function sayWhoIsMissing(): void {
   if (!hasNats) progress('nats-server is not installed: its rows are left out')
 }
 
-async function ours(row: string, storage: Storage, listen: readonly string[] = LISTEN): Promise<Running> {
+export async function startGroup(
+  row: string,
+  storage: Storage,
+  launch: Launcher = startChild,
+  listen: readonly string[] = LISTEN,
+): Promise<Running> {
   const room = storage === 'disk' ? await mkdtemp(join(roomFor(storage), 'bench-groups-')) : undefined
-  const members = await startMembers(row, (n) => ({ listen, ...(room !== undefined && { directory: join(room, String(n)) }) }))
+  const members = await startMembers(
+    row,
+    (n) => ({ listen, ...(room !== undefined && { directory: join(room, String(n)) }) }),
+    () => launch,
+  )
   return {
     ...(await members.roles()),
     pids: members.pids,
@@ -80,7 +89,7 @@ async function ours(row: string, storage: Storage, listen: readonly string[] = L
   }
 }
 
-async function etcd(row: string, storage: Storage): Promise<Running> {
+export async function startEtcd(row: string, storage: Storage): Promise<Running> {
   const cluster = await EtcdCluster.start(roomFor(storage))
   return called(cluster, async () => {
     const { leader, follower } = await cluster.roles()

@@ -1,11 +1,10 @@
 import { loadavg } from 'node:os'
-import { startChild } from '../../child.ts'
 import { installedWith } from '../../installed.ts'
 import { pause } from '../../pause.ts'
 import { EtcdCluster, hasEtcd } from '../../peers/etcd.ts'
 import { hasNats, JetStreamCluster } from '../../peers/jetstream.ts'
 import { memoryOf, watchCpu } from '../../processes.ts'
-import { fixed, median } from '../../stats.ts'
+import { fixed } from '../../stats.ts'
 import { failed, progress } from '../../table.ts'
 import type { Bench } from '../../table.ts'
 import { ETCD, GROUPS, NATS, roomFor } from './contenders.ts'
@@ -24,9 +23,8 @@ export interface Idle {
 
 export const footprint: Bench = {
   title: 'Groups: what a node takes',
-  async run({ runs }) {
+  async run() {
     const load = loadavg()[0] ?? NaN
-    const starts = await startsOf(this.title, runs)
     const all = new Map<string, Idle>()
     const contenders = {
       [GROUPS]: () => ourIdle(this.title),
@@ -50,27 +48,12 @@ export const footprint: Bench = {
       rows: [...all].map(([name, { cpu, rss }]) => [name, fixed(cpu, 2), fixed(rss, 0)]),
       goals: [
         goal('less', 'idle', own?.cpu ?? NaN, [2, 0.5], ' %'),
-        goal('less', 'RSS', own?.rss ?? NaN, [120, 80], ' MiB'),
-        goal('less', 'start of a process until it listens', median(starts), [undefined, 150], ' ms'),
         goal('less', 'dependencies of our packages', direct, [undefined, 10]),
         goal('less', 'native packages', native, [undefined, undefined, 0]),
       ],
-      note: `@mosaik/node brings ${ours} packages of ours (${fixed(packed / 1024, 0)} KiB packed) and ${packages} of others, ${native} of them for this platform alone; ours name ${direct} of them. Idle for ${IDLE_MS / 1_000} s with default timing; the start is the median of ${runs}. Load before the start ${fixed(load, 2)}.`,
+      note: `@mosaik/node brings ${ours} packages of ours (${fixed(packed / 1024, 0)} KiB packed) and ${packages} of others, ${native} of them for this platform alone; ours name ${direct} of them. Idle for ${IDLE_MS / 1_000} s with default timing. Load before the start ${fixed(load, 2)}.`,
     }
   },
-}
-
-async function startsOf(row: string, runs: number): Promise<readonly number[]> {
-  const starts: number[] = []
-  for (let run = 0; run < runs; run += 1) {
-    const child = startChild(row, 'group', { bootstrap: [] })
-    try {
-      starts.push((await child.next<{ sinceStart: number }>('listening')).sinceStart)
-    } finally {
-      await child.stop()
-    }
-  }
-  return starts
 }
 
 async function ourIdle(row: string): Promise<Idle> {

@@ -3,17 +3,20 @@ import type { JoinOptions } from '@mosaik/node'
 import { loadavg } from 'node:os'
 import { EtcdClient } from '../../peers/etcd-client.ts'
 import { EtcdCluster, hasEtcd } from '../../peers/etcd.ts'
-import type { EtcdTiming } from '../../peers/etcd.ts'
+import type { EtcdMember, EtcdTiming } from '../../peers/etcd.ts'
 import { hasNats, JetStreamCluster } from '../../peers/jetstream.ts'
 import { until } from '../../peers/until.ts'
 import { pause } from '../../pause.ts'
 import { freeUdpPorts } from '../../ports.ts'
 import { now } from '../../roles/role.ts'
-import { startChild } from '../../child.ts'
-import type { Child } from '../../child.ts'
+import { SOURCE_ROLES, startChild } from '../../child.ts'
+import { canMakeMachines, Machines } from '../../machines.ts'
+import type { Child, Launcher } from '../../child.ts'
 import { fixed, median, quantile } from '../../stats.ts'
-import { failed, progress } from '../../table.ts'
+import { progress } from '../../table.ts'
 import type { Bench } from '../../table.ts'
+import { alternate } from '../alternate.ts'
+import type { Figures, Trials } from '../alternate.ts'
 import { ETCD, GROUPS, NATS, roomFor } from './contenders.ts'
 import { goal } from './goals.ts'
 import { Members, startMembers } from './members.ts'
@@ -26,31 +29,28 @@ const BACK_MS = 60_000
 const LEAVE_MS = 3_000
 const TUNED: EtcdTiming = { heartbeatMs: 10, electionMs: 100 }
 /** Default timing; who founds waits for three, as etcd does. */
-const DEFAULT: JoinOptions['consensus'] = { minMembers: MEMBERS }
+export const DEFAULT: JoinOptions['consensus'] = { minMembers: MEMBERS }
+export const FAST: JoinOptions['consensus'] = { preset: 'fast', minMembers: MEMBERS }
 /** As etcd's tuned: a beat of 10 ms, and a leader is missed after 100. */
 const QUICK: JoinOptions['consensus'] = {
   ...{ minMembers: MEMBERS, heartbeatInterval: '10ms', heartbeatJitter: 3, maxMissedHeartbeats: 10 },
   ...{ electionTimeout: '100ms', electionJitter: '100ms', bootstrapDelay: '100ms' },
 }
 
-type Trial = (row: string) => Promise<number>
-
 export const coldStart: Bench = {
   title: 'Groups: from nothing to the first write',
   async run({ runs }) {
     const load = loadavg()[0] ?? NaN
-    const { all, rows } = await measured(this.title, runs, {
+    const { rows } = await measured(this.title, runs, {
       [`${GROUPS}, default timing`]: (row) => beginning(row, DEFAULT),
-      [`${GROUPS}, fast`]: (row) => beginning(row, { preset: 'fast', minMembers: MEMBERS }),
+      [`${GROUPS}, fast`]: (row) => beginning(row, FAST),
       ...(hasEtcd && { [`${ETCD}, default timing`]: () => etcdBeginning(), [`${ETCD}, tuned`]: () => etcdBeginning(TUNED) }),
       ...(hasNats && { [NATS]: natsBeginning }),
     })
-    const ratio = medianOf(all, `${GROUPS}, default timing`) / medianOf(all, `${ETCD}, default timing`)
     return {
       title: this.title,
       head: ['three processes started at once', 'ms, median', 'least', 'most'],
       rows,
-      goals: [goal('less', '÷ etcd, default timing', ratio, [1.2, 0.5, 0.3])],
       note: `${runs} runs; from the start of the first process to the acknowledgement of a write. Load before the start ${fixed(load, 2)}.`,
     }
   },
@@ -60,6 +60,7 @@ export const failOver: Bench = {
   title: 'Groups: the leader dies, or leaves',
   async run({ runs, trials }) {
     const load = loadavg()[0] ?? NaN
+    if (!canMakeMachines) progress('network namespaces need root on Linux: the rows of a vanishing machine are left out')
     const died = await measured(this.title, trials, { [`${GROUPS}, default timing`]: (row) => death(row, DEFAULT) })
     const others = await measured(this.title, Math.min(runs, trials), {
       [`${GROUPS}, 10 / 100 ms`]: (row) => death(row, QUICK),
@@ -68,6 +69,16 @@ export const failOver: Bench = {
         [`${ETCD}, 10 / 100 ms`]: (row: string) => etcdDeath(row, TUNED),
       }),
       ...(hasNats && { [`${NATS}, memory`]: natsDeath }),
+      ...(canMakeMachines && {
+        [`${GROUPS}, default timing, machine vanishes`]: (row: string) => machineLoss(row, DEFAULT),
+        [`${GROUPS}, fast, machine vanishes`]: (row: string) => machineLoss(row, FAST),
+        [`${GROUPS}, 10 / 100 ms, machine vanishes`]: (row: string) => machineLoss(row, QUICK),
+      }),
+      ...(canMakeMachines &&
+        hasEtcd && {
+          [`${ETCD}, 100 / 1000 ms, machine vanishes`]: (row: string) => etcdMachineLoss(row),
+          [`${ETCD}, 10 / 100 ms, machine vanishes`]: (row: string) => etcdMachineLoss(row, TUNED),
+        }),
       [`${GROUPS}, default timing, polite leave`]: leave,
       ...(hasEtcd && { [`${ETCD}, 100 / 1000 ms, SIGTERM`]: etcdLeave }),
     })
@@ -82,35 +93,15 @@ export const failOver: Bench = {
         goal('less', '10 / 100 ms ÷ etcd, the same', oursQuick / medianOf(others.all, `${ETCD}, 10 / 100 ms`), [undefined, 1.3, 1]),
         goal('less', 'polite leave', medianOf(others.all, `${GROUPS}, default timing, polite leave`), [undefined, 50], ' ms'),
       ],
-      note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms: from SIGKILL to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
+      note: `${trials} trials of the first row and ${Math.min(runs, trials)} of the others, one cluster at a time. A survivor issues a write every ${PROBE_MS} ms: from SIGKILL, or the first dropped packet, to the acknowledgement of the first one issued after it; of polite leaves, the longest time without an acknowledgement. Load before the start ${fixed(load, 2)}.`,
     }
   },
 }
 
 const medianOf = (all: ReadonlyMap<string, readonly number[]>, name: string): number => median(all.get(name) ?? [])
 
-/** Each trial in turn with the others; a contender that fails once has no figure. */
-async function measured(
-  title: string,
-  trials: number,
-  contenders: Readonly<Record<string, Trial>>,
-): Promise<{ readonly all: ReadonlyMap<string, readonly number[]>; readonly rows: string[][] }> {
-  const all = new Map<string, number[]>()
-  const out = new Set<string>()
-  for (let done = 0; done < trials; done++) {
-    for (const [name, trial] of Object.entries(contenders)) {
-      if (out.has(name)) continue
-      try {
-        const ms = await trial(`${title}, ${name}`)
-        all.set(name, [...(all.get(name) ?? []), ms])
-        progress(`  ${name}: ${ms.toFixed(0)} ms`)
-      } catch (error) {
-        failed(error)
-        out.add(name)
-        all.delete(name)
-      }
-    }
-  }
+async function measured(title: string, trials: number, contenders: Trials): Promise<{ readonly all: Figures; readonly rows: string[][] }> {
+  const all = await alternate(title, trials, contenders)
   const rows = [...all].map(([name, results]) => {
     const sorted = results.toSorted((a, b) => a - b)
     return [name, ...[median(results), quantile(sorted, 0), quantile(sorted, 1)].map((ms) => fixed(ms, 0))]
@@ -118,12 +109,12 @@ async function measured(
   return { all, rows }
 }
 
-async function beginning(row: string, consensus: JoinOptions['consensus']): Promise<number> {
+export async function beginning(row: string, consensus: JoinOptions['consensus'], launch: Launcher = startChild): Promise<number> {
   const ports = await freeUdpPorts(MEMBERS)
   const keys = ports.map((_, n) => `bench ${n}`)
   const listen = ports.map((port) => `/ip4/127.0.0.1/tcp/${port}/tls`)
   const bootstrap = listen.map((address, n) => `${address}/p2p/${peerIdOf(secretKey(keys[n] as string))}`)
-  await using members = new Members(row)
+  await using members = new Members(row, () => launch)
   const begun = now()
   const [first] = ports.map((_, n) =>
     members.start({ bootstrap, listen: [listen[n] as string], secretKey: keys[n] as string, consensus, writes: n === 0 }),
@@ -131,10 +122,10 @@ async function beginning(row: string, consensus: JoinOptions['consensus']): Prom
   return (await first.next<{ at: number }>('written')).at - begun
 }
 
-async function etcdBeginning(timing?: EtcdTiming): Promise<number> {
+export async function etcdBeginning(timing?: EtcdTiming): Promise<number> {
   const begun = now()
   await using cluster = await EtcdCluster.start(roomFor('memory'), timing)
-  const { port } = cluster.members[0] as { readonly port: number }
+  const { port } = cluster.members[0] as EtcdMember
   await until('a first write of etcd', async () => {
     const client = new EtcdClient(port)
     try {
@@ -154,10 +145,42 @@ async function natsBeginning(): Promise<number> {
   return now() - begun
 }
 
-async function death(row: string, consensus: JoinOptions['consensus']): Promise<number> {
-  await using members = await startMembers(row, () => ({ consensus }))
+export async function death(row: string, consensus: JoinOptions['consensus'], launch: Launcher = startChild): Promise<number> {
+  await using members = await startMembers(
+    row,
+    () => ({ consensus }),
+    () => launch,
+  )
   const { leader, follower } = await members.roles()
   return await outage(follower, () => leader.kill())
+}
+
+/** The leader's machine vanishes: its packets are dropped before its process ends, so no peer gets a reset. */
+export async function machineLoss(row: string, consensus: JoinOptions['consensus'], entry: string = SOURCE_ROLES): Promise<number> {
+  using machines = new Machines(MEMBERS)
+  const listenOf = (ip: string): string[] => [`/ip4/${ip}/udp/0/quic-v1`, `/ip4/${ip}/tcp/0/tls`]
+  await using members = await startMembers(
+    row,
+    (n) => ({ consensus, listen: listenOf(machines.address(n + 1)) }),
+    (n) => machines.launcher(n + 1, entry),
+  )
+  const { leader, follower } = await members.roles()
+  return await outage(follower, () => {
+    machines.disconnect(members.children.indexOf(leader) + 1)
+    leader.kill()
+  })
+}
+
+export async function etcdMachineLoss(row: string, timing?: EtcdTiming): Promise<number> {
+  using machines = new Machines(MEMBERS)
+  await using cluster = await EtcdCluster.start(roomFor('memory'), timing, machines)
+  const { leader, follower } = await cluster.roles()
+  return await withCaller(row, 'etcd-load', follower.port, (caller) =>
+    outage(caller, () => {
+      machines.disconnect(cluster.members.indexOf(leader) + 1)
+      leader.process.kill('SIGKILL')
+    }),
+  )
 }
 
 async function leave(row: string): Promise<number> {
@@ -166,7 +189,7 @@ async function leave(row: string): Promise<number> {
   return await gap(follower, () => leader.tell({ type: 'leave' }))
 }
 
-async function etcdDeath(row: string, timing?: EtcdTiming): Promise<number> {
+export async function etcdDeath(row: string, timing?: EtcdTiming): Promise<number> {
   await using cluster = await EtcdCluster.start(roomFor('memory'), timing)
   const { leader, follower } = await cluster.roles()
   return await withCaller(row, 'etcd-load', follower.port, (caller) => outage(caller, () => leader.process.kill('SIGKILL')))
@@ -184,7 +207,7 @@ async function natsDeath(row: string): Promise<number> {
   return await withCaller(row, 'jetstream-load', follower.port, (caller) => outage(caller, () => leader.process.kill('SIGKILL')))
 }
 
-async function withCaller(row: string, role: string, port: number, work: (caller: Child) => Promise<number>): Promise<number> {
+async function withCaller(row: string, role: string, port: number | string, work: (caller: Child) => Promise<number>): Promise<number> {
   const caller = startChild(row, role, { port })
   try {
     await caller.next('ready')
@@ -198,8 +221,8 @@ async function withCaller(row: string, role: string, port: number, work: (caller
 async function outage(caller: Child, kill: () => void): Promise<number> {
   caller.tell({ type: 'probe', everyMs: PROBE_MS })
   await pause(SETTLE_MS)
-  const at = now()
   kill()
+  const at = now()
   caller.tell({ type: 'mark', at })
   return (await caller.next<{ at: number }>('marked', BACK_MS)).at - at
 }

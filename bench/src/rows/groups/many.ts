@@ -9,9 +9,10 @@ import type { Bench, Table } from '../../table.ts'
 import { goal } from './goals.ts'
 import { WARM_MS } from './measure.ts'
 import { startMembers } from './members.ts'
+import type { Members } from './members.ts'
 
 const COUNTS = [1, 10, 100]
-const UNDER_WAY = 1_000
+export const UNDER_WAY = 1_000
 const MOST_RUNS = 3
 const THOUSAND = 1_000
 /** After all have formed: elections, promotions and first snapshots are no idling. */
@@ -32,12 +33,12 @@ export const manyGroups: Bench = {
       }
     }
     const rates = COUNTS.map((count) => median(all.get(count) ?? []))
-    const [one = NaN, ten = NaN, hundred = NaN] = rates
+    const [one = NaN, ten = NaN] = rates
     return {
       title: this.title,
       head: ['groups', 'writes/s, all together', '÷ one group'],
       rows: COUNTS.map((count, at) => [String(count), short(rates[at] ?? NaN), fixed((rates[at] ?? NaN) / one, 2)]),
-      goals: [goal('more', '10 groups ÷ one', ten / one, [0.4, 0.8, 1]), goal('more', '100 groups ÷ one', hundred / one, [0.4, 0.8, 1])],
+      goals: [goal('more', '10 groups ÷ one', ten / one, [0.4, 0.8, 1])],
       note: `${runs} runs of ${ms / 2_000} s; ${UNDER_WAY} writes at once in all, each process calling those groups that it leads. Load before the start ${fixed(load, 2)}.`,
     }
   },
@@ -46,19 +47,21 @@ export const manyGroups: Bench = {
 async function together(row: string, groups: number, ms: number): Promise<number> {
   await using members = await startMembers(row, () => ({ groups }))
   const led = await members.led()
-  const round = async (length: number): Promise<number> => {
-    const rates = await Promise.all(
-      members.children.map(async (child, n) => {
-        const concurrency = Math.round((UNDER_WAY * (led[n] ?? 0)) / groups)
-        if (concurrency === 0) return 0
-        child.tell({ type: 'load', what: 'write', concurrency, ms: length })
-        return (await child.next<Closed>('loaded', length + 60_000)).rate
-      }),
-    )
-    return rates.reduce((sum, rate) => sum + rate, 0)
-  }
-  await round(WARM_MS)
-  return await round(ms)
+  await writeToAll(members, led, WARM_MS)
+  return await writeToAll(members, led, ms)
+}
+
+/** Returns the writes per second of all groups together. Each member writes to the groups that it leads; `led` has their numbers. */
+export async function writeToAll({ children }: Members, led: readonly number[], ms: number): Promise<number> {
+  const rates = await Promise.all(
+    children.map(async (child, n) => {
+      const concurrency = Math.round((UNDER_WAY * (led[n] ?? 0)) / sum(led))
+      if (concurrency === 0) return 0
+      child.tell({ type: 'load', what: 'write', concurrency, ms })
+      return (await child.next<Closed>('loaded', ms + 60_000)).rate
+    }),
+  )
+  return sum(rates)
 }
 
 /** One node among three that idle. */
@@ -164,4 +167,5 @@ async function idling(row: string, groups: number): Promise<Idle> {
   }
 }
 
-const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
+const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
+const mean = (values: readonly number[]): number => sum(values) / values.length

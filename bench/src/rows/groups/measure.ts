@@ -9,6 +9,7 @@ export interface Case {
   readonly what: Load['what']
   readonly at: 'leader' | 'follower'
   readonly concurrency: number
+  readonly options?: Load['options']
 }
 
 export interface Sample extends Closed {
@@ -96,14 +97,19 @@ export async function inTurn(
   return results
 }
 
-export async function closed(running: Running, { what, at, concurrency }: Case, ms: number): Promise<Sample> {
+export async function closed(
+  running: Running,
+  { what, at, concurrency, options }: Case,
+  ms: number,
+  leadInMs: number = LEAD_IN_MS,
+): Promise<Sample> {
   const caller = at === 'leader' ? running.leader : running.follower
   if (caller === undefined) throw new Error('there is nobody to call at a follower')
   const load = (length: number): Promise<Closed> => {
-    caller.tell({ type: 'load', what, concurrency, ms: length })
+    caller.tell({ type: 'load', what, concurrency, options, ms: length })
     return caller.next<Closed>('loaded', length + 30_000)
   }
-  await load(LEAD_IN_MS)
+  await load(leadInMs)
   const used = watchCpu(running.pids)
   const result = await load(ms)
   const { seconds, cpu, foreign } = used()

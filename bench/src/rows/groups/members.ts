@@ -1,5 +1,5 @@
 import { startChild } from '../../child.ts'
-import type { Child } from '../../child.ts'
+import type { Child, Launcher } from '../../child.ts'
 import type { GroupOptions } from '../../roles/group.ts'
 
 const MEMBERS = 3
@@ -11,9 +11,12 @@ const FORMATION_MS = 120_000
 export class Members implements AsyncDisposable {
   readonly children: Child[] = []
   readonly #row: string
+  readonly #launcherOf: (n: number) => Launcher
   #bootstrap: readonly string[] = []
 
-  constructor(row: string) {
+  /** `launcherOf` returns the launcher of a member, by its number from 0. */
+  constructor(row: string, launcherOf: (n: number) => Launcher = () => startChild) {
+    this.#launcherOf = launcherOf
     this.#row = row
   }
 
@@ -23,7 +26,7 @@ export class Members implements AsyncDisposable {
 
   /** One more, that knows `options.bootstrap` or the first one. */
   start(options: Partial<GroupOptions>): Child {
-    const child = startChild(this.#row, 'group', { bootstrap: this.#bootstrap, ...options })
+    const child = this.#launcherOf(this.children.length)(this.#row, 'group', { bootstrap: this.#bootstrap, ...options })
     this.children.push(child)
     return child
   }
@@ -60,8 +63,12 @@ export class Members implements AsyncDisposable {
 }
 
 /** Three members. `options` of each by its number. */
-export async function startMembers(row: string, options: (n: number) => Partial<GroupOptions> = () => ({})): Promise<Members> {
-  const members = new Members(row)
+export async function startMembers(
+  row: string,
+  options: (n: number) => Partial<GroupOptions> = () => ({}),
+  launcherOf?: (n: number) => Launcher,
+): Promise<Members> {
+  const members = new Members(row, launcherOf)
   try {
     for (let n = 0; n < MEMBERS; n += 1) await members.add(options(n))
     return members

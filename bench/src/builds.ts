@@ -1,0 +1,63 @@
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { isAbsolute, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { build } from 'rolldown'
+import { launcher, SOURCE_ROLES } from './child.ts'
+import type { Launcher } from './child.ts'
+import { progress } from './table.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
+const OUTPUT = join(ROOT, 'bench/dist')
+
+/** The roles as plain JavaScript, on a built package `mosaik`. Only roles that import nothing of ours but `@mosaik/node` run on it. */
+export interface Build {
+  readonly entry: string
+  readonly launch: Launcher
+}
+
+/** Builds the package from the working tree, as an installation does. */
+export async function buildCurrent(): Promise<Build> {
+  progress('building the package')
+  run(ROOT, 'pnpm', 'run', 'prepack')
+  return await buildRoles('current', join(ROOT, 'dist'))
+}
+
+/** Builds the package of an earlier commit with that commit's lockfile. The result is kept for later runs. */
+export async function buildRelease(commit: string): Promise<Build> {
+  const dist = join(OUTPUT, commit)
+  if (!existsSync(dist)) {
+    progress(`building release ${commit}`)
+    const tree = mkdtempSync(join(tmpdir(), 'bench-release-'))
+    try {
+      run(ROOT, 'git', 'archive', `--output=${join(tree, 'tree.tar')}`, commit)
+      run(tree, 'tar', '-xf', 'tree.tar')
+      run(tree, 'pnpm', 'install', '--frozen-lockfile', '--ignore-scripts')
+      run(tree, 'pnpm', 'run', 'prepack')
+      mkdirSync(OUTPUT, { recursive: true })
+      cpSync(join(tree, 'dist'), `${dist}.partial`, { recursive: true })
+      renameSync(`${dist}.partial`, dist)
+    } finally {
+      rmSync(tree, { recursive: true, force: true })
+    }
+  }
+  return await buildRoles(commit, dist)
+}
+
+/** Stripping types at run time would add to the start and the memory of every process. */
+async function buildRoles(name: string, dist: string): Promise<Build> {
+  const dir = join(OUTPUT, `roles-${name}`)
+  await build({
+    input: SOURCE_ROLES,
+    platform: 'node',
+    external: (id) => !id.startsWith('.') && !isAbsolute(id),
+    output: { dir, cleanDir: true, paths: { '@mosaik/node': pathToFileURL(join(dist, 'index.js')).href } },
+  })
+  const entry = join(dir, 'role.js')
+  return { entry, launch: launcher(entry) }
+}
+
+function run(cwd: string, command: string, ...args: readonly string[]): void {
+  execFileSync(command, args, { cwd, stdio: 'pipe' }) // an error contains the command and what it wrote to stderr
+}

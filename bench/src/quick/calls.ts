@@ -1,0 +1,172 @@
+import { hasEtcd } from '../peers/etcd.ts'
+import { Originals } from '../peers/original.ts'
+import { alternate } from '../rows/alternate.ts'
+import { Keepers } from '../rows/collections/keepers.ts'
+import { startEtcd, startGroup } from '../rows/groups/contenders.ts'
+import type { Running, Storage } from '../rows/groups/contenders.ts'
+import { UNDER_WAY, writeToAll } from '../rows/groups/many.ts'
+import { closed, WARM_MS } from '../rows/groups/measure.ts'
+import type { Case } from '../rows/groups/measure.ts'
+import { startMembers } from '../rows/groups/members.ts'
+import { startOriginals } from '../rows/original.ts'
+import { failed } from '../table.ts'
+import type { Build } from '../builds.ts'
+import { moreRuns, RELEASE } from './section.ts'
+import type { Context, Row, Section } from './section.ts'
+
+const OURS = 'Mosaik'
+const ETCD = 'etcd'
+const ORIGINAL = 'the original'
+const OLD = `release ${RELEASE}`
+/** Share of a measurement that the same load runs before it, so that the cluster has the cores and caches to itself. */
+const LEAD_IN = 0.15
+
+/** Runs a load for `ms` on a cluster, and returns its calls per second. */
+type Rate = (load: Case, ms: number) => Promise<number>
+/** Starts a cluster that lives as long as `stack`. Returns undefined if it is not installed. */
+type Cluster = (row: string, context: Context, stack: AsyncDisposableStack) => Promise<Rate | undefined>
+
+interface Comparison extends Pick<Row, 'name' | 'floor' | 'goal'> {
+  readonly load: Case
+  /** The other side: a cluster, and its load if that differs. */
+  readonly peer: string
+  readonly peerLoad?: Case
+}
+
+function calls(what: Case['what'], concurrency: number, options?: Case['options']): Case {
+  return { name: [what, concurrency, ...(options === undefined ? [] : [options])].join(' '), what, at: 'leader', concurrency, options }
+}
+
+function beside(peer: string, label: string, load: Case, levels: Pick<Row, 'floor' | 'goal'> = {}): Comparison {
+  return { name: `${label}, ${load.concurrency} in flight ÷ ${peer}`, load, peer, ...levels }
+}
+
+function rateOf(running: Running): Rate {
+  return async (load, ms) => (await closed(running, load, ms, Math.round(ms * LEAD_IN))).rate
+}
+
+/** The same cluster on the current build and on the release. */
+function onBothBuilds(start: (row: string, build: Build, stack: AsyncDisposableStack) => Promise<Rate>): Record<string, Cluster> {
+  return {
+    [OURS]: (row, { current }, stack) => start(row, current, stack),
+    [OLD]: async (row, { release }, stack) => start(row, await release(), stack),
+  }
+}
+
+const groups = (storage: Storage): Record<string, Cluster> =>
+  onBothBuilds(async (row, { launch }, stack) => rateOf(stack.use(await startGroup(row, storage, launch))))
+
+const collections = (store: 'Map' | 'PriorityQueue'): Record<string, Cluster> =>
+  onBothBuilds(async (row, { launch }, stack) => rateOf(stack.use(await Keepers.start(row, [store], launch)).drive(store)))
+
+function etcd(storage: Storage): Cluster {
+  return async (row, _, stack) => (hasEtcd ? rateOf(stack.use(await startEtcd(row, storage))) : undefined)
+}
+
+function original(role: 'group' | 'map'): Cluster {
+  return async (row, _, stack) => {
+    const originals = stack.use(await Originals.start())
+    return originals && rateOf(stack.use(await startOriginals(originals, row, role)))
+  }
+}
+
+/** Starts and warms each cluster once. The clusters then stay up, and their loads take turns. */
+function section(title: string, clusters: Readonly<Record<string, Cluster>>, comparisons: readonly Comparison[]): Section {
+  const loads = new Map<string, { readonly cluster: string; readonly load: Case }>()
+  const trial = (cluster: string, load: Case): string => {
+    loads.set(`${cluster}, ${load.name}`, { cluster, load })
+    return `${cluster}, ${load.name}`
+  }
+  return {
+    title,
+    rows: comparisons.map(({ load, peer, peerLoad = load, ...row }) => ({
+      ...row,
+      unit: '/s',
+      ours: trial(OURS, load),
+      peer: trial(peer, peerLoad),
+    })),
+    async run(context) {
+      await using stack = new AsyncDisposableStack()
+      const wanted = [...loads].filter(([name]) => context.wanted.includes(name))
+      const rates = new Map<string, Rate>()
+      for (const [cluster, its] of Map.groupBy(wanted, ([, each]) => each.cluster)) {
+        try {
+          const rate = await clusters[cluster]?.(`${title}, ${cluster}`, context, stack)
+          if (rate === undefined) continue
+          for (const [, { load }] of its) await rate(load, Math.round(WARM_MS / its.length))
+          rates.set(cluster, rate)
+        } catch (error) {
+          failed(error)
+        }
+      }
+      const trials = wanted.flatMap(([name, { cluster, load }]) => {
+        const rate = rates.get(cluster)
+        return rate === undefined ? [] : [[name, () => rate(load, context.ms)] as const]
+      })
+      return await alternate(title, context.runs, Object.fromEntries(trials))
+    },
+  }
+}
+
+/** For ratios near 1, which need more and shorter turns. */
+function finely(coarse: Section): Section {
+  return { ...coarse, run: (context) => coarse.run({ ...context, runs: moreRuns(context), ms: context.ms / 2 }) }
+}
+
+export const inMemory: Section = section(
+  'groups in memory',
+  { ...groups('memory'), [ETCD]: etcd('memory'), [ORIGINAL]: original('group') },
+  [
+    beside(ETCD, 'group writes', calls('write', 1_024), { floor: 15, goal: 30 }),
+    beside(ORIGINAL, 'group writes', calls('write', 1_024), { floor: 1.5, goal: 3 }),
+    beside(ETCD, 'group writes', calls('write', 64), { floor: 9, goal: 14 }),
+    beside(ORIGINAL, 'group writes', calls('write', 64), { floor: 1.5, goal: 3 }),
+    beside(ORIGINAL, 'group writes', calls('write', 1), { floor: 0.69, goal: 1 }),
+    beside(OLD, 'group writes', calls('write', 1)),
+    beside(ETCD, 'strong reads', calls('read', 64), { floor: 22, goal: 40 }),
+    beside(OLD, 'weak reads', calls('stale', 64), { floor: 0.9, goal: 1 }),
+  ],
+)
+
+function withOptions(label: string, what: Case['what'], concurrency: number): Comparison[] {
+  const row = (text: string, options: Case['options'], baseline?: Case['options']): Comparison => ({
+    name: `${label} with ${text}, ${concurrency} in flight ÷ without`,
+    ...{ load: calls(what, concurrency, options), peer: OURS, peerLoad: calls(what, concurrency, baseline), floor: 0.8 },
+  })
+  return [row('a `timeout`', 'timeout'), row('one shared `signal`', 'shared signal'), row('a `signal` each', 'own signal', 'unused signal')]
+}
+
+export const callOptions: Section = finely(
+  section('call options', groups('memory'), [...withOptions('group writes', 'write', 1_024), ...withOptions('strong reads', 'read', 64)]),
+)
+
+export const onDisk: Section = section('groups on disk', { ...groups('disk'), [ETCD]: etcd('disk') }, [
+  beside(ETCD, 'durable writes', calls('write', 1_024), { floor: 6.2, goal: 20 }),
+  beside(ETCD, 'durable writes', calls('write', 64), { floor: 3.9, goal: 8 }),
+])
+
+export const hundredGroups: Section = section(
+  '100 groups',
+  onBothBuilds(async (row, { launch }, stack) => {
+    const members = stack.use(
+      await startMembers(
+        row,
+        () => ({ groups: 100 }),
+        () => launch,
+      ),
+    )
+    const led = await members.led()
+    return (_, ms) => writeToAll(members, led, ms)
+  }),
+  [beside(OLD, 'writes to 100 groups', calls('write', UNDER_WAY), { floor: 2, goal: 4 })],
+)
+
+export const mapInserts: Section = section('Map inserts', { ...collections('Map'), [ETCD]: etcd('memory'), [ORIGINAL]: original('map') }, [
+  beside(ETCD, 'Map inserts', calls('write', 1_024), { floor: 6, goal: 15 }),
+  beside(ORIGINAL, 'Map inserts', calls('write', 1_024), { floor: 1.5, goal: 3 }),
+  beside(ORIGINAL, 'Map inserts', calls('write', 64), { floor: 1.5, goal: 3 }),
+])
+
+export const queueInserts: Section = section('PriorityQueue', collections('PriorityQueue'), [
+  beside(OLD, 'PriorityQueue inserts', calls('write', 64), { floor: 2, goal: 4 }),
+])

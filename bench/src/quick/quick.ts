@@ -1,0 +1,69 @@
+import { buildCurrent, buildRelease } from '../builds.ts'
+import type { Build } from '../builds.ts'
+import { canMakeMachines } from '../machines.ts'
+import type { NatsServer } from '../nats-server.ts'
+import type { Figures } from '../rows/alternate.ts'
+import { sayWhoIsMissing } from '../rows/groups/contenders.ts'
+import { figure, median } from '../stats.ts'
+import { failed, progress } from '../table.ts'
+import type { Settings, Table } from '../table.ts'
+import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, queueInserts } from './calls.ts'
+import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
+import { lateReader, localReads } from './readers.ts'
+import { RELEASE } from './section.ts'
+import type { Row, Section } from './section.ts'
+import { fanOut, oneToOne } from './streams.ts'
+
+const SECTIONS: readonly Section[] = [
+  ...[inMemory, callOptions, onDisk, hundredGroups, mapInserts, queueInserts, localReads, lateReader],
+  ...[oneToOne, fanOut, nodeStart, firstWrite, failover, manyNodes],
+]
+
+/** Measures the built package. `only` selects the rows whose name, or whose section's title, contains it. */
+export async function quick({ runs, ms, only }: Settings, nats: NatsServer | undefined): Promise<Table> {
+  const selected = SECTIONS.map((section) => ({
+    section,
+    rows: section.rows.filter(({ name }) => `${section.title}: ${name}`.toLowerCase().includes(only)),
+  })).filter(({ rows }) => rows.length > 0)
+  if (selected.length === 0) {
+    throw new Error(`--only is '${only}'; it must be part of a row's name or of: ${SECTIONS.map(({ title }) => title).join('; ')}`)
+  }
+  sayWhoIsMissing()
+  if (!canMakeMachines) progress('network namespaces need root on Linux: the rows of 200 nodes and of a vanishing machine are left out')
+  const current = await buildCurrent()
+  let built: Promise<Build> | undefined
+  const release = (): Promise<Build> => (built ??= buildRelease(RELEASE))
+  const lines: string[][] = []
+  for (const { section, rows } of selected) {
+    progress(`${section.title} (at ${process.uptime().toFixed(0)} s)`)
+    const wanted = [...new Set(rows.flatMap(({ ours, peer }) => (peer === undefined ? [ours] : [ours, peer])))]
+    const figures = await section.run({ runs, ms, wanted, current, release, nats }).catch((error: unknown): Figures => {
+      failed(error)
+      return new Map()
+    })
+    lines.push(...rows.map((row) => cells(row, figures)))
+  }
+  const head = ['row', 'ours', 'peer', 'ratio', 'floor', 'goal', 'verdict']
+  return { title: 'The built package beside its peers', head, rows: lines, note: `The run took ${process.uptime().toFixed(0)} s.` }
+}
+
+function cells(row: Row, figures: Figures): string[] {
+  const { name, unit, floor, goal } = row
+  const ours = figures.get(row.ours) ?? []
+  const peer = row.peer === undefined ? undefined : (figures.get(row.peer) ?? [])
+  const ratio = median(ours.map((value, run) => value / (peer?.[run] ?? NaN)))
+  const shown = (value: number): string =>
+    Number.isNaN(value) ? '–' : unit === '' ? `${value}` : `${figure(value)} ${unit}`.replace(' /', '/')
+  const limit = (level: number | undefined): string =>
+    level === undefined ? '–' : `${unit === '/s' ? '≥' : '≤'} ${level} ${peer === undefined ? unit : ''}`.trim()
+  const judged = peer === undefined ? median(ours) : ratio
+  return [name, shown(median(ours)), shown(median(peer ?? [])), figure(ratio), limit(floor), limit(goal), verdict(judged, row)]
+}
+
+function verdict(value: number, { unit, floor, goal }: Row): string {
+  if (Number.isNaN(value)) return 'not measured'
+  const meets = (level: number): boolean => (unit === '/s' ? value >= level : value <= level)
+  if (goal !== undefined && meets(goal)) return 'goal'
+  if (floor !== undefined) return meets(floor) ? 'floor' : '**misses the floor**'
+  return goal === undefined ? '–' : 'misses the goal'
+}

@@ -1,0 +1,44 @@
+import type { Build } from '../builds.ts'
+import type { NatsServer } from '../nats-server.ts'
+import type { Figures } from '../rows/alternate.ts'
+
+export const RELEASE = '5ff6c4d'
+
+/** One line of the table. `ours` and `peer` name the trials whose figures it compares. */
+export interface Row {
+  readonly name: string
+  readonly ours: string
+  /** Without a peer, `floor` and `goal` apply to our figure instead of the ratio. */
+  readonly peer?: string
+  /** More is better for a rate, and less for every other unit. */
+  readonly unit: '/s' | 's' | 'ms' | 'ns' | 'MiB' | ''
+  readonly floor?: number
+  readonly goal?: number
+}
+
+/** Rows that share their processes. */
+export interface Section {
+  readonly title: string
+  readonly rows: readonly Row[]
+  run(context: Context): Promise<Figures>
+}
+
+export interface Context {
+  readonly runs: number
+  /** Length of one measurement of a rate. */
+  readonly ms: number
+  /** Names of the trials that the selected rows need, in the order of the rows. */
+  readonly wanted: readonly string[]
+  readonly current: Build
+  /** Builds the release when first called. */
+  release(): Promise<Build>
+  readonly nats: NatsServer | undefined
+}
+
+/** Returns the wanted trials in their order. A trial that is `false` or missing cannot run on this machine. */
+export function select<T>({ wanted }: Context, trials: Readonly<Record<string, T | false>>): Record<string, T> {
+  return Object.fromEntries(wanted.flatMap((name) => (trials[name] ? [[name, trials[name]]] : [])))
+}
+
+/** The number of runs for trials that are short or noisy: 5 instead of 3. */
+export const moreRuns = ({ runs }: Context): number => 2 * runs - 1
