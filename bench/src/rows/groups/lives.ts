@@ -155,7 +155,10 @@ export async function death(row: string, consensus: JoinOptions['consensus'], la
   return await outage(follower, () => leader.kill())
 }
 
-/** The leader's machine vanishes: its packets are dropped before its process ends, so no peer gets a reset. */
+/**
+ * The leader's machine vanishes: all its packets are dropped. Its process keeps running, because the namespaces share one process table. Members
+ * would notice there that it has ended, which they cannot do on another machine.
+ */
 export async function machineLoss(row: string, consensus: JoinOptions['consensus'], entry: string = SOURCE_ROLES): Promise<number> {
   using machines = new Machines(MEMBERS)
   const listenOf = (ip: string): string[] => [`/ip4/${ip}/udp/0/quic-v1`, `/ip4/${ip}/tcp/0/tls`]
@@ -165,10 +168,7 @@ export async function machineLoss(row: string, consensus: JoinOptions['consensus
     (n) => machines.launcher(n + 1, entry),
   )
   const { leader, follower } = await members.roles()
-  return await outage(follower, () => {
-    machines.disconnect(members.children.indexOf(leader) + 1)
-    leader.kill()
-  })
+  return await outage(follower, () => machines.disconnect(members.children.indexOf(leader) + 1))
 }
 
 export async function etcdMachineLoss(row: string, timing?: EtcdTiming): Promise<number> {
@@ -176,10 +176,7 @@ export async function etcdMachineLoss(row: string, timing?: EtcdTiming): Promise
   await using cluster = await EtcdCluster.start(roomFor('memory'), timing, machines)
   const { leader, follower } = await cluster.roles()
   return await withCaller(row, 'etcd-load', follower.port, (caller) =>
-    outage(caller, () => {
-      machines.disconnect(cluster.members.indexOf(leader) + 1)
-      leader.process.kill('SIGKILL')
-    }),
+    outage(caller, () => machines.disconnect(cluster.members.indexOf(leader) + 1)),
   )
 }
 
