@@ -366,6 +366,9 @@ importers:
       nats:
         specifier: 'catalog:'
         version: 2.29.3
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.3.2
 
   packages/cli:
     dependencies:
