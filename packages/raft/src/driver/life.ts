@@ -34,6 +34,8 @@ const WARY_PACE = 0.9
 const ON_TIME = 2.5
 /** How long a node waits for news of others that join a group at the same time, before it founds a history without further delay. */
 const NEWS_MS = 200
+/** Interval at which a member that may found a lineage checks for the end of that wait, ms. Its ticks are too far apart. */
+const FOUNDING_POLL_MS = 10
 /** Frames up to this size may overtake bulk. */
 const SMALL_BYTES = 32 * 1024
 
@@ -94,6 +96,7 @@ export class Life {
   #cancelElection = (): void => {}
   readonly #newsAt: number
   readonly #cancelNews: () => void
+  #cancelPoll = (): void => {}
 
   constructor(init: LifeInit, incarnation: string, restored: Restored | undefined) {
     const { me, groupId, settings, preference, clock, prng, store } = init
@@ -141,6 +144,7 @@ export class Life {
   async stop(reason?: CloseReason): Promise<void> {
     this.#cancelElection()
     this.#cancelNews()
+    this.#cancelPoll()
     this.runner.stop()
     await this.membership.leave(reason)
   }
@@ -228,9 +232,23 @@ export class Life {
    * begin together.
    */
   #foundEarly(now: number): void {
-    const { lineage, options } = this.core.state
+    const { lineage, options, founding } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#newsAt || this.#init.isBootstrapping()) return
-    if (this.membership.hasMetAll(options.minMembers > 1 ? NEWS_MS : options.timing.bootstrapDelay)) this.runner.submit({ type: 'all-met' })
+    if (!this.membership.hasMetAll(options.minMembers > 1 ? NEWS_MS : options.timing.bootstrapDelay)) return
+    if (founding.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
+    this.runner.submit({ type: 'all-met' })
+  }
+
+  /** A new bond may complete `minMembers`. The wait for news then ends within `NEWS_MS`, since it began with the first peer. */
+  #pollFounding(left: number): void {
+    const { clock } = this.#init
+    const { lineage, options } = this.core.state
+    this.#cancelPoll()
+    if (lineage !== undefined || options.minMembers === 1 || left < 0) return
+    this.#cancelPoll = clock.after(FOUNDING_POLL_MS, () => {
+      this.#pollFounding(left - FOUNDING_POLL_MS)
+      this.#foundEarly(clock.monotonic())
+    })
   }
 
   /** Between two ticks, when patience ends: what is drawn at random keeps candidates apart only if it is kept to. */
@@ -264,6 +282,7 @@ export class Life {
         const { incarnation } = helloShape(decodeCanonical(hello), 'hello')
         this.#processes.onBondUp({ peerId, incarnation })
         this.runner.submit({ type: 'bond-up', member: { peerId, incarnation } })
+        this.#pollFounding(NEWS_MS)
         this.#init.onBonds()
       },
       onDown: (peerId, reason) => {
