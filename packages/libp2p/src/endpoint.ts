@@ -374,6 +374,7 @@ class Libp2pEndpoint implements Endpoint {
       learn: (peer, addresses) => this.learn(peer, addresses),
       departed: (peer) => this.departed(peer),
       retainRecords: (isRouted) => this.#records.retain(isRouted),
+      recordProtocols: () => this.#records.recordProtocols(),
       known: (peer) => this.#book.get(peer),
       connect: (to, options) => this.connect(to, options),
       upgrade: (peer, addresses, options = {}) =>

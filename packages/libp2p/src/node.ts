@@ -1,5 +1,4 @@
 import { MosaikError, peerIdOf, publicKeyOf, seedOf } from '@mosaik/core'
-import { noise } from '@chainsafe/libp2p-noise'
 import { yamux } from '@chainsafe/libp2p-yamux'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import { FaultTolerance, type Connection, type PrivateKey, type Transport } from '@libp2p/interface'
@@ -8,6 +7,7 @@ import { tcp } from '@libp2p/tcp'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2p, type Libp2pOptions } from 'libp2p'
 import { contained } from './contained-muxer.ts'
+import { lazyNoise } from './lazy-noise.ts'
 import { dnsAnswers } from './names.ts'
 import { varied } from './node-components.ts'
 import type { ResolvedOptions } from './options.ts'
@@ -151,7 +151,7 @@ async function stockQuic(): Promise<NonNullable<Libp2pOptions['transports']>[num
 }
 
 async function encrypter({ encryption }: ResolvedOptions): Promise<NonNullable<Libp2pOptions['connectionEncrypters']>[number]> {
-  if (encryption === 'noise') return noise()
+  if (encryption === 'noise') return lazyNoise
   const { tls: encrypted } = await import('@libp2p/tls') // 200 modules, which most programs never need
   return encrypted()
 }

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from '@mosaik/core'
-import type { PeerId } from '@libp2p/interface'
+import type { Peer, PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { Libp2p } from 'libp2p'
 import { Expiry } from './expiry.ts'
@@ -20,6 +20,7 @@ export class PeerRecords {
   // The keys are text: libp2p's peer ids may be views of large buffers.
   readonly #recent: Expiry<string>
   readonly #retained: Expiry<string>
+  #recordsProtocols = false
 
   constructor(libp2p: Libp2p, clock: Clock, logger: Logger) {
     this.#libp2p = libp2p
@@ -37,6 +38,18 @@ export class PeerRecords {
     const { datastore } = (libp2p as unknown as { readonly components: { readonly datastore: Datastore } }).components
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
+
+    // libp2p rewrites a record for every handler and every stream, to add its protocol, and ignores the result.
+    const { peerStore } = libp2p
+    const merge = peerStore.merge.bind(peerStore)
+    peerStore.merge = (peer, data, options) =>
+      !this.#recordsProtocols && Object.keys(data).join() === 'protocols' ? Promise.resolve({} as Peer) : merge(peer, data, options)
+  }
+
+  /** Stores protocols from now on, starting with those that this node serves. Only identify and a DHT read them. */
+  async recordProtocols(): Promise<void> {
+    this.#recordsProtocols = true
+    await this.#libp2p.peerStore.merge(this.#libp2p.peerId, { protocols: this.#libp2p.getProtocols() })
   }
 
   /**

@@ -58,6 +58,8 @@ export interface Host {
   departed(peer: PeerId): void
   /** As `PeerRecords.retain`. */
   retainRecords(isRouted: (peer: Libp2pPeerId) => Promise<boolean>): () => void
+  /** As `PeerRecords.recordProtocols`. */
+  recordProtocols(): Promise<void>
   /** What the address book holds for a peer. */
   known(peer: PeerId): readonly string[]
 

@@ -11,7 +11,7 @@ import { silentLogger } from '@mosaik/core'
 const listen = ['/ip4/127.0.0.1/tcp/0/tls']
 const PATIENT = { timeout: 30_000, interval: 200 }
 
-it('keeps the record of a connected peer and deletes it after the disconnect', async () => {
+it('records protocols only on request, and deletes the record of a peer after the disconnect', async () => {
   await using peer = await createEndpoint('departed', { listen })
   const node = await createNode(resolveOptions({ listen: [] }), {})
   const records = new PeerRecords(node.libp2p, systemClock, silentLogger)
@@ -19,9 +19,17 @@ it('keeps the record of a connected peer and deletes it after the disconnect', a
   try {
     const connection = await node.dial(peer.addresses[0]!, new AbortController().signal)
     await connection.newStream('/mosaik/seen/1.0')
-    expect(await node.libp2p.peerStore.all()).toHaveLength(1)
+    const { peerStore, peerId } = node.libp2p
+    expect(await peerStore.has(connection.remotePeer)).toBe(false)
+
+    await node.libp2p.handle('/early/1.0', () => {})
+    await records.recordProtocols()
+    expect((await peerStore.get(peerId)).protocols).toEqual(['/early/1.0'])
+    await connection.newStream('/mosaik/seen/1.0')
+    expect((await peerStore.get(connection.remotePeer)).protocols).toEqual(['/mosaik/seen/1.0'])
+
     connection.abort(new Error('leaving'))
-    await expect.poll(() => node.libp2p.peerStore.all(), PATIENT).toEqual([])
+    await expect.poll(() => peerStore.has(connection.remotePeer), PATIENT).toBe(false)
   } finally {
     records.close()
     await stopNode(node)

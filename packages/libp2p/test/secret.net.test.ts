@@ -209,6 +209,7 @@ async function joinPublicDht(server: Node): Promise<{ readonly id: PeerId; reado
     addresses: createWatch([addressOf(node)]),
     tolerate: (rule: (peer: PeerId) => boolean) => (connections.tolerated.add(rule), () => {}),
     retainRecords: () => () => {},
+    recordProtocols: async () => {},
   } as unknown as Host
   const identity = createIdentity(host)
   const local = { bootstrap: [multiaddr(addressOf(server))], isClosed: true }

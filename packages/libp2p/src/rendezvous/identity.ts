@@ -1,7 +1,5 @@
-import { identify, identifyPush } from '@libp2p/identify'
 import type { Connection } from '@libp2p/interface'
 import { start, stop } from '@libp2p/interface'
-import { ping } from '@libp2p/ping'
 import type { Ping } from '@libp2p/ping'
 import { logFailure } from '../guard.ts'
 import { componentsOf } from '../node-components.ts'
@@ -29,6 +27,8 @@ export function createIdentity(host: Host): Identity {
   let started: Promise<{ readonly ping: Ping; readonly ask: Identity['ask']; readonly parts: readonly unknown[] }> | undefined
 
   const begin = async () => {
+    const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])
+    await host.recordProtocols()
     const asker = identify({ timeout: IDENTIFY_TIMEOUT })(components)
     // Its own timer outlives it and keeps the process from ending.
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)

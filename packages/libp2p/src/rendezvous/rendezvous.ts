@@ -3,7 +3,6 @@ import type { PeerId, Rendezvous, RendezvousSession, RendezvousTable } from '@mo
 import type { Host } from '../seam.ts'
 import { createIdentity } from './identity.ts'
 import { createMachinePeers } from './machine.ts'
-import { openSession } from './session.ts'
 import type { PeerSource } from './source.ts'
 import { settingsOf } from './tables.ts'
 
@@ -44,7 +43,7 @@ export async function createRendezvous(host: Host): Promise<RendezvousPart> {
       return nowhere
     }
     const settings = settingsOf(table)
-    const opening = openSession(host, identity, settings)
+    const opening = import('./session.ts').then(({ openSession }) => openSession(host, identity, settings))
     sessions.set(table.kind, opening)
     const forget = (): void => void (sessions.get(table.kind) === opening && sessions.delete(table.kind))
     try {

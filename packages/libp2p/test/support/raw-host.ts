@@ -118,6 +118,7 @@ export async function rawHost({ network = 'raw', listen, parts = {}, seed, metri
     learn: () => {},
     departed: () => {},
     retainRecords: () => () => {},
+    recordProtocols: async () => {},
     known: () => [],
     connect: async (to, wait) => (await libp2p.dial(multiaddr(to), wait)).remotePeer.toString() as PeerId,
     upgrade: async (_peer, texts, wait) => {
