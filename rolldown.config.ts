@@ -5,7 +5,7 @@ import { dts } from 'rolldown-plugin-dts'
 import license from 'rollup-plugin-license'
 import { page } from './apps/mosaik/page/bundle.ts'
 import manifest from './package.json' with { type: 'json' }
-import { launcher, portable } from './tools/portable-build.ts'
+import { launcher, lean, portable } from './tools/portable-build.ts'
 
 const name = (file: string): string => basename(file, '.js')
 const doors = Object.values(manifest.exports).flatMap((door) =>
@@ -23,6 +23,13 @@ const launchers: Plugin = {
   },
 }
 
+/** What every node loads, in three chunks instead of thirty. Each takes the static imports of its entries, unless an earlier chunk has them. */
+const STARTUP_CHUNKS = [
+  { name: 'core', test: /packages[\\/]core[\\/]src[\\/](?:system[\\/])?index\.ts$/ },
+  { name: 'libp2p', test: /packages[\\/]libp2p[\\/]src[\\/]index\.ts$/ },
+  { name: 'layers', test: /packages[\\/]node[\\/]src[\\/]network\.ts$/ },
+]
+
 const shared = {
   platform: 'node',
   resolve: {
@@ -39,7 +46,7 @@ export default defineConfig([
     ...portable,
     input: Object.fromEntries([...doors, ...programs]) as Record<string, string>,
     plugins: [...portable.plugins, launchers, license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
-    output: { ...shared.output, cleanDir: true },
+    output: { ...shared.output, ...lean, codeSplitting: { groups: STARTUP_CHUNKS }, cleanDir: true },
   },
   { ...shared, input: Object.fromEntries(doors) as Record<string, string>, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },
   {

@@ -1,11 +1,14 @@
 /** What every published build shares, so that it survives other bundlers and tells users of other runtimes what it needs. */
-import type { InputOptions, Plugin } from 'rolldown'
+import type { InputOptions, OutputOptions, Plugin } from 'rolldown'
 import manifest from '../package.json' with { type: 'json' }
 
 const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
 
-/** Exports of built-in modules that Node 18 or Bun lacks. A static import of one fails when the graph is linked, before any check can run. */
-const RECENT_EXPORT = /\b(?:crc32|findPackageJSON|hash|styleText|zstd\w+)\b/
+/**
+ * Built-in modules that the output gets from `process.getBuiltinModule`. An `import` reads every export, which loads WebCrypto, file streams,
+ * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `crc32` or `hash` on Node 18.
+ */
+const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|tls|util|zlib)";$/gm
 
 /** Replacements in the dependencies that are bundled. */
 const PATCHES: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
@@ -17,8 +20,15 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
   },
   // The value is unused, and the expression throws in a CommonJS bundle.
   { file: '@chainsafe/libp2p-quic/dist/src/napi.js', from: "new URL('.', import.meta.url).pathname", to: "''" },
-  // Deno's global BroadcastChannel has no unref(), so the process would never exit.
-  { file: 'mortice/dist/src/node.js', from: 'new BroadcastChannel(', to: 'new worker.BroadcastChannel(' },
+  // libp2p's locks stay within one thread. Sharing them loads `cluster`, and opens a BroadcastChannel that keeps Deno from exiting.
+  { file: 'mortice/dist/src/mortice.js', from: "import impl from './node.js'", to: 'const impl = () => new EventTarget()' },
+  // Any fixed order will do, and the first `localeCompare` of a process loads a collator.
+  { file: '@libp2p/peer-store/dist/src/utils/to-peer-pb.js', from: 'a.localeCompare(b)', to: 'Number(a > b) - Number(a < b)' },
+  {
+    file: '@libp2p/peer-store/dist/src/utils/dedupe-addresses.js',
+    from: 'a.multiaddr.toString().localeCompare(b.multiaddr.toString())',
+    to: 'Buffer.compare(a.multiaddr.bytes, b.multiaddr.bytes)',
+  },
 ]
 
 /**
@@ -30,6 +40,12 @@ export const portable = {
   transform: { target: 'node18' },
   plugins: [patchedDependencies(), portableChunks()],
 } satisfies InputOptions
+
+/**
+ * Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. The code is not minified: that
+ * saves little time, and Node prints the whole line of an uncaught error.
+ */
+export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
 
 /** Returns the source of an executable that checks the runtime before it loads `program`, a relative path. */
 export function launcher(program: string): string {
@@ -55,10 +71,10 @@ function portableChunks(): Plugin {
     intro: runtimeCheck('throw new Error(message)'),
     renderChunk(code) {
       const portableCode = code
-        .replaceAll(/^import \{(.+)\} from ("node:.+");$/gm, (line, names: string, module: string, offset: number) =>
-          RECENT_EXPORT.test(names)
-            ? `import builtin$${offset} from ${module}; const {${names.replaceAll(' as ', ': ')}} = builtin$${offset};`
-            : line,
+        .replaceAll(BUILTIN_IMPORT, (_line, whole: string | undefined, names: string | undefined, module: string) =>
+          [whole, names?.replaceAll(' as ', ': ')]
+            .flatMap((target) => (target === undefined ? [] : [`const ${target} = globalThis.process.getBuiltinModule("${module}");`]))
+            .join(' '),
         )
         // `import.meta` is empty in a CommonJS bundle.
         .replaceAll('createRequire(import.meta.url)', 'createRequire(import.meta.url ?? __filename)')
@@ -75,7 +91,7 @@ function patchedDependencies(): Plugin {
       handler(code, id) {
         const { from, to } = PATCHES.find(({ file }) => id.replaceAll('\\', '/').endsWith(file))!
         if (!code.includes(from)) this.error(`${id} no longer contains ${from}; update or remove its patch`)
-        return code.replace(from, to)
+        return code.replaceAll(from, to)
       },
     },
   }

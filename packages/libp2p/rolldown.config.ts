@@ -1,7 +1,7 @@
 import { defineConfig } from 'rolldown'
 import { dts } from 'rolldown-plugin-dts'
 import license from 'rollup-plugin-license'
-import { portable } from '../../tools/portable-build.ts'
+import { lean, portable } from '../../tools/portable-build.ts'
 
 const shared = {
   input: 'src/index.ts',
@@ -16,7 +16,7 @@ export default defineConfig([
     ...shared,
     ...portable,
     plugins: [...portable.plugins, license({ thirdParty: { output: 'dist/THIRD-PARTY-LICENSES.txt' } })],
-    output: { ...shared.output, cleanDir: true },
+    output: { ...shared.output, ...lean, cleanDir: true },
   },
   { ...shared, plugins: [dts({ generator: 'oxc', dtsOnly: true })] },
 ])
