@@ -125,6 +125,22 @@ describe('the fast path', () => {
     expect(decodePlain(Uint8Array.of(0x61, 0xe9))).toBe('\ufffd')
   })
 
+  test('a remembered text is told from all that differ in two letters, also where they take its place', () => {
+    const decoded = (text: string): unknown => decodePlain(Uint8Array.of(0x60 + text.length, ...Buffer.from(text)))
+    const wrong: string[] = []
+    for (let length = 1; length <= 13; length++) {
+      const usual = 'a'.repeat(length)
+      // Many more variants than the table has places, so that some share one.
+      for (let n = 0; n < 9_000; n++) {
+        const at = n % length
+        const letters = String.fromCharCode(32 + (Math.floor(n / length) % 95), 32 + (Math.floor(n / length / 95) % 95))
+        const other = (usual.slice(0, at) + letters + usual.slice(at + 2)).slice(0, length)
+        wrong.push(...[usual, other].filter((text) => decoded(text) !== text))
+      }
+    }
+    expect(wrong).toEqual([])
+  })
+
   test('a name that is expected is told from all that differ in one letter, and from one that is cut off', () => {
     const encoded = (value: unknown): Uint8Array => Uint8Array.from(encodePlain(value) as Uint8Array)
     for (let length = 1; length <= 13; length++) {

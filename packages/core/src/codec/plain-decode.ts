@@ -1,10 +1,12 @@
 const MAX_DEPTH = 64
 /** Texts up to this length are looked up before they are made: names of fields come again and again, and many values do. */
 const SHORT_TEXT = 12
-/** How many texts are remembered, and names of fields; a power of two. One takes another's place. */
+/** Texts that are remembered: so many values, and as many names of fields. One takes another's place. */
 const KNOWN_TEXTS = 512
-/** Longer names, with their head, are read like any text: three words cover no more. */
-const MAX_NAME_BYTES = 12
+const HASH_SHIFT = 32 - Math.log2(KNOWN_TEXTS)
+/** Where each kind begins in the table. Values that never come again must not displace names. */
+const VALUES = 0
+const NAMES = KNOWN_TEXTS
 /** Larger memory is let go of at once, and not when the next value is read. */
 const MAX_KEPT_BYTES = 256 * 1024
 
@@ -20,24 +22,9 @@ let view: DataView = new DataView(NO_MEMORY)
 let at = 0
 let end = 0
 let depth = 0
-const known: string[] = new Array<string>(KNOWN_TEXTS).fill('')
-
-/** The name of a field, and its bytes with their head. */
-interface Name {
-  readonly text: string
-  readonly size: number
-  /** Four bytes each, from the beginning, the middle and the end: they overlap. */
-  readonly first: number
-  readonly middle: number
-  readonly final: number
-  /** The place of the name that came behind it, the last time: values of one kind have their fields in one order. */
-  next: number
-}
-
-const NO_NAME: Name = { text: '', size: 0, first: 0, middle: 0, final: 0, next: 0 }
-const names: Name[] = new Array<Name>(KNOWN_TEXTS).fill(NO_NAME)
-/** The name that was read last. */
-let last: Name = NO_NAME
+const known: string[] = new Array<string>(2 * KNOWN_TEXTS).fill('')
+/** Four numbers for each known text: its length in bytes, and three words that cover these bytes. */
+const knownWords = new Int32Array(4 * known.length)
 
 /**
  * The value of these bytes when they are exactly one item of what `encodePlain` writes; `OTHER` for any other bytes, which the
@@ -50,7 +37,7 @@ export function decodePlain(bytes: Uint8Array): unknown {
   depth = 0
   const value = item()
   const isWhole = at === end
-  if (memory.byteLength > MAX_KEPT_BYTES) look(NO_MEMORY)
+  if (source.length > MAX_KEPT_BYTES) look(NO_MEMORY)
   return isWhole ? value : OTHER
 }
 
@@ -74,7 +61,7 @@ function item(): unknown {
     case 2:
       return byteString(length)
     case 3:
-      return text(length)
+      return text(length, VALUES)
     case 4:
       return array(length)
     case 5:
@@ -117,29 +104,41 @@ function byteString(length: number): unknown {
   return source.slice(at - length, at)
 }
 
-function text(length: number): string | typeof OTHER {
-  if (length < 0 || length > end - at) return OTHER
+function text(length: number, table: number): string | typeof OTHER {
   const start = at
-  at += length
-  return length > SHORT_TEXT || length === 0 ? letters.toString('utf8', start, at) : shortText(start, length)
+  if (length < 0 || length > end - start) return OTHER
+  at = start + length
+  // Without the name of an encoding, which is looked up, it is UTF-8.
+  return length > SHORT_TEXT || length === 0 ? letters.toString(undefined, start, at) : shortText(start, length, table)
 }
 
-function shortText(start: number, length: number): string {
-  const slot = slotOf(start, length) & (KNOWN_TEXTS - 1)
-  const candidate = known[slot] as string
-  if (candidate.length === length) {
-    let i = 0
-    while (i < length && candidate.charCodeAt(i) === source[start + i]) i++
-    if (i === length) return candidate
+function shortText(start: number, length: number, table: number): string {
+  // From the beginning, the middle and the end; they overlap.
+  const isTiny = length < 4
+  const first = isTiny ? view.getUint8(start) : view.getInt32(start, true)
+  const middle = isTiny ? view.getUint8(start + (length >> 1)) : view.getInt32(start + ((length - 4) >> 1), true)
+  const final = isTiny ? view.getUint8(start + length - 1) : view.getInt32(start + length - 4, true)
+  const slot =
+    table + ((Math.imul(first + length, 0x9e37_79b1) + Math.imul(middle ^ (final << 7) ^ (final >>> 11), 0x85eb_ca6b)) >>> HASH_SHIFT)
+  const i = 4 * slot
+  if (knownWords[i] !== length || knownWords[i + 1] !== first || knownWords[i + 2] !== middle || knownWords[i + 3] !== final) {
+    known[slot] = newShortText(start, start + length)
+    knownWords[i] = length
+    knownWords[i + 1] = first
+    knownWords[i + 2] = middle
+    knownWords[i + 3] = final
   }
+  return known[slot] as string
+}
+
+/** Letter by letter while they are ASCII: a call would cost more. */
+function newShortText(from: number, to: number): string {
   let made = ''
-  for (let i = start; i < at; i++) {
+  for (let i = from; i < to; i++) {
     const letter = source[i] as number
-    // Only plain letters are as many as their bytes, and equal to them.
-    if (letter > 127) return letters.toString('utf8', start, at)
+    if (letter > 127) return letters.toString('utf8', from, to)
     made += String.fromCharCode(letter)
   }
-  known[slot] = made
   return made
 }
 
@@ -170,50 +169,9 @@ function object(length: number): unknown {
 }
 
 function nameOfField(): string | typeof OTHER {
-  const next = names[last.next] as Name
-  if (isHere(next)) return take(next)
-  const start = at
-  const head = source[at] as number
-  if (at >= end || head >> 5 !== 3) return OTHER
-  const size = head - 0x5f
-  const isShort = size > 1 && size <= MAX_NAME_BYTES && size <= end - at
-  const slot = isShort ? slotOf(start + 1, size - 1) & (KNOWN_TEXTS - 1) : 0
-  if (isShort) {
-    last.next = slot
-    const other = names[slot] as Name
-    if (isHere(other)) return take(other)
-  }
-  at++
-  const before = known[slot]
-  const name = text(argument(head & 31))
-  if (name === OTHER || name === '__proto__') return OTHER
-  // Only what comes again is remembered: keys of a table may all be different.
-  if (isShort && name === before && name.length === size - 1) names[slot] = last = nameAt(start, name)
-  return name
-}
-
-function take(name: Name): string {
-  at += name.size
-  last = name
-  return name.text
-}
-
-/** Is this name what comes next? */
-function isHere({ size, first, middle, final }: Name): boolean {
-  if (size === 0 || size > end - at) return false
-  if (size < 4) return view.getUint16(at) === first && source[at + size - 1] === final
-  return view.getInt32(at) === first && view.getInt32(at + size - 4) === final && view.getInt32(at + ((size - 4) >> 1)) === middle
-}
-
-function nameAt(start: number, text: string): Name {
-  const size = text.length + 1
-  if (size < 4) return { text, size, first: view.getUint16(start), middle: 0, final: source[start + size - 1] as number, next: 0 }
-  const [first, middle, final] = [view.getInt32(start), view.getInt32(start + ((size - 4) >> 1)), view.getInt32(start + size - 4)]
-  return { text, size, first, middle, final, next: 0 }
-}
-
-/** Where a text of these bytes would be remembered. */
-function slotOf(start: number, length: number): number {
-  const middle = source[start + (length >> 1)] as number
-  return length + (source[start] as number) * 5 + middle * 17 + (source[start + length - 1] as number) * 31
+  if (at >= end) return OTHER
+  const head = source[at++] as number
+  if (head >> 5 !== 3) return OTHER
+  const name = text(argument(head & 31), NAMES)
+  return name === '__proto__' ? OTHER : name
 }

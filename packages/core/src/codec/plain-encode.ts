@@ -10,7 +10,8 @@ const SHORT_TEXT = 12
 const MAX_HEAD = 9
 
 let block = Buffer.allocUnsafeSlow(BLOCK_BYTES)
-let view = new DataView(block.buffer)
+let memory = block.buffer
+let view = new DataView(memory)
 let start = 0
 let at = 0
 let depth = 0
@@ -35,7 +36,7 @@ export function encodePlain(value: unknown, isLossy: boolean = false): Uint8Arra
     isDone = item(value)
     if (!isDone) return undefined
     // What outgrew its block is copied out, or it would keep more alive than itself.
-    return block.length > BLOCK_BYTES ? new Uint8Array(block.subarray(start, at)) : new Uint8Array(block.buffer, start, at - start)
+    return block.length > BLOCK_BYTES ? new Uint8Array(block.subarray(start, at)) : new Uint8Array(memory, start, at - start)
   } finally {
     encoding = false
     if (block.length > BLOCK_BYTES) newBlock(BLOCK_BYTES)
@@ -45,7 +46,8 @@ export function encodePlain(value: unknown, isLossy: boolean = false): Uint8Arra
 
 function newBlock(bytes: number): void {
   block = Buffer.allocUnsafeSlow(bytes)
-  view = new DataView(block.buffer)
+  memory = block.buffer
+  view = new DataView(memory)
   at = 0
 }
 
@@ -126,16 +128,15 @@ function text(value: string): boolean {
   const { length } = value
   reserve(3 * length)
   if (length >= SHORT_TEXT) return longText(value)
-  const before = at
-  block[at++] = 0x60 | length
+  const to = block
+  const first = at + 1
   for (let i = 0; i < length; i++) {
     const unit = value.charCodeAt(i)
-    if (unit > 127) {
-      at = before
-      return longText(value)
-    }
-    block[at++] = unit
+    if (unit > 127) return longText(value)
+    to[first + i] = unit
   }
+  to[at] = 0x60 | length
+  at = first + length
   return true
 }
 
