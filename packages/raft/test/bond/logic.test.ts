@@ -8,6 +8,7 @@ import type { Occasion } from '../../src/bond/logic/proof.ts'
 import { whenDialled } from '../../src/bond/logic/rivals.ts'
 import type { Standing } from '../../src/bond/logic/rivals.ts'
 import { Silence } from '../../src/bond/logic/silence.ts'
+import { decodeFrame, encodeFrame } from '../../src/bond/wire/frames.ts'
 import { idOf } from './support/raw.ts'
 
 describe('whenDialled', () => {
@@ -230,6 +231,14 @@ describe('Outbound', () => {
     outbound.own(new Uint8Array(30))
     expect(outbound.overrun).toBe(true)
   })
+})
+
+test('the nonce of a handshake outlives the buffer that it arrived in', () => {
+  const open = { type: 'open', n: 1, groupId: idOf('a'), nonce: new Uint8Array(32).fill(7), observer: false } as const
+  const bytes = encodeFrame(open)
+  const decoded = decodeFrame(bytes)
+  bytes.fill(0)
+  expect(decoded).toEqual(open)
 })
 
 describe('Assembly', () => {
