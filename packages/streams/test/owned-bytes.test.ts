@@ -12,6 +12,17 @@ it('a backlog keeps little more memory than its items, although each came in a l
   expect(held).toBeLessThan(1.2 * backlog.bytes)
 })
 
+it('subscriptions share small items that fill their blocks, and copy them again when other items fill the blocks', () => {
+  const backlog = new Backlog(true)
+  const sharedOf = (count: number): number => {
+    const block = new Uint8Array(8_192)
+    const items = Array.from({ length: count }, (_, i) => block.subarray(256 * i, 256 * (i + 1)))
+    for (const item of items) backlog.push(item, 0)
+    return items.filter((item) => backlog.shift() === item).length
+  }
+  expect([32, 32, 16, 15, 15, 1].map(sharedOf)).toEqual([0, 32, 16, 15, 0, 0])
+})
+
 it('subscriptions share a large item', () => {
   const backlog = new Backlog(true)
   const item = new Uint8Array(100_000)

@@ -11,17 +11,18 @@ export interface Closing {
 
 export function createClosing(): Closing {
   let done: Promise<void> | undefined
-  return {
-    get hasBegun() {
-      return done !== undefined
-    },
-    run(end) {
+  // A field, because streams read it for each item, and the getter of an object literal is slow.
+  const closing = {
+    hasBegun: false,
+    run(end: Parameters<Closing['run']>[0]) {
       if (done === undefined) {
         const { promise, resolve } = Promise.withResolvers<void>()
         done = promise
+        closing.hasBegun = true
         resolve(end(promise))
       }
       return done
     },
   }
+  return closing
 }

@@ -12,7 +12,10 @@ export interface SlabAllocator {
   allocate(length: number): Buffer
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
-  /** Like `copy`, for bytes that nobody changes: a large byte string that fills its buffer is returned as it is. */
+  /**
+   * Like `copy`, for bytes that nobody changes. Returns them as they are where that keeps little else alive: a large byte string that fills its
+   * buffer, and small ones while they come in runs that fill at least half of a buffer no larger than a slab.
+   */
   adopt(bytes: Uint8Array): Uint8Array
 }
 
@@ -28,6 +31,10 @@ class Slabs implements SlabAllocator {
   #buffer = NO_BUFFER
   #slab = NO_BYTES
   #used = 0
+  /** The buffer of the latest small byte strings given to `adopt`, their total size, and whether they stay in that buffer. */
+  #source: ArrayBufferLike = NO_BUFFER
+  #runBytes = 0
+  #isDense = false
 
   allocate(length: number): Buffer {
     if (length > MAX_SHARED_BYTES) return Buffer.allocUnsafeSlow(length)
@@ -44,7 +51,18 @@ class Slabs implements SlabAllocator {
   }
 
   adopt(bytes: Uint8Array): Uint8Array {
-    return bytes.length > MAX_SHARED_BYTES && bytes.length === bytes.buffer.byteLength ? bytes : this.copy(bytes)
+    const { buffer, length } = bytes
+    if (length > MAX_SHARED_BYTES) return length === buffer.byteLength ? bytes : this.copy(bytes)
+    if (buffer !== this.#source) {
+      const { byteLength } = buffer
+      if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
+      // The previous run pays for this buffer, so the buffers that stay alive are at most twice as large as the runs.
+      this.#isDense = 2 * this.#runBytes >= byteLength
+      this.#source = buffer
+      this.#runBytes = 0
+    }
+    this.#runBytes += length
+    return this.#isDense ? bytes : this.copy(bytes)
   }
 
   /** Returns the offset of `length` free bytes in the current slab, which may be a new one. */

@@ -20,7 +20,7 @@ export interface Member {
   onStart(): void
   /** The connection was lost, and the producer keeps what comes. `onStart` or `onEnded` follows. */
   onAway(): void
-  /** An item; the bytes are this member's own. It decides what to do when it has no room. */
+  /** An item; the bytes are valid during the call, and must not be changed. The member decides what to do when it has no room. */
   onItem(bytes: Uint8Array, lagging: Lagging): void
   /** Items that the producer dropped here; under `disconnect` those since it cut this subscription off. */
   onDropped(count: number, lagging: Lagging): void
@@ -163,7 +163,7 @@ export class Subscription {
       const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
       link.send(this.#subscribe(producer))
-      link.onMessage((message) => this.#onMessage(message))
+      link.onMessage((message) => this.#onMessage(message), { borrow: true })
       const reason = await link.closed
       return { reason, lost: reason.code === CloseReasons.UnexpectedClose.code || reason.code === CloseReasons.Timeout.code }
     } catch (error) {
@@ -252,10 +252,7 @@ export class Subscription {
     if (!this.#window.allows(bytes.length)) throw violation('more items than there was credit for')
     this.#window.spend(bytes.length)
     this.#received += 1
-    // A codec may change or return the bytes that it decodes, so only the last member gets the original.
-    const members = this.#members
-    const last = members.at(-1)
-    for (const member of members) member.onItem(member === last ? bytes : new Uint8Array(bytes), this.#lagging as Lagging)
+    for (const member of this.#members) member.onItem(bytes, this.#lagging as Lagging)
     if (this.#owing) this.#considerGrant()
   }
 

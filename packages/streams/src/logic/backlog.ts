@@ -3,7 +3,7 @@ import { Ring } from './ring.ts'
 
 /**
  * A subscription's items at its producer, in order: first those that were sent and are kept until the consumer node has confirmed
- * them, then those that wait to be sent. Small items are copied, because they share the encoder's blocks with other streams' items. Large items are shared between subscriptions.
+ * them, then those that wait to be sent. Subscriptions share an item, unless it would keep alive a block of the encoder that is mostly filled with other items.
  */
 export class Backlog {
   /** Items and their numbers. */
