@@ -8,6 +8,10 @@ import { CommitNews } from './commit-news.ts'
 /** Proposals of one step; one that has more bytes goes alone. Far below what a frame, and a write of the log, may have. */
 const TOGETHER = 4_096
 const TOGETHER_BYTES = 1024 * 1024
+/** Once appends have taken this long, the next one waits for an iteration of the event loop. A member that catches up applies each at once. */
+const APPEND_MS = 4
+/** A longer queue of events is handled without a pause, so that it cannot keep growing. */
+const MAX_POSTPONED = 256
 
 /** The part of a core that a runner needs. */
 export interface Steps {
@@ -56,12 +60,7 @@ export class Runner {
   submit(event: Event): void {
     if (this.#stopped) return
     this.#events.push(event)
-    if (this.#scheduled || this.#running) return
-    this.#scheduled = true
-    this.#init.clock.turn(() => {
-      this.#scheduled = false
-      this.#run()
-    })
+    if (!this.#running) this.#schedule()
   }
 
   /** Proposals of one turn travel together, or are written together by a leader, as many as may: a step is one forward, or one write. */
@@ -110,7 +109,23 @@ export class Runner {
     this.#news.clear()
   }
 
+  #schedule(): void {
+    if (this.#scheduled) return
+    this.#scheduled = true
+    this.#init.clock.turn(() => {
+      this.#scheduled = false
+      this.#run()
+    })
+  }
+
+  /** Leaves `rest` to the next iteration of the event loop, ahead of the events that have been submitted since. */
+  #postpone(rest: readonly Event[]): void {
+    this.#events = [...rest.filter((event) => !this.#withdrawn.has(event)), ...this.#events]
+    this.#schedule()
+  }
+
   #run(): void {
+    let firstAppendAt: number | undefined
     this.#running = true
     try {
       while (this.#events.length > 0 && !this.#stopped) {
@@ -120,6 +135,10 @@ export class Runner {
         this.#withdrawn.clear()
         for (const event of events) {
           if (this.#withdrawn.has(event)) continue
+          if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED) {
+            const now = this.#init.clock.monotonic()
+            if (now - (firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(events.indexOf(event)))
+          }
           if (event.type === 'stored') this.#release()
           const effects = this.#init.core.step(event)
           if (!this.#hasNews && (event.type !== 'tick' || effects.length > 0)) {

@@ -79,3 +79,31 @@ test('when the leader changes, what waits for its turn goes to the new one behin
   for (const task of turns) task()
   expect(given).toEqual([1, 1, 2, 3])
 })
+
+/** The indexes of the appends that each iteration of the event loop handles, if each append takes 3 ms. */
+function iterationsOf(appends: number): number[][] {
+  const turns: (() => void)[] = []
+  const iterations: number[][] = []
+  let now = 0
+  const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => now } as Clock
+  const step = (event: Event): [] => {
+    now += 3
+    iterations.at(-1)?.push((event as Event & { id: number }).id)
+    return []
+  }
+  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onFault: (error) => expect(error).toBeUndefined() })
+  for (let id = 0; id < appends; id++) runner.submit({ type: 'message', message: { type: 'append' }, id } as unknown as Event)
+  for (const task of turns) {
+    iterations.push([])
+    task()
+  }
+  return iterations
+}
+
+test('slow appends are spread over iterations of the event loop, in order', () => {
+  expect(iterationsOf(5)).toEqual([[0, 1], [2, 3], [4]])
+})
+
+test('a long queue of appends is handled at once', () => {
+  expect(iterationsOf(257).map(({ length }) => length)).toEqual([257])
+})
