@@ -22,6 +22,7 @@ it('@mosaik/core', async () => {
     builtInMetrics
     callSite
     canonical
+    canonicalInto
     canonicalPooled
     cbor
     check

@@ -1,5 +1,5 @@
 import type { KeyedStateMachine } from '@mosaik/raft'
-import { canonical, decodeCanonical } from '@mosaik/core'
+import { decodeCanonical } from '@mosaik/core'
 import { createTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/tree.ts'
 import type { Entry } from './entries.ts'
 
@@ -20,7 +20,7 @@ export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string
       return previous
     },
     query: () => null,
-    source: () => treeSource(tree, canonical),
+    source: () => treeSource(tree, (value) => value),
     receiver: () =>
       treeReceiver<string>(
         (aside, key, bytes) => void aside.set(key, decodeCanonical(bytes) as string),

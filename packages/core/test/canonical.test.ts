@@ -1,4 +1,4 @@
-import { canonical, canonicalPooled, compareBytes, decodeCanonical, MosaikError } from '@mosaik/core'
+import { canonical, canonicalInto, canonicalPooled, compareBytes, decodeCanonical, MosaikError } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -225,6 +225,13 @@ describe('decodeCanonical', () => {
       { numRuns: 3000 },
     )
   })
+})
+
+test('canonicalInto writes a value that fits, and only reports the end of one that does not', () => {
+  const target = new Uint8Array(5)
+  expect([canonicalInto('abc', target, 1), hex(target)]).toEqual([5, '0063616263'])
+  expect([canonicalInto('xyz', target, 2), hex(target)]).toEqual([6, '0063616263'])
+  expect(() => canonicalInto([Promise.resolve(1)] as never, target, 0)).toThrow('value[0] is a Promise')
 })
 
 test('pooled bytes are the canonical ones, and later calls leave them alone', () => {

@@ -84,6 +84,12 @@ export interface SnapshotSource {
    * be found without looking at those before it.
    */
   items(from?: Uint8Array): Iterable<SnapshotItem>
+  /**
+   * An optional shortcut that allocates nothing for an item. Writes the first items of `items(from)` to the start of `target`: as many as fit, and
+   * at most `maxItems`. Each is the length of its key (u32, big-endian), the length of its value (likewise), the key and the value. Returns the
+   * bytes written, and the key of the first item that was left out, if there is one.
+   */
+  packItems?(from: Uint8Array, target: Uint8Array, maxItems: number): { readonly length: number; readonly next: Uint8Array | undefined }
 }
 
 /** Takes the items of a state in the order of their keys. */

@@ -45,6 +45,15 @@ export function bytesOfKeyText(text: string): Uint8Array {
   return isPlain(text) ? bytesBehind(TEXT_BYTE, text) : bytesOfLatin1(text.slice(1))
 }
 
+/** Writes `bytesOfKeyText` to `target`, as far as it fits. Returns the offset of its end. */
+export function writeKeyText(text: string, target: Uint8Array, offset: number): number {
+  const skipped = isPlain(text) ? 0 : MARK.length
+  let at = offset
+  if (skipped === 0) target[at++] = TEXT_BYTE
+  for (let i = skipped; i < text.length; i++) target[at++] = text.charCodeAt(i)
+  return at
+}
+
 /** The text that orders as these bytes do among those of all keys; of the key of an item, its own. */
 export function keyTextOfBytes(bytes: Uint8Array): string {
   return keyTextAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)

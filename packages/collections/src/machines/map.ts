@@ -38,7 +38,7 @@ export function mapMachine<K, V>(options: MachineOptions, types: MapTypes<K, V> 
     stamper,
     entries: mergeableKeyed(keyed),
     size: () => state.size,
-    source: () => treeSource(state.tree, keyed.encode),
+    source: () => treeSource(state.tree, value.dataOf),
     receiver: (replaced, misfit, stamps) =>
       treeReceiver<V>(
         (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),

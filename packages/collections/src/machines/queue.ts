@@ -43,7 +43,7 @@ export function priorityQueueMachine<P, K, V>(
     stamper,
     entries: mergeableKeyed(keyedOf(state, elements)),
     size: () => state.size,
-    source: () => treeSource(state.trees.byKey, (slot) => encodeSlot(slot, elements)),
+    source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
       const aside = new TwoTrees<P, V>()
       return treeReceiver<Slot<P, V>>(
@@ -75,7 +75,7 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
         commit: () => void (state.trees = trees),
       }
     },
-    encode: (slot) => encodeSlot(slot, elements),
+    encode: (slot) => canonicalPooled(slotData(slot, elements)),
     decode: (text, bytes, misfit) => decodeSlot(text, bytes, elements, misfit),
     displaced: (text, kept, slot) => ({ key: keyOf(text), kept: kept && copy(kept), value: copy(slot) }),
   }
@@ -215,8 +215,8 @@ function range<P>(priority: Element<P>): Argument<PriorityRange<P>> {
   }
 }
 
-function encodeSlot<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, K, V>): Uint8Array {
-  return canonicalPooled([priority.dataOf(slot.priority), value.dataOf(slot.value)])
+function slotData<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, K, V>): CanonicalValue {
+  return [priority.dataOf(slot.priority), value.dataOf(slot.value)]
 }
 
 function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): Slot<P, V> {

@@ -5,15 +5,13 @@ import type { Element } from '../logic/element.ts'
 import { keyOfText, keyText } from '../logic/key.ts'
 import { keyToFind, keyToPut } from '../logic/lookup.ts'
 import { Stamper } from '../logic/stamper.ts'
-import { createTree, treeReceiver, treeSource } from '../logic/tree.ts'
+import { createTree, NO_BYTES, treeReceiver, treeSource } from '../logic/tree.ts'
 import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
 import { mergeableKeyed, treeDraft } from './merge-keyed.ts'
 import type { Keyed } from './merge-keyed.ts'
 import { TreeSet } from './set-state.ts'
 import type { CollectionMachine, MachineOptions, SetState } from './types.ts'
-
-const NOTHING = new Uint8Array()
 
 /** Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function setMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<SetState<T>> {
@@ -23,7 +21,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
   const keyed: Keyed<undefined> = {
     tree: () => state.tree,
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
-    encode: () => NOTHING,
+    encode: () => NO_BYTES,
     decode: (text, _, misfit) => void receiveElement(element, keyOfText(text), misfit),
     displaced: undefined, // equal keys are equal elements
   }
@@ -36,7 +34,7 @@ export function setMachine<T>(options: MachineOptions, type?: Datum<T>): Collect
     stamper,
     entries: mergeableKeyed(keyed),
     size: () => state.size,
-    source: () => treeSource(state.tree, keyed.encode),
+    source: () => treeSource(state.tree, undefined),
     receiver: (replaced, misfit, stamps) =>
       treeReceiver<undefined>(
         (tree, text, bytes, stamp) => tree.set(text, keyed.decode(text, bytes, misfit), stamp),

@@ -24,6 +24,13 @@ export class ByteWriter {
     return copy
   }
 
+  /** Copies what was written to `target`, unless it does not fit. Returns the offset of its end in either case. */
+  finishInto(target: Uint8Array, offset: number): number {
+    const end = offset + this.#length
+    if (end <= target.length) this.#buffer.copy(target, offset, 0, this.#length)
+    return end
+  }
+
   /** Bytes so far: a place to come back to with `rewind`. */
   get length(): number {
     return this.#length

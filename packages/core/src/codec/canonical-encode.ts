@@ -48,11 +48,7 @@ let pooled: ByteWriter | undefined = new ByteWriter()
  * `ERR_INVALID_DATUM` for anything else, with the path of the part: `cannot be stored: value.total is a Promise`, where `name` stands for `value`.
  */
 export function canonical(value: CanonicalValue, name: string = 'value'): Uint8Array {
-  try {
-    return encode(value)
-  } catch (cause) {
-    throw refusal('cannot be stored', name, value, encode, cause)
-  }
+  return checked(value, name, finish)
 }
 
 /**
@@ -60,20 +56,33 @@ export function canonical(value: CanonicalValue, name: string = 'value'): Uint8A
  * soon copied or dropped, since they keep their whole piece of the pool alive.
  */
 export function canonicalPooled(value: CanonicalValue): Uint8Array {
+  return checked(value, 'value', (writer) => writer.finishPooled())
+}
+
+/** Writes the bytes of `canonical` to `target` at `offset`, and returns the offset of their end. Writes nothing if that is beyond `target`. */
+export function canonicalInto(value: CanonicalValue, target: Uint8Array, offset: number): number {
+  return checked(value, 'value', (writer) => writer.finishInto(target, offset))
+}
+
+function checked<T>(value: CanonicalValue, name: string, take: (writer: ByteWriter) => T): T {
   try {
-    return encode(value, true)
+    return encode(value, take)
   } catch (cause) {
-    throw refusal('cannot be stored', 'value', value, encode, cause)
+    throw refusal('cannot be stored', name, value, (part) => encode(part, finish), cause)
   }
 }
 
-function encode(value: unknown, isPooled: boolean = false): Uint8Array {
+function finish(writer: ByteWriter): Uint8Array {
+  return writer.finish()
+}
+
+function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
   // One buffer for all calls; a getter that calls back finds none and makes its own.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
     write(writer, value, 0)
-    return isPooled ? writer.finishPooled() : writer.finish()
+    return take(writer)
   } finally {
     writer.reset()
     pooled = writer

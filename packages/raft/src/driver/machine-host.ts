@@ -5,6 +5,7 @@ import type { ApplyContext, KeyedStateMachine, SnapshotItem, SnapshotReceiver, S
 import { COMMAND_HEADER_BYTES, MAX_COMMAND_BYTES, MAX_COMMANDS } from '../wire/entry-codec.ts'
 
 const NO_KEY = new Uint8Array()
+const GIVING_ITEMS = 'giving the items of a snapshot'
 /** Members of all versions keep the same replies and states, and read logs as they were written. */
 const KEPT = cbor({ compatible: true })
 /** What a caller gives is checked more strictly than what every member has to encode. */
@@ -162,7 +163,9 @@ export class MachineHost {
 
   #guardedSource(source: SnapshotSource): SnapshotSource {
     const items = (from?: Uint8Array): Iterable<SnapshotItem> => this.#guardedItems(source, from)
-    return { count: source.count, items }
+    const pack = source.packItems?.bind(source)
+    if (pack === undefined) return { count: source.count, items }
+    return { count: source.count, items, packItems: (...args) => this.#guarded(GIVING_ITEMS, () => pack(...args)) }
   }
 
   *#guardedItems(source: SnapshotSource, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
@@ -174,7 +177,7 @@ export class MachineHost {
       }
       if (from === undefined && given !== source.count) throw new Error(`it has ${source.count} items and gave ${given}`)
     } catch (cause) {
-      throw this.#failure('giving the items of a snapshot', cause)
+      throw this.#failure(GIVING_ITEMS, cause)
     }
   }
 

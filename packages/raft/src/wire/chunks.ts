@@ -11,6 +11,8 @@ const RECORD_BYTES = 8
 const MAX_RECORD_BYTES = 2 ** 32 - 1
 /** Set in the head of a chunk that is a piece of an item too large for one. */
 const PIECE = 0x80
+/** A chunk that begins with a larger item is not packed by its source, since that encodes the first item three times. */
+const MAX_PACKED_BYTES = 2_048
 
 /** Where a chunk begins: enough to make it again. */
 export interface ChunkStart {
@@ -27,6 +29,9 @@ export interface Chunk {
 }
 
 const BEGINNING: ChunkStart = { section: 0, key: undefined, offset: 0 }
+
+/** The buffer that sources pack their items into. */
+let packing: Buffer | undefined
 
 /**
  * Cuts a state into chunks: its sections one after the other, each a list of items. Where it cuts depends on the items and `maxItems`
@@ -64,7 +69,23 @@ export class Chunker {
       this.#item = this.#pull()
     }
     const start = { section: this.#section, key: new Uint8Array(this.#item[0]), offset: this.#offset }
-    return { start, bytes: HEAD_BYTES + recordSize(this.#item) > CHUNK_BYTES ? this.#piece(this.#item) : this.#whole() }
+    const size = recordSize(this.#item)
+    if (HEAD_BYTES + size > CHUNK_BYTES) return { start, bytes: this.#piece(this.#item) }
+    return { start, bytes: (size <= MAX_PACKED_BYTES ? this.#packed(start.key) : undefined) ?? this.#whole() }
+  }
+
+  /** Like `#whole`. Returns undefined if the source has no `packItems`. */
+  #packed(from: Uint8Array): Uint8Array | undefined {
+    const source = this.#sections[this.#section] as SnapshotSource
+    if (source.packItems === undefined) return undefined
+    packing ??= Buffer.allocUnsafeSlow(CHUNK_BYTES - HEAD_BYTES)
+    const { length, next } = source.packItems(from, packing, this.#maxItems)
+    const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
+    bytes[0] = this.#section
+    packing.copy(bytes, HEAD_BYTES, 0, length)
+    if (next !== undefined) this.#items = this.#open(next)
+    this.#item = next && this.#pull()
+    return bytes
   }
 
   #whole(): Uint8Array {
@@ -194,11 +215,13 @@ function isBelow(a: Uint8Array, b: Uint8Array): boolean {
   return a.length < b.length
 }
 
-function recordSize([key, value]: SnapshotItem): number {
+/** Bytes that an item takes in a chunk. */
+export function recordSize([key, value]: SnapshotItem): number {
   return RECORD_BYTES + key.length + value.length
 }
 
-function writeRecord(bytes: Buffer, at: number, [key, value]: SnapshotItem): number {
+/** Returns the offset behind the item. */
+export function writeRecord(bytes: Buffer, at: number, [key, value]: SnapshotItem): number {
   bytes.writeUInt32BE(key.length, at)
   bytes.writeUInt32BE(value.length, at + 4)
   bytes.set(key, at + RECORD_BYTES)

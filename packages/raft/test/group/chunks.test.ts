@@ -8,7 +8,7 @@ import { MachineHost } from '../../src/driver/machine-host.ts'
 import { SessionReceiver, sessionSource } from '../../src/driver/session-items.ts'
 import { Turns } from '../../src/driver/turns.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
-import { CHUNK_BYTES, Chunker, Unchunker } from '../../src/wire/chunks.ts'
+import { CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
 import type { Chunk } from '../../src/wire/chunks.ts'
 
 type Plain = readonly (readonly [number, number])[]
@@ -39,7 +39,38 @@ const sizes = fc.array(fc.oneof({ weight: 8, arbitrary: fc.nat(3_000) }, { weigh
   maxLength: 60,
 })
 
+/** The same items, from a source that packs them. `calls` gets the key that each call begins at. */
+function packing(source: SnapshotSource, calls: Uint8Array[]): SnapshotSource {
+  const packItems: SnapshotSource['packItems'] = (from, target, maxItems) => {
+    calls.push(from)
+    let [length, count] = [0, 0]
+    for (const [key, value] of source.items(from)) {
+      const record = Buffer.concat([new Uint8Array(8), key, value])
+      if (count++ === maxItems || length + record.length > target.length) return { length, next: key }
+      record.writeUInt32BE(key.length, 0)
+      record.writeUInt32BE(value.length, 4)
+      target.set(record, length)
+      length += record.length
+    }
+    return { length, next: undefined }
+  }
+  return { ...source, packItems }
+}
+
 describe('a state in chunks', () => {
+  it('has the same chunks when its sources pack their items', () => {
+    const calls: Uint8Array[] = []
+    const described = (chunker: Chunker): unknown[] => allOf(chunker).map(({ start, bytes }) => [start, hex(hashOf(bytes))])
+    const same = (all: number[][], maxItems: number): void => {
+      const sections = all.map((each) => sectionOf(each))
+      const packed = sections.map((each) => packing(each, calls))
+      expect(described(new Chunker(packed, maxItems))).toEqual(described(new Chunker(sections, maxItems)))
+    }
+    fc.assert(fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), same), { numRuns: 30 })
+    for (const spare of [0, 1]) same([[0, CHUNK_BYTES - 25 + spare, 0]], 40) // two items that fill a chunk exactly, or exceed it
+    expect(calls.length).toBeGreaterThan(30)
+  })
+
   it('comes back as it was, section by section', () => {
     fc.assert(
       fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), (all, maxItems) => {

@@ -217,6 +217,11 @@ const PLANTED: readonly (readonly [what: string, rule: string, says: RegExp, cre
       return { count: all.length, items: () => all }
     }
   })()], // prettier-ignore
+  ['packs no items', 'items are found from any key on', /packItems/, () => new (class extends Items {
+    override source(): SnapshotSource {
+      return { ...super.source(), packItems: () => ({ length: 0, next: undefined }) }
+    }
+  })()], // prettier-ignore
   ['finds only keys that are there', 'items are found from any key on', /from the key/, () => new (class extends Items {
     override source(): SnapshotSource {
       const all = [...super.source().items()]

@@ -1,9 +1,12 @@
 import { isKeyed } from '../../driver/machine-host.ts'
-import type { SnapshotSource } from '../../types.ts'
+import type { SnapshotItem, SnapshotSource } from '../../types.ts'
+import { recordSize, writeRecord } from '../../wire/chunks.ts'
 import { differenceOf } from '../machine-state.ts'
 import type { History } from './history.ts'
 import type { Replica } from './replica.ts'
 import type { StateMachineCase } from './types.ts'
+
+const MAX_PACKED_BYTES = 256
 
 /** States that are offered as items. */
 export const itemCases: readonly StateMachineCase[] = [
@@ -39,6 +42,10 @@ export const itemCases: readonly StateMachineCase[] = [
         const found = replica.do(after, 'reading items', () => [...source.items(from)])
         const difference = differenceOf(found, all.filter(([key]) => Buffer.compare(key, from) >= 0)) // prettier-ignore
         if (difference !== undefined) history.fail(after, `from the key ${Buffer.from(from).toString('hex')} on: ${difference}`)
+        const [room, maxItems] = [history.below(MAX_PACKED_BYTES), 1 + history.below(found.length + 1)]
+        if (!replica.do(after, 'packing items', () => packsAlike(source, found, from, room, maxItems))) {
+          history.fail(after, `packItems, given ${room} bytes and at most ${maxItems} items, differs from items()`)
+        }
       }),
   },
   {
@@ -60,6 +67,23 @@ export const itemCases: readonly StateMachineCase[] = [
     },
   },
 ]
+
+/** Whether `packItems` writes the first of `items`. True for a source without it. */
+function packsAlike(source: SnapshotSource, items: readonly SnapshotItem[], from: Uint8Array, room: number, maxItems: number): boolean {
+  if (source.packItems === undefined) return true
+  const expected = Buffer.alloc(room)
+  let [end, count] = [0, 0]
+  for (const item of items) {
+    if (count === maxItems || end + recordSize(item) > room) break
+    end = writeRecord(expected, end, item)
+    count++
+  }
+  const target = new Uint8Array(room)
+  const { length, next } = source.packItems(from, target, maxItems)
+  const left = items[count]?.[0]
+  const isNext = next === undefined || left === undefined ? next === left : Buffer.compare(next, left) === 0
+  return isNext && length === end && expected.subarray(0, end).equals(target.subarray(0, end))
+}
 
 function everywhere(history: History, look: (replica: Replica, after: number) => void): void {
   const replica = history.replica()
