@@ -45,7 +45,7 @@ if (values.write && (!values.quick || values.only !== ''))
   throw new Error('--write replaces the whole table: use it with --quick, and without --only')
 const settings: Settings = {
   runs: positive('runs', values.runs ?? (values.quick ? '3' : '5')),
-  ms: positive('seconds', values.seconds ?? (values.quick ? '1' : '3')) * 1_000,
+  ms: positive('seconds', values.seconds ?? (values.quick ? '0.8' : '3')) * 1_000,
   trials: positive('trials', values.trials),
   only: values.only.toLowerCase(),
 }

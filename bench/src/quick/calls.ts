@@ -1,3 +1,4 @@
+import type { Build } from '../builds.ts'
 import { hasEtcd } from '../peers/etcd.ts'
 import { Originals } from '../peers/original.ts'
 import { alternate } from '../rows/alternate.ts'
@@ -10,7 +11,6 @@ import type { Case } from '../rows/groups/measure.ts'
 import { startMembers } from '../rows/groups/members.ts'
 import { startOriginals } from '../rows/original.ts'
 import { failed } from '../table.ts'
-import type { Build } from '../builds.ts'
 import { moreRuns, RELEASE } from './section.ts'
 import type { Context, Row, Section } from './section.ts'
 
@@ -18,11 +18,14 @@ const OURS = 'Mosaik'
 const ETCD = 'etcd'
 const ORIGINAL = 'the original'
 const OLD = `release ${RELEASE}`
-/** Share of a measurement that the same load runs before it, so that the cluster has the cores and caches to itself. */
-const LEAD_IN = 0.15
+/** A load runs this share of a measurement longer, unmeasured: a cluster is slower at first after a pause. */
+const LEAD_IN = 0.4
+/** Warms a cluster of ours. At 1 024 calls in flight there are too few rounds of Raft for V8 to optimize their code in that time. */
+const WARM_LOAD = calls('write', 64)
+const WARM_EACH_MS = 500
 
-/** Runs a load for `ms` on a cluster, and returns its calls per second. */
-type Rate = (load: Case, ms: number) => Promise<number>
+/** Runs a load on a cluster for `leadInMs` and then for `ms`. Returns the calls per second of the second part. */
+type Rate = (load: Case, ms: number, leadInMs: number) => Promise<number>
 /** Starts a cluster that lives as long as `stack`. Returns undefined if it is not installed. */
 type Cluster = (row: string, context: Context, stack: AsyncDisposableStack) => Promise<Rate | undefined>
 
@@ -42,14 +45,14 @@ function beside(peer: string, label: string, load: Case, levels: Pick<Row, 'floo
 }
 
 function rateOf(running: Running): Rate {
-  return async (load, ms) => (await closed(running, load, ms, Math.round(ms * LEAD_IN))).rate
+  return async (load, ms, leadInMs) => (await closed(running, load, ms, leadInMs)).rate
 }
 
 /** The same cluster on the current build and on the release. */
 function onBothBuilds(start: (row: string, build: Build, stack: AsyncDisposableStack) => Promise<Rate>): Record<string, Cluster> {
   return {
     [OURS]: (row, { current }, stack) => start(row, current, stack),
-    [OLD]: async (row, { release }, stack) => start(row, await release(), stack),
+    [OLD]: async (row, { release }, stack) => release && start(row, release, stack),
   }
 }
 
@@ -87,23 +90,28 @@ function section(title: string, clusters: Readonly<Record<string, Cluster>>, com
     })),
     async run(context) {
       await using stack = new AsyncDisposableStack()
-      const wanted = [...loads].filter(([name]) => context.wanted.includes(name))
+      // Equal kinds of load run next to each other, so that the sides of a ratio are close in time.
+      const wanted = [...Map.groupBy(loads, ([, { load }]) => `${load.what} ${load.concurrency}`).values()]
+        .flat()
+        .filter(([name]) => context.wanted.includes(name))
       const rates = new Map<string, Rate>()
       for (const [cluster, its] of Map.groupBy(wanted, ([, each]) => each.cluster)) {
         try {
           const rate = await clusters[cluster]?.(`${title}, ${cluster}`, context, stack)
           if (rate === undefined) continue
-          for (const [, { load }] of its) await rate(load, Math.round(WARM_MS / its.length))
+          if (cluster === OURS || cluster === OLD) await rate(WARM_LOAD, WARM_MS, 0)
+          for (const [, { load }] of its) await rate(load, WARM_EACH_MS, 0)
           rates.set(cluster, rate)
         } catch (error) {
           failed(error)
         }
       }
-      const trials = wanted.flatMap(([name, { cluster, load }]) => {
+      const trials: Record<string, () => Promise<number>> = {}
+      for (const [name, { cluster, load }] of wanted) {
         const rate = rates.get(cluster)
-        return rate === undefined ? [] : [[name, () => rate(load, context.ms)] as const]
-      })
-      return await alternate(title, context.runs, Object.fromEntries(trials))
+        if (rate !== undefined) trials[name] = () => rate(load, context.ms, Math.round(context.ms * LEAD_IN))
+      }
+      return await alternate(title, context.runs, trials)
     },
   }
 }
@@ -128,16 +136,28 @@ export const inMemory: Section = section(
   ],
 )
 
-function withOptions(label: string, what: Case['what'], concurrency: number): Comparison[] {
-  const row = (text: string, options: Case['options'], baseline?: Case['options']): Comparison => ({
+/** Writes and strong reads with `options`, beside the same calls with `baseline`. */
+function withOptions(text: string, options: Case['options'], baseline?: Case['options']): Comparison[] {
+  const row = (label: string, what: Case['what'], concurrency: number): Comparison => ({
     name: `${label} with ${text}, ${concurrency} in flight ÷ without`,
-    ...{ load: calls(what, concurrency, options), peer: OURS, peerLoad: calls(what, concurrency, baseline), floor: 0.8 },
+    load: calls(what, concurrency, options),
+    peer: OURS,
+    peerLoad: calls(what, concurrency, baseline),
+    floor: 0.8,
   })
-  return [row('a `timeout`', 'timeout'), row('one shared `signal`', 'shared signal'), row('a `signal` each', 'own signal', 'unused signal')]
+  return [row('group writes', 'write', 1_024), row('strong reads', 'read', 64)]
 }
 
 export const callOptions: Section = finely(
-  section('call options', groups('memory'), [...withOptions('group writes', 'write', 1_024), ...withOptions('strong reads', 'read', 64)]),
+  section('call options', groups('memory'), [
+    ...withOptions('a `timeout`', 'timeout'),
+    ...withOptions('one shared `signal`', 'shared signal'),
+  ]),
+)
+
+/** The timers of these signals fire seconds later, and would slow the other loads of a shared cluster. */
+export const ownSignals: Section = finely(
+  section('call options, own signals', groups('memory'), withOptions('a `signal` each', 'own signal', 'unused signal')),
 )
 
 export const onDisk: Section = section('groups on disk', { ...groups('disk'), [ETCD]: etcd('disk') }, [
@@ -156,7 +176,10 @@ export const hundredGroups: Section = section(
       ),
     )
     const led = await members.led()
-    return (_, ms) => writeToAll(members, led, ms)
+    return async (_, ms, leadInMs) => {
+      await writeToAll(members, led, leadInMs)
+      return await writeToAll(members, led, ms)
+    }
   }),
   [beside(OLD, 'writes to 100 groups', calls('write', UNDER_WAY), { floor: 2, goal: 4 })],
 )

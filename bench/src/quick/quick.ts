@@ -1,5 +1,4 @@
 import { buildCurrent, buildRelease } from '../builds.ts'
-import type { Build } from '../builds.ts'
 import { canMakeMachines } from '../machines.ts'
 import type { NatsServer } from '../nats-server.ts'
 import type { Figures } from '../rows/alternate.ts'
@@ -7,7 +6,7 @@ import { sayWhoIsMissing } from '../rows/groups/contenders.ts'
 import { figure, median } from '../stats.ts'
 import { failed, progress } from '../table.ts'
 import type { Settings, Table } from '../table.ts'
-import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, queueInserts } from './calls.ts'
+import { callOptions, hundredGroups, inMemory, mapInserts, onDisk, ownSignals, queueInserts } from './calls.ts'
 import { failover, firstWrite, manyNodes, nodeStart } from './lifecycle.ts'
 import { lateReader, localReads } from './readers.ts'
 import { RELEASE } from './section.ts'
@@ -15,7 +14,7 @@ import type { Row, Section } from './section.ts'
 import { fanOut, oneToOne } from './streams.ts'
 
 const SECTIONS: readonly Section[] = [
-  ...[inMemory, callOptions, onDisk, hundredGroups, mapInserts, queueInserts, localReads, lateReader],
+  ...[inMemory, callOptions, ownSignals, onDisk, hundredGroups, mapInserts, queueInserts, localReads, lateReader],
   ...[oneToOne, fanOut, nodeStart, firstWrite, failover, manyNodes],
 ]
 
@@ -31,8 +30,8 @@ export async function quick({ runs, ms, only }: Settings, nats: NatsServer | und
   sayWhoIsMissing()
   if (!canMakeMachines) progress('network namespaces need root on Linux: the rows of 200 nodes and of a vanishing machine are left out')
   const current = await buildCurrent()
-  let built: Promise<Build> | undefined
-  const release = (): Promise<Build> => (built ??= buildRelease(RELEASE))
+  const needsRelease = selected.some(({ rows }) => rows.some(({ name }) => name.includes(RELEASE)))
+  const release = needsRelease ? await buildRelease(RELEASE).catch((error: unknown) => void failed(error)) : undefined
   const lines: string[][] = []
   for (const { section, rows } of selected) {
     progress(`${section.title} (at ${process.uptime().toFixed(0)} s)`)

@@ -22,7 +22,7 @@ export const localReads: Section = {
       for (let pass = 0; pass < WARM_PASSES; pass += 1) await read()
       return read
     }
-    const trials = { current: await start(context.current), release: await start(await context.release()) }
+    const trials = { current: await start(context.current), ...(context.release && { release: await start(context.release) }) }
     return await alternate(this.title, 3 * moreRuns(context), trials)
   },
 }

@@ -30,8 +30,8 @@ export interface Context {
   /** Names of the trials that the selected rows need, in the order of the rows. */
   readonly wanted: readonly string[]
   readonly current: Build
-  /** Builds the release when first called. */
-  release(): Promise<Build>
+  /** Undefined if no selected row needs it, or if it could not be built. */
+  readonly release: Build | undefined
   readonly nats: NatsServer | undefined
 }
 
