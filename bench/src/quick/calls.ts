@@ -132,7 +132,6 @@ export const inMemory: Section = section(
     beside(ORIGINAL, 'group writes', calls('write', 1), { floor: 0.69, goal: 1 }),
     beside(OLD, 'group writes', calls('write', 1)),
     beside(ETCD, 'strong reads', calls('read', 64), { floor: 22, goal: 40 }),
-    beside(OLD, 'weak reads', calls('stale', 64), { floor: 0.9, goal: 1 }),
   ],
 )
 

@@ -100,6 +100,7 @@ function serve(network: Network, groups: readonly Bytes[], metrics: Metrics): vo
       // Of many, this process drives those that it leads.
       driven = groups.length === 1 || ledOf(groups).length === 0 ? groups : ledOf(groups)
     },
+    leads: () => groups[0]?.isLeader === true,
     write: () => next().execute(command(), options()),
     batch: () => next().execute(batch),
     read: () => next().query(null, options()),

@@ -30,7 +30,11 @@ export async function run({ bootstrap, stores: names }: KeeperOptions): Promise<
   const holdUps = new HoldUps()
   tell({ type: 'listening', addresses: network.local.addresses })
   let driven = [...stores.values()][0] as Store
-  serveLoads({ write: () => driven.calls.write(), batch: () => (driven.calls.batch ?? driven.calls.write)() })
+  serveLoads({
+    leads: () => driven.group.isLeader,
+    write: () => driven.calls.write(),
+    batch: () => (driven.calls.batch ?? driven.calls.write)(),
+  })
   process.on('message', (order: Order) => {
     if (order.type === 'drive') driven = stores.get(order.store) as Store
     else if (order.type === 'held-up') tell({ type: 'held-up', ...holdUps.longest() })

@@ -5,6 +5,8 @@ import { now, tell } from './role.ts'
 export interface Calls {
   /** Before each load. */
   begin?(load: Load): void
+  /** Whether this process leads the group that it calls. */
+  leads?(): boolean
   /** One item; resolves when acknowledged. */
   write(): Promise<unknown>
   /** A thousand items in one write. */
@@ -20,6 +22,8 @@ export interface Closed {
   readonly rate: number
   readonly p50: number
   readonly p99: number
+  /** Whether the caller led its group at the end. Undefined for the client of a server. */
+  readonly leads?: boolean | undefined
 }
 
 /** `ms` of closed loops; or, with `items`, as long as so many calls take. */
@@ -86,7 +90,7 @@ async function closed(calls: Calls, load: Load): Promise<Closed> {
   await Promise.all(Array.from({ length: concurrency }, loop))
   const seconds = (performance.now() - begun) / 1_000
   const sorted = Float64Array.from(took).sort()
-  return { rate: took.length / seconds, p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99) }
+  return { rate: took.length / seconds, p50: quantile(sorted, 0.5), p99: quantile(sorted, 0.99), leads: calls.leads?.() }
 }
 
 /** Writes in an open loop, to see when they are acknowledged. Moments are those of the machine's monotonic clock, ms. */

@@ -1,6 +1,7 @@
-import { uniqueId } from '@mosaik/node'
+import { createNetwork, uniqueId } from '@mosaik/node'
 import type { ApplyContext, NetworkId, GroupId } from '@mosaik/node'
 import { Map as ImmutableMap } from 'immutable'
+import { LISTEN } from '../listen.ts'
 import { mapMachine } from '../../../packages/collections/src/machines/index.ts'
 import { collectGarbage } from './garbage.ts'
 import { flatKeyOf, scattered } from './entries.ts'
@@ -40,7 +41,7 @@ export async function run({ what, keys, entries }: LocalOptions): Promise<void> 
   const insert = put(written, inNoOrder())
   const bytes = (heapAfterCollection() - empty) / entries
   const replace = put(written, inNoOrder())
-  const read = what === 'collection' ? await replica(inNoOrder()) : written
+  const read = what === 'collection' ? await replica(await createNetwork('bench', { listen: LISTEN }), inNoOrder()) : written
   const wanted = inNoOrder().toReversed()
   readTime(read, wanted)
   const get = readTime(read, wanted)

@@ -1,9 +1,12 @@
-import { createNetwork, defineMap } from '@mosaik/node'
+import { createNetwork, defineMap, groupKey } from '@mosaik/node'
+import type { Network } from '@mosaik/node'
 import { LISTEN } from '../listen.ts'
 import { flatKeyOf, KEYS, scattered } from './entries.ts'
 import { tell, threadCpuSeconds, told } from './role.ts'
+import { stateMachine } from './state.ts'
 
 export type Key = string | number
+export type LocalRead = 'get' | 'query'
 
 interface Readable {
   get(key: Key): number | undefined
@@ -11,21 +14,28 @@ interface Readable {
 
 const BATCH = 10_000
 
-/** A node with a Map. For each 'measure' it reads every key, and reports the CPU nanoseconds of one read. */
+/** A node with a Map and a group. For each 'measure' it reports the CPU nanoseconds of one local read of either. */
 export async function run(): Promise<void> {
+  const network = await createNetwork('bench', { listen: LISTEN })
+  const group = network.groups.join({ key: groupKey('bench'), consensus: 'fast', machine: stateMachine({ count: 0, values: [] }) })
   const inNoOrder = (): Key[] => Array.from({ length: KEYS }, (_, n) => flatKeyOf(scattered(n, KEYS)))
-  const map = await replica(inNoOrder())
+  const map = await replica(network, inNoOrder())
   const wanted = inNoOrder().toReversed()
+  const queryTime = async (): Promise<number> => {
+    const begun = threadCpuSeconds()
+    for (let n = 0; n < KEYS; n += 1) await group.query(null, { consistency: 'weak' })
+    return ((threadCpuSeconds() - begun) / KEYS) * 1e9
+  }
+  await group.when.isLeader()
   tell({ type: 'ready' })
   for (;;) {
-    await told('measure')
-    tell({ type: 'measured', ns: readTime(map, wanted) })
+    const { read } = await told<{ read: LocalRead }>('measure')
+    tell({ type: 'measured', ns: read === 'get' ? readTime(map, wanted) : await queryTime() })
   }
 }
 
 /** Returns the handle of a Map with these keys, on a node that is alone. */
-export async function replica(keys: readonly Key[]): Promise<Readable> {
-  const network = await createNetwork('bench', { listen: LISTEN })
+export async function replica(network: Network, keys: readonly Key[]): Promise<Readable> {
   const map = network.collections.writer(defineMap<Key, number>('bench', undefined, { consensus: 'fast' }))
   for (let from = 0; from < keys.length; from += BATCH) await map.extend(keys.slice(from, from + BATCH).map((key) => [key, from]))
   return map

@@ -113,6 +113,8 @@ export async function closed(
   const used = watchCpu(running.pids)
   const result = await load(ms)
   const { seconds, cpu, foreign } = used()
+  if (at === 'leader' && what !== 'stale' && result.leads === false)
+    progress('  the leader has changed: the next figure is that of a follower')
   return { ...result, cpu: (cpu / (result.rate * seconds)) * 1e6, foreign }
 }
 
