@@ -31,7 +31,7 @@ export async function quick({ runs, ms, only }: Settings, nats: NatsServer | und
   if (!canMakeMachines) progress('network namespaces need root on Linux: the rows of 200 nodes and of a vanishing machine are left out')
   const current = await buildCurrent()
   const needsRelease = selected.some(({ rows }) => rows.some(({ name }) => name.includes(RELEASE)))
-  const release = needsRelease ? await buildRelease(RELEASE).catch((error: unknown) => void failed(error)) : undefined
+  const release = needsRelease ? await buildRelease(RELEASE).catch((error: unknown) => (failed(error), undefined)) : undefined
   const lines: string[][] = []
   for (const { section, rows } of selected) {
     progress(`${section.title} (at ${process.uptime().toFixed(0)} s)`)
