@@ -49,3 +49,20 @@ test('what gossip has lost of a rush arrives within a second after it', async ()
   await world.run('1s')
   expect(neighbour.discovery.catalog.value.size).toBe(41)
 })
+
+test('nodes of a growing network dial few neighbours, and the others when it has stopped growing', async () => {
+  await using world = simWorld({ seed: 'growing' })
+  const options = { announceInterval: '2m' } as const
+  const nodes = await simNetwork(world, 33, options)
+  await converged(world, nodes)
+  const late: Node[] = []
+  while (late.length < 15) {
+    late.push(await simNode(world, { ...options, bootstrap: (nodes[0] as Node).address }))
+    await world.run('700ms')
+  }
+  // The bootstrap node, and the next node on the ring unless that is the same one.
+  const dials = late.map(({ metrics }) => metric(metrics, 'mosaik.discovery.dials'))
+  expect([Math.max(...dials), dials.filter((count) => count === 2).length > 10]).toEqual([2, true])
+  await world.run('3s')
+  expect(Math.min(...late.map(({ endpoint }) => endpoint.connections.value.size))).toBeGreaterThanOrEqual(4)
+})

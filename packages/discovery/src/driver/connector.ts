@@ -4,6 +4,7 @@ import { AddressBook } from '../logic/address-book.ts'
 import type { Lost } from '../logic/address-book.ts'
 import { wantedNeighbours } from '../logic/ring.ts'
 import type { RingPeer } from '../logic/ring.ts'
+import { Rush } from '../logic/rush.ts'
 import { sample } from '../logic/schedule.ts'
 import { keyOf } from '../logic/statement.ts'
 import type { NodeContext } from './context.ts'
@@ -30,6 +31,11 @@ const MAX_NAMES = 128
  * many such entries a hostile member could otherwise have everyone dial a victim without end.
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
+/**
+ * While many peers arrive, each less than `ebbMs` after the last, the ring changes faster than neighbours can be dialled. A node with
+ * `connections` then dials no neighbour, and a node with fewer dials only the next one on the ring, for `longestMs` at most.
+ */
+const GROWTH = { ebbMs: 2000, longestMs: 60_000, connections: 2 }
 
 /** Keeps this node connected: dials what it is told, the neighbours it should have, and what it lost when it is lonely. */
 export class Connector {
@@ -44,6 +50,7 @@ export class Connector {
   readonly #selfKey: string
   readonly #failed = new Map<PeerId, { readonly until: number; readonly pause: number }>()
   readonly #failures = createAllowance(FAILURES.burst, FAILURES.everyMs)
+  readonly #growth = new Rush(GROWTH.ebbMs, GROWTH.longestMs)
   readonly #lonely: WatchSource<boolean> = createWatch(true)
   /** Connected peers that nothing here needed when last looked at. */
   #idle: ReadonlySet<PeerId> = new Set()
@@ -152,6 +159,11 @@ export class Connector {
     this.#book.met(peer)
   }
 
+  /** A peer has entered the catalog. */
+  discovered(): void {
+    this.#growth.arrival(this.#node.endpoint.clock.monotonic())
+  }
+
   /** Somebody whose entry has expired, and who may still be out there. */
   lostSight(peer: PeerId, addresses: readonly string[]): void {
     this.#book.lostSight(peer, addresses)
@@ -211,10 +223,15 @@ export class Connector {
 
   #plan(): void {
     const now = this.#node.endpoint.clock.monotonic()
-    const missing = this.#wanted(now).filter((peer) => !this.#node.endpoint.connections.value.has(peer))
+    const connected = this.#node.endpoint.connections.value
+    const growingMs = Math.ceil(this.#growth.left(now))
+    if (growingMs > 0 && connected.size >= GROWTH.connections) return this.#planAgain(now, now + growingMs)
+    const wanted = growingMs > 0 ? this.#wanted(now).slice(0, 1) : this.#wanted(now)
+    const missing = wanted.filter((peer) => !connected.has(peer))
     const allowedAt = this.#failures.nextAt()
     if (allowedAt <= now) for (const peer of missing) this.#dialler.dial(peer)
-    this.#planAgain(now, missing.length > 0 && allowedAt > now ? allowedAt : Number.POSITIVE_INFINITY)
+    const retryAt = missing.length > 0 && allowedAt > now ? allowedAt : Number.POSITIVE_INFINITY
+    this.#planAgain(now, growingMs > 0 ? Math.min(retryAt, now + growingMs) : retryAt)
   }
 
   /** At `next`, or when the first of those who are passed over may be tried again. */

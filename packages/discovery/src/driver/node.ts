@@ -107,6 +107,7 @@ export class DiscoveryNode {
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
         reconciler.discovered()
+        connector.discovered()
       }
       if (change.type !== 'departed') return
       pinger.departed(change.peerId)
