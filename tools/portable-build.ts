@@ -6,9 +6,11 @@ const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
 
 /**
  * Built-in modules that the output gets from `process.getBuiltinModule`. An `import` reads every export, which loads WebCrypto, file streams,
- * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `crc32` or `hash` on Node 18.
+ * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `hash` on Node 18.
  */
-const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|tls|util|zlib)";$/gm
+const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|tls|util)";$/gm
+/** Built-in modules that a node in memory never calls. The output loads them at the first call, so only their functions may be imported. */
+const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(fs\/promises|zlib)";$/gm
 
 /** Replacements in the dependencies that are bundled. */
 const PATCHES: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
@@ -22,6 +24,22 @@ const PATCHES: readonly { readonly file: string; readonly from: string; readonly
   { file: '@chainsafe/libp2p-quic/dist/src/napi.js', from: "new URL('.', import.meta.url).pathname", to: "''" },
   // libp2p's locks stay within one thread. Sharing them loads `cluster`, and opens a BroadcastChannel that keeps Deno from exiting.
   { file: 'mortice/dist/src/mortice.js', from: "import impl from './node.js'", to: 'const impl = () => new EventTarget()' },
+  // Only a key without its public half needs this curve, and Mosaik passes none. Node can derive that half, too.
+  {
+    file: '@libp2p/crypto/dist/src/keys/ed25519/index.js',
+    from: "import { ed25519 as ed } from '@noble/curves/ed25519.js'",
+    to: `const ed = { getPublicKey: (privateKey) => crypto.createPublicKey(crypto.createPrivateKey({
+      key: Buffer.concat([Buffer.from('302e020100300506032b657004220420', 'hex'), privateKey]), format: 'der', type: 'pkcs8',
+    })).export({ format: 'der', type: 'spki' }).subarray(-32) }`,
+  },
+  // Only some peers of the public DHT have such keys, so the curve is set up at its first use.
+  {
+    file: '@noble/curves/secp256k1.js',
+    from: 'export const secp256k1 = /* @__PURE__ */ ecdsa(Pointk1, sha256)',
+    to: `let curve; export const secp256k1 = new Proxy({}, {
+      get: (_, key) => (curve ??= ecdsa(weierstrass(secp256k1_CURVE, { Fp: Fpk1, endo: secp256k1_ENDO }), sha256))[key],
+    })`,
+  },
   // Any fixed order will do, and the first `localeCompare` of a process loads a collator.
   { file: '@libp2p/peer-store/dist/src/utils/to-peer-pb.js', from: 'a.localeCompare(b)', to: 'Number(a > b) - Number(a < b)' },
   {
@@ -43,7 +61,7 @@ export const portable = {
 
 /**
  * Output that loads quickly. One character beyond Latin-1 doubles the memory that a chunk's source takes. The code is not minified: that
- * saves little time, and Node prints the whole line of an uncaught error.
+ * saves little time, renames the private methods in stack traces, and makes Node print a whole chunk for an uncaught error.
  */
 export const lean = { comments: { legal: false, jsdoc: false }, charset: 'ascii' } satisfies OutputOptions
 
@@ -76,11 +94,26 @@ function portableChunks(): Plugin {
             .flatMap((target) => (target === undefined ? [] : [`const ${target} = globalThis.process.getBuiltinModule("${module}");`]))
             .join(' '),
         )
+        .replaceAll(LAZY_BUILTIN_IMPORT, (_line, names: string, module: string, offset: number) =>
+          lazyImports(names, module, `builtin$${offset}`),
+        )
         // `import.meta` is empty in a CommonJS bundle.
         .replaceAll('createRequire(import.meta.url)', 'createRequire(import.meta.url ?? __filename)')
       return { code: portableCode, map: null } // every line keeps its number
     },
   }
+}
+
+/** Returns one line that defines `names`, an import list, as functions that load `module` into `variable` and call it. */
+function lazyImports(names: string, module: string, variable: string): string {
+  const functions = names.split(', ').map((each) => {
+    const [name = '', local = name] = each.split(' as ')
+    const exported: unknown = Reflect.get(process.getBuiltinModule(module)!, name)
+    if (typeof exported !== 'function' || /^[A-Z]/.test(name))
+      throw new Error(`${name} of ${module} is not a function, so it cannot be loaded lazily`)
+    return `const ${local} = (...args) => (${variable} ??= globalThis.process.getBuiltinModule("${module}")).${name}(...args);`
+  })
+  return `let ${variable}; ${functions.join(' ')}`
 }
 
 function patchedDependencies(): Plugin {

@@ -14,6 +14,19 @@ const VERSION = 'TLSv1.3'
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 export async function createIdentity(key: PrivateKey): Promise<Identity> {
-  const options = { ...(await createCertificate(key)), minVersion: VERSION, maxVersion: VERSION, ciphers: CIPHERS } as const
-  return { options, context: createSecureContext(options) }
+  // The certificate itself proves a peer's id. Without an empty `ca`, Node would add its root certificates.
+  const options = {
+    ...(await createCertificate(key)),
+    minVersion: VERSION,
+    maxVersion: VERSION,
+    ciphers: CIPHERS,
+    ca: [],
+  } satisfies SecureContextOptions
+  let context: SecureContext | undefined
+  return {
+    options,
+    get context() {
+      return (context ??= createSecureContext(options))
+    },
+  }
 }

@@ -7,8 +7,6 @@ import { RECORD_HEAD, readRecord } from './record.ts'
  * crash in 8 000 that stops in the midst of the record.
  */
 const MAX_BYTES = 64 * 1024
-/** What a change of the last byte does to a CRC-32. */
-const CHANGES = Array.from({ length: 256 }, (_, byte) => (crc32(Buffer.of(byte)) ^ crc32(Buffer.of(0))) >>> 0)
 
 /** True when the unreadable frame of format 1 at `at` is whole but for a single bit. */
 export function flippedBit(bytes: Buffer, at: number, expected: number): boolean {
@@ -48,11 +46,13 @@ function changeOf(bytes: Buffer, at: number, length: number, end: number): numbe
 
 function isOfOneBit(change: number, length: number): boolean {
   if (isBit(change)) return true // in the checksum itself
-  const states = [1, 2, 4, 8, 16, 32, 64, 128].map((bit) => CHANGES[bit] as number)
+  // What a change of the last byte does to a CRC-32.
+  const changes = Array.from({ length: 256 }, (_, byte) => (crc32(Buffer.of(byte)) ^ crc32(Buffer.of(0))) >>> 0)
+  const states = [1, 2, 4, 8, 16, 32, 64, 128].map((bit) => changes[bit] as number)
   for (let i = 0; i < length; i++) {
     for (const [bit, state] of states.entries()) {
       if (state === change) return true
-      states[bit] = ((state >>> 8) ^ (CHANGES[state & 0xff] as number)) >>> 0
+      states[bit] = ((state >>> 8) ^ (changes[state & 0xff] as number)) >>> 0
     }
   }
   return false
