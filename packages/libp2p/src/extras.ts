@@ -5,7 +5,6 @@ import { circuitTransport } from './relay/circuit.ts'
 import { createReach } from './relay/reach.ts'
 import { createRelayClient } from './relay/client.ts'
 import { createRelayFinder } from './relay/finder.ts'
-import { createRelayServer } from './relay/server.ts'
 import { serveSeen } from './relay/seen.ts'
 import { createUpgrades } from './relay/upgrade.ts'
 import { createRendezvous } from './rendezvous/rendezvous.ts'
@@ -41,7 +40,7 @@ export async function attachExtras(host: Host): Promise<Extras> {
     started(await serveSeen(host))
     started(await createReach(host))
     started(await createUpgrades(host))
-    if (typeof relay === 'object' && 'serve' in relay) started(await createRelayServer(host))
+    if (typeof relay === 'object' && 'serve' in relay) started(await (await import('./relay/server.ts')).createRelayServer(host))
     if (typeof relay === 'object' && 'servers' in relay) started(createRelayClient(host, relay.servers))
     if (relay === 'found') started(createRelayFinder(host))
     if (upnp) started(await createPortMapping(host))

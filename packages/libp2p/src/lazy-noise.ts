@@ -4,8 +4,11 @@ import type { ConnectionEncrypter } from '@libp2p/interface'
 
 /** Noise, loaded at its first handshake. Only plain TCP and relayed connections use it, and loading it compiles two WebAssembly modules. */
 export function lazyNoise(components: NoiseComponents): ConnectionEncrypter & { readonly [serviceCapabilities]: readonly string[] } {
-  let loaded: Promise<ConnectionEncrypter> | undefined
-  const load = (): Promise<ConnectionEncrypter> => (loaded ??= import('@chainsafe/libp2p-noise').then(({ noise }) => noise()(components)))
+  let encrypter: ConnectionEncrypter | undefined
+  const load = async (): Promise<ConnectionEncrypter> => {
+    const { noise } = await import('@chainsafe/libp2p-noise')
+    return (encrypter ??= noise()(components))
+  }
   return {
     protocol: '/noise',
     [serviceCapabilities]: ['@libp2p/connection-encryption'],

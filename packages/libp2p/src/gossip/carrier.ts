@@ -56,6 +56,12 @@ export class Carrier {
     this.registrar = this.#facade()
   }
 
+  /** Accepts inbound streams from now on. Each is parked until `use` names its connection. */
+  listen(): Promise<void> {
+    const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
+    return this.#options.registrar.handle(this.#options.protocol, (stream, connection) => this.#onStream(stream, connection), limits)
+  }
+
   /** This connection is the verified one of its peer from now on. */
   use(peer: string, connection: Connection): void {
     let line = this.#lines.get(peer)
@@ -114,11 +120,9 @@ export class Carrier {
 
   #facade(): Registrar {
     const { registrar, protocol } = this.#options
-    const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
     return {
-      handle: (id: string, handler: StreamHandler) => {
+      handle: async (_protocol: string, handler: StreamHandler) => {
         this.#accept = handler
-        return registrar.handle(id, (stream, connection) => this.#onStream(stream, connection), limits)
       },
       unhandle: (id: string) => registrar.unhandle(id),
       register: async (_protocol: string, topology: Topology) => {
@@ -189,6 +193,7 @@ export class Carrier {
   }
 
   #onStream(stream: Stream, connection: Connection): void {
+    if (this.#closed.signal.aborted) return stream.abort(this.#closed.signal.reason as Error)
     const line = this.#lines.get(connection.remotePeer.toString())
     if (line !== undefined && line.connection === connection) this.#deliver(line, stream)
     else this.#park(stream, connection)

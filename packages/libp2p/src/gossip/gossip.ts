@@ -1,7 +1,6 @@
 import { componentLogger, createWatch, MAX_GOSSIP_BYTES, MosaikError } from '@mosaik/core'
 import type { Counter, Gossip, GossipTopic, GossipVerdict, Logger, PeerId, WatchSource } from '@mosaik/core'
-import { TopicValidatorResult } from '@libp2p/gossipsub'
-import type { GossipSub, Message, TopicValidatorFn } from '@libp2p/gossipsub'
+import type { GossipSub, Message, TopicValidatorFn, TopicValidatorResult } from '@libp2p/gossipsub'
 import { Expiry } from '../expiry.ts'
 import { logFailure } from '../guard.ts'
 import { componentsOf } from '../node-components.ts'
@@ -37,7 +36,7 @@ export interface GossipPart {
 }
 
 /**
- * Starts gossipsub. Messages are anonymous (`StrictNoSign`) and named by the hash of their topic and content, so what
+ * Serves gossipsub, whose router is loaded when the first peer connects. Messages are anonymous (`StrictNoSign`) and named by the hash of their topic and content, so what
  * is announced twice travels once; whatever must be attributed carries its own signature.
  */
 export async function createGossip(host: Host): Promise<GossipPart> {
@@ -50,7 +49,9 @@ class GossipOverRouter implements Gossip {
   readonly #host: Host
   readonly #logger: Logger
   readonly #carrier: Carrier
-  readonly #router: GossipSub
+  /** Undefined until it has started. */
+  #router: GossipSub | undefined
+  #starting: Promise<void> | undefined
   readonly #standing = createStanding(STANDING)
   readonly #departed: Expiry<PeerId>
   readonly #pace: Pace
@@ -77,24 +78,15 @@ class GossipOverRouter implements Gossip {
       prng,
       logger: this.#logger,
     })
-    this.#router = createRouter(components, this.#carrier, (peer) => POINTS_PER_FAULT * this.#standing.faults(peer, this.#now()))
-    sendTogether(this.#router, (task) => clock.turn(task))
-    // One validator for every topic, also for those that were never joined: nothing is cached or forwarded unseen.
-    const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
-    this.#router.topicValidators = { get: () => validate } as unknown as GossipSub['topicValidators']
   }
 
   async start(): Promise<void> {
     const host = this.#host
-    this.#router.addEventListener('subscription-change', (event) => {
-      for (const { topic } of event.detail.subscriptions) this.#refresh(topic)
-    })
-    for (const change of CHANGES) this.#router.addEventListener(change, () => this.#onChange())
-    await startRouter(this.#router)
-    this.#scheduleHeartbeat(BUSY_MS)
+    await this.#carrier.listen()
     this.#unsubscribe = [
       host.onVerified((peer, connection) => {
         this.#departed.cancel(peer)
+        if (this.#router === undefined) return this.#needRouter()
         this.#onChange()
         this.#carrier.use(peer, connection)
       }),
@@ -105,6 +97,34 @@ class GossipOverRouter implements Gossip {
         this.#refreshAll()
       }),
     ]
+    if (host.connections.value.size > 0) this.#needRouter()
+  }
+
+  #needRouter(): void {
+    this.#starting ??= this.#startRouter().catch((error: unknown) => {
+      this.#starting = undefined
+      this.#logger.error('the gossip router could not be started, and will be tried again with the next peer: %o', error)
+    })
+  }
+
+  async #startRouter(): Promise<void> {
+    const host = this.#host
+    const score = (peer: string): number => POINTS_PER_FAULT * this.#standing.faults(peer, this.#now())
+    const router = await createRouter(componentsOf(host.libp2p), this.#carrier, score)
+    sendTogether(router, (task) => host.clock.turn(task))
+    // One validator for every topic, also for those that were never joined: nothing is cached or forwarded unseen.
+    const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
+    router.topicValidators = { get: () => validate } as unknown as GossipSub['topicValidators']
+    router.addEventListener('subscription-change', (event) => {
+      for (const { topic } of event.detail.subscriptions) this.#refresh(topic)
+    })
+    for (const change of CHANGES) router.addEventListener(change, () => this.#onChange())
+    await startRouter(router)
+    this.#router = router
+    if (this.#closed) return
+    for (const name of this.#topics.keys()) router.subscribe(name)
+    this.#pace.changed(this.#now())
+    this.#scheduleHeartbeat(router, BUSY_MS)
     for (const peer of host.connections.value) {
       const connection = host.connection(peer)
       if (connection !== undefined) this.#carrier.use(peer, connection)
@@ -116,7 +136,7 @@ class GossipOverRouter implements Gossip {
     if (this.#topics.has(name)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${name} is joined already`)
     const topic: Topic = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()) }
     this.#topics.set(name, topic)
-    this.#router.subscribe(name)
+    this.#router?.subscribe(name)
     this.#refresh(name)
     return {
       neighbours: topic.neighbours,
@@ -133,29 +153,30 @@ class GossipOverRouter implements Gossip {
     this.#cancelHeartbeat()
     this.#departed.close()
     this.#carrier.close()
-    await stopRouter(this.#router)
+    await this.#starting
+    if (this.#router !== undefined) await stopRouter(this.#router)
   }
 
   #onChange(): void {
-    if (this.#closed) return
+    if (this.#closed || this.#router === undefined) return
     this.#pace.changed(this.#now())
-    if (this.#interval === QUIET_MS) this.#scheduleHeartbeat(BUSY_MS)
+    if (this.#interval === QUIET_MS) this.#scheduleHeartbeat(this.#router, BUSY_MS)
   }
 
-  #scheduleHeartbeat(interval: number): void {
+  #scheduleHeartbeat(router: GossipSub, interval: number): void {
     this.#cancelHeartbeat()
     this.#interval = interval
     this.#cancelHeartbeat = this.#host.clock.after(
       toNextTick(this.#now(), interval),
-      () => void this.#heartbeat().catch(logFailure(this.#logger, 'a gossip heartbeat')),
+      () => void this.#heartbeat(router).catch(logFailure(this.#logger, 'a gossip heartbeat')),
     )
   }
 
-  async #heartbeat(): Promise<void> {
-    await runHeartbeat(this.#router).catch((error: unknown) => this.#logger.warn('a heartbeat of the gossip router failed: %o', error))
+  async #heartbeat(router: GossipSub): Promise<void> {
+    await runHeartbeat(router).catch((error: unknown) => this.#logger.warn('a heartbeat of the gossip router failed: %o', error))
     if (this.#closed) return
-    this.#scheduleHeartbeat(this.#pace.next(this.#now(), isWhole(this.#router)))
-    this.#carrier.check(new Set(this.#router.getPeers().map(String)))
+    this.#scheduleHeartbeat(router, this.#pace.next(this.#now(), isWhole(router)))
+    this.#carrier.check(new Set(router.getPeers().map(String)))
     this.#refreshAll()
   }
 
@@ -178,14 +199,14 @@ class GossipOverRouter implements Gossip {
     this.#counters.published.add()
     this.#pace.message()
     this.#router
-      .publish(name, new Uint8Array(data))
+      ?.publish(name, new Uint8Array(data))
       .catch((error: unknown) => this.#logger.warn('gossip on %s was not sent: %o', name, error))
   }
 
   #leave(name: string, topic: Topic): void {
     if (this.#topics.get(name) !== topic) return
     this.#topics.delete(name)
-    this.#router.unsubscribe(name)
+    this.#router?.unsubscribe(name)
     topic.neighbours.close()
   }
 
@@ -194,7 +215,7 @@ class GossipOverRouter implements Gossip {
     const verdict = this.#judge(peer, message)
     this.#counters[verdict].add()
     if (verdict === 'reject') this.#standing.fault(peer, 1, this.#now())
-    return VERDICTS[verdict]
+    return verdict as TopicValidatorResult // the enum has the same texts
   }
 
   #judge(peer: PeerId, { topic, data }: Message): GossipVerdict {
@@ -216,7 +237,7 @@ class GossipOverRouter implements Gossip {
   /** Derives the neighbours of a topic anew: who has joined it, of those who are connected. */
   #refresh(name: string): void {
     const topic = this.#topics.get(name)
-    if (topic === undefined) return
+    if (topic === undefined || this.#router === undefined) return
     const subscribers = this.#router.getSubscribers(name).map(String) as PeerId[]
     const next = new Set(subscribers.filter((peer) => this.#carrier.has(peer)))
     if (!sameMembers(next, topic.neighbours.value)) topic.neighbours.set(next)
@@ -225,12 +246,6 @@ class GossipOverRouter implements Gossip {
   #refreshAll(): void {
     for (const name of this.#topics.keys()) this.#refresh(name)
   }
-}
-
-const VERDICTS: Readonly<Record<GossipVerdict, TopicValidatorResult>> = {
-  accept: TopicValidatorResult.Accept,
-  ignore: TopicValidatorResult.Ignore,
-  reject: TopicValidatorResult.Reject,
 }
 
 interface Counters extends Readonly<Record<GossipVerdict, Counter>> {

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto'
 import { MAX_GOSSIP_BYTES } from '@mosaik/core'
-import { gossipsub, StrictNoSign } from '@libp2p/gossipsub'
 import type { GossipSub, GossipSubComponents } from '@libp2p/gossipsub'
 import type { Carrier } from './carrier.ts'
 import { BUSY_MS } from './pace.ts'
@@ -16,8 +15,9 @@ const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
  */
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
-/** The gossipsub router, not started yet. `score` is what is held against a peer, 0 or less. */
-export function createRouter(components: GossipSubComponents, carrier: Carrier, score: (peer: string) => number): GossipSub {
+/** Loads and creates the gossipsub router, not started yet. `score` is what is held against a peer, 0 or less. */
+export async function createRouter(components: GossipSubComponents, carrier: Carrier, score: (peer: string) => number): Promise<GossipSub> {
+  const { gossipsub, StrictNoSign } = await import('@libp2p/gossipsub')
   return gossipsub({
     ...MESH,
     protocols: [PROTOCOL],

@@ -4,11 +4,8 @@ import { start, stop } from '@libp2p/interface'
 import type { Connection, PeerId as Libp2pPeerId } from '@libp2p/interface'
 import { componentsOf, varied } from '../node-components.ts'
 import type { Host } from '../seam.ts'
-import { MAX_RELAYED } from './circuit.ts'
+import { MAX_RELAYED, STOP_PROTOCOL } from './circuit.ts'
 import { createSlots } from './slots.ts'
-
-/** The relay's stream to the holder of a slot, one for each connection. */
-const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'
 
 /**
  * What one relay carries at most. Time and volume per connection are not limited (libp2p's 2 min and 128 KiB suit public
