@@ -3,6 +3,7 @@ import type { CanonicalValue } from '@mosaik/core'
 import type { Element } from './element.ts'
 import { invalid } from './invalid.ts'
 import { numberOfText, numberText } from './order.ts'
+import type { SortedTree } from './sorted-tree.ts'
 import { bytesBehind, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './text.ts'
 
 // The text of a key: what trees are ordered by and compare. Each character is one byte (latin1). Its bytes in a snapshot begin with a
@@ -73,6 +74,29 @@ export function findKeyText<K>({ dataOf, schema }: Element<K>, key: K, keys: { h
   if (schema === undefined || (text !== undefined && keys.has(text))) return text
   const output = schema.parse(key)
   return output === undefined || output === key ? text : tryKeyText(output)
+}
+
+/** Returns the value at `findKeyText`. A key that is stored as given takes one search. */
+export function findValue<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): V | undefined {
+  const text = tryKeyText(key, element.dataOf)
+  const value = text === undefined ? undefined : tree.get(text)
+  if (value !== undefined) return value
+  const other = outputText(element, key)
+  return other === undefined ? undefined : tree.get(other)
+}
+
+/** Whether `tree` has `findKeyText`. A key that is stored as given takes one search. */
+export function hasKey<K, V>(element: Element<K>, key: K, tree: SortedTree<V>): boolean {
+  const text = tryKeyText(key, element.dataOf)
+  if (text !== undefined && tree.has(text)) return true
+  const other = outputText(element, key)
+  return other !== undefined && tree.has(other)
+}
+
+/** The text of the schema's output for a key. Undefined unless that is another key. */
+function outputText<K>({ schema }: Element<K>, key: K): string | undefined {
+  const output = schema?.parse(key)
+  return output === undefined || output === key ? undefined : tryKeyText(output)
 }
 
 /** Like `keyText`, but returns undefined for what cannot be a key. */

@@ -81,6 +81,13 @@ export class Schema {
     return isCopyOf(view, given) || (view !== data && isCopyOf(data, given))
   }
 
+  /** Returns a test like `matches`, for a search through many values. */
+  matcher(given: unknown): (data: unknown) => boolean {
+    if (typeof given === 'object' || (typeof given === 'string' && isDateJson(given))) return (data) => this.matches(data, given)
+    // A view is the stored scalar itself or has another type. Only as a Date can it match another scalar of the stored type.
+    return (data) => (typeof data === typeof given ? isSameData(data, given) : this.matches(data, given))
+  }
+
   /**
    * The data that members must compare with, for a caller that expects `given` while this replica holds `current`. Throws `ERR_INVALID_DATUM`
    * if `given` neither fits nor can come from a read: no retry would succeed.
@@ -124,6 +131,11 @@ export class Schema {
     if (view === undefined || (view !== data && completed(view, again) !== view)) return data
     return hasBytes(view) && hasBytes(output, Buffer.isBuffer) ? withBuffers(view) : view
   }
+}
+
+/** Whether `text` may be what JSON makes of a Date. */
+function isDateJson(text: string): boolean {
+  return text.length >= 24 && text.endsWith('Z')
 }
 
 /** `value` as a member would decode it. Undefined if it cannot be stored. */

@@ -71,7 +71,11 @@ export function isCopyOf(read: unknown, given: unknown): boolean {
     return items.length === others.length && items.every((item, i) => isCopyOf(item, others[i]))
   }
   if (kind !== 'object') return isSameData(read, given)
-  return Object.keys({ ...(read as Fields), ...(given as Fields) }).every((name) => isCopyOf(fieldOf(read, name), fieldOf(given, name)))
+  const isSame = (name: string): boolean => isCopyOf(fieldOf(read, name), fieldOf(given, name))
+  return (
+    Object.keys(read as Fields).every(isSame) &&
+    Object.keys(given as Fields).every((name) => Object.hasOwn(read as Fields, name) || isSame(name))
+  )
 }
 
 /** Whether both have the same canonical encoding. False if one of them has none. */

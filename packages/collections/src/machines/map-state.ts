@@ -1,6 +1,6 @@
 import { showAs } from '@mosaik/core'
 import type { Element } from '../logic/element.ts'
-import { findKeyText, keyOfText } from '../logic/key.ts'
+import { findValue, hasKey, keyOfText } from '../logic/key.ts'
 import type { Tree } from '../logic/tree.ts'
 import type { MapState } from './types.ts'
 
@@ -21,14 +21,12 @@ export class TreeMap<K, V> implements MapState<K, V> {
   }
 
   get(key: K): V | undefined {
-    const text = findKeyText(this.#key, key, this.tree)
-    const value = text === undefined ? undefined : this.tree.get(text)
+    const value = findValue(this.#key, key, this.tree)
     return value === undefined ? undefined : this.#value.copy(value)
   }
 
   has(key: K): boolean {
-    const text = findKeyText(this.#key, key, this.tree)
-    return text !== undefined && this.tree.has(text)
+    return hasKey(this.#key, key, this.tree)
   }
 
   keys(): MapIterator<K> {

@@ -1,5 +1,5 @@
 import type { Element } from '../logic/element.ts'
-import { findKeyText, keyOfText } from '../logic/key.ts'
+import { findValue, keyOfText } from '../logic/key.ts'
 import { lazyArray } from '../logic/lazy-array.ts'
 import { priorityText } from '../logic/order.ts'
 import type { PackedStamp } from '../logic/stamp-table.ts'
@@ -130,8 +130,7 @@ export class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   #find(key: K): Slot<P, V> | undefined {
-    const text = findKeyText(this.#key, key, this.trees.byKey)
-    return text === undefined ? undefined : this.trees.byKey.get(text)
+    return findValue(this.#key, key, this.trees.byKey)
   }
 
   *#entries(slots: Iterable<Slot<P, V>>): Generator<Entry<P, K, V>, undefined> {

@@ -1,6 +1,6 @@
 import { showAs } from '@mosaik/core'
 import type { Element } from '../logic/element.ts'
-import { findKeyText, keyOfText } from '../logic/key.ts'
+import { findKeyText, hasKey, keyOfText } from '../logic/key.ts'
 import type { Tree } from '../logic/tree.ts'
 import type { SetState } from './types.ts'
 
@@ -19,8 +19,7 @@ export class TreeSet<T> implements SetState<T> {
   }
 
   has(value: T): boolean {
-    const text = findKeyText(this.#element, value, this.tree)
-    return text !== undefined && this.tree.has(text)
+    return hasKey(this.#element, value, this.tree)
   }
 
   keys(): SetIterator<T> {

@@ -54,7 +54,7 @@ export class SequenceVec<T> implements VecState<T> {
 
   indexOf(value: T): number {
     const { schema } = this.#element
-    const isSame = schema === undefined ? sameAs(this.#element, value) : (held: T) => schema.matches(held, value)
+    const isSame = schema === undefined ? sameAs(this.#element, value) : schema.matcher(value)
     let start = 0
     for (const leaf of this.sequence.leaves()) {
       const found = leaf.findIndex(isSame)

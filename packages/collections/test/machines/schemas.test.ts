@@ -56,6 +56,7 @@ const VALUES: Readonly<Record<string, Case>> = {
   'an unknown field': { types: [Prioritized, Job], inputs: [{ n: 1, priority: 1 }, { n: 1, priority: 2 }, { n: 3 }], read: { n: 1, priority: 1 } },
   'a field that is rejected': { types: [Prioritized, Job.strict()], inputs: [{ n: 1 }, { n: 2 }, { n: 3 }], read: { n: 1, priority: 0 } },
   'a transform into a Date': { types: same(moment), inputs: [EARLY, LATE, LATE], read: new Date(EARLY) },
+  'a transform into a Date whose JSON is another text': { types: same(moment), inputs: ['2020-01-01T00:00:00Z', LATE, LATE], read: new Date(EARLY) },
   'a transform into a number': { types: same(z.string().transform((text) => text.length)), inputs: ['a', 'bb', 'ccc'], read: 1 },
   'a transform beside an added default': {
     types: [Dated, Dated.extend({ priority: z.number().default(0) })],
