@@ -26,7 +26,7 @@ const plain = fc.letrec<{ value: unknown }>((tie) => ({
     fc.dictionary(
       anyText.filter((name) => name !== '__proto__'),
       tie('value'),
-      { maxKeys: 6, noNullPrototype: true },
+      { maxKeys: 6 },
     ),
   ),
 })).value
@@ -104,6 +104,24 @@ describe('the fast path', () => {
     }))
     const encoded = values.map((value) => codec.encode(value))
     expect(encoded.map((bytes) => codec.decode(bytes))).toEqual(values)
+  })
+
+  test.each([23, 24, 255, 256, 3_000, 65_536])('an object of %i fields, within another and across blocks', (count) => {
+    const fields = Object.fromEntries(Array.from({ length: count }, (_, i) => [`k${i}`, i]))
+    const value = { before: 'x', fields, after: 1 }
+    expect(Buffer.compare(encodePlain(value) as Uint8Array, encodeCbor(value))).toBe(0)
+  })
+
+  test('an enumerable property of Object.prototype is not a field', () => {
+    const prototype = Object.prototype as { inherited?: number }
+    prototype.inherited = 1
+    let bytes: Uint8Array | undefined
+    try {
+      bytes = encodePlain({ a: 1 })
+    } finally {
+      delete prototype.inherited
+    }
+    expect(hex(bytes)).toBe('a1616101')
   })
 
   test('a getter that throws leaves nothing behind', () => {

@@ -9,6 +9,8 @@ const MAX_DEPTH = 64
 const SHORT_TEXT = 12
 const MAX_HEAD = 9
 
+type Fields = Readonly<Record<string, unknown>>
+
 let block = Buffer.allocUnsafeSlow(BLOCK_BYTES)
 let memory = block.buffer
 let view = new DataView(memory)
@@ -91,9 +93,11 @@ function container(value: object): boolean {
   if (depth === MAX_DEPTH) return false
   depth++
   const isDone =
-    prototype === Object.prototype || prototype === null
-      ? object(value as Readonly<Record<string, unknown>>)
-      : prototype === Array.prototype && array(value as readonly unknown[])
+    prototype === Object.prototype
+      ? object(value as Fields)
+      : prototype === null
+        ? dictionary(value as Fields)
+        : prototype === Array.prototype && array(value as readonly unknown[])
   depth--
   return isDone
 }
@@ -104,7 +108,29 @@ function array(items: readonly unknown[]): boolean {
   return true
 }
 
-function object(fields: Readonly<Record<string, unknown>>): boolean {
+/** V8 reads the fields of a `for…in` by position and drops this form of the check, so the head is written last, when the count is known. */
+function object(fields: Fields): boolean {
+  const offset = at++ - start // the value may move to another block
+  let count = 0
+  for (const name in fields) {
+    if (!Object.prototype.hasOwnProperty.call(fields, name)) continue
+    if (name === '__proto__' || !text(name) || !item(fields[name])) return false
+    count++
+  }
+  const more = headBytes(count) - 1
+  if (more > 0) {
+    reserve(0)
+    block.copyWithin(start + offset + 1 + more, start + offset + 1, at)
+  }
+  const end = at + more
+  at = start + offset
+  head(0xa0, count)
+  at = end
+  return true
+}
+
+/** An object without a prototype is a hash table, for which `for…in` is slow. */
+function dictionary(fields: Fields): boolean {
   const names = Object.keys(fields)
   head(0xa0, names.length)
   for (const name of names) {
