@@ -143,7 +143,9 @@ export class Fanout {
       this.#options.undelivered(datum)
       return true
     }
-    for (const outlet of matching) if (!outlet.push(bytes)) this.#lag(outlet)
+    // Under `wait` every outlet keeps the item until it is confirmed, so it is adopted once for all of them.
+    const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
+    for (const outlet of matching) if (!outlet.push(item)) this.#lag(outlet)
     this.absences.count(datum) // also for those that have just been cut off
     this.datums += 1
     this.bytes += bytes.length

@@ -95,7 +95,7 @@ export class Outlet implements Place, Countable {
     this.#logger = context.logger
     this.#tally = new Tally(context.endpoint, this.#metrics.items, this.#metrics.bytes)
     this.#lagging = options.lagging
-    this.#backlog = new Backlog(options.lagging === 'wait')
+    this.#backlog = new Backlog(options.lagging === 'wait', options.lagging === 'wait' && options.matches === undefined)
     this.#bufferSize = options.bufferSize
     this.key = options.key
     this.matches = options.matches

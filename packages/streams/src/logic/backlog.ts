@@ -1,4 +1,5 @@
 import { createSlabAllocator } from '@mosaik/core'
+import type { SlabAllocator } from '@mosaik/core'
 import { Ring } from './ring.ts'
 
 /**
@@ -8,14 +9,15 @@ import { Ring } from './ring.ts'
 export class Backlog {
   /** Items and their numbers. */
   readonly #ring = new Ring<Uint8Array>()
-  readonly #slabs = createSlabAllocator()
+  readonly #slabs: SlabAllocator | undefined
   #keeps: boolean
   #bytes = 0
   #sent = 0
   #sentBytes = 0
 
-  /** `keeps`: items stay after they were sent. */
-  constructor(keeps: boolean) {
+  /** `keeps`: items stay after they were sent. `getsAll`: it receives every item of its producer, which has adopted them already. */
+  constructor(keeps: boolean, getsAll: boolean = false) {
+    this.#slabs = getsAll ? undefined : createSlabAllocator()
     this.#keeps = keeps
   }
 
@@ -50,7 +52,7 @@ export class Backlog {
 
   /** Adds an item that waits. */
   push(bytes: Uint8Array, number: number): void {
-    this.#ring.push(this.#slabs.adopt(bytes), number)
+    this.#ring.push(this.#slabs?.adopt(bytes) ?? bytes, number)
     this.#bytes += bytes.length
   }
 
