@@ -153,7 +153,7 @@ describe('reader', () => {
     const reader = new FrameReader({ onMessage, onCredit: () => {}, onClose: () => {} }, 4 * MEBIBYTE)
     reader.grant(2 ** 40)
     reader.lends = true
-    const long = pattern(MEBIBYTE + 5000, 3)
+    const long = concat([pattern(MEBIBYTE, 3), pattern(5000, 4)])
     const short = [pattern(9000, 1), pattern(3000, 2)]
     const all = concat([...short.map(messageFrame), frame(1, long.subarray(0, MEBIBYTE)), messageFrame(long.subarray(MEBIBYTE))])
     for (const chunk of cut(all, [2000])) expect(reader.push(chunk)).toBeUndefined()
