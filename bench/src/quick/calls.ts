@@ -130,7 +130,6 @@ export const inMemory: Section = section(
     beside(ETCD, 'group writes', calls('write', 64), { floor: 9, goal: 14 }),
     beside(ORIGINAL, 'group writes', calls('write', 64), { floor: 1.5, goal: 3 }),
     beside(ORIGINAL, 'group writes', calls('write', 1), { floor: 0.69, goal: 1 }),
-    beside(OLD, 'group writes', calls('write', 1)),
     beside(ETCD, 'strong reads', calls('read', 64), { floor: 22, goal: 40 }),
   ],
 )

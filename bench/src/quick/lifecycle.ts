@@ -9,7 +9,7 @@ import { withChildren } from '../rows/flows.ts'
 import { beginning, death, DEFAULT, etcdBeginning, etcdDeath, etcdMachineLoss, FAST, machineLoss } from '../rows/groups/lives.ts'
 import { MACHINES, startAtOnce } from '../rows/growth.ts'
 import { progress } from '../table.ts'
-import { select } from './section.ts'
+import { moreRuns, select } from './section.ts'
 import type { Section } from './section.ts'
 
 type Trial = Trials[string]
@@ -82,16 +82,19 @@ export const failover: Section = {
     { name: "failover, the leader's machine vanishes ÷ etcd", ours: 'vanished', peer: 'etcd, vanished', unit: 'ms' },
     { name: "failover, the leader's machine vanishes, preset `fast` ÷ etcd", ours: 'fast, vanished', peer: 'etcd, vanished', unit: 'ms' },
   ],
-  run(context) {
+  async run(context) {
     const { launch, entry } = context.current
-    const trials = select<Trial>(context, {
+    const kills = select<Trial>(context, {
       killed: (row) => death(row, DEFAULT, launch),
       'etcd, killed': hasEtcd && ((row) => etcdDeath(row)),
+    })
+    const losses = select<Trial>(context, {
       vanished: canMakeMachines && ((row) => machineLoss(row, DEFAULT, entry)),
       'fast, vanished': canMakeMachines && ((row) => machineLoss(row, FAST, entry)),
       'etcd, vanished': canMakeMachines && hasEtcd && ((row) => etcdMachineLoss(row)),
     })
-    return alternate(this.title, context.runs, trials)
+    // More kills, because etcd often needs a second election after one, which doubles its time.
+    return new Map([...(await alternate(this.title, moreRuns(context), kills)), ...(await alternate(this.title, context.runs, losses))])
   },
 }
 

@@ -1,13 +1,16 @@
+import type { Build } from '../builds.ts'
 import { LISTEN } from '../listen.ts'
 import { pause } from '../pause.ts'
 import { watchCpu } from '../processes.ts'
 import { alternate } from '../rows/alternate.ts'
-import { sample, startStream, startSubject, warm, withChildren } from '../rows/flows.ts'
+import { sample, startStream, startSubject, warm } from '../rows/flows.ts'
 import type { Ends, Start } from '../rows/flows.ts'
-import { select } from './section.ts'
+import { RELEASE, select } from './section.ts'
 import type { Row, Section } from './section.ts'
 
-const LEAD_IN_MS = 200
+/** Further warm-up for each consumer, since all of them compile their code on the same cores. */
+const WARM_EACH_MS = 200
+const LEAD_IN_MS = 350
 const DRAIN_STEP_MS = 100
 const MAX_DRAIN_STEPS = 50
 /** Share of a core below which the receivers count as idle. */
@@ -20,6 +23,7 @@ export const oneToOne: Section = section(1, [
 
 export const fanOut: Section = section(8, [
   { name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', floor: 1.5, goal: 2 },
+  { name: `stream of bytes, 1 → 8 ÷ release ${RELEASE}`, ours: 'bytes', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
 /** Starts and warms each flow once. A flow is paused while another one is measured. */
@@ -28,27 +32,28 @@ function section(consumers: number, rows: readonly Row[]): Section {
   return {
     title,
     rows,
-    run(context) {
-      const { runs, ms, nats, current } = context
-      const flows = select<(start: Start) => Promise<Ends>>(context, {
-        bytes: (start) => startStream(start, { listen: LISTEN, items: 'bytes', consumers }),
-        objects: (start) => startStream(start, { listen: LISTEN, items: 'objects', consumers }),
-        NATS: nats !== undefined && ((start) => startSubject(start, nats.port, consumers)),
+    async run(context) {
+      const { runs, ms, nats, current, release } = context
+      await using stack = new AsyncDisposableStack()
+      const on =
+        ({ launch }: Build): Start =>
+        (role, options) =>
+          stack.adopt(launch(title, role, options), (child) => child.stop())
+      const flows = select<() => Promise<Ends>>(context, {
+        bytes: () => startStream(on(current), { listen: LISTEN, items: 'bytes', consumers }),
+        objects: () => startStream(on(current), { listen: LISTEN, items: 'objects', consumers }),
+        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: 'bytes', consumers })),
+        NATS: nats !== undefined && (() => startSubject(on(current), nats.port, consumers)),
       })
-      return withChildren(
-        title,
-        async (start) => {
-          const trials: Record<string, () => Promise<number>> = {}
-          for (const [name, startFlow] of Object.entries(flows)) {
-            const ends = await startFlow(start)
-            await warm(ends.receivers)
-            await drain(ends)
-            trials[name] = () => rateOf(ends, ms)
-          }
-          return await alternate(title, runs, trials)
-        },
-        current.launch,
-      )
+      const trials: Record<string, () => Promise<number>> = {}
+      for (const [name, startFlow] of Object.entries(flows)) {
+        const ends = await startFlow()
+        await warm(ends.receivers)
+        await pause(WARM_EACH_MS * consumers)
+        await drain(ends)
+        trials[name] = () => rateOf(ends, ms)
+      }
+      return await alternate(title, runs, trials)
     },
   }
 }
