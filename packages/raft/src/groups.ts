@@ -174,6 +174,7 @@ class NodeGroups implements Groups {
       title,
       settings: groupSettings(options, store.durable, this.#defaultQuorum),
       clock: this.#rounds.groups,
+      afterCalls: this.#rounds.beforeGroups,
       prng: endpoint.prng,
       logger,
       bonds: this.#bonds,

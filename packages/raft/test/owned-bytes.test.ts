@@ -6,6 +6,7 @@ import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
 import { compactEntryData, decodeEntryData, encodeEntryData, sealCommands } from '../src/wire/entry-codec.ts'
 import { decodeFrequent, encodeFrequent } from '../src/wire/frequent-codec.ts'
+import { gatherRuns } from '../src/wire/run-codec.ts'
 import { Journal } from './group/world.ts'
 
 const name = { session: 'a.1', number: 1, lowWater: 1 }
@@ -14,7 +15,8 @@ const textsOf = ({ payloads }: CommandsData): string[] => payloads.map((payload)
 
 it('an entry keeps one buffer of its own size, whether it was proposed or received', () => {
   const texts = ['one', '', 'three', 'four', 'five']
-  const proposed = sealCommands({ ...name, payloads: texts.map((text) => Buffer.from(text)) }, Buffer.allocUnsafeSlow)
+  const sealed = sealCommands({ ...name, payloads: texts.map((text) => Buffer.from(text)) }, Buffer.allocUnsafeSlow)
+  const proposed = gatherRuns([sealed])[0] as CommandsData
   const frame = Buffer.concat([Buffer.alloc(10_000), encodeEntryData(proposed)])
   const received = decodeEntryData(frame.subarray(10_000)) as CommandsData
   frame.fill(0)
@@ -32,7 +34,9 @@ it('an entry keeps one buffer of its own size, whether it was proposed or receiv
 it('the entries of a received frame share one copy of it, and keep nothing else', () => {
   const slabs = createSlabAllocator()
   const texts = Array.from({ length: 50 }, (_, i) => `command ${i}`)
-  const batches = texts.map((text) => sealCommands({ ...name, payloads: [Buffer.from(text)] }, (size) => slabs.allocate(size)))
+  const batches = texts.map(
+    (text) => gatherRuns([sealCommands({ ...name, payloads: [Buffer.from(text)] }, (size) => slabs.allocate(size))])[0] as CommandsData,
+  )
   expect(batches.flatMap(textsOf)).toEqual(texts)
   const entries = batches.map((data, i) => ({ index: i + 1, term: 1, data }))
   const envelope = { lineage: undefined, term: 1, incarnation: '0'.repeat(16) }

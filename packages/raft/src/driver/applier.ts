@@ -1,6 +1,8 @@
 import type { GroupId, NetworkId } from '@mosaik/core'
 import { beginsStamps, isLongWork } from '../logic/entry.ts'
 import type { CommandsData, Entry, PieceData } from '../logic/entry.ts'
+import { commandAt, countOf } from '../logic/run.ts'
+import type { Span } from '../logic/run.ts'
 import { Sessions } from '../logic/sessions.ts'
 import type { BatchOutcome, StoredSession } from '../logic/sessions.ts'
 import type { Index } from '../logic/types.ts'
@@ -60,10 +62,11 @@ export class Applier {
   }
 
   /** Applies entries of which none is long work. Throws `ERR_GROUP_FAILED`. */
-  apply(entries: readonly Entry[], options?: ApplyOptions): void {
+  apply(entries: readonly Span[], options?: ApplyOptions): void {
     const fates = options?.isQuiet === true ? QUIET : this.#init.fates
     for (const { index, term, data } of entries) {
       if (data.kind === 'commands') this.#applyBatch(index, term, data, fates)
+      else if (data.kind === 'run') for (let i = 0; i < countOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), fates)
       else if (data.kind === 'session-open') {
         const forgotten = this.#sessions.open(data.session, index)
         if (forgotten !== undefined) fates.expired(forgotten)

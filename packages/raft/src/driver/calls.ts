@@ -1,11 +1,14 @@
 import { createFifo, createSlabAllocator, MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
-import { sizeOf } from '../logic/entry.ts'
 import type { CommandsData } from '../logic/entry.ts'
 import type { Proposal } from '../logic/messages.ts'
+import { countOf } from '../logic/run.ts'
 import type { Standpoint } from '../logic/standpoint.ts'
 import type { Index } from '../logic/types.ts'
-import { sealCommands } from '../wire/entry-codec.ts'
+import { sealCommands, viewEntryData } from '../wire/entry-codec.ts'
+import type { SealedCommands } from '../wire/entry-codec.ts'
+import { gatherRuns } from '../wire/run-codec.ts'
+import { Aborts } from './aborts.ts'
 import { OwnSession } from './own-session.ts'
 
 /** Calls that may wait for their fate on one member; one more is refused. */
@@ -15,9 +18,13 @@ export const MAX_CALLS = 65_536
  * is beyond that would be lost, and sent again and again on a slow link.
  */
 const WINDOW_BYTES = 8 * 1024 * 1024
+/** About what a frame adds to each proposal. */
+const PROPOSAL_BYTES = 24
 
 export interface CallsInit {
   readonly clock: Clock
+  /** Runs a task when the program has made the calls of this turn, before the group handles its events. */
+  readonly afterCalls: (task: () => void) => void
   /** One try takes this long, ms. */
   readonly tryTimeout: number
   readonly propose: (proposals: readonly Proposal[]) => void
@@ -31,18 +38,21 @@ export interface CallsInit {
   readonly missing: () => string
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
+  /** So many calls are proposed as one run. */
+  readonly onGathered: (count: number) => void
   /** A call has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void
 }
 
 interface Call {
   /** Under another session if that has ended before it was sent. */
-  data: CommandsData
+  data: SealedCommands
   /** About as many on the wire. */
   readonly bytes: number
   /** Handed back with `ERR_OFFLINE`. */
   readonly commands: readonly unknown[]
   readonly kind: 'execute' | 'feed'
+  readonly signal: AbortSignal | undefined
   readonly deadline: number
   /** When it was last handed to a leader; undefined while it waits for one. */
   triedAt: number | undefined
@@ -61,7 +71,8 @@ export interface Outcome {
 
 /**
  * The commands of this member whose fate is not known yet. They are numbered within a session, proposed in order, and proposed again
- * until they are seen applied (or, for `feed`, appended): the numbers make sure that each counts once.
+ * until they are seen applied (or, for `feed`, appended): the numbers make sure that each counts once. The calls of one turn are
+ * proposed together, when the turn is over.
  */
 export class Calls {
   readonly #init: CallsInit
@@ -72,6 +83,11 @@ export class Calls {
   /** Memory for the encoded commands, which become entries of this group's log. */
   readonly #slabs = createSlabAllocator()
   readonly #allocate = (size: number): Buffer => this.#slabs.allocate(size)
+  readonly #aborts = new Aborts<Call>((call, reason) => {
+    this.#forget(call.data.number)
+    this.#reject(call, reason)
+  })
+  #isFlushDue = false
   /** Bytes of those that it has been given and has not appended. */
   #underWay = 0
   #session: OwnSession
@@ -99,44 +115,53 @@ export class Calls {
     { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Outcome> {
     return new Promise<Outcome>((resolve, reject) => {
-      const { onFailed } = this.#init
       const refusal = this.#refusal(signal, commands)
       if (refusal !== undefined) {
-        onFailed(refusal.error)
+        this.#init.onFailed(refusal.error)
         return reject(refusal.error)
       }
       const number = this.#next
       this.#next += payloads.length
-      const lowWater = this.#lowest(number)
-      let done: (() => void) | undefined // most calls have no signal: they have no closures for one either
-      if (signal !== undefined) {
-        const onAbort = (): void => {
-          this.#forget(call.data.number)
-          onFailed(signal.reason)
-          reject(signal.reason)
-        }
-        signal.addEventListener('abort', onAbort, { once: true })
-        done = () => signal.removeEventListener('abort', onAbort)
-      }
-      const data = sealCommands({ session: this.#session.name, number, lowWater, payloads }, this.#allocate)
+      const data = sealCommands({ session: this.#session.name, number, lowWater: this.#lowest(number), payloads }, this.#allocate)
       const call: Call = {
         data,
-        bytes: sizeOf(data),
+        bytes: data.encoded.length + PROPOSAL_BYTES,
         commands,
         kind,
+        signal,
         deadline: this.#init.clock.monotonic() + timeout,
         triedAt: undefined,
         accepted: false,
         sent: false,
-        resolve: done === undefined ? resolve : (outcome) => (done(), resolve(outcome)),
-        reject: (error) => (done?.(), onFailed(error), reject(error)),
+        resolve,
+        reject,
       }
+      if (signal !== undefined) this.#aborts.add(signal, call)
       if (this.#calls.size === 0) this.#init.onBusy?.()
       this.#calls.set(number, call)
       if (!this.#isLed || this.#isHeldUp) return // it goes out with all that waits, when that is over
       this.#waiting.push(call)
-      this.#proposeNext()
+      if (this.#isFlushDue) return
+      this.#isFlushDue = true
+      this.#init.afterCalls(this.flush)
     })
+  }
+
+  /** Proposes the calls of this turn now. */
+  readonly flush = (): void => {
+    this.#isFlushDue = false
+    if (this.#isLed && !this.#isHeldUp) this.#proposeNext()
+  }
+
+  #resolve(call: Call, outcome: Outcome): void {
+    if (call.signal !== undefined) this.#aborts.delete(call.signal, call)
+    call.resolve(outcome)
+  }
+
+  #reject(call: Call, error: unknown): void {
+    if (call.signal !== undefined) this.#aborts.delete(call.signal, call)
+    this.#init.onFailed(error)
+    call.reject(error)
   }
 
   /** The first number that waits, or `next`. A map with many deleted entries is slow at telling its first. */
@@ -171,7 +196,7 @@ export class Calls {
     call.triedAt ??= this.#init.clock.monotonic()
     if (call.kind === 'feed') {
       this.#calls.delete(number)
-      call.resolve({ index, replies: [] })
+      this.#resolve(call, { index, replies: [] })
     }
     if (!this.#isHeldUp) this.#proposeNext()
   }
@@ -196,9 +221,9 @@ export class Calls {
     if (session !== this.#session.name) return
     const call = this.#forget(number)
     if (call === undefined) return
-    if (outcome === undefined) call.reject(unknown('what came of it is forgotten', call))
-    else if (outcome.replies.length === 0 && call.kind === 'execute') call.reject(appliedElsewhere(call))
-    else call.resolve(outcome)
+    if (outcome === undefined) this.#reject(call, unknown('what came of it is forgotten', call))
+    else if (outcome.replies.length === 0 && call.kind === 'execute') this.#reject(call, appliedElsewhere(call))
+    else this.#resolve(call, outcome)
   }
 
   /** The last proposal of a member that leaves: nothing of its session need be remembered. */
@@ -210,7 +235,7 @@ export class Calls {
   /** The group has forgotten the session: what became of its commands cannot be told any more. */
   expired(session: string): void {
     if (session !== this.#session.name) return
-    for (const call of this.#beginSession()) call.reject(unknown('the session of this member has expired', call))
+    for (const call of this.#beginSession()) this.#reject(call, unknown('the session of this member has expired', call))
   }
 
   /** Time has passed: tries again what has had no answer, gives up what is due. */
@@ -221,7 +246,7 @@ export class Calls {
     for (const [number, call] of this.#calls) {
       if (now >= call.deadline) {
         this.#forget(number)
-        call.reject(call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
+        this.#reject(call, call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
       } else if (call.triedAt !== undefined && now - call.triedAt >= this.#init.tryTimeout) again.push(call)
     }
     if (!this.#isLed || (this.size > 0 && !this.#isAdmitted())) return
@@ -235,7 +260,7 @@ export class Calls {
   /** Nothing comes of what waits, nor of any later call. */
   fail(error: Error): void {
     this.#error = error
-    for (const call of this.#calls.values()) call.reject(error)
+    for (const call of this.#calls.values()) this.#reject(call, error)
     this.#calls.clear()
   }
 
@@ -245,7 +270,7 @@ export class Calls {
    */
   supersede(error: Error, mayHave: (session: string, number: number) => boolean, keepsStamps = false): void {
     for (const call of this.#calls.values()) call.sent &&= mayHave(call.data.session, call.data.number)
-    for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) call.reject(error)
+    for (const call of keepsStamps ? this.#reopenSession() : this.#beginSession()) this.#reject(call, error)
   }
 
   /** Continues the session in another lineage with the calls that have never been sent. Returns the others. */
@@ -266,7 +291,7 @@ export class Calls {
     this.#low = 1
     for (const call of calls) {
       if (call.sent) continue
-      const { payloads } = call.data
+      const { payloads } = viewEntryData(call.data.encoded) as CommandsData
       call.data = sealCommands({ session: this.#session.name, number: this.#next, lowWater: 1, payloads }, this.#allocate)
       this.#calls.set(this.#next, call)
       this.#next += payloads.length
@@ -327,10 +352,14 @@ export class Calls {
   #propose(calls: readonly Call[], again = false): void {
     if (calls.length === 0) return
     const now = this.#init.clock.monotonic()
-    const proposals: Proposal[] = calls.map((call) => {
+    const batches = calls.map((call) => {
       call.triedAt = now
       call.sent = true
-      return { id: call.data.number, data: call.data }
+      return call.data
+    })
+    const proposals = gatherRuns(batches).map((data): Proposal => {
+      if (data.kind === 'run') this.#init.onGathered(countOf(data))
+      return { id: data.number, data }
     })
     if (!this.#session.isOpen) proposals.unshift({ id: 0, data: { kind: 'session-open', session: this.#session.name } })
     if (again) proposals[0] = { ...(proposals[0] as Proposal), again: true }

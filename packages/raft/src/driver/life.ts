@@ -9,8 +9,9 @@ import type { Core } from '../logic/core.ts'
 import type { Effect, Restored, SendEffect } from '../logic/effects.ts'
 import { Gaps } from '../logic/gaps.ts'
 import { mayRest } from '../logic/idle.ts'
-import type { ForwardContent, Message } from '../logic/messages.ts'
+import type { AppendContent, ForwardContent, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
+import { lastIndexOf } from '../logic/run.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
 import type { Holdings } from '../logic/state.ts'
 import type { Index } from '../logic/types.ts'
@@ -92,6 +93,7 @@ export class Life {
   /** Bonded peers that have announced a handover. */
   readonly handingOver: Set<PeerId> = new Set()
   readonly #processes: ProcessWatch
+  #lastAppend: { readonly message: Message & AppendContent; readonly bytes: Uint8Array } | undefined
   #tickedAt: number
   #cancelElection = (): void => {}
   readonly #newsAt: number
@@ -186,6 +188,7 @@ export class Life {
   /** To be called twice in a heartbeat interval; while nothing happens most of that is let pass. */
   tick(now: number, heard: ReadonlyMap<PeerId, number>): void {
     const elapsed = now - this.#tickedAt
+    this.#lastAppend = undefined
     const { state } = this.core
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isIdle) {
@@ -329,14 +332,23 @@ export class Life {
 
   /** False: it is lost. */
   #transmit(to: PeerId, message: Message): boolean {
-    const bytes = encodeMessage(message)
+    const bytes = message.type === 'append' ? this.#encodeAppend(message) : encodeMessage(message)
     return this.membership.send(to, bytes, { bulk: isBulk(message) || bytes.byteLength > SMALL_BYTES })
+  }
+
+  /** Followers that keep up are sent the same frame, so the one that was encoded last is kept until the next tick. */
+  #encodeAppend(message: Message & AppendContent): Uint8Array {
+    const known = this.#lastAppend
+    if (known !== undefined && isSameAppend(known.message, message)) return known.bytes
+    const bytes = encodeMessage(message)
+    this.#lastAppend = { message, bytes }
+    return bytes
   }
 
   #perform(effect: Exclude<Effect, SendEffect>): void {
     if (effect.type === 'persist') {
       const last = effect.entries.at(-1)
-      if (last !== undefined && this.core.state.leading !== undefined) this.#init.onAppended(last.index)
+      if (last !== undefined && this.core.state.leading !== undefined) this.#init.onAppended(lastIndexOf(last))
       this.writer.persist(effect)
     } else if (effect.type === 'prune') this.writer.prune(effect.upTo)
     else if (effect.type === 'tick-in') this.#tickIn(effect.ms)
@@ -345,6 +357,13 @@ export class Life {
       this.#init.logger.warn(message, Math.round(effect.ms))
     } else this.#init.perform(effect)
   }
+}
+
+/** A leader only adds to its log within its term, so the same range has the same entries. */
+function isSameAppend(a: Message & AppendContent, b: Message & AppendContent): boolean {
+  const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]
+  if (lastOfA === undefined || lastOfB === undefined || a.lineage !== b.lineage || a.term !== b.term || a.commit !== b.commit) return false
+  return a.previous.index === b.previous.index && lastIndexOf(lastOfA) === lastIndexOf(lastOfB)
 }
 
 /** What an open store remembers, with the incarnation that it belongs to. */

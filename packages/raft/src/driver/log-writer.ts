@@ -1,6 +1,10 @@
 import { canonical, MosaikError } from '@mosaik/core'
 import type { HardState, PersistEffect } from '../logic/effects.ts'
-import type { LogStore, LogWrite } from '../storage/types.ts'
+import { bytesAt, countOf } from '../logic/run.ts'
+import type { Span } from '../logic/run.ts'
+import { appendAtOnce } from '../storage/memory-log.ts'
+import type { PackedEntries } from '../storage/memory-log.ts'
+import type { LogEntry, LogStore, LogWrite } from '../storage/types.ts'
 import { encodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.ts'
 import { count, life, maybe, plain, record } from '../wire/shape.ts'
 import type { Shape } from '../wire/shape.ts'
@@ -42,6 +46,8 @@ export interface LogWriterInit {
 export class LogWriter {
   readonly #init: LogWriterInit
   #failed = false
+  /** Writes that the store has not completed. */
+  #writing = 0
   #saved: Promise<unknown> = Promise.resolve()
   /** Positions that the core has pruned up to, and the store has not. */
   readonly #prunable: number[] = []
@@ -52,13 +58,21 @@ export class LogWriter {
 
   persist({ write, truncateFrom, entries, hardState }: PersistEffect): void {
     const { store, incarnation, onStored } = this.#init
+    const isPlain = truncateFrom === undefined && hardState === undefined && this.#writing === 0
+    if (isPlain && appendAtOnce(store, entries.map(packed))) return onStored(write)
     const asked: LogWrite = {
       isImmutable: true,
       ...(truncateFrom !== undefined && { truncateFrom }),
-      ...(entries.length > 0 && { entries: entries.map(({ index, term, data }) => ({ index, term, bytes: encodeEntryData(data) })) }),
+      ...(entries.length > 0 && { entries: logEntriesOf(entries) }),
       ...(hardState !== undefined && { hardState: encodeStoredState({ ...hardState, incarnation }) }),
     }
-    this.watch(store.write(asked).then(() => onStored(write)))
+    this.#writing++
+    this.watch(
+      store.write(asked).then(() => {
+        this.#writing--
+        onStored(write)
+      }),
+    )
   }
 
   /** A snapshot is being saved: entries go only once it is there in their place. */
@@ -94,4 +108,17 @@ export class LogWriter {
       )
     })
   }
+}
+
+function packed({ index, term, data }: Span): LogEntry | PackedEntries {
+  return data.kind === 'run' ? { index, term, memory: data.memory, bounds: data.bounds } : { index, term, bytes: encodeEntryData(data) }
+}
+
+function logEntriesOf(spans: readonly Span[]): LogEntry[] {
+  const entries: LogEntry[] = []
+  for (const { index, term, data } of spans) {
+    if (data.kind !== 'run') entries.push({ index, term, bytes: encodeEntryData(data) })
+    else for (let i = 0; i < countOf(data); i++) entries.push({ index: index + i, term, bytes: bytesAt(data, i, 0) })
+  }
+  return entries
 }

@@ -20,6 +20,8 @@ export interface MemberInit {
   readonly title: string
   readonly settings: GroupSettings
   readonly clock: Clock
+  /** Runs a task when the program has made the calls of this turn, before the groups handle their events. */
+  readonly afterCalls: (task: () => void) => void
   readonly prng: Prng
   /** Starts every line with the title. */
   readonly logger: Logger

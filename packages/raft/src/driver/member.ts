@@ -71,7 +71,7 @@ export class GroupMember {
   readonly #looking: Ticking
 
   constructor(init: MemberInit) {
-    const { clock, settings, host, meters, groupId, networkId } = init
+    const { clock, afterCalls, settings, host, meters, groupId, networkId } = init
     this.init = init
     this.#preference = settings.preference
     this.#lease = new StoreLease(init)
@@ -82,6 +82,7 @@ export class GroupMember {
     const onBusy = (): void => this.#ticking.wake()
     this.calls = new Calls({
       clock,
+      afterCalls,
       missing,
       tryTimeout: settings.forwardTimeout,
       propose: (proposals) => {
@@ -91,17 +92,20 @@ export class GroupMember {
       },
       isHandingOver,
       onBusy,
+      onGathered: (count) => meters.count('raft.calls.gathered', count),
       onFailed: (error) => meters.failed('command', error),
       standpoint: () => this.#life && standpointOf(this.#life.core.state),
       newSession: () => `${Buffer.from(init.prng.bytes(INCARNATION_BYTES)).toString('hex')}.${++this.#sessions}`,
     })
     this.reads = new Reads({
       clock,
+      afterCalls,
       missing,
       submit: (event) => this.#life?.runner.submit(event),
       probes: meters.reads,
       isHandingOver,
       onBusy,
+      onGathered: (count) => meters.count('raft.reads.gathered', count),
       onFailed: (error) => meters.failed('query', error),
     })
     this.#resubmission = this.#makeResubmission()
@@ -229,6 +233,7 @@ export class GroupMember {
       },
       unfinishedMerges: () => this.#passage.unfinished(),
       onLeaving: ({ runner }) => {
+        this.calls.flush()
         const farewell = this.calls.farewell()
         if (farewell !== undefined) runner.propose([farewell])
       },
@@ -253,6 +258,7 @@ export class GroupMember {
 
   /** Throws `ERR_TIMEOUT` and `ERR_INVALID_OPTION`. */
   async transfer(to: PeerId | undefined): Promise<void> {
+    this.calls.flush()
     await handOver(to, {
       clock: this.init.clock,
       leader: this.outlook.leader,

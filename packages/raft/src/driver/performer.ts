@@ -2,6 +2,8 @@ import { CloseReasons, MosaikError } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
 import { isLongWork } from '../logic/entry.ts'
 import type { Entry } from '../logic/entry.ts'
+import { isRun, lastIndexOf } from '../logic/run.ts'
+import type { Span } from '../logic/run.ts'
 import type { SnapshotMeta } from '../logic/snapshot.ts'
 import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
@@ -75,7 +77,7 @@ export class Performer {
         if (effect.id === 0) this.#init.contributor.lost()
         return calls.heldUp()
       case 'read-ready':
-        return reads.ready(effect.id, effect.index)
+        return reads.ready(effect.id)
       case 'read-refused':
         return reads.refused(effect.id)
       case 'role':
@@ -144,16 +146,16 @@ export class Performer {
     }
   }
 
-  #apply(entries: readonly Entry[]): Steps<void> | void {
+  #apply(entries: readonly Span[]): Steps<void> | void {
     const last = entries.at(-1)
     if (last === undefined) return
-    if (isLongWork(last.data)) return this.#applyLong(last)
+    if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
     const { applier, member } = this.#init
     const { meters, clock } = member
     const began = clock.monotonic()
     applier.apply(entries)
     meters.appliedSince(began)
-    for (const { data } of entries) compactEntryData(data)
+    for (const { data } of entries) if (data.kind === 'commands') compactEntryData(data)
     this.#applied(last)
   }
 
@@ -169,7 +171,8 @@ export class Performer {
     this.#applied(entry)
   }
 
-  #applied({ term, index }: Entry): void {
+  #applied(last: Span): void {
+    const [term, index] = [last.term, lastIndexOf(last)]
     const { outlook, life, contributor } = this.#init
     outlook.position.set({ term, index })
     life()?.runner.submit({ type: 'applied', index })

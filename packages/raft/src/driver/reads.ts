@@ -1,7 +1,7 @@
 import { MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 import type { Event } from '../logic/events.ts'
-import type { Index } from '../logic/types.ts'
+import { Aborts } from './aborts.ts'
 import type { Probes } from './probes.ts'
 
 /** Strong queries that may wait on one member; one more is refused. */
@@ -9,6 +9,8 @@ const MAX_READS = 65_536
 
 export interface ReadsInit {
   readonly clock: Clock
+  /** Runs a task when the program has made the calls of this turn, before the group handles its events. */
+  readonly afterCalls: (task: () => void) => void
   readonly submit: (event: Event) => void
   readonly missing: () => string
   readonly probes: Probes
@@ -16,22 +18,40 @@ export interface ReadsInit {
   readonly isHandingOver: () => boolean
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
+  /** So many queries share one confirmation. */
+  readonly onGathered: (count: number) => void
   /** A query has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void
 }
 
 interface Read {
-  readonly run: (index: Index) => void
+  readonly batch: Batch
+  readonly query: () => unknown
+  readonly resolve: (result: never) => void
   readonly reject: (error: unknown) => void
+  readonly signal: AbortSignal | undefined
   readonly deadline: number
-  /** The core is asking for a position; otherwise it waits for a leader. */
+  isOver: boolean
+}
+
+/** The reads of one turn. The core confirms them as one read, which begins after the last of them. */
+interface Batch {
+  readonly id: number
+  reads: Read[]
+  /** Number of `reads` that are not over. */
+  waiting: number
+  /** The core is asking for a position; otherwise the batch waits for a leader. */
   isAsked: boolean
 }
 
 /** Linearizable reads that wait for their position. Refused ones are asked again until their deadline: a read can be repeated. */
 export class Reads {
   readonly #init: ReadsInit
-  readonly #reads = new Map<number, Read>()
+  readonly #batches = new Map<number, Batch>()
+  readonly #aborts = new Aborts<Read>((read, reason) => this.#fail(read, reason))
+  /** The batch that takes new reads. The core has not heard of it yet. */
+  #open: Batch | undefined
+  #size = 0
   #next = 1
   #isLed = false
   #error: Error | undefined
@@ -41,50 +61,23 @@ export class Reads {
   }
 
   get size(): number {
-    return this.#reads.size
+    return this.#size
   }
 
   /** Runs `query` once this member's state is at least as new as everything acknowledged before this call. */
-  read<R>(
-    query: (index: Index) => R,
-    { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal | undefined },
-  ): Promise<R> {
+  read<R>(query: () => R, { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal | undefined }): Promise<R> {
     return new Promise<R>((resolve, reject) => {
-      const { probes, onFailed } = this.#init
       const refusal = this.#refusal(signal)
       if (refusal !== undefined) {
-        onFailed(refusal.error)
+        this.#init.onFailed(refusal.error)
         return reject(refusal.error)
       }
-      const id = this.#next++
-      let done: (() => void) | undefined // as with calls
-      if (signal !== undefined) {
-        const onAbort = (): void => {
-          this.#reads.delete(id)
-          this.#init.submit({ type: 'cancel-read', id })
-          onFailed(signal.reason)
-          reject(signal.reason)
-        }
-        signal.addEventListener('abort', onAbort, { once: true })
-        done = () => signal.removeEventListener('abort', onAbort)
-      }
-      const read: Read = {
-        run: (index) => {
-          done?.()
-          try {
-            resolve(query(index))
-          } catch (error) {
-            reject(error)
-          }
-        },
-        reject: (error) => (done?.(), onFailed(error), reject(error)),
-        deadline: this.#init.clock.monotonic() + timeout,
-        isAsked: false,
-      }
-      if (this.#reads.size === 0) this.#init.onBusy?.()
-      this.#reads.set(id, read)
-      probes.begin(id)
-      if (this.#isLed) this.#ask(id, read)
+      const batch = (this.#open ??= this.#begin())
+      const read: Read = { batch, query, resolve, reject, signal, deadline: this.#init.clock.monotonic() + timeout, isOver: false }
+      if (signal !== undefined) this.#aborts.add(signal, read)
+      batch.reads.push(read)
+      batch.waiting++
+      if (this.#size++ === 0) this.#init.onBusy?.()
     })
   }
 
@@ -92,55 +85,96 @@ export class Reads {
   #refusal(signal: AbortSignal | undefined): { readonly error: unknown } | undefined {
     if (signal?.aborted === true) return { error: signal.reason }
     if (this.#error !== undefined) return { error: this.#error }
-    if (this.#reads.size < MAX_READS) return undefined
+    if (this.#size < MAX_READS) return undefined
     return { error: new MosaikError('ERR_OFFLINE', `${MAX_READS} strong queries wait for this group already; wait for some of them`) }
+  }
+
+  #begin(): Batch {
+    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
+    this.#batches.set(batch.id, batch)
+    this.#init.probes.begin(batch.id)
+    this.#init.afterCalls(() => {
+      if (this.#open !== batch) return
+      this.#open = undefined
+      if (this.#isLed) this.#ask(batch)
+    })
+    return batch
   }
 
   led(isLed: boolean): void {
     this.#isLed = isLed
-    if (isLed) for (const [id, read] of this.#reads) if (!read.isAsked) this.#ask(id, read)
+    if (isLed) for (const batch of this.#batches.values()) if (!batch.isAsked) this.#ask(batch)
   }
 
-  ready(id: number, index: Index): void {
-    const read = this.#reads.get(id)
-    this.#reads.delete(id)
-    if (read === undefined) return
+  ready(id: number): void {
+    const batch = this.#batches.get(id)
+    if (batch === undefined) return
+    this.#batches.delete(id)
     this.#init.probes.met(id)
-    read.run(index)
+    if (batch.waiting > 1) this.#init.onGathered(batch.waiting)
+    for (const read of batch.reads) {
+      if (read.isOver) continue
+      this.#end(read)
+      try {
+        read.resolve(read.query() as never)
+      } catch (error) {
+        read.reject(error)
+      }
+    }
   }
 
   refused(id: number): void {
-    const read = this.#reads.get(id)
-    if (read !== undefined) read.isAsked = false
+    const batch = this.#batches.get(id)
+    if (batch !== undefined) batch.isAsked = false
   }
 
   tick(): void {
-    if (this.size === 0) return
+    if (this.#size === 0) return
     const now = this.#init.clock.monotonic()
-    for (const [id, read] of this.#reads) {
-      if (now >= read.deadline) {
-        this.#reads.delete(id)
-        this.#init.submit({ type: 'cancel-read', id })
-        read.reject(new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#init.missing()}`))
-      } else if (!read.isAsked && this.#isLed) this.#ask(id, read)
+    for (const batch of this.#batches.values()) {
+      for (const read of batch.reads) {
+        if (read.isOver || now < read.deadline) continue
+        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#init.missing()}`))
+      }
+      if (batch.waiting < batch.reads.length) batch.reads = batch.reads.filter(({ isOver }) => !isOver)
+      if (batch.waiting > 0 && !batch.isAsked && this.#isLed) this.#ask(batch)
     }
   }
 
   fail(error: Error): void {
     this.#error = error
-    for (const read of this.#reads.values()) read.reject(error)
-    this.#reads.clear()
+    for (const { reads } of this.#batches.values()) for (const read of reads) if (!read.isOver) this.#fail(read, error)
   }
 
   /** The core is another one, which has been asked nothing yet. */
   restart(): void {
     this.#isLed = false
-    for (const read of this.#reads.values()) read.isAsked = false
+    for (const batch of this.#batches.values()) batch.isAsked = false
   }
 
-  #ask(id: number, read: Read): void {
+  #ask(batch: Batch): void {
     if (this.#init.isHandingOver()) return
-    read.isAsked = true
-    this.#init.submit({ type: 'read', id })
+    if (this.#open === batch) this.#open = undefined
+    batch.isAsked = true
+    this.#init.submit({ type: 'read', id: batch.id })
+  }
+
+  #end(read: Read): void {
+    read.isOver = true
+    read.batch.waiting--
+    this.#size--
+    if (read.signal !== undefined) this.#aborts.delete(read.signal, read)
+  }
+
+  #fail(read: Read, error: unknown): void {
+    const { batch } = read
+    this.#end(read)
+    if (batch.waiting === 0) {
+      if (this.#open === batch) this.#open = undefined
+      this.#batches.delete(batch.id)
+      this.#init.submit({ type: 'cancel-read', id: batch.id })
+    }
+    this.#init.onFailed(error)
+    read.reject(error)
   }
 }

@@ -12,26 +12,29 @@ export class Rounds {
   /** For links: `turn` sends what they have been given. */
   readonly links: Clock
   readonly #clock: Clock
-  #work: Task[] = []
-  #sends: Task[] = []
+  readonly #first: Task[] = []
+  readonly #work: Task[] = []
+  readonly #sends: Task[] = []
+  /** A turn is scheduled or running. */
   #isArmed = false
-  #isWorking = false
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.groups = this.#clockWith((task) => {
-      this.#work.push(task)
-      this.#arm()
-    })
-    this.links = this.#clockWith((task) => {
-      this.#sends.push(task)
-      if (!this.#isWorking) this.#arm()
-    })
+    this.groups = this.#clockWith((task) => this.#add(this.#work, task))
+    this.links = this.#clockWith((task) => this.#add(this.#sends, task))
   }
+
+  /** Runs a task at the start of the next turn. The groups handle in that same turn what the task gives them. */
+  readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 
   #clockWith(turn: (task: Task) => void): Clock {
     const clock = this.#clock
     return { now: () => clock.now(), monotonic: () => clock.monotonic(), after: (ms, task) => clock.after(ms, task), turn }
+  }
+
+  #add(tasks: Task[], task: Task): void {
+    tasks.push(task)
+    this.#arm()
   }
 
   #arm(): void {
@@ -40,35 +43,31 @@ export class Rounds {
     this.#clock.turn(this.#run)
   }
 
-  /** What is added to a list while it is gone through waits for the next turn. */
   readonly #run = (): void => {
-    this.#isArmed = false
-    const work = this.#work
-    this.#work = []
-    this.#isWorking = true
     try {
-      this.#each(work, (rest) => this.#work.unshift(...rest))
+      runAll(this.#first)
+      runAll(this.#work)
     } finally {
-      this.#isWorking = false
-      const sends = this.#sends
-      this.#sends = []
-      this.#each(sends, (rest) => this.#sends.unshift(...rest))
+      this.#send()
     }
   }
 
-  /** One that throws, which is a fault of ours, takes nobody else along: the others have the next turn. */
-  #each(tasks: readonly Task[], keep: (rest: readonly Task[]) => void): void {
-    let done = 0
+  #send(): void {
     try {
-      for (const task of tasks) {
-        done++
-        task()
-      }
+      runAll(this.#sends)
     } finally {
-      if (done < tasks.length) {
-        keep(tasks.slice(done))
-        this.#arm()
-      }
+      this.#isArmed = false
+      if (this.#first.length + this.#work.length + this.#sends.length > 0) this.#arm()
     }
+  }
+}
+
+/** Runs and removes the tasks that a list has now. Tasks that are added meanwhile, or that follow one that throws, stay for the next turn. */
+function runAll(tasks: Task[]): void {
+  let done = 0
+  try {
+    for (const { length } = tasks; done < length;) (tasks[done++] as Task)()
+  } finally {
+    if (done > 0) tasks.splice(0, done)
   }
 }

@@ -3,6 +3,7 @@ import type { Effect, SendEffect } from '../logic/effects.ts'
 import { sizeOf } from '../logic/entry.ts'
 import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
+import { countOf } from '../logic/run.ts'
 import { CommitNews } from './commit-news.ts'
 
 /** Proposals of one step; one that has more bytes goes alone. Far below what a frame, and a write of the log, may have. */
@@ -45,8 +46,9 @@ export class Runner {
   #stopped = false
   #hasNews = true
   #durable = 0
-  /** Bytes of the newest event with proposals. */
-  #proposed = 0
+  /** Bytes and entries of the newest event with proposals. */
+  #proposedBytes = 0
+  #proposedEntries = 0
   /** In order of the writes they wait for. */
   #held: SendEffect[] = []
   readonly #news: CommitNews
@@ -66,15 +68,17 @@ export class Runner {
   /** Proposals of one turn travel together, or are written together by a leader, as many as may: a step is one forward, or one write. */
   propose(proposals: readonly Proposal[]): void {
     for (const proposal of proposals) {
-      const bytes = sizeOf(proposal.data)
+      const [bytes, entries] = [sizeOf(proposal.data), countOf(proposal.data)]
       const last = this.#events.at(-1)
       const gathered = last?.type === 'propose' ? (last.proposals as Proposal[]) : undefined
-      if (gathered !== undefined && gathered.length < TOGETHER && this.#proposed + bytes <= TOGETHER_BYTES) {
+      this.#proposedBytes += bytes
+      this.#proposedEntries += entries
+      if (gathered !== undefined && this.#proposedEntries <= TOGETHER && this.#proposedBytes <= TOGETHER_BYTES) {
         gathered.push(proposal)
-        this.#proposed += bytes
       } else {
         this.submit({ type: 'propose', proposals: [proposal] })
-        this.#proposed = bytes
+        this.#proposedBytes = bytes
+        this.#proposedEntries = entries
       }
     }
   }

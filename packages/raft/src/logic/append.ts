@@ -1,20 +1,20 @@
 import { forgetFormerVoters } from './absence.ts'
 import type { EntryData } from './entry.ts'
-import type { Entry } from './entry.ts'
+import type { RunData, Span } from './run.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 import { noteVacancy } from './vacancy.ts'
 
 /** Appends an entry of this leader's term. It is sent to the others while it is written here. */
-export function appendOwn(s: State, data: EntryData): Index {
-  const entry: Entry = { index: s.log.lastIndex + 1, term: s.term, data }
+export function appendOwn(s: State, data: EntryData | RunData): Index {
+  const entry = { index: s.log.lastIndex + 1, term: s.term, data } as Span
   appendEntry(s, entry)
   s.mustReplicate = true
   return entry.index
 }
 
 /** Appends an entry, whoever wrote it; a configuration holds from this moment on. */
-export function appendEntry(s: State, entry: Entry): void {
+export function appendEntry(s: State, entry: Span): void {
   const before = s.log.configuration
   s.log.append(entry)
   s.out.appended(entry.index)

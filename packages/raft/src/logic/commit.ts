@@ -4,6 +4,8 @@ import type { Entry } from './entry.ts'
 import { afterMeet, afterYield, yieldIndexOf } from './meeting.ts'
 import { majorityIndex } from './quorum.ts'
 import { becomeFollower } from './role.ts'
+import { isRun, lastIndexOf } from './run.ts'
+import type { Span } from './run.ts'
 import { settleSnapshot, takeSnapshot } from './snapshots.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
@@ -54,7 +56,11 @@ export function commitTo(s: State, index: Index): void {
 export function applyCommitted(s: State): void {
   let from = s.applying + 1
   for (let index = from; index <= s.commit; index++) {
-    const entry = s.log.entryAt(index) as Entry
+    const entry = s.log.spanAt(index) as Span
+    if (isRun(entry)) {
+      index = lastIndexOf(entry)
+      continue
+    }
     const { kind } = entry.data
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
@@ -73,7 +79,7 @@ export function applyCommitted(s: State): void {
 function handOver(s: State, from: Index, to: Index): void {
   if (from > to) return
   s.applying = to
-  s.out.emit({ type: 'apply', entries: s.log.slice(from, to) })
+  s.out.emit({ type: 'apply', entries: s.log.spans(from, to) })
 }
 
 function afterCommit(s: State, entry: Entry): void {

@@ -4,6 +4,7 @@ import type { Entry } from './entry.ts'
 import type { Lineage } from './lineage.ts'
 import type { Descent } from './parting.ts'
 import type { Message } from './messages.ts'
+import type { Span } from './run.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
 
@@ -74,7 +75,7 @@ export interface PersistEffect {
   readonly write: number
   /** Everything from this index on goes first. */
   readonly truncateFrom: Index | undefined
-  readonly entries: readonly Entry[]
+  readonly entries: readonly Span[]
   readonly hardState: HardState | undefined
 }
 
@@ -89,7 +90,7 @@ export interface SendEffect {
 /** Hand these committed entries to the state machine, in order; report `applied`. */
 export interface ApplyEffect {
   readonly type: 'apply'
-  readonly entries: readonly Entry[]
+  readonly entries: readonly Span[]
 }
 
 /** What a core starts from when its store remembers. */

@@ -1,5 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
+import type { RunData } from './run.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
 /** One entry of a log. Together with the lineage, (index, term) names it for ever. */
@@ -137,13 +138,23 @@ const OVERHEAD = 64
 const VOTER = 128
 
 /** About how many bytes an entry takes on the wire: for limits, not for accounts. */
-export function sizeOf(data: EntryData): number {
+export function sizeOf(data: EntryData | RunData): number {
+  if (data.kind === 'run') {
+    let sum = 0
+    for (let i = 0; 2 * i < data.bounds.length; i++) sum += sizeAt(data, i)
+    return sum
+  }
   if (data.kind === 'configuration' || data.kind === 'founding') return 4 * OVERHEAD + VOTER * data.configuration.voters.length
   if (data.kind === 'piece') return 4 * OVERHEAD + data.record.length
   if (data.kind !== 'commands') return 4 * OVERHEAD
   let size = OVERHEAD
   for (const payload of data.payloads) size += payload.length + 4
   return size
+}
+
+/** Returns `sizeOf` entry `i` of a run. */
+export function sizeAt({ bounds, headerBytes }: RunData, i: number): number {
+  return OVERHEAD + (bounds[2 * i + 1] as number) - (bounds[2 * i] as number) - headerBytes + 4
 }
 
 /** How many commands an entry carries. */

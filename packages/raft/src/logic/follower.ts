@@ -1,9 +1,11 @@
 import { appendEntry, announceConfiguration } from './append.ts'
 import { compareHash } from './audit.ts'
 import { applyCommitted, commitTo } from './commit.ts'
+import type { Entry } from './entry.ts'
 import type { AppendContent, HeartbeatContent, SnapshotOffer } from './messages.ts'
 import type { Peer } from './peer.ts'
 import { becomeFollower, setLeader, waitForLeader } from './role.ts'
+import { entriesOf, lastIndexOf } from './run.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import { reportSnapshot } from './snapshots.ts'
 import type { State } from './state.ts'
@@ -31,20 +33,32 @@ export function onAppend(s: State, peer: Peer, m: AppendContent): void {
   // Below the boundary, and up to the commit position, everything matches: it is the same lineage.
   if (previous.index > s.commit && known !== previous.term) return refuse(s, peer, m)
   if (previous.index > s.log.base.index && known !== previous.term) return breach(s, previous.index)
-  for (let i = 0; i < entries.length; i++) {
-    const entry = entries[i] as (typeof entries)[number]
-    if (entry.index !== previous.index + 1 + i) return
+  let last = previous.index
+  for (const span of entries) {
+    if (span.index !== last + 1) return
+    last = lastIndexOf(span)
+    if (span.index > s.log.lastIndex) appendEntry(s, span)
+    else if (!overwrite(s, entriesOf(span))) return
+  }
+  s.out.send(peer.id.peerId, { type: 'append-answer', index: Math.max(last, s.commit), hint: undefined }, 'log')
+  commitTo(s, Math.min(m.commit, last))
+  if (m.unknown !== undefined) outgrown(s, last + 1, m.unknown)
+}
+
+/** Appends entries that may overlap with the log. Returns false if one of them contradicts a committed entry. */
+function overwrite(s: State, entries: readonly Entry[]): boolean {
+  for (const entry of entries) {
     if (entry.index <= s.log.base.index || s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
-      if (entry.index <= s.commit) return breach(s, entry.index)
+      if (entry.index <= s.commit) {
+        breach(s, entry.index)
+        return false
+      }
       cut(s, entry.index)
     }
     appendEntry(s, entry)
   }
-  const last = previous.index + entries.length
-  s.out.send(peer.id.peerId, { type: 'append-answer', index: Math.max(last, s.commit), hint: undefined }, 'log')
-  commitTo(s, Math.min(m.commit, last))
-  if (m.unknown !== undefined) outgrown(s, last + 1, m.unknown)
+  return true
 }
 
 /** What follows is for later versions. All that this member has stays. */

@@ -1,11 +1,13 @@
 import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
-import type { ProposedData } from './entry.ts'
+import { sizeOf } from './entry.ts'
 import { everyVoterHasStamps } from './lineage/stamps.ts'
 import type { ForwardAnswer, Proposal } from './messages.ts'
 import { Openings } from './openings.ts'
 import type { Peer } from './peer.ts'
+import { commandAt, countOf } from './run.ts'
+import type { RunData } from './run.ts'
 import type { Leadership, State } from './state.ts'
 import { isShuttingDown } from './successors.ts'
 import type { Index } from './types.ts'
@@ -15,16 +17,36 @@ function obstacle(s: State): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
   if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
-  const { log } = s
-  const { uncommittedEntries, uncommittedBytes } = s.options.limits
+  return hasRoom(s, 0, 0) ? undefined : 'busy'
+}
+
+/** Whether the log still takes an entry after so many more entries and bytes. */
+function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
+  const { uncommittedEntries, uncommittedBytes } = options.limits
   // Others may have committed what waits for this node's disk yet, and that holds only so much.
-  const settled = Math.min(s.commit, s.stored)
-  if (log.lastIndex - settled >= uncommittedEntries || log.bytesBetween(settled, log.lastIndex) >= uncommittedBytes) return 'busy'
-  return undefined
+  const settled = Math.min(commit, stored)
+  return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
 
 /** Sessions that may be behind with a refused proposal; of more, order is not kept. */
 const MAX_REFUSING = 4_096
+
+/** Appends the proposals that the log takes, and calls `tell` with the index of each id, or with the reason why it has none. */
+function admitAll(s: State, proposals: readonly Proposal[], tell: (id: number, fate: Index | RefusalReason) => void): void {
+  for (const proposal of proposals) {
+    const { id, data } = proposal
+    const count = countOf(data)
+    if (data.kind === 'run' && !hasRoom(s, count, sizeOf(data))) admitAll(s, split(proposal, data), tell)
+    else {
+      const fate = admit(s, proposal)
+      for (let i = 0; i < count; i++) tell(id + i, typeof fate === 'number' ? fate + i : fate)
+    }
+  }
+}
+
+function split({ id, again }: Proposal, run: RunData): Proposal[] {
+  return Array.from({ length: countOf(run) }, (_, i) => ({ id: id + i, data: commandAt(run, i), ...(again && i === 0 && { again }) }))
+}
 
 /** Appends it, or answers why not. */
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
@@ -37,13 +59,13 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
 }
 
 /** Whether a proposal that belongs to a merge must wait: a piece for voters without stamps, or a command whose effect a state will bring. */
-function isPremature(s: State, data: ProposedData): boolean {
+function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
   return data.kind === 'commands' && data.caller !== undefined && s.now < s.meeting.expectsStateUntil
 }
 
 /** A session that the log has opened already stays as it is, open or ended. */
-function appendOnce(s: State, data: ProposedData): Index {
+function appendOnce(s: State, data: Proposal['data']): Index {
   const openings = ((s.leading as Leadership).openings ??= new Openings(s.log))
   if (data.kind !== 'session-open') return appendOwn(s, data)
   const openedAt = openings.of(data.session)
@@ -62,12 +84,10 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
   if (s.leading === undefined && s.leader !== undefined && s.peers.has(s.leader)) {
     return s.out.send(s.leader, { type: 'forward', proposals }, 'nothing')
   }
-  for (const proposal of proposals) {
-    const { id } = proposal
-    const fate = admit(s, proposal)
+  admitAll(s, proposals, (id, fate) => {
     if (typeof fate === 'number') s.out.emit({ type: 'accepted', id, index: fate, term: s.term })
     else s.out.emit({ type: 'refused', id, reason: fate })
-  }
+  })
   advanceCommit(s)
 }
 
@@ -75,12 +95,10 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
 export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   const accepted: { id: number; index: Index }[] = []
   const refused: number[] = []
-  for (const proposal of proposals) {
-    const { id } = proposal
-    const fate = admit(s, proposal)
+  admitAll(s, proposals, (id, fate) => {
     if (typeof fate === 'number') accepted.push({ id, index: fate })
     else refused.push(id)
-  }
+  })
   s.out.send(peer.id.peerId, { type: 'forward-answer', accepted, refused })
 }
 
@@ -90,7 +108,8 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
-  s.out.send(peer.id.peerId, { type: 'forward-answer', accepted: [], refused: proposals.map(({ id }) => id) })
+  const refused = proposals.flatMap(({ id, data }) => Array.from({ length: countOf(data) }, (_, i) => id + i))
+  s.out.send(peer.id.peerId, { type: 'forward-answer', accepted: [], refused })
 }
 
 export function onForwardAnswer(s: State, m: ForwardAnswer): void {

@@ -1,8 +1,10 @@
 import type { Entry, EntryData } from './entry.ts'
+import type { Run } from './run.ts'
 
 // A running 32-bit hash of a log: it finds faults, not forgers, so a turn and an odd factor for each word are enough.
 
 const FACTOR = 0x9e3779b1
+const COMMANDS = 'commands'.charCodeAt(0)
 
 function mix(hash: number, word: number): number {
   return Math.imul(((hash << 13) | (hash >>> 19)) ^ word, FACTOR)
@@ -32,6 +34,18 @@ export function hashAfter(hash: number, entry: Entry): number {
   if (data.kind !== 'commands') return mixText(start, wordsOf(data)) >>> 0
   let h = mix(mix(mixText(start, data.session), data.number), data.lowWater)
   for (const payload of data.payloads) h = mixBytes(h, payload)
+  return (h ^ (h >>> 15)) >>> 0
+}
+
+/** Returns `hashAfter` entry `i` of a run, without making an object of that entry. */
+export function hashAfterCommand(hash: number, { term, data }: Run, i: number): number {
+  const { memory, bounds } = data
+  const end = bounds[2 * i + 1] as number
+  let at = (bounds[2 * i] as number) + data.headerBytes
+  let h = mix(mix(mixText(mix(mix(hash, term), COMMANDS), data.session), data.number + i), data.lowWater)
+  h = mix(h, end - at)
+  for (; at + 4 <= end; at += 4) h = mix(h, memory.getInt32(at, true))
+  for (; at < end; at++) h = mix(h, memory.getUint8(at))
   return (h ^ (h >>> 15)) >>> 0
 }
 

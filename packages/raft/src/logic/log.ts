@@ -3,9 +3,11 @@ import { bindingAfter, bindingOf, UNBOUND } from './binding.ts'
 import type { Binding } from './binding.ts'
 import { NOBODY } from './configuration.ts'
 import type { Configuration } from './configuration.ts'
-import { commandsIn, sizeOf } from './entry.ts'
+import { commandsIn, sizeAt, sizeOf } from './entry.ts'
 import type { Entry } from './entry.ts'
-import { hashAfter } from './hash.ts'
+import { hashAfter, hashAfterCommand } from './hash.ts'
+import { countOf, entriesOf, isRun, lastIndexOf, trim } from './run.ts'
+import type { Run, Span } from './run.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { Cursor, Index, Term } from './types.ts'
 
@@ -36,7 +38,8 @@ const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration:
  */
 export class Log {
   #base: LogBase = EMPTY
-  #entries: Entry[] = []
+  /** One element for each index. The entries of a run share theirs. */
+  #entries: Span[] = []
   #hashes: number[] = []
   #sizes: number[] = []
   #commands: number[] = []
@@ -62,7 +65,7 @@ export class Log {
 
   get lastTerm(): Term {
     const { length } = this.#entries
-    return length === 0 ? this.#base.term : (this.#entries[length - 1] as Entry).term
+    return length === 0 ? this.#base.term : (this.#entries[length - 1] as Span).term
   }
 
   get last(): Cursor {
@@ -124,7 +127,8 @@ export class Log {
     return this.#bytesUpTo(to) - this.#bytesUpTo(from)
   }
 
-  entryAt(index: Index): Entry | undefined {
+  /** Returns the entry at `index`, or the run that contains it. */
+  spanAt(index: Index): Span | undefined {
     return this.#entries[index - this.#base.index - 1]
   }
 
@@ -137,11 +141,13 @@ export class Log {
     return { index, term, hash, commands: this.commandsUpTo(index), configuration: at.configuration, configurationIndex: at.index }
   }
 
-  append(entry: Entry): void {
+  append(entry: Span): void {
     assert(entry.index === this.lastIndex + 1, `entry ${entry.index} follows ${this.lastIndex}`)
     const before = this.lastIndex
-    const { index, term, data } = entry
+    const { index, term } = entry
     if (term !== this.#terms.at(-1)?.term) this.#terms = [...this.#terms, { term, index }].slice(-MAX_TERMS)
+    if (isRun(entry)) return this.#appendRun(entry)
+    const { data } = entry
     this.#hashes.push(hashAfter(this.hashAt(before) as number, entry))
     this.#sizes.push(this.#bytesUpTo(before) + sizeOf(data))
     this.#commands.push(this.commandsUpTo(before) + commandsIn(data))
@@ -155,11 +161,26 @@ export class Log {
     if (data.kind === 'yield') this.#yieldIndex ??= entry.index
   }
 
+  #appendRun(run: Run): void {
+    const before = this.lastIndex
+    let hash = this.hashAt(before) as number
+    let size = this.#bytesUpTo(before)
+    let commands = this.commandsUpTo(before)
+    for (let i = 0, count = countOf(run.data); i < count; i++) {
+      this.#hashes.push((hash = hashAfterCommand(hash, run, i)))
+      this.#sizes.push((size += sizeAt(run.data, i)))
+      this.#commands.push(++commands)
+      this.#entries.push(run)
+    }
+  }
+
   /** Drops everything from `index` on. */
   truncate(index: Index): void {
     assert(index > this.#base.index, `${index} is above the boundary ${this.#base.index}`)
     const keep = index - this.#base.index - 1
     this.#entries.length = keep
+    const last = this.#entries.at(-1)
+    if (last !== undefined) this.#entries.fill(trim(last, last.index, index - 1), Math.max(0, last.index - this.first))
     this.#hashes.length = keep
     this.#sizes.length = keep
     this.#commands.length = keep
@@ -203,7 +224,18 @@ export class Log {
 
   /** Entries [from, to], all of them here. */
   slice(from: Index, to: Index): Entry[] {
-    return this.#entries.slice(from - this.first, to - this.first + 1)
+    return this.spans(from, to).flatMap(entriesOf)
+  }
+
+  /** Like `slice`, but runs stay together. */
+  spans(from: Index, to: Index): Span[] {
+    const spans: Span[] = []
+    for (let index = from, last = Math.min(to, this.lastIndex); index <= last;) {
+      const span = trim(this.spanAt(index) as Span, index, last)
+      spans.push(span)
+      index = lastIndexOf(span) + 1
+    }
+    return spans
   }
 
   /** The last index of a frame that begins at `from`: as many entries as fit, at least one if there is one. */

@@ -4,6 +4,7 @@ import type { Configuration } from './configuration.ts'
 import type { Entry, ProposedData } from './entry.ts'
 import type { Lineage, LineageFacts } from './lineage.ts'
 import type { Preference } from './options.ts'
+import type { RunData, Span } from './run.ts'
 import type { SnapshotMeta } from './snapshot.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
@@ -87,7 +88,7 @@ export interface AppendContent {
   readonly type: 'append'
   /** What stands right before the first entry. */
   readonly previous: Cursor
-  readonly entries: readonly Entry[]
+  readonly entries: readonly Span[]
   readonly commit: Index
   /** Kind of the entry that follows `entries`, when this version does not know it. Only the codec sets it. */
   readonly unknown?: number
@@ -144,9 +145,9 @@ export interface ForwardContent {
 }
 
 export interface Proposal {
-  /** Names the proposal to who made it. */
+  /** Identifies the proposal in the leader's answer. The commands of a run have consecutive ids, starting with this one. */
   readonly id: number
-  readonly data: ProposedData
+  readonly data: ProposedData | RunData
   /**
    * From here on its member sends again whatever of this session waits, in order. After a leader has refused a proposal it refuses all
    * later ones of the same session until this comes: what was on its way behind it must not overtake it.

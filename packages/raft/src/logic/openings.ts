@@ -14,7 +14,7 @@ export class Openings {
   /** With what the log still has. */
   constructor(log: Log) {
     for (let index = log.first; index <= log.lastIndex; index++) {
-      const data = log.entryAt(index)?.data
+      const data = log.spanAt(index)?.data
       if (data?.kind === 'session-open') this.add(data.session, index)
     }
   }

@@ -85,7 +85,7 @@ export class Outbox {
       type: 'persist',
       write: this.#write,
       truncateFrom: this.#truncateFrom,
-      entries: log.slice(from, log.lastIndex),
+      entries: log.spans(from, log.lastIndex),
       hardState: this.#isHardStateDirty ? { lineage, term, vote, commit } : undefined,
     })
     this.#dirtyFrom = undefined

@@ -46,7 +46,7 @@ function sendFrame(s: State, peer: Peer, progress: Progress): void {
   const index = next - 1
   const term = s.log.termAt(index) as number
   const end = next > s.log.lastIndex ? index : s.log.frameEnd(next, frameEntries, Math.min(frameBytes, progress.room))
-  s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.slice(next, end), commit: s.commit })
+  s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: s.log.spans(next, end), commit: s.commit })
   progress.sent(end, s.log.bytesBetween(index, end), s.now)
   if (end >= s.commit) progress.sentCurrent(end, s.now)
   progress.commitSent = Math.min(s.commit, end)

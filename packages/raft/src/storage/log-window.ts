@@ -37,16 +37,16 @@ export class LogWindow<T> {
   }
 
   /** Drops `from` and all after it; calls `onDrop` for each. */
-  cutFrom(from: Index, onDrop: (item: T) => void): void {
+  cutFrom(from: Index, onDrop: (item: T, index: Index) => void): void {
     const keep = Math.max(0, from - this.#before - 1)
-    while (this.#items.length - this.#gone > keep) onDrop(this.#items.pop() as T)
+    while (this.#items.length - this.#gone > keep) onDrop(this.#items.pop() as T, this.last + 1)
   }
 
   /** Drops `upTo` and all before it, as far as they are there; calls `onDrop` for each. */
-  dropThrough(upTo: Index, onDrop: (item: T) => void): void {
+  dropThrough(upTo: Index, onDrop: (item: T, index: Index) => void): void {
     const until = Math.min(upTo, this.last)
     for (; this.#before < until; this.#before++) {
-      onDrop(this.#items[this.#gone] as T)
+      onDrop(this.#items[this.#gone] as T, this.#before + 1)
       this.#items[this.#gone++] = undefined // so that it can be collected
     }
     if (this.#gone < COMPACT_ABOVE || this.#gone * 2 < this.#items.length) return
@@ -55,7 +55,7 @@ export class LogWindow<T> {
   }
 
   /** Drops everything; the next item comes right after `before`. */
-  restart(before: Index, onDrop: (item: T) => void): void {
+  restart(before: Index, onDrop: (item: T, index: Index) => void): void {
     this.cutFrom(0, onDrop)
     this.#items = []
     this.#gone = 0

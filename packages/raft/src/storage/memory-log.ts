@@ -18,12 +18,30 @@ export function memoryLog(options?: unknown): LogStore {
   return new MemoryLog(options)
 }
 
+/** Consecutive entries of one term, whose bytes lie in one buffer. */
+export interface PackedEntries {
+  /** Index of the first entry. */
+  readonly index: Index
+  readonly term: Term
+  readonly memory: DataView
+  /** For each entry, the offsets in `memory` of its start and its end. */
+  readonly bounds: readonly number[]
+}
+
+/**
+ * Appends a group's own entries to a `memoryLog` synchronously, without a copy and without an object for each. Returns false, and changes nothing,
+ * if the caller has to use `write`: the store is of another kind, or it would refuse the entries.
+ */
+export function appendAtOnce(store: LogStore, entries: readonly (LogEntry | PackedEntries)[]): boolean {
+  return MemoryLog.appendAtOnce(store, entries)
+}
+
 class MemoryLog implements LogStore {
   readonly durable = false
   bytes = 0
   hardState: Uint8Array | undefined
   readonly #given: unknown
-  #window = new LogWindow<LogEntry>()
+  #window = new LogWindow<LogEntry | PackedEntries>()
   #slabs = createSlabAllocator()
   #boundary = START
   #snapshot: { readonly mark: SnapshotMark; readonly chunks: readonly Uint8Array[] } | undefined
@@ -33,6 +51,14 @@ class MemoryLog implements LogStore {
 
   constructor(given: unknown) {
     this.#given = given
+  }
+
+  static appendAtOnce(store: LogStore, entries: readonly (LogEntry | PackedEntries)[]): boolean {
+    // A program may have wrapped `write` to observe it, or to inject faults.
+    if (!(#window in store) || store.write !== MemoryLog.prototype.write) return false
+    if (!store.#open || entries[0]?.index !== store.#window.last + 1) return false
+    for (const entry of entries) store.#push(entry)
+    return true
   }
 
   async open(options: OpenOptions = {}): Promise<Opened> {
@@ -78,7 +104,8 @@ class MemoryLog implements LogStore {
     if (!checkRange(from, to, this.#extent)) return []
     const found: LogEntry[] = []
     let size = 0
-    for (const entry of this.#window.range(from, to)) {
+    for (let index = from; index <= to; index++) {
+      const entry = unpack(this.#window.get(index) as LogEntry | PackedEntries, index)
       size += entry.bytes.length
       if (size > maxBytes && found.length > 0) break
       found.push(entry)
@@ -153,20 +180,38 @@ class MemoryLog implements LogStore {
       this.#window.restart(before, this.#forget)
     }
     if (truncateFrom !== undefined) this.#window.cutFrom(truncateFrom, this.#forget)
-    for (const entry of entries) {
-      this.#window.push(entry)
-      this.bytes += entry.bytes.length
-    }
+    for (const entry of entries) this.#push(entry)
     if (hardState !== undefined) this.hardState = hardState
   }
 
-  readonly #forget = (entry: LogEntry): void => {
-    this.bytes -= entry.bytes.length
+  #push(entry: LogEntry | PackedEntries): void {
+    const end = entry.index + ('bounds' in entry ? entry.bounds.length / 2 : 1)
+    for (let index = entry.index; index < end; index++) {
+      this.#window.push(entry)
+      this.bytes += lengthAt(entry, index)
+    }
+  }
+
+  readonly #forget = (entry: LogEntry | PackedEntries, index: Index): void => {
+    this.bytes -= lengthAt(entry, index)
   }
 
   #needOpen(): void {
     if (!this.#open) throw notOpen('this memory log')
   }
+}
+
+function lengthAt(entry: LogEntry | PackedEntries, index: Index): number {
+  if (!('bounds' in entry)) return entry.bytes.length
+  const at = 2 * (index - entry.index)
+  return (entry.bounds[at + 1] as number) - (entry.bounds[at] as number)
+}
+
+function unpack(entry: LogEntry | PackedEntries, index: Index): LogEntry {
+  if (!('bounds' in entry)) return entry
+  const { term, memory, bounds } = entry
+  const start = memory.byteOffset + (bounds[2 * (index - entry.index)] as number)
+  return { index, term, bytes: new Uint8Array(memory.buffer, start, lengthAt(entry, index)) }
 }
 
 async function* chunksOf(chunks: readonly Uint8Array[], from: number): AsyncGenerator<Uint8Array, void, undefined> {

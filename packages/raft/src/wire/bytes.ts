@@ -2,6 +2,9 @@ import { MosaikError } from '@mosaik/core'
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const SMALLEST = 128
+const CACHE_SLOTS = 2048
+/** The cached strings end with random bytes, so the hash covers only that many. */
+const HASHED_BYTES = 8
 const WORD = 2 ** 32
 /** Characters that could forge or hide lines where the text is printed. */
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
@@ -56,18 +59,12 @@ export class FrameWriter {
     return this.u32(Math.floor(value / WORD)).u32(value % WORD)
   }
 
-  /** So many bytes that are given as hex digits. */
-  hex(digits: string, length: number): this {
-    this.#room(length)
-    this.#memory.write(digits, this.#end, length, 'hex')
-    this.#end += length
-    return this
-  }
-
   /** `length` as `Buffer.byteLength` says. */
   text(value: string, length: number): this {
     this.#room(length)
-    this.#memory.write(value, this.#end, length)
+    // A call into Node costs more than copying a short ASCII text here.
+    if (length !== value.length) this.#memory.write(value, this.#end, length)
+    else for (let i = 0; i < length; i++) this.#memory[this.#end + i] = value.charCodeAt(i)
     this.#end += length
     return this
   }
@@ -88,6 +85,17 @@ export class FrameWriter {
     const larger = Buffer.allocUnsafe(Math.max(this.#memory.length * 2, this.#end + bytes))
     larger.set(this.#memory.subarray(0, this.#end))
     this.#memory = larger
+  }
+}
+
+/** Values of short byte strings that recur in many frames, such as the names of sessions. A newer string replaces one with the same hash. */
+export class DecodeCache<T> {
+  readonly slots: ({ readonly bytes: Uint8Array; readonly value: T } | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(undefined)
+  /** Reads exactly `length` bytes. */
+  readonly decode: (reader: FrameReader, length: number) => T
+
+  constructor(decode: (reader: FrameReader, length: number) => T) {
+    this.decode = decode
   }
 }
 
@@ -158,11 +166,23 @@ export class FrameReader {
     }
   }
 
-  /** Whether the next `length` bytes are exactly these. */
-  follows(expected: Uint8Array, length: number): boolean {
-    if (length !== expected.length || length > this.left) return false
-    for (let i = 0; i < length; i++) if (this.#bytes[this.#at + i] !== expected[i]) return false
-    return true
+  /** Decodes the next `length` bytes, unless the cache has their value. */
+  cached<T>(length: number, { slots, decode }: DecodeCache<T>): T {
+    const bytes = this.#bytes
+    const at = this.#take(length)
+    let hash = 0
+    for (let i = Math.max(0, length - HASHED_BYTES); i < length; i++) hash = (Math.imul(hash, 31) + (bytes[at + i] as number)) | 0
+    const slot = hash & (CACHE_SLOTS - 1)
+    const known = slots[slot]
+    if (known?.bytes.length === length) {
+      let same = 0
+      while (same < length && known.bytes[same] === bytes[at + same]) same++
+      if (same === length) return known.value
+    }
+    this.#at = at
+    const value = decode(this, length)
+    slots[slot] = { bytes: new Uint8Array(bytes.subarray(at, at + length)), value }
+    return value
   }
 
   end(): void {

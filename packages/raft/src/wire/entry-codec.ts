@@ -1,5 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
-import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
+import { DecodeCache, FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
 import type { Configuration, Voter } from '../logic/configuration.ts'
 import type {
   Caller, CommandsData, ConfigurationData, EntryData, FoundingData, MeetData, PieceData, SessionExpireData, SessionOpenData, SnapshotRootData, YieldData,
@@ -49,7 +49,7 @@ const COMMANDS_HEADER_BYTES = 1 + 1 + 8 + 8 + 4
 const CALLER_BYTES = 1 + 8 + 8
 const MAX_PROPOSED_BYTES = COMMANDS_HEADER_BYTES + MAX_SESSION_BYTES + COMMAND_HEADER_BYTES + MAX_COMMAND_BYTES
 
-const NOT_ENCODED = new Uint8Array(0)
+const sessions = new DecodeCache((reader, length) => reader.text(length, MAX_SESSION_BYTES))
 
 export const cursorShape: Shape<Cursor> = record<Cursor>({ term: count, index: count })
 export const memberShape: Shape<MemberId> = record<MemberId>({ peerId: peerIdShape, incarnation: life })
@@ -112,30 +112,24 @@ export function encodeEntryData(data: EntryData): Uint8Array {
   return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data, Buffer.allocUnsafeSlow) : encodeRare(data))
 }
 
-/** Returns a batch that is encoded into `allocate`'s memory. Its payloads are views of that, so it keeps none of the buffers that they came in. */
-export function sealCommands(
-  { session, number, lowWater, payloads }: Omit<CommandsData, 'kind' | 'caller'>,
-  allocate: (size: number) => Buffer,
-): CommandsData {
-  const views = [...payloads]
-  const data: CommandsData & EntryData = { kind: 'commands', session, number, lowWater, payloads: views, encoded: NOT_ENCODED }
-  const encoded = encodeCommands(data, allocate)
-  const { buffer, byteOffset } = encoded
-  for (let i = views.length - 1, end = byteOffset + encoded.length; i >= 0; i--) {
-    const start = end - (views[i] as Uint8Array).length
-    views[i] = new Uint8Array(buffer, start, end - start)
-    end = start - COMMAND_HEADER_BYTES
-  }
-  data.encoded = encoded
-  return data
+/** A batch of this member that has been encoded. */
+export interface SealedCommands extends Caller {
+  readonly count: number
+  readonly encoded: Uint8Array
+}
+
+/** Encodes a batch into `allocate`'s memory. The result keeps none of the buffers that the payloads came in. */
+export function sealCommands(batch: Omit<CommandsData, 'kind' | 'caller'>, allocate: (size: number) => Buffer): SealedCommands {
+  const { session, number, lowWater, payloads } = batch
+  return { session, number, lowWater, count: payloads.length, encoded: encodeCommands(batch, allocate) }
 }
 
 /**
  * Drops the views of an applied batch, which take about 100 bytes each and do not count towards the log's limits. `payloads` is then decoded
  * again whenever it is read.
  */
-export function compactEntryData(data: EntryData): void {
-  if (data.kind !== 'commands' || data.payloads.length < LARGE_BATCH) return
+export function compactEntryData(data: CommandsData): void {
+  if (data.payloads.length < LARGE_BATCH) return
   const encoded = encodeEntryData(data)
   Object.defineProperty(data, 'payloads', { enumerable: true, get: () => decodeCommands(encoded).payloads })
 }
@@ -171,7 +165,10 @@ function encodeRare({ kind, encoded: _, ...fields }: Exclude<EntryData, Commands
   return new FrameWriter(KINDS[kind as keyof typeof KINDS].number, 1 + body.length, Buffer.allocUnsafeSlow).bytes(body).done()
 }
 
-function encodeCommands({ session, number, lowWater, payloads, caller }: CommandsData, allocate: (size: number) => Buffer): Uint8Array {
+function encodeCommands(
+  { session, number, lowWater, payloads, caller }: Omit<CommandsData, 'kind'>,
+  allocate: (size: number) => Buffer,
+): Uint8Array {
   const length = Buffer.byteLength(session)
   let size = COMMANDS_HEADER_BYTES + length
   for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
@@ -188,7 +185,7 @@ function writeName(writer: FrameWriter, name: Caller, length: number = Buffer.by
 }
 
 function readName(reader: FrameReader): Caller {
-  const session = decodeSession(reader)
+  const session = reader.cached(reader.u8(), sessions)
   return { session, number: count(reader.count(), 'commands: number'), lowWater: count(reader.count(), 'commands: lowWater') }
 }
 
@@ -203,18 +200,4 @@ function decodeCommands(bytes: Uint8Array): CommandsData & EntryData {
   reader.end()
   const data = { kind: 'commands', session, number, lowWater, payloads, encoded: bytes } as const
   return caller === undefined ? data : { ...data, caller }
-}
-
-/** Of the entry decoded last: one session's entries come in rows, and all of a row share one text. */
-let latest = { bytes: new Uint8Array(0), text: '' }
-
-function decodeSession(reader: FrameReader): string {
-  const length = reader.u8()
-  if (reader.follows(latest.bytes, length)) {
-    reader.skip(length)
-    return latest.text
-  }
-  const text = reader.text(length, MAX_SESSION_BYTES)
-  latest = { bytes: Buffer.from(text), text }
-  return text
 }

@@ -1,7 +1,6 @@
 import { idFromBytes } from '@mosaik/core'
-import type { UniqueId } from '@mosaik/core'
-import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
-import type { Entry, ProposedData } from '../logic/entry.ts'
+import { DecodeCache, FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
+import type { EntryData } from '../logic/entry.ts'
 import type {
   AppendContent,
   Content,
@@ -12,8 +11,12 @@ import type {
   Message,
   Proposal,
 } from '../logic/messages.ts'
+import { bytesAt, countOf } from '../logic/run.ts'
+import type { RunData, Span } from '../logic/run.ts'
 import type { Index } from '../logic/types.ts'
 import { encodeEntryData, laterKind, isTooLong, viewEntryData } from './entry-codec.ts'
+import { countAt, viewRun } from './run-codec.ts'
+import type { ListLayout } from './run-codec.ts'
 import { count, malformed } from './shape.ts'
 
 /** Messages that every command or read takes: by hand, at a tenth of what canonical CBOR costs. */
@@ -35,6 +38,27 @@ const HEADER_BYTES = 1 + ID_BYTES + LIFE_BYTES + 8
 const ENTRY_HEADER_BYTES = 8 + 4
 /** Number, again, length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
+
+/** The entries of a run have the same term. */
+const ENTRIES: ListLayout = {
+  prefixBytes: ENTRY_HEADER_BYTES,
+  continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
+}
+/** The proposals of a run have consecutive ids, and only the first may say `again`. */
+const PROPOSALS: ListLayout = {
+  prefixBytes: PROPOSAL_HEADER_BYTES,
+  continues: (frame, first, at, n) => countAt(frame, at) === countAt(frame, first) + n && frame.getUint8(at + 8) === 0,
+}
+
+type Sender = Pick<Envelope, 'lineage' | 'incarnation'>
+
+const senders = new DecodeCache((from): Sender => {
+  const id = idFromBytes(from.bytes(ID_BYTES))
+  return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(LIFE_BYTES)).toString('hex') }
+})
+/** The encoded senders of this process, by incarnation. The table is emptied when it is full. */
+const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
+const MAX_ENCODED_SENDERS = 4_096
 
 const ANSWER = 1
 const LEADING = 2
@@ -93,32 +117,55 @@ export function encodeFrequent(message: Message): Uint8Array | undefined {
 export function decodeFrequent(frame: Uint8Array): Message {
   const type = TYPES[frame[0] ?? 0] as Frequent
   // The entries of one frame are neighbours in one log, so they share one copy. A buffer for each is much slower.
-  const from = new FrameReader(type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame, type)
-  const id = idFromBytes(from.bytes(ID_BYTES))
-  const lineage = id === NO_LINEAGE ? undefined : id
-  const incarnation = Buffer.from(from.bytes(LIFE_BYTES)).toString('hex')
+  const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
+  const from = new FrameReader(bytes, type)
+  const { lineage, incarnation } = from.cached(ID_BYTES + LIFE_BYTES, senders)
   const term = position(from, type)
   // What stands behind the content is of a later version.
-  return { ...decodeContent(type, from), lineage, term, incarnation }
+  const message = decodeContent(type, from, bytes) as Of<Frequent> & { -readonly [K in keyof Envelope]: Envelope[K] }
+  message.lineage = lineage
+  message.term = term
+  message.incarnation = incarnation
+  return message
 }
 
 function begin({ type, lineage, incarnation, term }: Envelope & { readonly type: Frequent }, size: number): FrameWriter {
-  return new FrameWriter(KINDS[type], HEADER_BYTES + size)
-    .hex(lineage ?? (NO_LINEAGE as UniqueId), ID_BYTES)
-    .hex(incarnation, LIFE_BYTES)
-    .count(term)
+  let sender = encodedSenders.get(incarnation)
+  if (sender === undefined || sender.lineage !== lineage) {
+    if (encodedSenders.size === MAX_ENCODED_SENDERS) encodedSenders.clear()
+    sender = { lineage, bytes: new Uint8Array(Buffer.from((lineage ?? NO_LINEAGE) + incarnation, 'hex')) }
+    encodedSenders.set(incarnation, sender)
+  }
+  return new FrameWriter(KINDS[type], HEADER_BYTES + size).bytes(sender.bytes).count(term)
 }
 
 function encodeAppend(message: Envelope & AppendContent): Uint8Array {
   const { previous, entries, commit } = message
-  let size = 3 * 8 + 4
-  for (const { data } of entries) size += ENTRY_HEADER_BYTES + encodeEntryData(data).length
-  const to = begin(message, size).count(previous.term).count(previous.index).count(commit).u32(entries.length)
-  for (const entry of entries) {
-    const data = encodeEntryData(entry.data)
-    to.count(entry.term).u32(data.length).bytes(data)
+  const { length, size } = measure(entries, ENTRY_HEADER_BYTES)
+  const to = begin(message, 3 * 8 + 4 + size)
+  to.count(previous.term).count(previous.index).count(commit).u32(length)
+  for (const { term, data } of entries) {
+    for (let i = 0; i < countOf(data); i++) {
+      const bytes = encodedAt(data, i)
+      to.count(term).u32(bytes.length).bytes(bytes)
+    }
   }
   return to.done()
+}
+
+/** Returns how many entries a list has on the wire, and their size with a prefix in front of each. */
+function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
+  let [length, size] = [0, 0]
+  for (const { data } of list) {
+    length += countOf(data)
+    if (data.kind !== 'run') size += encodeEntryData(data).length
+    else for (let i = 0; i < data.bounds.length; i += 2) size += (data.bounds[i + 1] as number) - (data.bounds[i] as number)
+  }
+  return { length, size: size + length * prefixBytes }
+}
+
+function encodedAt(data: EntryData | RunData, i: number): Uint8Array {
+  return data.kind === 'run' ? bytesAt(data, i, 0) : encodeEntryData(data)
 }
 
 function encodeHeartbeat(message: Envelope & HeartbeatContent): Uint8Array {
@@ -132,23 +179,22 @@ function encodeHeartbeat(message: Envelope & HeartbeatContent): Uint8Array {
 }
 
 function encodeForward(message: Envelope & ForwardContent): Uint8Array {
-  let size = 4
-  for (const { data } of message.proposals) size += PROPOSAL_HEADER_BYTES + encodeEntryData(data).length
-  const to = begin(message, size).u32(message.proposals.length)
+  const { length, size } = measure(message.proposals, PROPOSAL_HEADER_BYTES)
+  const to = begin(message, 4 + size).u32(length)
   for (const { id, data, again } of message.proposals) {
-    const bytes = encodeEntryData(data)
-    to.count(id)
-      .flag(again === true)
-      .u32(bytes.length)
-      .bytes(bytes)
+    for (let i = 0; i < countOf(data); i++) {
+      const bytes = encodedAt(data, i)
+      to.count(id + i).flag(again === true && i === 0)
+      to.u32(bytes.length).bytes(bytes)
+    }
   }
   return to.done()
 }
 
-function decodeContent(type: Frequent, from: FrameReader): Of<Frequent> {
+function decodeContent(type: Frequent, from: FrameReader, frame: Uint8Array): Of<Frequent> {
   switch (type) {
     case 'append':
-      return decodeAppend(from)
+      return decodeAppend(from, frame)
     case 'append-answer': {
       const index = position(from, type)
       return { type, index, hint: from.flag() ? { term: position(from, type), index: position(from, type) } : undefined }
@@ -162,26 +208,36 @@ function decodeContent(type: Frequent, from: FrameReader): Of<Frequent> {
     case 'read-answer':
       return { type, ticket: position(from, type), index: from.flag() ? position(from, type) : undefined }
     case 'forward':
-      return { type, proposals: listOf(from, type, decodeProposal) }
+      return decodeForward(from, frame)
     case 'forward-answer':
       return decodeForwardAnswer(from)
   }
 }
 
-function decodeAppend(from: FrameReader): Of<'append'> {
+function decodeAppend(from: FrameReader, frame: Uint8Array): Of<'append'> {
   const type = 'append'
   const previous = { term: position(from, type), index: position(from, type) }
   const commit = position(from, type)
-  let unknown: number | undefined
-  const entries = listOf(from, type, (_, i): Entry | undefined => {
+  const entries: Span[] = []
+  for (let i = 0, length = lengthOf(from, type); i < length;) {
     const term = position(from, type)
     const bytes = from.bytes(from.u32())
-    unknown ??= laterKind(bytes)
-    return unknown === undefined ? { index: previous.index + 1 + i, term, data: viewEntryData(bytes) } : undefined
-  }) as Entry[]
-  return unknown === undefined
-    ? { type, previous, entries, commit }
-    : { type, previous, entries: entries.filter((entry) => entry !== undefined), commit, unknown }
+    const unknown = laterKind(bytes)
+    if (unknown !== undefined) return { type, previous, entries, commit, unknown }
+    const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, ENTRIES)
+    entries.push({ index: previous.index + 1 + i, term, data } as Span)
+    i += countOf(data)
+  }
+  return { type, previous, entries, commit }
+}
+
+/** Reads the entries that form a run with `first`, which was read last. */
+function readRun(first: EntryData, from: FrameReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
+  if (more === 0) return first
+  const end = frame.length - from.left
+  const data = viewRun(first, new DataView(frame.buffer, frame.byteOffset, frame.length), end, more, layout)
+  if (data.kind === 'run') from.skip((data.bounds.at(-1) as number) - end)
+  return data
 }
 
 function decodeHeartbeat(from: FrameReader): HeartbeatContent {
@@ -194,17 +250,24 @@ function decodeHeartbeat(from: FrameReader): HeartbeatContent {
   return { type, commit, round, answer: has(ANSWER), hash, leading: has(LEADING), idle: has(IDLE) }
 }
 
-function decodeProposal(from: FrameReader): Proposal {
-  const id = position(from, 'forward')
-  const again = from.flag()
-  const bytes = from.bytes(from.u32())
-  // An entry that fits into this frame, but not into the leader's own, would end the leader.
-  if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
-  const data = viewEntryData(bytes)
-  if (data.kind !== 'commands' && data.kind !== 'session-open' && data.kind !== 'session-expire' && data.kind !== 'piece') {
-    throw malformed(`forward: members propose no ${data.kind}`)
+function decodeForward(from: FrameReader, frame: Uint8Array): ForwardContent {
+  const type = 'forward'
+  const proposals: Proposal[] = []
+  for (let i = 0, length = lengthOf(from, type); i < length;) {
+    const id = position(from, type)
+    const again = from.flag()
+    const bytes = from.bytes(from.u32())
+    // An entry that fits into this frame, but not into the leader's own, would end the leader.
+    if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
+    const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, PROPOSALS)
+    const { kind } = data
+    if (kind !== 'run' && kind !== 'commands' && kind !== 'session-open' && kind !== 'session-expire' && kind !== 'piece') {
+      throw malformed(`forward: members propose no ${kind}`)
+    }
+    proposals.push(again ? { id, data, again } : { id, data })
+    i += countOf(data)
   }
-  return { id, data: data satisfies ProposedData, ...(again && { again }) }
+  return { type, proposals }
 }
 
 function decodeForwardAnswer(from: FrameReader): ForwardAnswer {
@@ -213,12 +276,16 @@ function decodeForwardAnswer(from: FrameReader): ForwardAnswer {
   return { type, accepted, refused: listOf(from, type, () => position(from, type)) }
 }
 
-function listOf<T>(from: FrameReader, what: string, item: (from: FrameReader, i: number) => T): T[] {
+function listOf<T>(from: FrameReader, what: string, item: () => T): T[] {
+  const items: T[] = []
+  for (let left = lengthOf(from, what); left > 0; left--) items.push(item())
+  return items
+}
+
+function lengthOf(from: FrameReader, what: string): number {
   const length = from.u32()
   if (length > MAX_ENTRIES) throw malformed(`${what}: a list of ${length}`)
-  const items: T[] = []
-  for (let i = 0; i < length; i++) items.push(item(from, i))
-  return items
+  return length
 }
 
 function position(from: FrameReader, what: string): Index {

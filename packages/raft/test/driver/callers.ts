@@ -4,6 +4,7 @@ import { Applier } from '../../src/driver/applier.ts'
 import { Calls } from '../../src/driver/calls.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
 import type { Effect } from '../../src/logic/effects.ts'
+import { lastIndexOf } from '../../src/logic/run.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
 import { standpointOf } from '../../src/logic/standpoint.ts'
 import type { SnapshotItem } from '../../src/types.ts'
@@ -31,6 +32,8 @@ export class Caller {
     let sessions = 0
     this.calls = new Calls({
       clock,
+      afterCalls: () => {},
+      onGathered: () => {},
       tryTimeout: TRY_MS,
       propose: (proposals) => cluster.step(node, { type: 'propose', proposals }),
       newSession: () => `${node.name}.${++sessions}`,
@@ -49,6 +52,17 @@ export class Caller {
   }
 
   execute(line: string, timeout: number): Called {
+    return this.burst([line], timeout)[0] as Called
+  }
+
+  /** Makes one call for each line, all in one turn. */
+  burst(lines: readonly string[], timeout: number): Called[] {
+    const called = lines.map((line) => this.#call(line, timeout))
+    this.calls.flush()
+    return called
+  }
+
+  #call(line: string, timeout: number): Called {
     const called: Called = { line, fate: undefined }
     this.calls.call('execute', [line], this.#host.encodeCommands([line]), { timeout }).then(
       ({ replies }) => (called.fate = this.#host.openReply(replies[0]) as number),
@@ -75,7 +89,7 @@ export class Callers extends Cluster {
     const { calls, applier } = this.of(node)
     if (effect.type === 'apply') {
       applier.apply(effect.entries)
-      return this.step(node, { type: 'applied', index: effect.entries.at(-1)?.index ?? 0 })
+      return this.step(node, { type: 'applied', index: lastIndexOf(effect.entries.at(-1)!) })
     }
     if (effect.type === 'take-snapshot') {
       const { index, hash } = effect.snapshot

@@ -67,7 +67,10 @@ test.each(Array.from({ length: 24 }, (_, i) => i))(
         cluster.add(`client ${turn}`, { limits: LIMITS, timing: { bootstrapDelay: Infinity }, preference: 'observer', durable: false })
       }
       const node = cluster.live[Math.floor(prng.float() * cluster.live.length)]!
-      if (prng.float() < 0.1) called.push(cluster.of(node).execute(`${called.length}`, prng.float() < 0.5 ? 1_000 : 60_000))
+      if (prng.float() < 0.1) {
+        const lines = Array.from({ length: 1 + Math.floor(prng.float() * (seed % 2) * 6) }, (_, i) => `${called.length + i}`)
+        called.push(...cluster.of(node).burst(lines, prng.float() < 0.5 ? 1_000 : 60_000))
+      }
       if (prng.float() < 0.002 && clients.includes(node.name)) leave(cluster, node.name)
       if (seed % 12 === 8 && turn === 1_500) cluster.flood(cluster.leader() ?? node, `flood ${turn}`, MAX_SESSIONS)
       await happen(group, late)

@@ -6,6 +6,7 @@ import { groupSettings } from '../../src/config.ts'
 import { Life } from '../../src/driver/life.ts'
 import { groupKey } from '../../src/group-key.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
+import { countOf } from '../../src/logic/run.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/message-codec.ts'
 
@@ -15,6 +16,10 @@ const [me, leader] = [peerIdOf(generateSecretKey()), peerIdOf(generateSecretKey(
 
 function commands(number: number, session: string, bytes = 1): Proposal {
   return { id: number, data: { kind: 'commands', session, number, lowWater: 1, payloads: [new Uint8Array(bytes)] } }
+}
+
+function namesOf({ id, data, again }: Proposal): string[] {
+  return Array.from({ length: countOf(data) }, (_, i) => `${data.session}${id + i}${again === true && i === 0 ? '!' : ''}`)
 }
 
 /** A member that follows a leader, to whom frames get as long as there is room. */
@@ -31,7 +36,7 @@ async function follower() {
       const message = decodeMessage(bytes)
       if (message.type !== 'forward') return true
       if (bytes.length > rig.room) return false
-      arrived.push(message.proposals.map(({ id, data, again }) => `${data.session}${id}${again === true ? '!' : ''}`))
+      arrived.push(message.proposals.flatMap(namesOf))
       return true
     },
   } as Pick<Membership, 'send' | 'setStatus'> as Membership

@@ -5,9 +5,10 @@ import { Rounds } from '../../src/driver/rounds.ts'
 function rig() {
   const turns: (() => void)[] = []
   const told: string[] = []
-  const { groups, links } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
+  const { groups, links, beforeGroups } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
   return {
     told,
+    first: (name: string, then?: () => void) => beforeGroups(() => (told.push(name), then?.())),
     work: (name: string, then?: () => void) => groups.turn(() => (told.push(name), then?.())),
     send: (name: string, then?: () => void) => links.turn(() => (told.push(name), then?.())),
     /** How many turns of the event loop were asked for. */
@@ -27,6 +28,14 @@ it('handles what has happened to all groups in one turn, and sends what comes of
   expect(told).toEqual([])
   expect(turn()).toBe(1)
   expect(told).toEqual(['a', 'b', 'early', 'of a', 'of b'])
+  expect(turn()).toBe(0)
+})
+
+it('handles the calls of a turn in that turn', () => {
+  const { told, first, work, send, turn } = rig()
+  work('received')
+  first('calls', () => work('proposed', () => send('sent')))
+  expect([turn(), ...told]).toEqual([1, 'calls', 'received', 'proposed', 'sent'])
   expect(turn()).toBe(0)
 })
 

@@ -207,7 +207,7 @@ function viewOf(member: Member): View {
     hashes.push(log.hashAt(index) ?? 0)
   }
   for (const text of textsOf(log.slice(log.first, log.lastIndex))) held.add(text)
-  const end = log.yieldIndex === undefined ? undefined : log.entryAt(log.yieldIndex)?.data
+  const end = log.yieldIndex === undefined ? undefined : log.spanAt(log.yieldIndex)?.data
   return {
     isUp: true, incarnation, version, peers: [...peers.keys()], lineage: lineage?.id, ancestors: log.binding.line.slice(0, -1).map(({ id }) => id), yieldsTo: end?.kind === 'yield' ? end.to : undefined, role, term, leader, commit, base: log.base.index, terms, hashes,
     applied: machine.texts, held, toldOf,

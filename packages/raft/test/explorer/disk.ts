@@ -1,4 +1,5 @@
 import type { HardState, PersistEffect, Restored } from '../../src/logic/effects.ts'
+import { entriesOf } from '../../src/logic/run.ts'
 import type { CommandsData, Entry } from '../../src/logic/entry.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
 import type { LineageId } from '../../src/logic/types.ts'
@@ -49,7 +50,7 @@ export function restoredFrom({ hardState, snapshot, first, entries }: Disk): Res
 
 export function written(disk: Disk, { truncateFrom, entries, hardState }: PersistEffect): Disk {
   const kept = truncateFrom === undefined ? [...disk.entries] : disk.entries.slice(0, Math.max(0, truncateFrom - disk.first))
-  for (const entry of entries) if (entry.index >= disk.first) kept[entry.index - disk.first] = entry
+  for (const entry of entries.flatMap(entriesOf)) if (entry.index >= disk.first) kept[entry.index - disk.first] = entry
   return { ...disk, entries: kept, hardState: hardState ?? disk.hardState }
 }
 

@@ -1,4 +1,5 @@
 import type { PeerId, Prng } from '@mosaik/core'
+import { entriesOf } from '../../src/logic/run.ts'
 import { createCore } from '../../src/logic/core.ts'
 import type { Core } from '../../src/logic/core.ts'
 import type { Effect, PersistEffect, SendEffect } from '../../src/logic/effects.ts'
@@ -278,7 +279,7 @@ export class Member {
         else this.held.push(effect)
         return
       case 'apply':
-        this.#apply(effect.entries)
+        this.#apply(effect.entries.flatMap(entriesOf))
         return this.#submit({ type: 'applied', index: effect.entries.at(-1)?.index ?? 0 })
       case 'take-snapshot': {
         const { index } = effect.snapshot

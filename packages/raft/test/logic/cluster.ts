@@ -1,4 +1,5 @@
 import { seededPrng, uniqueId } from '@mosaik/core'
+import { entriesOf, lastIndexOf } from '../../src/logic/run.ts'
 import type { PeerId, Prng } from '@mosaik/core'
 import type { Voter } from '../../src/logic/configuration.ts'
 import { createCore } from '../../src/logic/core.ts'
@@ -79,7 +80,7 @@ export class Node {
     if (write === undefined) return
     const { disk } = this
     if (write.truncateFrom !== undefined) disk.entries.length = Math.max(0, write.truncateFrom - disk.first)
-    for (const entry of write.entries) if (entry.index >= disk.first) disk.entries[entry.index - disk.first] = entry
+    for (const entry of write.entries.flatMap(entriesOf)) if (entry.index >= disk.first) disk.entries[entry.index - disk.first] = entry
     if (write.hardState !== undefined) disk.hardState = write.hardState
     this.storedWrite = write.write
   }
@@ -299,8 +300,8 @@ export class Cluster {
         else node.held.push(effect)
         return
       case 'apply':
-        for (const entry of effect.entries) apply(node, entry)
-        return this.step(node, { type: 'applied', index: effect.entries.at(-1)?.index ?? 0 })
+        for (const entry of effect.entries.flatMap(entriesOf)) apply(node, entry)
+        return this.step(node, { type: 'applied', index: lastIndexOf(effect.entries.at(-1)!) })
       case 'take-snapshot': {
         const { index } = effect.snapshot
         node.snapshots.set(index, { meta: effect.snapshot, applied: [...node.applied] })

@@ -1,4 +1,5 @@
 import type { Effect } from '../../src/logic/effects.ts'
+import { entriesOf } from '../../src/logic/run.ts'
 import type { Entry } from '../../src/logic/entry.ts'
 import { textOf } from './cluster.ts'
 import type { Cluster, Node } from './cluster.ts'
@@ -27,7 +28,7 @@ export class Invariants {
     this.trace = (Math.imul(this.trace, 31) + effect.type.length + node.name.charCodeAt(0) + state.term * 7 + state.commit) | 0
     if (effect.type === 'role' && effect.role === 'leader') this.#leads(node)
     if (effect.type === 'committed') this.#commits(node, effect.index)
-    if (effect.type === 'apply' && state.role === 'leader') this.#acknowledge(effect.entries)
+    if (effect.type === 'apply' && state.role === 'leader') this.#acknowledge(effect.entries.flatMap(entriesOf))
     // A newcomer that never got anything may give up, and come back as another.
     if (effect.type === 'breach' && state.commit === 0) return
     if (effect.type === 'breach' || effect.type === 'diverged' || effect.type === 'fatal') {

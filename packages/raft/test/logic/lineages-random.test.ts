@@ -40,7 +40,7 @@ class Histories {
       if ((this.#facts.get(name) ?? fact) !== fact)
         throw new Error(`${node.name} committed another entry at ${index} of ${lineage.slice(0, 6)}`)
       this.#facts.set(name, fact)
-      const data = log.entryAt(index)?.data
+      const data = log.spanAt(index)?.data
       if (data?.kind !== 'commands') continue
       for (const payload of data.payloads)
         this.committed.set(textOf(payload), (this.committed.get(textOf(payload)) ?? new Set()).add(lineage))

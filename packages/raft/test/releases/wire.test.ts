@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { bare, data, messages } from '../arbitraries.ts'
 import type { EntryData } from '../../src/logic/entry.ts'
 import type { Message } from '../../src/logic/messages.ts'
+import type { RunData } from '../../src/logic/run.ts'
 import { current, released } from './mixed.ts'
 
 /** Types of version 1. Others go only to members that have announced a later one. */
@@ -12,7 +13,7 @@ const TYPES: ReadonlySet<string> = new Set([
 ]) // prettier-ignore
 
 /** Not written while a voter is here that does not know them. */
-const isHandedOver = (one: EntryData): boolean => one.kind === 'commands' && one.caller !== undefined
+const isHandedOver = (one: EntryData | RunData): boolean => one.kind === 'commands' && one.caller !== undefined
 const isNew = (message: Message): boolean =>
   message.type === 'forward'
     ? message.proposals.some((proposal) => isHandedOver(proposal.data))

@@ -1,4 +1,5 @@
 import type { Effect } from '../../src/logic/effects.ts'
+import { entriesOf } from '../../src/logic/run.ts'
 import type { Entry } from '../../src/logic/entry.ts'
 import { textOf } from '../logic/cluster.ts'
 import type { Node, Packet } from '../logic/cluster.ts'
@@ -78,7 +79,10 @@ function detail(m: Message, lineages: Lineages): string {
       return ` ${m.pre ? 'pre ' : ''}for t${m.campaign} ${m.verdict}`
     case 'append':
     case 'fetched': {
-      const entries = m.entries.map((entry) => entryText(entry, lineages)).join(' | ')
+      const entries = m.entries
+        .flatMap(entriesOf)
+        .map((entry) => entryText(entry, lineages))
+        .join(' | ')
       return ` after ${at(m.previous)} [${entries}]${m.type === 'append' ? ` commit ${m.commit}` : ''}`
     }
     case 'append-answer':

@@ -183,8 +183,8 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'truncates-below-commit',
     file: 'raft/src/logic/follower.ts',
-    find: ' || s.log.termAt(entry.index) === entry.term) continue\n    if (entry.index <= s.log.lastIndex) {\n      if (entry.index <= s.commit) return breach(s, entry.index)',
-    replacement: ') continue\n    if (entry.index <= s.log.lastIndex) {',
+    find: ' || s.log.termAt(entry.index) === entry.term) continue\n    if (entry.index <= s.log.lastIndex) {\n      if (entry.index <= s.commit) {',
+    replacement: ') continue\n    if (entry.index <= s.log.lastIndex) {\n      if (false) {',
     invariant: 'committed-stays',
     seed: 33,
   },

@@ -1,0 +1,85 @@
+import { getEventListeners } from 'node:events'
+import { expect, it } from 'vitest'
+import { memoryLog } from '../../src/storage/memory-log.ts'
+import { GroupWorld, outcome } from './world.ts'
+import type { Node } from './world.ts'
+
+const linesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `line ${i}`)
+
+function counted({ endpoint }: Node, what: 'calls' | 'reads'): number {
+  return Number(new RegExp(`^mosaik_groups_raft_${what}_gathered\\S* (\\d+)$`, 'm').exec(endpoint.metrics.text())?.[1] ?? 0)
+}
+
+it.each(['leader', 'follower'])('the calls of one turn at a %s are gathered, and each has its own index and reply', async (role) => {
+  await using world = new GroupWorld(`gathering ${role}`)
+  const nodes = await world.voters(3)
+  const node = nodes.find(({ group }) => group.isLeader === (role === 'leader'))!
+  const lines = linesOf(3_000)
+  const { signal } = new AbortController()
+  const calls = lines.map((line, i) => node.group.execute(line, [{}, { signal }, { timeout: 9_000 + i }][i % 3]))
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1)
+  const results = await world.run(Promise.all(calls))
+  expect(results).toEqual(lines.map((_, i) => ({ index: results[0]!.index + i, reply: i + 1 })))
+  expect(await world.sameState(nodes)).toEqual(lines)
+  expect(counted(node, 'calls')).toBeGreaterThan(2_900)
+  expect(getEventListeners(signal, 'abort')).toHaveLength(0)
+})
+
+it('a call that is aborted or cannot be encoded fails alone', async () => {
+  await using world = new GroupWorld('alone')
+  const nodes = await world.voters(3)
+  const { group } = nodes.find((node) => !node.group.isLeader)!
+  const stop = new AbortController()
+  const calls = [
+    group.execute('a'),
+    group.execute('aborted', stop),
+    group.execute((() => {}) as never),
+    group.feed('b'),
+    group.executeMany(['c', 'd']),
+    group.execute('aborted, too', stop),
+    group.execute('e'),
+  ].map(outcome)
+  stop.abort('enough')
+  const aborted = 'not ours: enough'
+  expect(await world.run(Promise.all(calls))).toEqual(['done', aborted, 'ERR_INVALID_DATUM', 'done', 'done', aborted, 'done'])
+  expect(await world.sameState(nodes)).toEqual(['a', 'b', 'c', 'd', 'e'])
+})
+
+it('calls of the turn in which a member is closed precede its departure', async () => {
+  await using world = new GroupWorld('closing')
+  const nodes = await world.voters(3)
+  const leaver = nodes.find((node) => !node.group.isLeader)!
+  await world.run(leaver.group.execute('first'))
+  const calls = ['a', 'b'].map((line) => outcome(leaver.group.execute(line)))
+  await world.run(Promise.all([leaver.group.close(), ...calls]))
+  expect(await world.sameState(nodes.filter((node) => node !== leaver))).toEqual(['first', 'a', 'b'])
+})
+
+it('a memory log whose write is wrapped sees every entry', async () => {
+  await using world = new GroupWorld('wrapped')
+  const storage = memoryLog()
+  const write = storage.write.bind(storage)
+  const seen: number[] = []
+  storage.write = (given) => (seen.push(...(given.entries ?? []).map(({ index }) => index)), write(given))
+  const { group } = await world.node({ storage })
+  const results = await world.run(Promise.all(linesOf(20).map((line) => group.execute(line))))
+  expect(seen).toEqual(expect.arrayContaining(results.map(({ index }) => index)))
+})
+
+it('the strong reads of one turn share a confirmation, and end one by one', async () => {
+  await using world = new GroupWorld('reads')
+  const nodes = await world.voters(3)
+  const node = nodes.find(({ group }) => !group.isLeader)!
+  const stop = new AbortController()
+  const reads = [{}, stop, { timeout: 5_000 }, {}].map((options) => outcome(node.group.query('size', options)))
+  stop.abort('enough')
+  expect(await world.run(Promise.all(reads))).toEqual(['done', 'not ours: enough', 'done', 'done'])
+  expect(counted(node, 'reads')).toBe(3)
+
+  for (const other of nodes) if (other !== node) world.crash(other)
+  const ended: number[] = []
+  const waiting = [4_000, 1_000].map(async (timeout) => (await outcome(node.group.query('size', { timeout })), ended.push(timeout)))
+  await world.run(waiting[1]!)
+  expect(ended).toEqual([1_000])
+  await world.run(waiting[0]!)
+})
