@@ -1,3 +1,4 @@
+import { Gathering } from './gathering.ts'
 import type { Violation } from './outcome.ts'
 
 /** What is promised, and who looks whether it is kept. */
@@ -20,6 +21,7 @@ export abstract class WatchedRun<Probe> {
   /** The newest lines of what was done, and of what went over the wires when it failed. */
   readonly story: string[] = []
   wire: readonly string[] = []
+  readonly gathering: Gathering = new Gathering()
   /** Resolves at the first violation. */
   readonly failed: Promise<void>
   readonly #storyLines: number

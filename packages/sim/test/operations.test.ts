@@ -5,6 +5,8 @@ import { failureReport } from '../src/report.ts'
 
 const SITUATIONS = [
   'timed writes',
+  'bursts',
+  'calls gathered',
   'forks',
   'lineage changes',
   'displaced values',

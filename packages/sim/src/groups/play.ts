@@ -80,6 +80,7 @@ function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>
     changes: sim.calls.length,
     answers: sim.calls.filter(({ state }) => state === 'done').length,
     bursts: sim.seen.bursts,
+    ...sim.gathering.counts,
     ...counts(),
     histories: histories.length,
     children: histories.filter(({ parent }) => parent !== undefined).length,

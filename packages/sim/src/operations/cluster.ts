@@ -100,6 +100,7 @@ export class Cluster {
       address: machine.address,
       secretKey: secretKey(`operations ${plan.seed} ${machine.name}`),
       logger: run.detail === undefined ? false : loggerOf(name, run.detail),
+      metrics: run.gathering.metrics(),
       discovery: { bootstrap: others.flatMap((other) => other.network.local.addresses) },
     })
     run.names.set(network.local.id, name)

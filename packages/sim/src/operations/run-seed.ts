@@ -40,7 +40,7 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
     virtualMs: run.now,
     hash: world.trace.hash,
     events: world.trace.events,
-    counts: { ...run.counts },
+    counts: { ...run.counts, ...run.gathering.counts },
   }
   run.isOver = true
   await world.close()

@@ -18,7 +18,12 @@ export async function start(sim: MembersSim, machine: Machine): Promise<void> {
   if (before?.isOpen === true || before?.state === 'leaving') return
   const endpoint =
     before === undefined
-      ? await sim.world.endpoint(NETWORK, { label: plan.label, clockSkew: machine.skewMs, clockRate: plan.clockRate })
+      ? await sim.world.endpoint(NETWORK, {
+          label: plan.label,
+          clockSkew: machine.skewMs,
+          clockRate: plan.clockRate,
+          metrics: sim.gathering.metrics(),
+        })
       : await sim.world.restart(before.endpoint)
   const life = new Life(machine, endpoint, (before?.number ?? 0) + 1, sim.now)
   machine.life = life
