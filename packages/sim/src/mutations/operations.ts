@@ -235,4 +235,20 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     invariant: 'pushes-keep-order',
     seed: 48,
   },
+  {
+    name: 'calls-share-a-version',
+    file: 'raft/src/driver/calls.ts',
+    find: 'else this.#resolve(call, outcome)',
+    replacement: 'else this.#resolve(call, { ...outcome, index: outcome.index - (outcome.index % 2) })',
+    invariant: 'own-version',
+    seed: 1,
+  },
+  {
+    name: 'calls-ignore-their-signal',
+    file: 'raft/src/driver/calls.ts',
+    find: 'if (signal !== undefined) this.#aborts.add(signal, call)',
+    replacement: '',
+    invariant: 'calls-fail-alone',
+    seed: 1,
+  },
 ]
