@@ -15,7 +15,7 @@ import type { Verdict } from './verdict.ts'
 
 const HELP = 'pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]'
 /** The seeds that `pnpm test` plays. */
-const SEARCH: Readonly<Record<WorldName, number>> = { groups: 150, collections: 150, network: 30, operations: 50 }
+const SEARCH: Readonly<Record<WorldName, number>> = { groups: 130, collections: 130, network: 30, operations: 50 }
 /** Real time after which a seed counts as an endless loop. */
 const HANG_MS = 300_000
 

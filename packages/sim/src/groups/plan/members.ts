@@ -41,7 +41,7 @@ export function drawMembersPlan<Group extends MembershipPlan>(
     diskMs: draw.pick([1, 10, 40]),
     clients: draw.int(4, 8),
     thinkMs: draw.pick([80, 150, 300]),
-    hasBursts: draw.under('bursts').chance(0.5),
+    hasBursts: draw.under('bursting').chance(0.5),
     safetyMs: draw.chance(0.2) ? draw.int(5_000, 9_000) : draw.int(2_500, 4_500),
     faultEveryMs: draw.pick([300, 600, 1_200]),
     faults: draw.some(shape.faults, draw.pick([1, 2, 3, 4, 6, 10, shape.faults.length])),
