@@ -85,8 +85,8 @@ export class Replica {
       const isAborted = limits.signal?.aborted === true && error === limits.signal.reason
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
-      // A call that was given up early is still in flight.
-      if (isAborted || limits.timeout < CALL_MS) call.endedAt = Math.max(call.endedAt, call.at + CALL_MS)
+      // A call of a burst that was given up early is still in flight.
+      if (isAborted || (given === limits && limits.timeout < CALL_MS)) call.endedAt = Math.max(call.endedAt, call.at + CALL_MS)
       return false
     }
   }

@@ -85,14 +85,15 @@ export class Bursts<Run extends MemberRun> {
     const readShare = run.mayWrite ? draw.pick([0, 0.1, 0.1, 0.5]) : 1
     sim.log(`burst of ${size} calls at ${run.name}`)
     sim.seen.bursts += 1
-    // This member reads while the burst is in flight, and again as soon as a write has ended. The second read must not share the first one's confirmation.
+    // This member reads while the burst is in flight, and again as soon as a write has ended.
+    // The second read must not share the first one's confirmation.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
       if (reader.life.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
     }
     const call = async (limits: Limits, isOrdinary: boolean): Promise<void> => {
-      if (draw.chance(readShare) && (limits.flaw !== 'unencodable' || !run.mayWrite))
-        return readStrongly(run, draw, limits.flaw === 'unencodable' ? { timeout, signal: undefined } : limits)
+      // A query has no command that could be unencodable.
+      if (draw.chance(readShare)) return limits.flaw === 'unencodable' ? undefined : readStrongly(run, draw, limits)
       await write(isOrdinary ? client : CLIENT, run, draw, limits)
       if (draw.chance(3 / size)) await read()
     }
