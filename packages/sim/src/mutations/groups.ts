@@ -250,7 +250,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: '(this.#open ??= this.#begin())',
     replacement: 'this.#batches.values().next().value ?? this.#begin()',
     invariant: 'strong-reads-are-current',
-    seed: 4,
+    seed: 2,
   },
   {
     name: 'reads-share-a-deadline',
@@ -258,7 +258,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'now < read.deadline',
     replacement: 'batch.reads.every(({ deadline }) => now < deadline)',
     invariant: 'calls-fail-alone',
-    seed: 4,
+    seed: 2,
   },
   {
     name: 'feeds-share-an-index',
@@ -274,6 +274,6 @@ export const GROUPS_FAULTS: readonly Fault[] = [
     find: 'else calls.push(call)',
     replacement: 'else calls.unshift(call)',
     invariant: 'calls-keep-order',
-    seed: 1,
+    seed: 2,
   },
 ]
