@@ -8,9 +8,9 @@ const OLDEST_NODE = Number(manifest.engines.node.replace('>=', ''))
  * Built-in modules that the output gets from `process.getBuiltinModule`. An `import` reads every export, which loads WebCrypto, file streams,
  * standard input and more. It also fails before any check can run if the runtime lacks an export, such as `hash` on Node 18.
  */
-const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|tls|util)";$/gm
-/** Built-in modules that a node in memory never calls. The output loads them at the first call, so only their functions may be imported. */
-const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(fs\/promises|zlib)";$/gm
+const BUILTIN_IMPORT = /^import ([\w$]+)?(?:, )?(\{.+\})? from "(?:node:)?(buffer|crypto|fs|module|net|process|util)";$/gm
+/** Built-in modules that a node does not need in order to listen. A chunk that imports only functions loads them at the first call. */
+const LAZY_BUILTIN_IMPORT = /^import \{ (.+) \} from "node:(fs\/promises|tls|zlib)";$/gm
 
 /** Replacements in the dependencies that are bundled. */
 const PATCHES: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
@@ -104,16 +104,16 @@ function portableChunks(): Plugin {
   }
 }
 
-/** Returns one line that defines `names`, an import list, as functions that load `module` into `variable` and call it. */
+/** Returns one line that defines `names`, an import list, from `module`, which `variable` holds once it is loaded. */
 function lazyImports(names: string, module: string, variable: string): string {
-  const functions = names.split(', ').map((each) => {
+  const definitions = names.split(', ').map((each) => {
     const [name = '', local = name] = each.split(' as ')
     const exported: unknown = Reflect.get(process.getBuiltinModule(module)!, name)
-    if (typeof exported !== 'function' || /^[A-Z]/.test(name))
-      throw new Error(`${name} of ${module} is not a function, so it cannot be loaded lazily`)
-    return `const ${local} = (...args) => (${variable} ??= globalThis.process.getBuiltinModule("${module}")).${name}(...args);`
+    const member = `(${variable} ??= globalThis.process.getBuiltinModule("${module}")).${name}`
+    const isFunction = typeof exported === 'function' && !/^[A-Z]/.test(name)
+    return `const ${local} = ${isFunction ? `(...args) => ${member}(...args)` : member};`
   })
-  return `let ${variable}; ${functions.join(' ')}`
+  return `let ${variable}; ${definitions.join(' ')}`
 }
 
 function patchedDependencies(): Plugin {

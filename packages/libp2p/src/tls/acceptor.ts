@@ -21,19 +21,21 @@ export interface TlsAcceptorInit {
 
 /** Makes connections of the TCP sockets that come in at a port. */
 export class TlsAcceptor {
-  /** It listens only where a `TlsListener` has it do so. */
-  readonly server: Promise<Server>
   readonly #init: TlsAcceptorInit
   readonly #log: Logger
   readonly #closing = new AbortController()
   readonly #sockets = new Set<Socket>()
+  #server: Promise<Server> | undefined
   #handshakes = 0
 
   constructor(init: TlsAcceptorInit) {
     this.#init = init
     this.#log = init.logger.forComponent('libp2p:mosaik:tls:listener')
-    this.server = this.#start()
-    this.server.catch(() => undefined) // Whoever waits for it hears of a failure.
+  }
+
+  /** The server that performs the handshakes. It does not listen itself, and is created with its certificate for the first socket. */
+  get server(): Promise<Server> {
+    return (this.#server ??= this.#start())
   }
 
   /** Takes a socket over, with what it has received. */

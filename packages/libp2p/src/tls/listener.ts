@@ -3,8 +3,7 @@ import type { Listener, ListenerEvents } from '@libp2p/interface'
 import { getThinWaistAddresses } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
-import type { Server } from 'node:tls'
+import { createServer, type AddressInfo, type Server } from 'node:net'
 import { isWildcard } from '../interfaces.ts'
 import type { TlsAcceptor } from './acceptor.ts'
 import { placeOf, wildcardAddresses } from './address.ts'
@@ -21,7 +20,10 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   }
 
   async listen(address: Multiaddr): Promise<void> {
-    const server = await this.#acceptor.server
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      socket.on('error', () => undefined) // The TLS socket around it reports the same error.
+      void this.#acceptor.accept(socket)
+    })
     const { host, port, family } = placeOf(address)
     // In a worker of node:cluster, only an exclusive socket is neither shared through the primary nor reported to it.
     server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
