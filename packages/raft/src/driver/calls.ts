@@ -5,6 +5,7 @@ import type { Proposal } from '../logic/messages.ts'
 import { countOf } from '../logic/run.ts'
 import type { Standpoint } from '../logic/standpoint.ts'
 import type { Index } from '../logic/types.ts'
+import { YoungMap } from '../logic/young-map.ts'
 import { sealCommands, viewEntryData } from '../wire/entry-codec.ts'
 import type { SealedCommands } from '../wire/entry-codec.ts'
 import { gatherRuns } from '../wire/run-codec.ts'
@@ -77,7 +78,7 @@ export interface Outcome {
 export class Calls {
   readonly #init: CallsInit
   /** By number of the first command: in the order of the calls. */
-  readonly #calls = new Map<number, Call>()
+  readonly #calls = new YoungMap<number, Call>()
   /** Those that the leader has not been given, in order, with some that are over. */
   readonly #waiting = createFifo<Call>()
   /** Memory for the encoded commands, which become entries of this group's log. */

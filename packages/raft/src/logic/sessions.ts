@@ -1,5 +1,6 @@
 import type { Caller } from './entry.ts'
 import type { Index } from './types.ts'
+import { YoungMap } from './young-map.ts'
 
 /** Sessions that a group remembers; opening one more forgets the one that has been silent longest. */
 export const MAX_SESSIONS = 4_096
@@ -22,7 +23,7 @@ interface Session {
   /** Batches numbered below have been applied, and their replies received. */
   lowWater: number
   /** By the number of the first command. */
-  readonly outcomes: Map<number, BatchOutcome>
+  readonly outcomes: YoungMap<number, BatchOutcome>
 }
 
 /** A session as a snapshot keeps it. */
@@ -48,7 +49,7 @@ export class Sessions {
   /** Answers who is forgotten for it. Opening again changes nothing. */
   open(session: string, index: Index): string | undefined {
     if (this.#sessions.has(session)) return undefined
-    this.#sessions.set(session, { lastUsed: index, lowWater: 0, outcomes: new Map() })
+    this.#sessions.set(session, { lastUsed: index, lowWater: 0, outcomes: new YoungMap() })
     return this.#sessions.size > MAX_SESSIONS ? this.#forgetSilent() : undefined
   }
 
@@ -123,7 +124,7 @@ export class Sessions {
     this.#sessions.clear()
     this.#outcomes = 0
     for (const { session, lastUsed, lowWater, outcomes } of stored) {
-      this.#sessions.set(session, { lastUsed, lowWater, outcomes: new Map(outcomes.map(({ number, outcome }) => [number, outcome])) })
+      this.#sessions.set(session, { lastUsed, lowWater, outcomes: new YoungMap(outcomes.map(({ number, outcome }) => [number, outcome])) })
       this.#outcomes += outcomes.length
     }
   }
@@ -135,7 +136,7 @@ function proxyOf(session: string): string {
 }
 
 /** The numbers in [from, to), by whichever is fewer: they, or what there is. */
-function dropBetween(outcomes: Map<number, BatchOutcome>, from: number, to: number): void {
+function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to: number): void {
   if (to - from <= outcomes.size) for (let number = from; number < to; number++) outcomes.delete(number)
   else for (const number of outcomes.keys()) if (number < to) outcomes.delete(number)
 }

@@ -1,0 +1,57 @@
+/** Insertions between two copies: this many, plus `INSERTIONS_PER_ENTRY` for each entry. */
+const MIN_INSERTIONS = 1_024
+const INSERTIONS_PER_ENTRY = 4
+
+/**
+ * A Map for entries that are deleted soon after they are inserted. Once the table of a Map is in V8's old generation, so is every table that
+ * replaces it, and the discarded tables keep their entries alive until a full collection. This class therefore moves to a new Map now and then.
+ * Callers must not insert while they iterate.
+ */
+export class YoungMap<K, V> {
+  #map: Map<K, V>
+  #insertions = 0
+
+  constructor(entries?: Iterable<readonly [K, V]>) {
+    this.#map = new Map(entries)
+  }
+
+  get size(): number {
+    return this.#map.size
+  }
+
+  has(key: K): boolean {
+    return this.#map.has(key)
+  }
+
+  get(key: K): V | undefined {
+    return this.#map.get(key)
+  }
+
+  set(key: K, value: V): void {
+    if (++this.#insertions > MIN_INSERTIONS + INSERTIONS_PER_ENTRY * this.#map.size) {
+      this.#map = new Map(this.#map)
+      this.#insertions = 0
+    }
+    this.#map.set(key, value)
+  }
+
+  delete(key: K): void {
+    this.#map.delete(key)
+  }
+
+  clear(): void {
+    this.#map.clear()
+  }
+
+  keys(): MapIterator<K> {
+    return this.#map.keys()
+  }
+
+  values(): MapIterator<V> {
+    return this.#map.values()
+  }
+
+  [Symbol.iterator](): MapIterator<[K, V]> {
+    return this.#map.entries()
+  }
+}
