@@ -18,8 +18,8 @@ const MAX_TAKEN = 4
 const PENDING_FACTOR = 8
 /** For so many chunks the log may grow by its limit once more before the next mark: snapshots cost a share of what entries do. */
 const CHEAP_CHUNKS = 64
-/** Chunks that are hashed at most for each `snapshotEntries` entries. With the defaults, that is two items for each entry. */
-const CHUNKS_PER_INTERVAL = 8
+/** Chunks that are hashed at most for each `snapshotEntries` entries. With the defaults, that is one item for each entry. */
+const CHUNKS_PER_INTERVAL = 4
 /** The tail behind a snapshot may be so many times longer for those who are fetching an older one. */
 const FETCHER_FACTOR = 8
 
