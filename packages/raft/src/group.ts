@@ -11,19 +11,17 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import type { GroupId, PeerId, WaitOptions, Watch } from '@mosaik/core'
-import type { Outcome } from './driver/calls.ts'
+import type { Call, CallLimits, CallMethod, Outcome } from './driver/call.ts'
 import type { GroupMember } from './driver/member.ts'
 import type { MachineHost } from './driver/machine-host.ts'
 import type { Cursor, Index, LineageId, Term } from './logic/types.ts'
 import { CALL } from './option-names.ts'
 import type { Bond, CallOptions, Group, GroupConditions, GroupEvent, GroupStatus, Member } from './types.ts'
 
-const CALL_TIMEOUT_MS = 15_000
-
-interface Call {
-  readonly timeout: number
-  readonly signal: AbortSignal | undefined
-}
+const DEFAULT_LIMITS = { timeout: 15_000 } as const
+const CONSISTENCIES = ['strong', 'weak'] as const
+const STRONG = { default: 'strong' } as const
+const TIMEOUT = { default: DEFAULT_LIMITS.timeout }
 
 /** One handle on this node's place in a group. */
 export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
@@ -74,31 +72,31 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
   }
 
   execute(command: unknown, options?: CallOptions): Promise<{ index: Index; reply: unknown }> {
-    return this.#call('execute', [command], options, this.#one)
+    return this.#call(this.#one, [command], options)
   }
 
   executeMany(commands: readonly unknown[], options?: CallOptions): Promise<{ index: Index; replies: readonly unknown[] }> {
-    return this.#call('execute', commands, options, this.#many)
+    return this.#call(this.#many, commands, options)
   }
 
   feed(command: unknown, options?: CallOptions): Promise<Index> {
-    return this.#call('feed', [command], options, indexOf)
+    return this.#call(this.#fed, [command], options)
   }
 
   feedMany(commands: readonly unknown[], options?: CallOptions): Promise<Index> {
-    return this.#call('feed', commands, options, indexOf)
+    return this.#call(this.#fed, commands, options)
   }
 
-  async query(query: unknown, options: CallOptions & { consistency?: 'strong' | 'weak' } = {}): Promise<{ result: unknown; index: Index }> {
-    const call = this.#check(options)
-    const consistency = check.oneOf('consistency', options.consistency, ['strong', 'weak'] as const, { default: 'strong' })
-    call.signal?.throwIfAborted()
-    if (consistency === 'weak') return { result: this.#host.query(query), index: this.#member.outlook.position.value.index }
-    const read = this.#member.reads.read(
-      () => ({ result: this.#host.query(query), index: this.#member.outlook.position.value.index }),
-      call,
-    )
-    return explained(read, call.signal, () => `waited for the result of a query; ${this.#member.missing()}`)
+  query(query: unknown, options?: CallOptions & { consistency?: 'strong' | 'weak' }): Promise<{ result: unknown; index: Index }> {
+    try {
+      const limits = this.#check(options)
+      const consistency = check.oneOf('consistency', options?.consistency, CONSISTENCIES, STRONG)
+      limits.signal?.throwIfAborted()
+      const answer = (): { result: unknown; index: Index } => ({ result: this.#host.query(query), index: this.position.value.index })
+      return consistency === 'weak' ? Promise.resolve(answer()) : this.#member.reads.read(answer, limits)
+    } catch (error) {
+      return Promise.reject(error as Error)
+    }
   }
 
   events({ signal }: WaitOptions = {}): AsyncIterable<GroupEvent> {
@@ -132,28 +130,29 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
     return this.close()
   }
 
-  readonly #one = ({ index, replies }: Outcome): { index: Index; reply: unknown } => ({ index, reply: this.#host.openReply(replies[0]) })
+  readonly #one = this.#method('execute', ({ index, replies }) => ({ index, reply: this.#host.openReply(replies[0]) }))
+  readonly #many = this.#method('execute', ({ index, replies }) => ({ index, replies: replies.map((each) => this.#host.openReply(each)) }))
+  readonly #fed = this.#method('feed', ({ index }) => index)
 
-  readonly #many = ({ index, replies }: Outcome): { index: Index; replies: readonly unknown[] } => ({
-    index,
-    replies: replies.map((reply) => this.#host.openReply(reply)),
-  })
+  #method<T>(kind: 'execute' | 'feed', resultOf: (outcome: Outcome) => T): CallMethod<T> {
+    return { kind, resultOf, failureOf: (error, call) => this.#failure(error, call) }
+  }
 
-  /** The one asynchronous function of a call: each more would take as much memory as the command. */
-  async #call<T>(
-    kind: 'execute' | 'feed',
-    commands: readonly unknown[],
-    options: CallOptions | undefined,
-    resultOf: (outcome: Outcome) => T,
-  ): Promise<T> {
+  #call<T>(method: CallMethod<T>, commands: readonly unknown[], options: CallOptions | undefined): Promise<T> {
     const site = callSite(this.#call)
     try {
-      const call = this.#check(options ?? {})
+      const limits = this.#check(options)
       if (commands.length === 0) throw new MosaikError('ERR_INVALID_OPTION', 'commands is an empty list; give at least one')
-      const outcome = this.#member.calls.call(kind, commands, this.#encode(commands), call)
-      if (call.signal === undefined) return resultOf(await outcome)
-      const missing = (): string => `waited for ${commands.length} commands to be applied; ${this.#member.missing()}`
-      return resultOf(await explained(outcome, call.signal, missing))
+      return this.#member.calls.call(method, commands, this.#encode(commands), limits, site)
+    } catch (error) {
+      return Promise.reject(located(this.#told(error), site) as Error)
+    }
+  }
+
+  async #failure(cause: unknown, { commands, signal, site }: Call<unknown>): Promise<never> {
+    const missing = (): string => `waited for ${commands.length} commands to be applied; ${this.#member.missing()}`
+    try {
+      return await explained(Promise.reject(cause as Error), signal, missing)
     } catch (error) {
       throw located(this.#told(error), site)
     }
@@ -175,11 +174,12 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
     }
   }
 
-  #check(options: CallOptions): Call {
+  #check(options: CallOptions | undefined): CallLimits {
     this.#assertOpen()
+    if (options === undefined || options === null) return DEFAULT_LIMITS
     warnUnknownOptions(this.#member.init.logger, CALL, options)
     const { timeout, signal } = options
-    return { timeout: check.duration<number>('timeout', timeout, { default: CALL_TIMEOUT_MS }), signal }
+    return { timeout: check.duration<number>('timeout', timeout, TIMEOUT), signal }
   }
 
   #assertOpen(): void {
@@ -189,8 +189,6 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
 }
 
 showAs(GroupHandle, (group) => ({ id: group.id, leader: group.leader, lineage: group.lineage, ...group.status() }))
-
-const indexOf = ({ index }: Outcome): Index => index
 
 function closed(): MosaikError {
   return closedError('the group')

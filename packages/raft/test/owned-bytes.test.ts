@@ -1,22 +1,27 @@
-import { cbor, createSlabAllocator } from '@mosaik/core'
+import { cbor } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { MachineHost } from '../src/driver/machine-host.ts'
 import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
-import { compactEntryData, decodeEntryData, encodeEntryData, sealCommands } from '../src/wire/entry-codec.ts'
+import { compactEntryData, decodeEntryData, encodeEntryData } from '../src/wire/entry-codec.ts'
 import { decodeFrequent, encodeFrequent } from '../src/wire/frequent-codec.ts'
-import { gatherRuns } from '../src/wire/run-codec.ts'
+import { CommandSealer } from '../src/wire/run-codec.ts'
 import { Journal } from './group/world.ts'
 
-const name = { session: 'a.1', number: 1, lowWater: 1 }
 const fillsItsBuffer = (bytes: Uint8Array): boolean => bytes.length === bytes.buffer.byteLength
 const textsOf = ({ payloads }: CommandsData): string[] => payloads.map((payload) => Buffer.from(payload).toString())
 
 it('an entry keeps one buffer of its own size, whether it was proposed or received', () => {
-  const texts = ['one', '', 'three', 'four', 'five']
-  const sealed = sealCommands({ ...name, payloads: texts.map((text) => Buffer.from(text)) }, Buffer.allocUnsafeSlow)
-  const proposed = gatherRuns([sealed])[0] as CommandsData
+  const texts = ['one', '', 'three', 'four', 'five'.repeat(2_000)]
+  const proposed = new CommandSealer()
+    .seal(
+      'a.1',
+      1,
+      1,
+      texts.map((text) => Buffer.from(text)),
+    )
+    .open()
   const frame = Buffer.concat([Buffer.alloc(10_000), encodeEntryData(proposed)])
   const received = decodeEntryData(frame.subarray(10_000)) as CommandsData
   frame.fill(0)
@@ -32,11 +37,9 @@ it('an entry keeps one buffer of its own size, whether it was proposed or receiv
 })
 
 it('the entries of a received frame share one copy of it, and keep nothing else', () => {
-  const slabs = createSlabAllocator()
+  const sealer = new CommandSealer()
   const texts = Array.from({ length: 50 }, (_, i) => `command ${i}`)
-  const batches = texts.map(
-    (text) => gatherRuns([sealCommands({ ...name, payloads: [Buffer.from(text)] }, (size) => slabs.allocate(size))])[0] as CommandsData,
-  )
+  const batches = texts.map((text) => sealer.seal('a.1', 1, 1, [Buffer.from(text)]).open())
   expect(batches.flatMap(textsOf)).toEqual(texts)
   const entries = batches.map((data, i) => ({ index: i + 1, term: 1, data }))
   const envelope = { lineage: undefined, term: 1, incarnation: '0'.repeat(16) }

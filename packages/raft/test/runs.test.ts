@@ -1,15 +1,15 @@
-import { createSlabAllocator, uniqueId } from '@mosaik/core'
+import { uniqueId } from '@mosaik/core'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { Log } from '../src/logic/log.ts'
 import type { AppendContent, ForwardContent, Message } from '../src/logic/messages.ts'
-import { countOf, entriesOf, isRun } from '../src/logic/run.ts'
+import { entriesOf, isRun } from '../src/logic/run.ts'
 import type { Span } from '../src/logic/run.ts'
 import { appendAtOnce, memoryLog } from '../src/storage/memory-log.ts'
-import { encodeEntryData, sealCommands } from '../src/wire/entry-codec.ts'
+import { encodeEntryData } from '../src/wire/entry-codec.ts'
 import { decodeMessage, encodeMessage } from '../src/wire/message-codec.ts'
-import { gatherRuns } from '../src/wire/run-codec.ts'
+import { CommandSealer, gatherRuns } from '../src/wire/run-codec.ts'
 import { bare } from './arbitraries.ts'
 import { released } from './releases/mixed.ts'
 
@@ -95,16 +95,20 @@ it('a damaged frame is refused exactly if the first release refuses it', () => {
 it('the calls of a member become runs that stand for the same proposals', () => {
   fc.assert(
     fc.property(logs, (entries) => {
-      const slabs = createSlabAllocator()
+      const sealer = new CommandSealer()
       const batches = entries.map(({ data }) => ({ ...(data as CommandsData), session: 'é' }))
-      const gathered = gatherRuns(batches.map((batch) => sealCommands(batch, (size) => slabs.allocate(size))))
+      const gathered = gatherRuns(
+        batches.map(({ session, number, lowWater, payloads }) => sealer.seal(session, number, lowWater, payloads)),
+      )
       const forward = (list: readonly ForwardContent['proposals'][number]['data'][]): Message => ({
         ...envelope,
         type: 'forward',
         proposals: list.map((data) => ({ id: (data as CommandsData).number, data })),
       })
       expect(encodeMessage(forward(gathered))).toEqual(released.messages.encodeMessage(forward(batches)))
-      expect(gathered.reduce((sum, data) => sum + countOf(data), 0)).toBe(batches.length)
+      const append = (list: readonly Span['data'][]): Message =>
+        appendOf(list.map((data) => ({ index: 1, term: 2 ** 33 + 1, data }) as Span))
+      expect(encodeMessage(append(gathered))).toEqual(released.messages.encodeMessage(append(batches)))
     }),
   )
 })

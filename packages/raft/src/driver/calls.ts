@@ -1,15 +1,14 @@
-import { createFifo, createSlabAllocator, MosaikError } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
-import type { CommandsData } from '../logic/entry.ts'
+import { createFifo, MosaikError } from '@mosaik/core'
+import type { CallSite, Clock } from '@mosaik/core'
 import type { Proposal } from '../logic/messages.ts'
 import { countOf } from '../logic/run.ts'
 import type { Standpoint } from '../logic/standpoint.ts'
 import type { Index } from '../logic/types.ts'
 import { YoungMap } from '../logic/young-map.ts'
-import { sealCommands, viewEntryData } from '../wire/entry-codec.ts'
-import type { SealedCommands } from '../wire/entry-codec.ts'
-import { gatherRuns } from '../wire/run-codec.ts'
+import { CommandSealer, gatherRuns } from '../wire/run-codec.ts'
 import { Aborts } from './aborts.ts'
+import { Call } from './call.ts'
+import type { CallLimits, CallMethod, Outcome } from './call.ts'
 import { OwnSession } from './own-session.ts'
 
 /** Calls that may wait for their fate on one member; one more is refused. */
@@ -45,30 +44,7 @@ export interface CallsInit {
   readonly onFailed: (error: unknown) => void
 }
 
-interface Call {
-  /** Under another session if that has ended before it was sent. */
-  data: SealedCommands
-  /** About as many on the wire. */
-  readonly bytes: number
-  /** Handed back with `ERR_OFFLINE`. */
-  readonly commands: readonly unknown[]
-  readonly kind: 'execute' | 'feed'
-  readonly signal: AbortSignal | undefined
-  readonly deadline: number
-  /** When it was last handed to a leader; undefined while it waits for one. */
-  triedAt: number | undefined
-  /** This leader has appended it. */
-  accepted: boolean
-  /** A leader may have it. */
-  sent: boolean
-  readonly resolve: (outcome: Outcome) => void
-  readonly reject: (error: unknown) => void
-}
-
-export interface Outcome {
-  readonly index: Index
-  readonly replies: readonly unknown[]
-}
+type AnyCall = Call<unknown>
 
 /**
  * The commands of this member whose fate is not known yet. They are numbered within a session, proposed in order, and proposed again
@@ -78,13 +54,11 @@ export interface Outcome {
 export class Calls {
   readonly #init: CallsInit
   /** By number of the first command: in the order of the calls. */
-  readonly #calls = new YoungMap<number, Call>()
+  readonly #calls = new YoungMap<number, AnyCall>()
   /** Those that the leader has not been given, in order, with some that are over. */
-  readonly #waiting = createFifo<Call>()
-  /** Memory for the encoded commands, which become entries of this group's log. */
-  readonly #slabs = createSlabAllocator()
-  readonly #allocate = (size: number): Buffer => this.#slabs.allocate(size)
-  readonly #aborts = new Aborts<Call>((call, reason) => {
+  readonly #waiting = createFifo<AnyCall>()
+  readonly #sealer = new CommandSealer()
+  readonly #aborts = new Aborts<AnyCall>((call, reason) => {
     this.#forget(call.data.number)
     this.#reject(call, reason)
   })
@@ -109,43 +83,36 @@ export class Calls {
     return this.#calls.size
   }
 
-  call(
-    kind: Call['kind'],
+  call<Result>(
+    method: CallMethod<Result>,
     commands: readonly unknown[],
     payloads: readonly Uint8Array[],
-    { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal | undefined },
-  ): Promise<Outcome> {
-    return new Promise<Outcome>((resolve, reject) => {
-      const refusal = this.#refusal(signal, commands)
-      if (refusal !== undefined) {
-        this.#init.onFailed(refusal.error)
-        return reject(refusal.error)
-      }
-      const number = this.#next
-      this.#next += payloads.length
-      const data = sealCommands({ session: this.#session.name, number, lowWater: this.#lowest(number), payloads }, this.#allocate)
-      const call: Call = {
-        data,
-        bytes: data.encoded.length + PROPOSAL_BYTES,
-        commands,
-        kind,
-        signal,
-        deadline: this.#init.clock.monotonic() + timeout,
-        triedAt: undefined,
-        accepted: false,
-        sent: false,
-        resolve,
-        reject,
-      }
-      if (signal !== undefined) this.#aborts.add(signal, call)
-      if (this.#calls.size === 0) this.#init.onBusy?.()
-      this.#calls.set(number, call)
-      if (!this.#isLed || this.#isHeldUp) return // it goes out with all that waits, when that is over
-      this.#waiting.push(call)
-      if (this.#isFlushDue) return
-      this.#isFlushDue = true
-      this.#init.afterCalls(this.flush)
-    })
+    { timeout, signal }: CallLimits,
+    site?: CallSite,
+  ): Promise<Result> {
+    const call = new Call(method, commands, this.#init.clock.monotonic() + timeout, signal, site)
+    const refusal = this.#refusal(signal, commands)
+    if (refusal !== undefined) {
+      this.#init.onFailed(refusal.error)
+      call.reject(refusal.error)
+      return call.promise
+    }
+    const number = this.#next
+    this.#next += payloads.length
+    call.data = this.#sealer.seal(this.#session.name, number, this.#lowest(number), payloads)
+    if (signal !== undefined) this.#aborts.add(signal, call)
+    if (this.#calls.size === 0) this.#init.onBusy?.()
+    this.#calls.set(number, call)
+    // Otherwise the call goes out later, with all that waits.
+    if (this.#isLed && !this.#isHeldUp) this.#enqueue(call)
+    return call.promise
+  }
+
+  #enqueue(call: AnyCall): void {
+    this.#waiting.push(call)
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    this.#init.afterCalls(this.flush)
   }
 
   /** Proposes the calls of this turn now. */
@@ -154,15 +121,15 @@ export class Calls {
     if (this.#isLed && !this.#isHeldUp) this.#proposeNext()
   }
 
-  #resolve(call: Call, outcome: Outcome): void {
-    if (call.signal !== undefined) this.#aborts.delete(call.signal, call)
+  #resolve(call: AnyCall, outcome: Outcome): void {
     call.resolve(outcome)
+    if (call.signal !== undefined) this.#aborts.release(call.signal)
   }
 
-  #reject(call: Call, error: unknown): void {
-    if (call.signal !== undefined) this.#aborts.delete(call.signal, call)
+  #reject(call: AnyCall, error: unknown): void {
     this.#init.onFailed(error)
     call.reject(error)
+    if (call.signal !== undefined) this.#aborts.release(call.signal)
   }
 
   /** The first number that waits, or `next`. A map with many deleted entries is slow at telling its first. */
@@ -195,7 +162,7 @@ export class Calls {
     this.#arrived(call)
     call.accepted = true
     call.triedAt ??= this.#init.clock.monotonic()
-    if (call.kind === 'feed') {
+    if (call.method.kind === 'feed') {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
@@ -223,7 +190,7 @@ export class Calls {
     const call = this.#forget(number)
     if (call === undefined) return
     if (outcome === undefined) this.#reject(call, unknown('what came of it is forgotten', call))
-    else if (outcome.replies.length === 0 && call.kind === 'execute') this.#reject(call, appliedElsewhere(call))
+    else if (outcome.replies.length === 0 && call.method.kind === 'execute') this.#reject(call, appliedElsewhere(call))
     else this.#resolve(call, outcome)
   }
 
@@ -243,7 +210,7 @@ export class Calls {
   tick(): void {
     if (this.size === 0 && !this.#isHeldUp) return
     const now = this.#init.clock.monotonic()
-    const again: Call[] = []
+    const again: AnyCall[] = []
     for (const [number, call] of this.#calls) {
       if (now >= call.deadline) {
         this.#forget(number)
@@ -275,7 +242,7 @@ export class Calls {
   }
 
   /** Continues the session in another lineage with the calls that have never been sent. Returns the others. */
-  #reopenSession(): readonly Call[] {
+  #reopenSession(): readonly AnyCall[] {
     const sent = [...this.#calls.values()].filter((call) => call.sent)
     for (const { data } of sent) this.#calls.delete(data.number)
     this.#session = new OwnSession(this.#session.name)
@@ -284,7 +251,7 @@ export class Calls {
   }
 
   /** Takes along what has never been sent. Returns the others. */
-  #beginSession(): readonly Call[] {
+  #beginSession(): readonly AnyCall[] {
     const calls = [...this.#calls.values()]
     this.#calls.clear()
     this.#session = new OwnSession(this.#init.newSession())
@@ -292,8 +259,8 @@ export class Calls {
     this.#low = 1
     for (const call of calls) {
       if (call.sent) continue
-      const { payloads } = viewEntryData(call.data.encoded) as CommandsData
-      call.data = sealCommands({ session: this.#session.name, number: this.#next, lowWater: 1, payloads }, this.#allocate)
+      const { payloads } = call.data.open()
+      call.data = this.#sealer.seal(this.#session.name, this.#next, 1, payloads)
       this.#calls.set(this.#next, call)
       this.#next += payloads.length
     }
@@ -301,7 +268,7 @@ export class Calls {
     return calls.filter(({ sent }) => sent)
   }
 
-  #forget(number: number): Call | undefined {
+  #forget(number: number): AnyCall | undefined {
     const call = this.#calls.get(number)
     if (call === undefined) return undefined
     this.#arrived(call)
@@ -310,8 +277,8 @@ export class Calls {
   }
 
   /** It is not on its way to the leader any more. */
-  #arrived({ triedAt, accepted, bytes }: Call): void {
-    if (triedAt !== undefined && !accepted) this.#underWay -= bytes
+  #arrived(call: AnyCall): void {
+    if (call.triedAt !== undefined && !call.accepted) this.#underWay -= bytesOf(call)
   }
 
   /** Nothing is on its way: whatever the leader has not appended waits. */
@@ -328,13 +295,13 @@ export class Calls {
   /** In order, as much as may be on its way. `again`: a leader that has refused some takes them from here on. */
   #proposeNext(again = false): void {
     if (this.#waiting.length === 0 || !this.#isAdmitted()) return
-    let calls: Call[] | undefined // mostly one, whose list then takes no more memory than that
+    let calls: AnyCall[] | undefined // mostly one, whose list then takes no more memory than that
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
-      const isDue = !call.accepted && this.#calls.get(call.data.number) === call
-      if (isDue && this.#underWay > 0 && this.#underWay + call.bytes > WINDOW_BYTES) break
+      const isDue = !call.accepted && !call.isOver
+      if (isDue && this.#underWay > 0 && this.#underWay + bytesOf(call) > WINDOW_BYTES) break
       this.#waiting.shift()
       if (!isDue) continue
-      this.#underWay += call.bytes
+      this.#underWay += bytesOf(call)
       if (calls === undefined) calls = [call]
       else calls.push(call)
     }
@@ -350,7 +317,7 @@ export class Calls {
     return admission === 'now'
   }
 
-  #propose(calls: readonly Call[], again = false): void {
+  #propose(calls: readonly AnyCall[], again = false): void {
     if (calls.length === 0) return
     const now = this.#init.clock.monotonic()
     const batches = calls.map((call) => {
@@ -367,17 +334,22 @@ export class Calls {
     this.#init.propose(proposals)
   }
 
-  #offline({ commands }: Call): MosaikError {
+  #offline({ commands }: AnyCall): MosaikError {
     return new MosaikError('ERR_OFFLINE', `nothing was sent: ${this.#init.missing()}`, { commands })
   }
 }
 
-function unknown(why: string, { commands }: Call): MosaikError {
+/** About as many bytes as the call takes on the wire. */
+function bytesOf({ data }: AnyCall): number {
+  return data.end - data.start + PROPOSAL_BYTES
+}
+
+function unknown(why: string, { commands }: AnyCall): MosaikError {
   const what = commands.length === 1 ? 'a command' : `a batch of ${commands.length} commands`
   return new MosaikError('ERR_UNKNOWN', `${what} may or may not have been applied: ${why}`, { commands })
 }
 
-function appliedElsewhere({ commands }: Call): MosaikError {
+function appliedElsewhere({ commands }: AnyCall): MosaikError {
   const message = 'the command was applied in another lineage, which has been merged into this one; its result is lost. Do not repeat it'
   return new MosaikError('ERR_SUPERSEDED', message, { commands })
 }

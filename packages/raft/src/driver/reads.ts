@@ -1,7 +1,8 @@
-import { MosaikError } from '@mosaik/core'
+import { explained, MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 import type { Event } from '../logic/events.ts'
 import { Aborts } from './aborts.ts'
+import type { CallLimits } from './call.ts'
 import type { Probes } from './probes.ts'
 
 /** Strong queries that may wait on one member; one more is refused. */
@@ -65,7 +66,7 @@ export class Reads {
   }
 
   /** Runs `query` once this member's state is at least as new as everything acknowledged before this call. */
-  read<R>(query: () => R, { timeout, signal }: { readonly timeout: number; readonly signal?: AbortSignal | undefined }): Promise<R> {
+  read<R>(query: () => R, { timeout, signal }: CallLimits): Promise<R> {
     return new Promise<R>((resolve, reject) => {
       const refusal = this.#refusal(signal)
       if (refusal !== undefined) {
@@ -163,7 +164,7 @@ export class Reads {
     read.isOver = true
     read.batch.waiting--
     this.#size--
-    if (read.signal !== undefined) this.#aborts.delete(read.signal, read)
+    if (read.signal !== undefined) this.#aborts.release(read.signal)
   }
 
   #fail(read: Read, error: unknown): void {
@@ -175,6 +176,7 @@ export class Reads {
       this.#init.submit({ type: 'cancel-read', id: batch.id })
     }
     this.#init.onFailed(error)
-    read.reject(error)
+    const missing = (): string => `waited for the result of a query; ${this.#init.missing()}`
+    read.resolve(explained(Promise.reject(error as Error), read.signal, missing) as never)
   }
 }

@@ -136,7 +136,7 @@ export class Runner {
         const events = this.#events
         this.#events = []
         this.#stepping = events
-        this.#withdrawn.clear()
+        if (this.#withdrawn.size > 0) this.#withdrawn.clear()
         for (const event of events) {
           if (this.#withdrawn.has(event)) continue
           if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED) {

@@ -11,7 +11,7 @@ export interface RunData {
   /** Number of the first command. */
   readonly number: number
   readonly lowWater: number
-  /** Contains the encoded entries, and possibly other bytes between them. */
+  /** Contains the encoded entries, with equally many other bytes between each two of them. */
   readonly memory: DataView
   /** For each entry, the offsets in `memory` of its start and its end. */
   readonly bounds: readonly number[]

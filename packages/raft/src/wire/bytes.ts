@@ -76,6 +76,12 @@ export class FrameWriter {
     return this
   }
 
+  /** Like `bytes`, and returns a view of the copy. The view is valid until the next write. */
+  editable(value: Uint8Array): DataView {
+    this.bytes(value)
+    return new DataView(this.#memory.buffer, this.#memory.byteOffset + this.#end - value.length, value.length)
+  }
+
   done(): Uint8Array {
     return this.#end === this.#memory.length ? this.#memory : this.#memory.subarray(0, this.#end)
   }

@@ -35,7 +35,7 @@ export const MAX_COMMAND_BYTES: number = 16 * 1024 * 1024
 export const COMMAND_HEADER_BYTES = 4
 /** Batches of at least this many commands drop their views of the payloads once they are applied. */
 const LARGE_BATCH = 4
-const COMMANDS = 5
+export const COMMANDS = 5
 /** The same, with what their caller named them in front. */
 const HANDED_OVER = 12
 const PIECE = 13
@@ -109,19 +109,7 @@ const LAST_KIND = Math.max(HANDED_OVER, ...KIND_OF.keys())
 
 /** The bytes of what an entry says, the same on every member. Encoded once: the entry keeps them, outside of Node's buffer pool. */
 export function encodeEntryData(data: EntryData): Uint8Array {
-  return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data, Buffer.allocUnsafeSlow) : encodeRare(data))
-}
-
-/** A batch of this member that has been encoded. */
-export interface SealedCommands extends Caller {
-  readonly count: number
-  readonly encoded: Uint8Array
-}
-
-/** Encodes a batch into `allocate`'s memory. The result keeps none of the buffers that the payloads came in. */
-export function sealCommands(batch: Omit<CommandsData, 'kind' | 'caller'>, allocate: (size: number) => Buffer): SealedCommands {
-  const { session, number, lowWater, payloads } = batch
-  return { session, number, lowWater, count: payloads.length, encoded: encodeCommands(batch, allocate) }
+  return (data.encoded ??= data.kind === 'commands' ? encodeCommands(data) : encodeRare(data))
 }
 
 /**
@@ -165,15 +153,12 @@ function encodeRare({ kind, encoded: _, ...fields }: Exclude<EntryData, Commands
   return new FrameWriter(KINDS[kind as keyof typeof KINDS].number, 1 + body.length, Buffer.allocUnsafeSlow).bytes(body).done()
 }
 
-function encodeCommands(
-  { session, number, lowWater, payloads, caller }: Omit<CommandsData, 'kind'>,
-  allocate: (size: number) => Buffer,
-): Uint8Array {
+function encodeCommands({ session, number, lowWater, payloads, caller }: CommandsData): Uint8Array {
   const length = Buffer.byteLength(session)
   let size = COMMANDS_HEADER_BYTES + length
   for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
   if (caller !== undefined) size += CALLER_BYTES + Buffer.byteLength(caller.session)
-  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size, allocate)
+  const writer = new FrameWriter(caller === undefined ? COMMANDS : HANDED_OVER, size, Buffer.allocUnsafeSlow)
   if (caller !== undefined) writeName(writer, caller)
   writeName(writer, { session, number, lowWater }, length).u32(payloads.length)
   for (const payload of payloads) writer.u32(payload.length).bytes(payload)

@@ -13,9 +13,9 @@ import type {
 } from '../logic/messages.ts'
 import { bytesAt, countOf } from '../logic/run.ts'
 import type { RunData, Span } from '../logic/run.ts'
-import type { Index } from '../logic/types.ts'
+import type { Index, Term } from '../logic/types.ts'
 import { encodeEntryData, laterKind, isTooLong, viewEntryData } from './entry-codec.ts'
-import { countAt, viewRun } from './run-codec.ts'
+import { countAt, ENTRY_HEADER_BYTES, setCount, viewRun } from './run-codec.ts'
 import type { ListLayout } from './run-codec.ts'
 import { count, malformed } from './shape.ts'
 
@@ -34,8 +34,6 @@ const ID_BYTES = 32
 const NO_LINEAGE = '0'.repeat(2 * ID_BYTES)
 /** Kind, lineage, life, term. */
 const HEADER_BYTES = 1 + ID_BYTES + LIFE_BYTES + 8
-/** Term and length, in front of the data. */
-const ENTRY_HEADER_BYTES = 8 + 4
 /** Number, again, length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
@@ -145,12 +143,26 @@ function encodeAppend(message: Envelope & AppendContent): Uint8Array {
   const to = begin(message, 3 * 8 + 4 + size)
   to.count(previous.term).count(previous.index).count(commit).u32(length)
   for (const { term, data } of entries) {
-    for (let i = 0; i < countOf(data); i++) {
-      const bytes = encodedAt(data, i)
-      to.count(term).u32(bytes.length).bytes(bytes)
+    if (data.kind === 'run' && data.bounds[2] === (data.bounds[1] as number) + ENTRY_HEADER_BYTES) copyRun(to, term, data)
+    else {
+      for (let i = 0; i < countOf(data); i++) {
+        const bytes = encodedAt(data, i)
+        to.count(term).u32(bytes.length).bytes(bytes)
+      }
     }
   }
   return to.done()
+}
+
+/** Copies a run that has room for a header in front of each entry in one piece, and then writes the headers. */
+function copyRun(to: FrameWriter, term: Term, { memory, bounds }: RunData): void {
+  const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
+  const copy = to.editable(new Uint8Array(memory.buffer, memory.byteOffset + first, (bounds.at(-1) as number) - first))
+  for (let i = 0; i < bounds.length; i += 2) {
+    const start = bounds[i] as number
+    setCount(copy, start - first - ENTRY_HEADER_BYTES, term)
+    copy.setUint32(start - first - 4, (bounds[i + 1] as number) - start)
+  }
 }
 
 /** Returns how many entries a list has on the wire, and their size with a prefix in front of each. */

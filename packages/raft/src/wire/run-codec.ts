@@ -1,12 +1,16 @@
 import type { CommandsData, EntryData } from '../logic/entry.ts'
 import type { RunData } from '../logic/run.ts'
-import { COMMAND_HEADER_BYTES, encodeEntryData, viewEntryData } from './entry-codec.ts'
-import type { SealedCommands } from './entry-codec.ts'
+import { COMMAND_HEADER_BYTES, COMMANDS, encodeEntryData, viewEntryData } from './entry-codec.ts'
 
 /** A larger entry joins no run: it gains nothing from one, and it is checked against the limits of size on its own. */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** The fields of a single command's header that follow the session's name: number, low water, count of commands, and the command's length. */
 const TAIL_BYTES = 8 + 8 + 4 + COMMAND_HEADER_BYTES
+/** Term and length, in front of each entry of an append. */
+export const ENTRY_HEADER_BYTES: number = 8 + 4
+/** A larger batch gets a buffer of its own. */
+const MAX_SHARED_BYTES = 4 * 1024
+const MAX_SLAB_BYTES = 32 * 1024
 
 /** How a frame lists its entries. */
 export interface ListLayout {
@@ -58,24 +62,104 @@ function areEqual(frame: DataView, a: number, b: number, length: number): boolea
   return true
 }
 
-/** Returns the data of sealed batches of one session, in order. Consecutive single commands that lie in the same buffer become a run. */
+/** Writes a safe integer as `FrameWriter.count` does. */
+export function setCount(frame: DataView, at: number, value: number): void {
+  frame.setUint32(at, Math.floor(value / 2 ** 32))
+  frame.setUint32(at + 4, value >>> 0)
+}
+
+/** A batch of this member that has been encoded. */
+export class SealedCommands {
+  readonly session: string
+  readonly number: number
+  readonly lowWater: number
+  readonly count: number
+  readonly memory: DataView
+  readonly start: number
+  readonly end: number
+
+  constructor(session: string, number: number, lowWater: number, count: number, memory: DataView, start: number, end: number) {
+    this.session = session
+    this.number = number
+    this.lowWater = lowWater
+    this.count = count
+    this.memory = memory
+    this.start = start
+    this.end = end
+  }
+
+  /** Returns the batch with views of its commands. */
+  open(): CommandsData {
+    return viewEntryData(new Uint8Array(this.memory.buffer, this.start, this.end - this.start)) as CommandsData
+  }
+}
+
+/**
+ * Encodes the batches of one member one behind the other, in the layout of an append, so that a leader copies a whole run into a frame at once.
+ * Its buffers grow with the load, and are shared only by neighbours in the log.
+ */
+export class CommandSealer {
+  #bytes = new Uint8Array(0)
+  #memory = new DataView(this.#bytes.buffer)
+  #used = 0
+  #session = ''
+  /** The kind of the entry and the name of the session, encoded. */
+  #name = new Uint8Array(0)
+
+  /** The result keeps none of the buffers that the payloads came in. */
+  seal(session: string, number: number, lowWater: number, payloads: readonly Uint8Array[]): SealedCommands {
+    if (session !== this.#session) {
+      this.#session = session
+      this.#name = Uint8Array.of(COMMANDS, Buffer.byteLength(session), ...Buffer.from(session))
+    }
+    let size = this.#name.length + TAIL_BYTES - COMMAND_HEADER_BYTES
+    for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
+    const isShared = size <= MAX_SHARED_BYTES
+    const start = isShared ? this.#reserve(ENTRY_HEADER_BYTES + size) + ENTRY_HEADER_BYTES : 0
+    const bytes = isShared ? this.#bytes : Buffer.allocUnsafeSlow(size)
+    const memory = isShared ? this.#memory : new DataView(bytes.buffer)
+    bytes.set(this.#name, start)
+    let at = start + this.#name.length
+    setCount(memory, at, number)
+    setCount(memory, at + 8, lowWater)
+    memory.setUint32(at + 16, payloads.length)
+    at += 20
+    for (const payload of payloads) {
+      memory.setUint32(at, payload.length)
+      bytes.set(payload, at + COMMAND_HEADER_BYTES)
+      at += COMMAND_HEADER_BYTES + payload.length
+    }
+    return new SealedCommands(session, number, lowWater, payloads.length, memory, start, at)
+  }
+
+  #reserve(length: number): number {
+    if (this.#used + length > this.#bytes.length) {
+      // The buffer is not cleared: the bytes in front of each entry are written when it is sent.
+      const { buffer } = Buffer.allocUnsafeSlow(Math.min(MAX_SLAB_BYTES, 2 * Math.max(length, this.#bytes.length)))
+      this.#bytes = new Uint8Array(buffer)
+      this.#memory = new DataView(buffer)
+      this.#used = 0
+    }
+    this.#used += length
+    return this.#used - length
+  }
+}
+
+/** Returns the data of sealed batches of one session, in order. Single commands that lie one behind the other become a run. */
 export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | RunData)[] {
   const gathered: (CommandsData | RunData)[] = []
   for (let from = 0, to = 1; from < batches.length; from = to++) {
     const first = batches[from] as SealedCommands
-    const { session, number, lowWater, encoded } = first
-    const { buffer, byteOffset } = encoded
-    const bounds = [byteOffset, byteOffset + encoded.length]
+    const { session, number, lowWater, memory } = first
+    const bounds = [first.start, first.end]
     for (; first.count === 1 && to < batches.length; to++) {
       const next = batches[to] as SealedCommands
-      if (next.count !== 1 || next.number !== number + to - from || next.lowWater !== lowWater || next.encoded.buffer !== buffer) break
-      bounds.push(next.encoded.byteOffset, next.encoded.byteOffset + next.encoded.length)
+      const isAdjacent = next.memory === memory && next.start === (bounds.at(-1) as number) + ENTRY_HEADER_BYTES
+      if (!isAdjacent || next.count !== 1 || next.number !== number + to - from || next.lowWater !== lowWater) break
+      bounds.push(next.start, next.end)
     }
-    if (to - from === 1) gathered.push(viewEntryData(encoded) as CommandsData)
-    else {
-      const headerBytes = 2 + (encoded[1] as number) + TAIL_BYTES
-      gathered.push({ kind: 'run', session, number, lowWater, memory: new DataView(buffer), bounds, headerBytes })
-    }
+    const headerBytes = 2 + memory.getUint8(first.start + 1) + TAIL_BYTES
+    gathered.push(to - from === 1 ? first.open() : { kind: 'run', session, number, lowWater, memory, bounds, headerBytes })
   }
   return gathered
 }

@@ -1,6 +1,7 @@
 import { MosaikError, seededPrng } from '@mosaik/core'
 import type { Clock, GroupId, NetworkId, Prng } from '@mosaik/core'
 import { Applier } from '../../src/driver/applier.ts'
+import type { CallMethod, Outcome } from '../../src/driver/call.ts'
 import { Calls } from '../../src/driver/calls.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
 import type { Effect } from '../../src/logic/effects.ts'
@@ -13,6 +14,11 @@ import { Cluster, LINEAGE } from '../logic/cluster.ts'
 import type { Node, NodeOptions } from '../logic/cluster.ts'
 
 const TRY_MS = 300
+const EXECUTE: CallMethod<Outcome> = {
+  kind: 'execute',
+  resultOf: (outcome) => outcome,
+  failureOf: (error) => Promise.reject(error as Error),
+}
 
 /** One command, and how its call has ended: the number of lines that its reply named, or the code of its error. */
 export interface Called {
@@ -64,7 +70,7 @@ export class Caller {
 
   #call(line: string, timeout: number): Called {
     const called: Called = { line, fate: undefined }
-    this.calls.call('execute', [line], this.#host.encodeCommands([line]), { timeout }).then(
+    this.calls.call(EXECUTE, [line], this.#host.encodeCommands([line]), { timeout }).then(
       ({ replies }) => (called.fate = this.#host.openReply(replies[0]) as number),
       (error: { code: string }) => (called.fate = error.code),
     )

@@ -167,7 +167,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'call-resolves-on-append',
     file: 'raft/src/driver/calls.ts',
-    find: "if (call.kind === 'feed') {",
+    find: "if (call.method.kind === 'feed') {",
     replacement: 'if (true) {',
     invariant: 'exactly-once',
     seed: 1,
