@@ -51,6 +51,11 @@ export class SortedTree<V> {
     const isPresent = leaf !== undefined && at !== undefined && leaf.keys[at] === key
     this.droppedStamp = isPresent ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
     if (isPresent && leaf.owner === this.#owner) return leaf.replace(at, value, stamp)
+    if (at !== undefined && leaf?.owner === this.#owner && leaf.fitsBetween(at, key)) {
+      leaf.insert(at, key, value, stamp)
+      this.#size++
+      return undefined
+    }
     this.#previous = undefined
     const root = (this.#root = this.#editable(this.#root))
     const right = this.#put(root, key, value, stamp)

@@ -79,6 +79,12 @@ export class Node<V> {
     if (length < this.skip) this.#skipTo(length)
   }
 
+  /** Whether a leaf has room for a key between the keys at `at - 1` and `at`. Inserting it there changes no other node. */
+  fitsBetween(at: number, key: string): boolean {
+    const { keys } = this
+    return at > 0 && at < keys.length && keys.length < WIDTH && (keys[at - 1] as string) < key && key < (keys[at] as string)
+  }
+
   replace(at: number, value: V, stamp: PackedStamp | undefined): V | undefined {
     const previous = this.values[at]
     if (value !== undefined) this.values[at] = value

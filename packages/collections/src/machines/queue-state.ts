@@ -17,6 +17,11 @@ export interface Slot<P, V> {
   readonly value: V
 }
 
+/** Returns the `order` of a slot. `join` makes a flat string, which is faster to compare than the result of `+`. */
+export function orderText(priority: unknown, text: string): string {
+  return [priorityText(priority), text].join('')
+}
+
 /** The same slots twice: by their keys, and by their priorities with the keys behind. Only `byKey` has stamps. Of a view nobody changes either. */
 export class TwoTrees<P, V> {
   readonly byKey: Tree<Slot<P, V>>
@@ -34,7 +39,7 @@ export class TwoTrees<P, V> {
   /** Returns what was there. */
   put(priority: P, text: string, value: V, stamp: PackedStamp): Slot<P, V> | undefined {
     const previous = this.byKey.get(text)
-    const order = previous?.priority === priority ? previous.order : priorityText(priority) + text
+    const order = previous?.priority === priority ? previous.order : orderText(priority, text)
     return this.set({ priority, text, order, value }, stamp)
   }
 

@@ -13,7 +13,7 @@ import { createMachine, method } from './machine.ts'
 import type { Method } from './machine.ts'
 import { mergeableKeyed } from './merge-keyed.ts'
 import type { Keyed } from './merge-keyed.ts'
-import { TreeQueue, TwoTrees } from './queue-state.ts'
+import { orderText, TreeQueue, TwoTrees } from './queue-state.ts'
 import type { Slot } from './queue-state.ts'
 import type { CollectionMachine, Entry, MachineOptions, PriorityQueueState, PriorityQueueTypes, PriorityRange } from './types.ts'
 
@@ -223,7 +223,7 @@ function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements
   const [priority, value] = list(decodeCanonical(bytes), 'entry', 2, 2)
   receiveElement(elements.key, keyOfText(text), misfit)
   const received = receiveElement(elements.priority, priority as CanonicalValue, misfit)
-  const order = priorityText(received) + text
+  const order = orderText(received, text)
   return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
 }
 
