@@ -116,14 +116,14 @@ export class GroupMeters implements Traffic {
     counter.add(n)
   }
 
-  /** Takes down how it is, now and when somebody looks before the next time. */
+  /** Updates the gauges. Metrics that say when they are read are updated only then, however often this is called in between. */
   watch(facts: () => Facts | undefined): void {
     const look = (): void => {
       this.#cancel = undefined
       const found = facts()
       if (found !== undefined) this.#take(found)
     }
-    this.#cancel?.()
+    if (this.#cancel !== undefined) return
     look()
     this.#cancel = this.#metrics.beforeText?.(look)
   }
@@ -160,7 +160,10 @@ export class GroupMeters implements Traffic {
     }
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
     // Each life of the member counts its own.
-    if (state !== this.#state) this.#told.delete('raft.ignored')
+    if (state !== this.#state) {
+      this.#tell('raft.ignored', this.#state?.ignored ?? 0)
+      this.#told.delete('raft.ignored')
+    }
     this.#state = state
     this.#tell('raft.ignored', state.ignored)
     this.#tell('snapshots.taken', snapshots.taken)

@@ -1,6 +1,8 @@
 import { createBroadcast, createWatch } from '@mosaik/core'
 import type { Broadcast, Clock, PeerId, WatchSource } from '@mosaik/core'
+import type { Configuration } from '../logic/configuration.ts'
 import type { Role } from '../logic/effects.ts'
+import { areAllVoters } from '../logic/membership.ts'
 import type { Cursor, Index, LineageId } from '../logic/types.ts'
 import type { Bond, GroupEvent, Member } from '../types.ts'
 import type { Life } from './life.ts'
@@ -24,6 +26,7 @@ export class Outlook {
   readonly #strangers = new Strangers()
   readonly #clock: Clock
   #ledUntil: number
+  #onlyVoters: Configuration | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -44,6 +47,10 @@ export class Outlook {
   look({ membership, core }: Life): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
+    // Where all are voters, the configuration alone says who the members are.
+    const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
+    if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
+    this.#onlyVoters = onlyVoters
     const members = membersOf(core.state)
     if (sameMembers(members, this.members.value)) return
     this.members.set(members)

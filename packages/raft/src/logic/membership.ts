@@ -2,7 +2,7 @@ import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import { isVoter, withVoter, withoutVoter } from './configuration.ts'
 import type { Configuration, Voter } from './configuration.ts'
-import { byClaim, electorateOf } from './electorate.ts'
+import { byClaim, electorateOf, voterTarget } from './electorate.ts'
 import type { Eligible } from './electorate.ts'
 import { canCommitWithout, isCaughtUp, isSilent, peerOf } from './health.ts'
 import { patience } from './options.ts'
@@ -35,12 +35,26 @@ export function isInTransition(s: State): boolean {
 
 /** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. `responder` has just responded to a heartbeat. */
 export function reviewMembership(s: State, responder?: Peer): void {
-  if (!mayReconfigure(s) || handOverToSuccessor(s)) return
+  if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
   const next = nextConfiguration(s)
   if (next === undefined) return handOverToElectorate(s)
   if (awaitsResponse(s, next, responder)) return
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
+}
+
+/** Whether the members are exactly the voters that the group should have. It is the usual case, and much cheaper to test than to derive. */
+export function isSettled(s: State): boolean {
+  const { voters } = s.log.configuration
+  if (isInTransition(s) || s.peers.size + 1 !== voters.length || voterTarget(voters.length, s.options.maxVoters) !== voters.length)
+    return false
+  return voters.every((voter) => voter.durable === voters[0]?.durable && !isGone(s, voter)) && areAllVoters(s)
+}
+
+/** Whether this member and all of its peers are voters. */
+export function areAllVoters(s: State): boolean {
+  for (const peer of s.peers.values()) if (!isVoterPeer(s, peer)) return false
+  return isVoter(s.log.configuration, s.options.me)
 }
 
 /** A dead second voter would stop the group, so a lone voter promotes a learner only at the moment when that responds. */

@@ -31,6 +31,9 @@ export class Progress {
   resumedAt: number = -Infinity
   /** Send time of the newest acknowledged frame that reached the commit index of that time. */
   currentAt: number = -Infinity
+  /** When entries were last sent, and when new ones were last acknowledged. */
+  #sentAt = -Infinity
+  #matchedAt = -Infinity
   /** The oldest such frame that is in flight. */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: Window
@@ -66,12 +69,18 @@ export class Progress {
     return this.feeding === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
   }
 
+  /** Whether entries have been both sent and acknowledged after `time`. */
+  hasReplicatedAfter(time: number): boolean {
+    return this.feeding === 'replicate' && this.#sentAt > time && this.#matchedAt > time
+  }
+
   /** A frame that ends at `last` has been sent. */
   sent(last: Index, bytes: number, now: number): void {
     if (this.feeding === 'replicate') {
       if (last < this.next) return
       this.#inFlight.add(last, bytes, now)
       this.next = last + 1
+      this.#sentAt = now
     } else {
       this.#probed = true
       this.#probedAt = now
@@ -93,7 +102,10 @@ export class Progress {
     }
     this.next = Math.max(this.next, index + 1)
     const isNews = index > this.match
-    if (isNews) this.match = index
+    if (isNews) {
+      this.match = index
+      this.#matchedAt = now
+    }
     if (this.feeding === 'probe' || (this.feeding === 'snapshot' && this.match >= this.snapshotIndex)) this.#feed('replicate')
     return isNews
   }

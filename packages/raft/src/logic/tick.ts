@@ -10,7 +10,7 @@ import { driveFounding } from './founding.ts'
 import { driveMeeting } from './meeting.ts'
 import { driveRecovery } from './recovery.ts'
 import { driveSuccession } from './succession.ts'
-import { reviewMembership } from './membership.ts'
+import { isSettled, reviewMembership } from './membership.ts'
 import { retryReads } from './read-index.ts'
 import { sendHeartbeats } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
@@ -19,6 +19,9 @@ import { watchStore } from './stall.ts'
 import { hasQuorumOf, isVoterPeer } from './state.ts'
 import type { Leadership, State } from './state.ts'
 import { ageVacancy } from './vacancy.ts'
+
+/** Appends replace heartbeats for at most this many intervals, since only a heartbeat compares the hashes of the logs. */
+const MAX_INTERVALS = 4
 
 /** Time passes. A node that stood still for long has not been left alone for long. */
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
@@ -40,10 +43,20 @@ export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, num
 function lead(s: State, leading: Leadership): void {
   if (!hasQuorum(s, leading)) return becomeFollower(s, s.term, undefined)
   if (s.isIdle && !isQuiet(s)) wake(s)
-  if (!s.isIdle && s.now - leading.heartbeatAt >= s.options.timing.heartbeatInterval) sendHeartbeats(s)
+  if (!s.isIdle && isHeartbeatDue(s, leading)) sendHeartbeats(s)
   noteAbsences(s)
   proposeMark(s)
   reviewMembership(s)
+}
+
+/** Appends that every follower receives and acknowledges do what a heartbeat would, unless a read or a change of voters waits for one. */
+function isHeartbeatDue(s: State, leading: Leadership): boolean {
+  const { heartbeatInterval } = s.options.timing
+  const elapsed = s.now - leading.heartbeatAt
+  if (elapsed < heartbeatInterval) return false
+  if (elapsed >= MAX_INTERVALS * heartbeatInterval || s.reads.round !== undefined) return true
+  for (const { progress } of s.peers.values()) if (progress?.hasReplicatedAfter(s.now - heartbeatInterval) !== true) return true
+  return !isSettled(s)
 }
 
 function follow(s: State): void {

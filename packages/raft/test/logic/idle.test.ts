@@ -36,6 +36,33 @@ test('a command wakes it, and it falls asleep again', () => {
   expect(packets).toBe(0)
 })
 
+test('acknowledged appends replace three of four heartbeats, and heartbeats resume one interval after the last', () => {
+  const leader = cluster.leader()!
+  const follower = cluster.live.find((node) => node !== leader)!
+  const { heartbeatInterval } = leader.core.state.options.timing
+  const transmit = cluster.transmit
+  const beats: number[] = []
+  cluster.transmit = (packet) => {
+    const { to, message } = packet
+    if (to === follower.name && message.type === 'heartbeat' && message.answer) beats.push(leader.core.state.now)
+    transmit(packet)
+  }
+  const write = (intervals: number): number[] => {
+    for (let ms = 0; ms < intervals * heartbeatInterval; ms += 50) {
+      cluster.propose(leader.name, 'x')
+      cluster.stabilize()
+      cluster.tick(50)
+    }
+    return beats.splice(0)
+  }
+  expect(write(12)).toHaveLength(3)
+  const silentSince = leader.core.state.now
+  cluster.blocked.add(`${follower.name}>${leader.name}`)
+  const resumed = write(4)
+  expect(resumed).toHaveLength(4)
+  expect(resumed[0]! - silentSince).toBeLessThanOrEqual(heartbeatInterval)
+})
+
 test('a read wakes it and is answered', () => {
   const follower = cluster.live.find((node) => node.core.state.role === 'follower')
   cluster.step(follower ?? cluster.node('a'), { type: 'read', id: 7 })
