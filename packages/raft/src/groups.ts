@@ -174,6 +174,7 @@ class NodeGroups implements Groups {
       title,
       settings: groupSettings(options, store.durable, this.#defaultQuorum),
       clock: this.#rounds.groups,
+      sendNow: this.#rounds.sendNow,
       afterCalls: this.#rounds.beforeGroups,
       prng: endpoint.prng,
       logger,

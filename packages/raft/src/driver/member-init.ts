@@ -22,6 +22,8 @@ export interface MemberInit {
   readonly clock: Clock
   /** Runs a task when the program has made the calls of this turn, before the groups handle their events. */
   readonly afterCalls: (task: () => void) => void
+  /** Sends the frames of this turn without waiting for its end. */
+  readonly sendNow: () => void
   readonly prng: Prng
   /** Starts every line with the title. */
   readonly logger: Logger

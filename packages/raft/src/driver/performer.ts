@@ -45,6 +45,9 @@ export interface PerformerInit {
 const POSTPONED =
   'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
+/** Before a member applies this many entries it sends its acknowledgements, so that the leader does not wait for the member's machine. */
+const LONG_APPLY = 32
+
 /** Effects that are rare in every group. */
 type Rare = Exclude<Wanted, { type: 'apply' | 'committed' | 'accepted' | 'refused' | 'read-ready' | 'read-refused' | 'role' | 'leader' }>
 
@@ -66,6 +69,7 @@ export class Performer {
     // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- #performRare has the others, all of them
     switch (effect.type) {
       case 'apply':
+        if (lengthOf(effect.entries) >= LONG_APPLY) member.sendNow()
         return this.queue.push(() => this.#apply(effect.entries))
       case 'committed':
         meters.commits.reached(effect.index)
@@ -205,4 +209,8 @@ export class Performer {
       onError: onFailed,
     })
   }
+}
+
+function lengthOf(entries: readonly Span[]): number {
+  return entries.length === 0 ? 0 : lastIndexOf(entries.at(-1) as Span) - (entries[0] as Span).index + 1
 }

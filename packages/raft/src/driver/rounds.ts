@@ -27,6 +27,9 @@ export class Rounds {
   /** Runs a task at the start of the next turn. The groups handle in that same turn what the task gives them. */
   readonly beforeGroups = (task: Task): void => this.#add(this.#first, task)
 
+  /** Lets the links send now what they have been given in this turn. */
+  readonly sendNow = (): void => runAll(this.#sends)
+
   #clockWith(turn: (task: Task) => void): Clock {
     const clock = this.#clock
     return { now: () => clock.now(), monotonic: () => clock.monotonic(), after: (ms, task) => clock.after(ms, task), turn }

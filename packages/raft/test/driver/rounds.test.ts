@@ -5,9 +5,10 @@ import { Rounds } from '../../src/driver/rounds.ts'
 function rig() {
   const turns: (() => void)[] = []
   const told: string[] = []
-  const { groups, links, beforeGroups } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
+  const { groups, links, beforeGroups, sendNow } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
   return {
     told,
+    sendNow,
     first: (name: string, then?: () => void) => beforeGroups(() => (told.push(name), then?.())),
     work: (name: string, then?: () => void) => groups.turn(() => (told.push(name), then?.())),
     send: (name: string, then?: () => void) => links.turn(() => (told.push(name), then?.())),
@@ -36,6 +37,13 @@ it('handles the calls of a turn in that turn', () => {
   work('received')
   first('calls', () => work('proposed', () => send('sent')))
   expect([turn(), ...told]).toEqual([1, 'calls', 'received', 'proposed', 'sent'])
+  expect(turn()).toBe(0)
+})
+
+it('lets a group send before it begins long work', () => {
+  const { told, sendNow, work, send, turn } = rig()
+  work('a', () => (send('answer'), sendNow(), told.push('applied')))
+  expect([turn(), ...told]).toEqual([1, 'a', 'answer', 'applied'])
   expect(turn()).toBe(0)
 })
 
