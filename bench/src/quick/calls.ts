@@ -174,6 +174,7 @@ export const hundredGroups: Section = section(
       ),
     )
     const led = await members.led()
+    await writeToAll(members, led, WARM_MS) // with this many groups, V8 optimizes for longer
     return async (_, ms, leadInMs) => {
       await writeToAll(members, led, leadInMs)
       return await writeToAll(members, led, ms)

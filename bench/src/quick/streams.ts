@@ -16,18 +16,19 @@ const MAX_DRAIN_STEPS = 50
 /** Share of a core below which the receivers count as idle. */
 const IDLE = 0.2
 
-export const oneToOne: Section = section(1, [
+export const oneToOne: Section = section(1, 'objects', [
   { name: 'stream of bytes, 1 → 1 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s' },
   { name: 'stream of objects, 1 → 1 ÷ NATS', ours: 'objects', peer: 'NATS', unit: '/s', floor: 1.2, goal: 1.5 },
+  { name: `stream of objects, 1 → 1 ÷ release ${RELEASE}`, ours: 'objects', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
-export const fanOut: Section = section(8, [
+export const fanOut: Section = section(8, 'bytes', [
   { name: 'stream of bytes, 1 → 8 ÷ NATS', ours: 'bytes', peer: 'NATS', unit: '/s', floor: 1.5, goal: 2 },
   { name: `stream of bytes, 1 → 8 ÷ release ${RELEASE}`, ours: 'bytes', peer: 'release', unit: '/s', floor: 0.9 },
 ])
 
-/** Starts and warms each flow once. A flow is paused while another one is measured. */
-function section(consumers: number, rows: readonly Row[]): Section {
+/** Starts and warms each flow once. A flow is paused while another one is measured. `released` is what the release sends. */
+function section(consumers: number, released: 'bytes' | 'objects', rows: readonly Row[]): Section {
   const title = `streams 1 to ${consumers}`
   return {
     title,
@@ -42,7 +43,7 @@ function section(consumers: number, rows: readonly Row[]): Section {
       const flows = select<() => Promise<Ends>>(context, {
         bytes: () => startStream(on(current), { listen: LISTEN, items: 'bytes', consumers }),
         objects: () => startStream(on(current), { listen: LISTEN, items: 'objects', consumers }),
-        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: 'bytes', consumers })),
+        release: release !== undefined && (() => startStream(on(release), { listen: LISTEN, items: released, consumers })),
         NATS: nats !== undefined && (() => startSubject(on(current), nats.port, consumers)),
       })
       const trials: Record<string, () => Promise<number>> = {}
