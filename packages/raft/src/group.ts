@@ -91,9 +91,10 @@ export class GroupHandle implements Group<unknown, unknown, unknown, unknown> {
     try {
       const limits = this.#check(options)
       const consistency = check.oneOf('consistency', options?.consistency, CONSISTENCIES, STRONG)
-      limits.signal?.throwIfAborted()
       const answer = (): { result: unknown; index: Index } => ({ result: this.#host.query(query), index: this.position.value.index })
-      return consistency === 'weak' ? Promise.resolve(answer()) : this.#member.reads.read(answer, limits)
+      if (consistency === 'strong') return this.#member.reads.read(answer, limits)
+      limits.signal?.throwIfAborted()
+      return Promise.resolve(answer())
     } catch (error) {
       return Promise.reject(error as Error)
     }

@@ -1,58 +1,103 @@
+import type { Clock } from '@mosaik/core'
 import { YoungMap } from '../logic/young-map.ts'
 
-/** Ended waiters that a signal's list may keep beyond as many as still wait. */
-const SLACK = 64
+/** Beyond this many new signals in a period, further ones are polled at first. A listener costs Node about as much as a whole call costs. */
+const MAX_LISTENERS = 500
+const PERIOD_MS = 100
+const POLL_MS = 1
+/** A signal that still has waiters after this many polls gets a listener. */
+const MAX_POLLS = 50
 
-export interface Waiter {
-  readonly isOver: boolean
+/** The waiters of one signal form a linked list, so that one that has ended leaves no reference behind. Only `Aborts` sets these fields. */
+export interface Waiter<T> {
+  earlier: T | undefined
+  later: T | undefined
 }
 
-/** The listener of one signal. */
-class Listener<T extends Waiter> {
-  waiters: T[]
-  /** Number of `waiters` that are not over. */
-  count = 1
-  readonly #signal: AbortSignal
+/** The waiters of one signal. */
+class Listener<T extends Waiter<T>> {
+  readonly signal: AbortSignal
+  first: T | undefined
+  last: T | undefined
+  /** 0 once it has been added to the signal. */
+  pollsLeft = 0
   readonly #onAbort: (waiter: T, reason: unknown) => void
 
   constructor(signal: AbortSignal, waiter: T, onAbort: (waiter: T, reason: unknown) => void) {
-    this.waiters = [waiter]
-    this.#signal = signal
+    this.signal = signal
+    this.first = this.last = waiter
     this.#onAbort = onAbort
   }
 
   handleEvent(): void {
-    for (const waiter of this.waiters) if (!waiter.isOver) this.#onAbort(waiter, this.#signal.reason)
+    while (this.first !== undefined) this.#onAbort(this.first, this.signal.reason)
   }
 }
 
-/** Tells which waiters an `AbortSignal` ends. A signal gets one listener for all of its waiters, since Node scans all listeners to add or remove one. */
-export class Aborts<T extends Waiter> {
+/**
+ * Tells which waiters an `AbortSignal` ends. A signal gets one listener for all of its waiters, since Node scans all listeners to add or remove one.
+ * At a high rate of new signals an abort may be told one poll late, so the owner must check a waiter's signal before it ends the waiter otherwise.
+ */
+export class Aborts<T extends Waiter<T>> {
+  readonly #clock: Clock
   readonly #onAbort: (waiter: T, reason: unknown) => void
   readonly #listeners = new YoungMap<AbortSignal, Listener<T>>()
+  #polled: Listener<T>[] = []
+  #periodEnd = -Infinity
+  #listenersLeft = 0
 
-  constructor(onAbort: (waiter: T, reason: unknown) => void) {
+  /** `onAbort` must release the waiter. */
+  constructor(clock: Clock, onAbort: (waiter: T, reason: unknown) => void) {
+    this.#clock = clock
     this.#onAbort = onAbort
   }
 
   add(signal: AbortSignal, waiter: T): void {
     const known = this.#listeners.get(signal)
-    if (known === undefined) {
-      const listener = new Listener(signal, waiter, this.#onAbort)
-      this.#listeners.set(signal, listener)
-      signal.addEventListener('abort', listener)
-    } else {
-      known.waiters.push(waiter)
-      known.count++
+    if (known?.last !== undefined) {
+      waiter.earlier = known.last
+      known.last.later = waiter
+      known.last = waiter
+      return
     }
+    const listener = new Listener(signal, waiter, this.#onAbort)
+    this.#listeners.set(signal, listener)
+    const now = this.#clock.monotonic()
+    if (now >= this.#periodEnd) {
+      this.#periodEnd = now + PERIOD_MS
+      this.#listenersLeft = MAX_LISTENERS
+    }
+    if (this.#listenersLeft-- > 0) return signal.addEventListener('abort', listener)
+    listener.pollsLeft = MAX_POLLS
+    this.#pollLater(listener)
   }
 
-  /** Must be called once for every waiter of `signal` that has become over, also for one that was aborted. */
-  release(signal: AbortSignal): void {
+  /** Must be called once for every waiter that ends. */
+  release(signal: AbortSignal, waiter: T): void {
     const listener = this.#listeners.get(signal) as Listener<T>
-    if (--listener.count === 0) {
-      this.#listeners.delete(signal)
-      signal.removeEventListener('abort', listener)
-    } else if (listener.waiters.length > 2 * listener.count + SLACK) listener.waiters = listener.waiters.filter(({ isOver }) => !isOver)
+    const { earlier, later } = waiter
+    waiter.earlier = waiter.later = undefined
+    if (earlier === undefined) listener.first = later
+    else earlier.later = later
+    if (later === undefined) listener.last = earlier
+    else later.earlier = earlier
+    if (listener.first !== undefined) return
+    this.#listeners.delete(signal)
+    if (listener.pollsLeft === 0) signal.removeEventListener('abort', listener)
+  }
+
+  #pollLater(listener: Listener<T>): void {
+    if (this.#polled.push(listener) === 1) this.#clock.after(POLL_MS, this.#poll)
+  }
+
+  readonly #poll = (): void => {
+    const polled = this.#polled
+    this.#polled = []
+    for (const listener of polled) {
+      if (listener.first === undefined) continue
+      if (listener.signal.aborted) listener.handleEvent()
+      else if (--listener.pollsLeft === 0) listener.signal.addEventListener('abort', listener)
+      else this.#pollLater(listener)
+    }
   }
 }

@@ -39,6 +39,8 @@ export class Call<Result> {
   /** A leader may have it. */
   sent = false
   isOver = false
+  earlier: Call<unknown> | undefined
+  later: Call<unknown> | undefined
   readonly #settle: (result: never) => void
 
   constructor(method: CallMethod<Result>, commands: readonly unknown[], deadline: number, signal?: AbortSignal, site?: CallSite) {

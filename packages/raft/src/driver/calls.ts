@@ -58,10 +58,7 @@ export class Calls {
   /** Those that the leader has not been given, in order, with some that are over. */
   readonly #waiting = createFifo<AnyCall>()
   readonly #sealer = new CommandSealer()
-  readonly #aborts = new Aborts<AnyCall>((call, reason) => {
-    this.#forget(call.data.number)
-    this.#reject(call, reason)
-  })
+  readonly #aborts: Aborts<AnyCall>
   #isFlushDue = false
   /** Bytes of those that it has been given and has not appended. */
   #underWay = 0
@@ -76,6 +73,10 @@ export class Calls {
 
   constructor(init: CallsInit) {
     this.#init = init
+    this.#aborts = new Aborts(init.clock, (call, reason) => {
+      this.#forget(call.data.number)
+      this.#reject(call, reason)
+    })
     this.#session = new OwnSession(init.newSession())
   }
 
@@ -122,14 +123,16 @@ export class Calls {
   }
 
   #resolve(call: AnyCall, outcome: Outcome): void {
+    if (call.signal?.aborted === true) return this.#reject(call, call.signal.reason)
     call.resolve(outcome)
-    if (call.signal !== undefined) this.#aborts.release(call.signal)
+    if (call.signal !== undefined) this.#aborts.release(call.signal, call)
   }
 
-  #reject(call: AnyCall, error: unknown): void {
+  #reject(call: AnyCall, cause: unknown): void {
+    const error: unknown = call.signal?.aborted === true ? call.signal.reason : cause
     this.#init.onFailed(error)
     call.reject(error)
-    if (call.signal !== undefined) this.#aborts.release(call.signal)
+    if (call.signal !== undefined) this.#aborts.release(call.signal, call)
   }
 
   /** The first number that waits, or `next`. A map with many deleted entries is slow at telling its first. */

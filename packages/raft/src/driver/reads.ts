@@ -2,6 +2,7 @@ import { explained, MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 import type { Event } from '../logic/events.ts'
 import { Aborts } from './aborts.ts'
+import type { Waiter } from './aborts.ts'
 import type { CallLimits } from './call.ts'
 import type { Probes } from './probes.ts'
 
@@ -25,7 +26,7 @@ export interface ReadsInit {
   readonly onFailed: (error: unknown) => void
 }
 
-interface Read {
+interface Read extends Waiter<Read> {
   readonly batch: Batch
   readonly query: () => unknown
   readonly resolve: (result: never) => void
@@ -49,7 +50,7 @@ interface Batch {
 export class Reads {
   readonly #init: ReadsInit
   readonly #batches = new Map<number, Batch>()
-  readonly #aborts = new Aborts<Read>((read, reason) => this.#fail(read, reason))
+  readonly #aborts: Aborts<Read>
   /** The batch that takes new reads. The core has not heard of it yet. */
   #open: Batch | undefined
   #size = 0
@@ -59,6 +60,7 @@ export class Reads {
 
   constructor(init: ReadsInit) {
     this.#init = init
+    this.#aborts = new Aborts(init.clock, (read, reason) => this.#fail(read, reason))
   }
 
   get size(): number {
@@ -68,13 +70,24 @@ export class Reads {
   /** Runs `query` once this member's state is at least as new as everything acknowledged before this call. */
   read<R>(query: () => R, { timeout, signal }: CallLimits): Promise<R> {
     return new Promise<R>((resolve, reject) => {
-      const refusal = this.#refusal(signal)
+      if (signal?.aborted === true) return reject(signal.reason)
+      const refusal = this.#refusal()
       if (refusal !== undefined) {
-        this.#init.onFailed(refusal.error)
-        return reject(refusal.error)
+        this.#init.onFailed(refusal)
+        return reject(refusal)
       }
       const batch = (this.#open ??= this.#begin())
-      const read: Read = { batch, query, resolve, reject, signal, deadline: this.#init.clock.monotonic() + timeout, isOver: false }
+      const read: Read = {
+        batch,
+        query,
+        resolve,
+        reject,
+        signal,
+        deadline: this.#init.clock.monotonic() + timeout,
+        isOver: false,
+        earlier: undefined,
+        later: undefined,
+      }
       if (signal !== undefined) this.#aborts.add(signal, read)
       batch.reads.push(read)
       batch.waiting++
@@ -83,11 +96,9 @@ export class Reads {
   }
 
   /** Why a query is not taken, if it is not. */
-  #refusal(signal: AbortSignal | undefined): { readonly error: unknown } | undefined {
-    if (signal?.aborted === true) return { error: signal.reason }
-    if (this.#error !== undefined) return { error: this.#error }
-    if (this.#size < MAX_READS) return undefined
-    return { error: new MosaikError('ERR_OFFLINE', `${MAX_READS} strong queries wait for this group already; wait for some of them`) }
+  #refusal(): Error | undefined {
+    if (this.#error !== undefined || this.#size < MAX_READS) return this.#error
+    return new MosaikError('ERR_OFFLINE', `${MAX_READS} strong queries wait for this group already; wait for some of them`)
   }
 
   #begin(): Batch {
@@ -113,7 +124,9 @@ export class Reads {
     this.#batches.delete(id)
     this.#init.probes.met(id)
     if (batch.waiting > 1) this.#init.onGathered(batch.waiting)
-    for (const read of batch.reads) {
+    // The map's discarded tables may still refer to the batch, which must not keep the reads alive.
+    for (const read of batch.reads.splice(0)) {
+      if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
       if (read.isOver) continue
       this.#end(read)
       try {
@@ -164,11 +177,12 @@ export class Reads {
     read.isOver = true
     read.batch.waiting--
     this.#size--
-    if (read.signal !== undefined) this.#aborts.release(read.signal)
+    if (read.signal !== undefined) this.#aborts.release(read.signal, read)
   }
 
-  #fail(read: Read, error: unknown): void {
-    const { batch } = read
+  #fail(read: Read, cause: unknown): void {
+    const { batch, signal } = read
+    const error: unknown = signal?.aborted === true ? signal.reason : cause
     this.#end(read)
     if (batch.waiting === 0) {
       if (this.#open === batch) this.#open = undefined
@@ -177,6 +191,6 @@ export class Reads {
     }
     this.#init.onFailed(error)
     const missing = (): string => `waited for the result of a query; ${this.#init.missing()}`
-    read.resolve(explained(Promise.reject(error as Error), read.signal, missing) as never)
+    read.resolve(explained(Promise.reject(error as Error), signal, missing) as never)
   }
 }

@@ -45,6 +45,45 @@ it('a call that is aborted or cannot be encoded fails alone', async () => {
   expect(await world.sameState(nodes)).toEqual(['a', 'b', 'c', 'd', 'e'])
 })
 
+it.each(['execute', 'query'] as const)('each of very many signals ends its own %s, however soon or late it aborts', async (method) => {
+  await using world = new GroupWorld('signals')
+  const nodes = await world.voters(3)
+  const node = nodes.find(({ group }) => group.isLeader)!
+  const ended: string[] = []
+  const begin = (): AbortController[] =>
+    Array.from({ length: 600 }, () => {
+      const stop = new AbortController()
+      void outcome(method === 'execute' ? node.group.execute('line', stop) : node.group.query('size', stop)).then((how) => ended.push(how))
+      return stop
+    })
+
+  const first = begin()
+  first[599]!.abort('soon')
+  await world.until(() => ended.length === 600, 'all calls to end')
+  expect(ended.splice(0).filter((how) => how !== 'done')).toEqual(['not ours: soon'])
+
+  for (const other of nodes) if (other !== node) world.crash(other)
+  const second = begin()
+  second[598]!.abort('soon')
+  await world.pass(1)
+  expect(ended.splice(0)).toEqual(['not ours: soon'])
+  await world.pass(100)
+  for (const stop of second) stop.abort('late')
+  await new Promise(setImmediate) // no simulated time passes
+  expect(ended).toEqual(Array.from({ length: 599 }, () => 'not ours: late'))
+  expect([...first, ...second].flatMap(({ signal }) => getEventListeners(signal, 'abort'))).toEqual([])
+})
+
+it('a call that is answered between its abort and the next poll still rejects', async () => {
+  await using world = new GroupWorld('between')
+  const { group } = await world.node()
+  await world.run(group.execute('first'))
+  const stops = Array.from({ length: 600 }, () => new AbortController())
+  const calls = stops.flatMap((stop) => [outcome(group.execute('line', stop)), outcome(group.query('size', stop))])
+  stops[599]!.abort('enough')
+  expect((await world.run(Promise.all(calls))).slice(-4)).toEqual(['done', 'done', 'not ours: enough', 'not ours: enough'])
+})
+
 it('calls of the turn in which a member is closed precede its departure', async () => {
   await using world = new GroupWorld('closing')
   const nodes = await world.voters(3)
