@@ -54,12 +54,12 @@ it('deletes the records of disconnected peers, later while a DHT needs them', as
   const deleted: string[] = []
   libp2p.peerStore.delete = async (peer) => void deleted.push(peer.toString())
   const records = new PeerRecords(libp2p, world.clock, silentLogger)
-  await libp2p.peerStore.merge(stranger, { protocols: ['/a'] })
+  await libp2p.peerStore.merge(stranger, { tags: { a: {} } })
   await world.run('2s')
   expect(deleted.splice(0)).toEqual([stranger.toString()])
 
   const release = records.retain(async (peer) => peer.equals(routed))
-  for (const peer of [provider, routed]) await libp2p.peerStore.merge(peer, { protocols: ['/a'] })
+  for (const peer of [provider, routed]) await libp2p.peerStore.merge(peer, { tags: { a: {} } })
   await world.run(9 * 60_000)
   expect(deleted).toEqual([])
   await world.run(30 * 60_000)

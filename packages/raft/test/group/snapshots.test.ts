@@ -182,7 +182,7 @@ it('power is cut while a snapshot is stored, and while one is installed', SLOW, 
 it('a large state is taken less often', SLOW, async () => {
   await using world = new ShelfWorld('seldom', { sync: { fetchBatchSize: 1 } })
   const store = memoryLog()
-  await world.filled(1, 640, () => ({ storage: store }))
+  await world.filled(1, 44, () => ({ storage: store }))
   const taken = new Set<number>()
   const write = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
@@ -191,7 +191,7 @@ it('a large state is taken less often', SLOW, async () => {
       if (store.snapshot !== undefined) taken.add(store.snapshot.at.index)
     }
   }
-  // Due after 8 entries, and, of 640 chunks, after 8 × (1 + 640 / 64).
+  // Due after 8 entries, and, with 44 chunks, after 8 × 44 / 4.
   await write(80)
   expect(taken.size).toBe(1)
   await write(40)
