@@ -29,7 +29,7 @@ class Listener<T extends Waiter<T>> {
     this.#onAbort = onAbort
   }
 
-  handleEvent(): void {
+  readonly handle = (): void => {
     while (this.first !== undefined) this.#onAbort(this.first, this.signal.reason)
   }
 }
@@ -61,15 +61,23 @@ export class Aborts<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
+    // A value that is no signal must throw here, and not later in a timer.
+    const isNative: boolean = (signal as unknown) instanceof AbortSignal
+    if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
+    else {
+      listener.pollsLeft = MAX_POLLS
+      this.#pollLater(listener)
+    }
     this.#listeners.set(signal, listener)
+  }
+
+  #mayListen(): boolean {
     const now = this.#clock.monotonic()
     if (now >= this.#periodEnd) {
       this.#periodEnd = now + PERIOD_MS
       this.#listenersLeft = MAX_LISTENERS
     }
-    if (this.#listenersLeft-- > 0) return signal.addEventListener('abort', listener)
-    listener.pollsLeft = MAX_POLLS
-    this.#pollLater(listener)
+    return this.#listenersLeft-- > 0
   }
 
   /** Must be called once for every waiter that ends. */
@@ -83,7 +91,7 @@ export class Aborts<T extends Waiter<T>> {
     else later.earlier = earlier
     if (listener.first !== undefined) return
     this.#listeners.delete(signal)
-    if (listener.pollsLeft === 0) signal.removeEventListener('abort', listener)
+    if (listener.pollsLeft === 0) signal.removeEventListener('abort', listener.handle)
   }
 
   #pollLater(listener: Listener<T>): void {
@@ -95,8 +103,8 @@ export class Aborts<T extends Waiter<T>> {
     this.#polled = []
     for (const listener of polled) {
       if (listener.first === undefined) continue
-      if (listener.signal.aborted) listener.handleEvent()
-      else if (--listener.pollsLeft === 0) listener.signal.addEventListener('abort', listener)
+      if (listener.signal.aborted) listener.handle()
+      else if (--listener.pollsLeft === 0) listener.signal.addEventListener('abort', listener.handle)
       else this.#pollLater(listener)
     }
   }

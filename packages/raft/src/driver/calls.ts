@@ -124,15 +124,15 @@ export class Calls {
 
   #resolve(call: AnyCall, outcome: Outcome): void {
     if (call.signal?.aborted === true) return this.#reject(call, call.signal.reason)
-    call.resolve(outcome)
     if (call.signal !== undefined) this.#aborts.release(call.signal, call)
+    call.resolve(outcome)
   }
 
   #reject(call: AnyCall, cause: unknown): void {
     const error: unknown = call.signal?.aborted === true ? call.signal.reason : cause
+    if (call.signal !== undefined) this.#aborts.release(call.signal, call)
     this.#init.onFailed(error)
     call.reject(error)
-    if (call.signal !== undefined) this.#aborts.release(call.signal, call)
   }
 
   /** The first number that waits, or `next`. A map with many deleted entries is slow at telling its first. */
@@ -169,7 +169,8 @@ export class Calls {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
     }
-    if (!this.#isHeldUp) this.#proposeNext()
+    // Calls that the machine makes while it applies wait for the next turn, or a lone member would never return to the event loop.
+    if (!this.#isHeldUp && !this.#isFlushDue) this.#proposeNext()
   }
 
   /** A try came to nothing, or may have: on the next tick everything that waits goes out again, in order. */

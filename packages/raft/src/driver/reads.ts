@@ -108,7 +108,8 @@ export class Reads {
     this.#init.afterCalls(() => {
       if (this.#open !== batch) return
       this.#open = undefined
-      if (this.#isLed) this.#ask(batch)
+      if (batch.waiting === 0) this.#batches.delete(batch.id)
+      else if (this.#isLed) this.#ask(batch)
     })
     return batch
   }

@@ -44,6 +44,8 @@ export class Runner {
   #scheduled = false
   #running = false
   #stopped = false
+  /** A closing member may be stopped after any turn, so it postpones nothing. */
+  #isClosing = false
   #hasNews = true
   #durable = 0
   /** Bytes and entries of the newest event with proposals. */
@@ -62,6 +64,7 @@ export class Runner {
   submit(event: Event): void {
     if (this.#stopped) return
     this.#events.push(event)
+    if (event.type === 'close') this.#isClosing = true
     if (!this.#running) this.#schedule()
   }
 
@@ -139,7 +142,7 @@ export class Runner {
         if (this.#withdrawn.size > 0) this.#withdrawn.clear()
         for (const event of events) {
           if (this.#withdrawn.has(event)) continue
-          if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED) {
+          if (event.type === 'message' && event.message.type === 'append' && events.length <= MAX_POSTPONED && !this.#isClosing) {
             const now = this.#init.clock.monotonic()
             if (now - (firstAppendAt ??= now) >= APPEND_MS) return this.#postpone(events.slice(events.indexOf(event)))
           }

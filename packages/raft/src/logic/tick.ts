@@ -54,7 +54,7 @@ function isHeartbeatDue(s: State, leading: Leadership): boolean {
   const { heartbeatInterval } = s.options.timing
   const elapsed = s.now - leading.heartbeatAt
   if (elapsed < heartbeatInterval) return false
-  if (elapsed >= MAX_INTERVALS * heartbeatInterval || s.reads.round !== undefined) return true
+  if (elapsed >= MAX_INTERVALS * heartbeatInterval || s.reads.round !== undefined || s.peers.size === 0) return true
   for (const { progress } of s.peers.values()) if (progress?.hasReplicatedAfter(s.now - heartbeatInterval) !== true) return true
   return !isSettled(s)
 }

@@ -81,7 +81,7 @@ test('when the leader changes, what waits for its turn goes to the new one behin
 })
 
 /** The indexes of the appends that each iteration of the event loop handles, if each append takes 3 ms. */
-function iterationsOf(appends: number): number[][] {
+function iterationsOf(appends: number, isClosing = false): number[][] {
   const turns: (() => void)[] = []
   const iterations: number[][] = []
   let now = 0
@@ -93,6 +93,7 @@ function iterationsOf(appends: number): number[][] {
   }
   const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onFault: (error) => expect(error).toBeUndefined() })
   for (let id = 0; id < appends; id++) runner.submit({ type: 'message', message: { type: 'append' }, id } as unknown as Event)
+  if (isClosing) runner.submit({ type: 'close', id: appends } as Event)
   for (const task of turns) {
     iterations.push([])
     task()
@@ -106,4 +107,8 @@ test('slow appends are spread over iterations of the event loop, in order', () =
 
 test('a long queue of appends is handled at once', () => {
   expect(iterationsOf(257).map(({ length }) => length)).toEqual([257])
+})
+
+test('slow appends do not postpone a goodbye', () => {
+  expect(iterationsOf(5, true)).toEqual([[0, 1, 2, 3, 4, 5]])
 })

@@ -1,7 +1,9 @@
 import { getEventListeners } from 'node:events'
 import { expect, it } from 'vitest'
+import { groupKey } from '../../src/group-key.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
-import { GroupWorld, outcome } from './world.ts'
+import { simGroup } from '../../src/testing/sim-group.ts'
+import { GroupWorld, Journal, outcome } from './world.ts'
 import type { Node } from './world.ts'
 
 const linesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `line ${i}`)
@@ -82,6 +84,58 @@ it('a call that is answered between its abort and the next poll still rejects', 
   const calls = stops.flatMap((stop) => [outcome(group.execute('line', stop)), outcome(group.query('size', stop))])
   stops[599]!.abort('enough')
   expect((await world.run(Promise.all(calls))).slice(-4)).toEqual(['done', 'done', 'not ours: enough', 'not ours: enough'])
+})
+
+it('a value that is no signal fails its own call every time, also among very many signals', async () => {
+  await using world = new GroupWorld('no signal')
+  const node = await world.node()
+  await world.run(node.group.execute('first'))
+  const many = Array.from({ length: 600 }, () => new AbortController()).flatMap((stop) => [
+    node.group.execute('line', stop),
+    node.group.query('size', stop),
+  ])
+  const controller = new AbortController()
+  const bad = ([null, controller, controller] as never[]).flatMap((signal) => [
+    outcome(node.group.execute('bad', { signal })),
+    outcome(node.group.query('size', { signal })),
+  ])
+  await world.run(Promise.all(many))
+  await world.pass(100)
+  for (const how of await Promise.all(bad)) expect(how).toMatch(/TypeError/)
+  expect(node.journal.lines).not.toContain('bad')
+})
+
+it('a reply codec that aborts the signal of its call does no harm', async () => {
+  const stop = new AbortController()
+  const reply = { encode: () => new Uint8Array(), decode: () => (stop.abort(), {}) }
+  const machine = { name: 'aborting', codecs: { reply }, apply: () => ({}), query: () => 0, snapshot: () => 0, install: () => {} }
+  await using cluster = await simGroup({ seed: 1, members: 1, machine: () => machine })
+  const { group } = cluster.members[0]!
+  expect(await cluster.world.settle(outcome(group.execute(null, stop)))).toBe('done')
+  expect(await cluster.world.settle(outcome(group.execute(null)))).toBe('done')
+})
+
+it('a lone member whose machine calls the group returns to the event loop', async () => {
+  let [inARow, most] = [0, 0]
+  let again = (): void => {}
+  class Echo extends Journal {
+    override apply(line: string): number {
+      most = Math.max(most, ++inARow)
+      queueMicrotask(() => (inARow = 0))
+      if (this.lines.length < 100) again()
+      return super.apply(line)
+    }
+  }
+  await using cluster = await simGroup({ seed: 1, members: 0, machine: () => new Echo() })
+  const { groups } = await cluster.add()
+  const machine = new Echo()
+  const group = groups.join({ key: groupKey('echo'), machine })
+  again = () => void outcome(group.execute('echo'))
+  // The first call is proposed with the election and the second after it, so two are in the log at different stages.
+  again()
+  await cluster.world.settle(group.when.online().then(again))
+  await cluster.until(() => machine.lines.length > 100, 'the echoes')
+  expect(most).toBeLessThan(10)
 })
 
 it('calls of the turn in which a member is closed precede its departure', async () => {
