@@ -1,4 +1,4 @@
-import type { CommandsData, EntryData } from '../logic/entry.ts'
+import type { Caller, CommandsData, EntryData } from '../logic/entry.ts'
 import type { RunData } from '../logic/run.ts'
 import { COMMAND_HEADER_BYTES, COMMANDS, encodeEntryData, viewEntryData } from './entry-codec.ts'
 
@@ -78,7 +78,7 @@ export class SealedCommands {
   readonly start: number
   readonly end: number
 
-  constructor(session: string, number: number, lowWater: number, count: number, memory: DataView, start: number, end: number) {
+  constructor({ session, number, lowWater }: Caller, count: number, memory: DataView, start: number, end: number) {
     this.session = session
     this.number = number
     this.lowWater = lowWater
@@ -129,7 +129,7 @@ export class CommandSealer {
       bytes.set(payload, at + COMMAND_HEADER_BYTES)
       at += COMMAND_HEADER_BYTES + payload.length
     }
-    return new SealedCommands(session, number, lowWater, payloads.length, memory, start, at)
+    return new SealedCommands({ session, number, lowWater }, payloads.length, memory, start, at)
   }
 
   #reserve(length: number): number {
