@@ -5,3 +5,5 @@ campaign('groups', 1, 130, ['bursts', 'calls gathered', 'reads gathered'])
 campaign('groups', 161, 161)
 // A new leader and a snapshot overtake a member's first call.
 campaign('groups', 345, 345)
+// The run ends while a member saves the snapshot that follows a burst.
+campaign('groups', 435, 435)

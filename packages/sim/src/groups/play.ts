@@ -4,6 +4,7 @@ import type { BurstCalls } from './actors/bursts.ts'
 import { runClient } from './actors/calling.ts'
 import type { Ask } from './actors/calling.ts'
 import type { Call } from './history/record.ts'
+import { overlongLog } from './invariants/bounded.ts'
 import { bondsUp, oneHistory, rightVoters, sameEverywhere } from './invariants/liveness.ts'
 import type { Goal } from './invariants/liveness.ts'
 import { allArrives } from './invariants/nothing-lost.ts'
@@ -22,6 +23,8 @@ const LEADER_MS = 3_000 + 10 * ELECTION_MS + 6_000 + 10 * ELECTION_MS
 /** Ten election timeouts, and two parts of a snapshot that were asked of somebody who does not answer. */
 const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
+/** A burst may have just filled the logs. This is the time to agree on a snapshot and to save it. */
+const PRUNE_MS = 1_000
 const LOOK_MS = 50
 const WITHIN_MS = 600_000
 
@@ -113,6 +116,7 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   const took = sim.now - healedAt
   await Promise.all([...clients, disturbed, bursting, bursts.last(WRITE_MS)])
   await reach(sim, [oneHistory, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
+  for (const until = sim.now + PRUNE_MS; sim.now < until && overlongLog(sim) !== undefined;) await pass(sim, LOOK_MS)
   sim.tell((probe) => probe.end?.())
   if (sim.draw.chance(0.3)) await farewell(sim)
   return took

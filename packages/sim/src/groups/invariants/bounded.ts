@@ -1,4 +1,6 @@
+import type { MemberRun } from '../world/member.ts'
 import type { MemberInvariant } from '../world/probe.ts'
+import type { MembersSim } from '../world/sim.ts'
 
 /** What a member keeps beyond its retention, to propose it again should its history end. */
 const KEPT_BYTES = 64 * 1024 * 1024
@@ -10,13 +12,18 @@ export const bounded: MemberInvariant = {
   rule: 'the log keeps what `retention` says behind a snapshot, which is taken when there is twice as much (JoinOptions.retention)',
   watch: (sim, fail) => ({
     end: () => {
-      for (const run of sim.plan.groups.flatMap(({ index }) => sim.runsOf(index))) {
-        const { first, last, bytes } = run.store
-        const kept = last.index - first + 1
-        if (run.plan.resubmit && bytes <= KEPT_BYTES) continue
-        if (kept > 3 * run.plan.retention + SLACK_ENTRIES)
-          fail(`the log of ${run.name} has ${kept} entries; its retention is ${run.plan.retention}`)
-      }
+      const run = overlongLog(sim)
+      if (run !== undefined) fail(`the log of ${run.name} has ${lengthOf(run)} entries; its retention is ${run.plan.retention}`)
     },
   }),
+}
+
+/** Returns a member whose log is longer than its retention allows. */
+export function overlongLog(sim: MembersSim): MemberRun | undefined {
+  const runs = sim.plan.groups.flatMap(({ index }) => sim.runsOf(index))
+  return runs.find((run) => !(run.plan.resubmit && run.store.bytes <= KEPT_BYTES) && lengthOf(run) > 3 * run.plan.retention + SLACK_ENTRIES)
+}
+
+function lengthOf({ store }: MemberRun): number {
+  return store.last.index - store.first + 1
 }
