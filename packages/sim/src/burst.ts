@@ -21,7 +21,7 @@ export interface Burst {
   readonly size: number
   /** The clock of the calling process. */
   readonly clock: Clock
-  /** Of ordinary calls, ms. */
+  /** Timeout of the ordinary calls in the burst, ms. */
   readonly timeout: number
   /** About as long as a call takes, ms. */
   readonly flightMs: number

@@ -1,7 +1,7 @@
 const MAX_DEPTH = 64
 /** Texts up to this length are looked up before they are made: names of fields come again and again, and many values do. */
 const SHORT_TEXT = 12
-/** Texts that are remembered: so many values, and as many names of fields. One takes another's place. */
+/** Slots in each of the two string caches, for values and for field names. A new string replaces the one in its slot. */
 const KNOWN_TEXTS = 512
 const HASH_SHIFT = 32 - Math.log2(KNOWN_TEXTS)
 /** Where each kind begins in the table. Values that never come again must not displace names. */

@@ -61,7 +61,7 @@ export class Aborts<T extends Waiter<T>> {
       return
     }
     const listener = new Listener(signal, waiter, this.#onAbort)
-    // A value that is no signal must throw here, and not later in a timer.
+    // An invalid signal must throw here, and not later in a timer.
     const isNative: boolean = (signal as unknown) instanceof AbortSignal
     if (this.#mayListen() || !isNative) signal.addEventListener('abort', listener.handle)
     else {

@@ -38,7 +38,7 @@ export interface CallsInit {
   readonly missing: () => string
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
-  /** So many calls are proposed as one run. */
+  /** Called with the number of calls that are proposed as one run. */
   readonly onGathered: (count: number) => void
   /** A call has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void

@@ -20,7 +20,7 @@ export interface ReadsInit {
   readonly isHandingOver: () => boolean
   /** Something waits here, and nothing did before. */
   readonly onBusy?: () => void
-  /** So many queries share one confirmation. */
+  /** Called with the number of queries that have shared one confirmation. */
   readonly onGathered: (count: number) => void
   /** A query has come to nothing, or was not taken. */
   readonly onFailed: (error: unknown) => void

@@ -20,7 +20,7 @@ function obstacle(s: State): RefusalReason | undefined {
   return hasRoom(s, 0, 0) ? undefined : 'busy'
 }
 
-/** Whether the log still takes an entry after so many more entries and bytes. */
+/** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
   // Others may have committed what waits for this node's disk yet, and that holds only so much.

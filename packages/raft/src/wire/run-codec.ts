@@ -49,7 +49,7 @@ export function viewRun(first: EntryData, frame: DataView, end: number, more: nu
   return bounds.length === 2 ? first : { kind: 'run', session, number, lowWater, memory: frame, bounds, headerBytes }
 }
 
-/** Reads eight bytes as `FrameWriter.count` writes them. Returns NaN for a number that is no safe integer. */
+/** Reads eight bytes as `FrameWriter.count` writes them. Returns NaN if the value is not a safe integer. */
 export function countAt(frame: DataView, at: number): number {
   const high = frame.getUint32(at)
   return high < 2 ** 21 ? high * 2 ** 32 + frame.getUint32(at + 4) : NaN
