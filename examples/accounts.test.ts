@@ -9,7 +9,7 @@ interface Transfer {
 }
 type Balances = readonly (readonly [name: string, balance: number])[]
 
-/** Money moves from account to account, and none comes or goes. */
+/** Accounts that transfer money to each other. The total never changes. */
 class Accounts implements StateMachine<Transfer, string, number, boolean, Balances> {
   readonly name = 'accounts'
   #balances = new Map([
@@ -22,7 +22,7 @@ class Accounts implements StateMachine<Transfer, string, number, boolean, Balanc
     return [...this.#balances.values()].reduce((sum, balance) => sum + balance, 0)
   }
 
-  /** What cannot be carried out is said in the reply, and never thrown. */
+  /** Returns false if the transfer is impossible. A state machine reports failure in its reply and never throws. */
   apply({ from, to, amount }: Transfer): boolean {
     const [source, target] = [this.#balances.get(from), this.#balances.get(to)]
     if (source === undefined || target === undefined || from === to || amount < 0 || source < amount) return false
@@ -42,7 +42,7 @@ class Accounts implements StateMachine<Transfer, string, number, boolean, Balanc
 
 const NAMES = ['ann', 'bob', 'eve', 'nobody']
 
-// Every rule for state machines, with commands drawn by chance.
+// Checks every rule for state machines, using random commands.
 stateMachineSuite(
   'accounts',
   () => {
@@ -56,7 +56,7 @@ stateMachineSuite(
   { describe, it },
 )
 
-// A group of five in virtual time, whose leader is killed again and again. Each seed is another history, and always the same one.
+// Runs a group of five in virtual time and kills its leader repeatedly. Each seed gives a different, reproducible run.
 it.each([1, 2, 3, 4, 5])('no money is lost with a leader: seed %i', async (seed) => {
   await using cluster = await simGroup({ machine: () => new Accounts(), members: 5, seed, loss: 0.02 })
   await cluster.run(async () => {
@@ -66,12 +66,12 @@ it.each([1, 2, 3, 4, 5])('no money is lost with a leader: seed %i', async (seed)
       const clients = cluster.running.filter((member) => member !== leader)
       const transfers = clients.map(({ group }) => group.execute({ from: 'ann', to: 'bob', amount: 1 }))
       await cluster.pass(seed)
-      cluster.crash(leader) // maybe with some of the transfers, and before it has told anybody how they went
+      cluster.crash(leader) // the leader may already have some of the transfers, and has not replied yet
       for (const { reply } of await Promise.all(transfers)) if (reply) moved += 1
       await cluster.restart(leader)
       await cluster.settled()
     }
-    const { machine } = await cluster.converged() // all members have the same state, to the byte
-    expect([machine.total, machine.query('bob'), moved]).toEqual([300, 120, 20]) // each exactly once
+    const { machine } = await cluster.converged() // waits until all members have byte-identical state
+    expect([machine.total, machine.query('bob'), moved]).toEqual([300, 120, 20]) // each transfer was applied exactly once
   })
 })

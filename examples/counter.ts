@@ -13,12 +13,12 @@ const machine = {
 
 await using network = await createNetwork('my-app', { zeroConfig: 'machine' })
 
-// All nodes with this key are members. They elect a leader, and another one when it is gone.
+// All nodes with this key are members. They elect a leader, and a new one if the leader fails.
 const counter = network.groups.join({ key: groupKey('a secret that the members share'), machine })
 
 async function count(): Promise<void> {
   for (;;) {
-    const { reply } = await counter.execute(1, { timeout: '1m' }) // applied exactly once within a history
+    const { reply } = await counter.execute(1, { timeout: '1m' }) // applied exactly once within a lineage
     console.log(`${network.local.id.slice(-6)} counted to ${reply}`)
     await delay(500)
   }

@@ -8,7 +8,7 @@ vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 
 afterEach(killAll)
 
-// That they do what their pages say is tested with the commands of the pages.
+// The tests that run the pages' commands check that the examples do what the pages describe.
 describe('the examples', () => {
   it('meet at a bootstrap node over TCP', async () => {
     const bootstrap = start('apps/bootstrap/src/main.ts', '--network-id', 'my-app', '--listen', '/ip4/127.0.0.1/tcp/0')
@@ -21,7 +21,7 @@ describe('the examples', () => {
   it('leave on Ctrl+C', async () => {
     const terminal = start('examples/prices.ts')
     await terminal.first(/ sells at /)
-    // Runners such as pnpm pass on a signal that the terminal has already sent: the second one must not cut the goodbye short.
+    // Runners such as pnpm forward a signal that the terminal has already sent. The second signal must not abort the shutdown.
     terminal.interrupt()
     terminal.interrupt()
     expect(await terminal.ended).toBe(0)

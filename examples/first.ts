@@ -3,7 +3,7 @@ import { createNetwork, defineMap, defineStream } from 'mosaik'
 const Ticks = defineStream<number>('ticks')
 const Prices = defineMap<string, number>('prices')
 
-// Two nodes that find each other by the network's name. In two processes on this machine they would, too.
+// The two nodes find each other by the network's name. This also works across processes on one machine.
 await using alice = await createNetwork('first-steps', { zeroConfig: 'machine' })
 await using bob = await createNetwork('first-steps', { zeroConfig: 'machine' })
 

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { createNetwork, defineMap } from 'mosaik'
 
-/** Who works on each job. */
+/** Maps each job to the peer id of its worker. */
 const Jobs = defineMap<string, string>('jobs')
 const NOBODY = ''
 
@@ -23,7 +23,7 @@ async function work(): Promise<void> {
   }
 }
 
-/** A worker that crashed, was cut off or has left gives its jobs back by that: every node sees to it, and the first one does it. */
+/** Releases the jobs of a worker that crashed, was cut off or left. Every node tries, and the first one succeeds. */
 async function watch(): Promise<void> {
   for await (const event of network.discovery.events()) {
     const isLost = event.type === 'updated' && event.entry.unreachableSince !== undefined

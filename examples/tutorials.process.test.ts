@@ -10,12 +10,12 @@ import type { Terminal } from '../tools/test/terminal.ts'
 vi.setConfig({ testTimeout: 90_000 * TIME_FACTOR })
 
 const room = mkdtempSync(join(tmpdir(), 'mosaik-tutorial-'))
-vi.stubEnv('TMPDIR', room) // where a member keeps its log
+vi.stubEnv('TMPDIR', room) // members keep their logs in this directory
 
 afterEach(killAll)
 afterAll(() => rmSync(room, { recursive: true, maxRetries: 10 }))
 
-// Programs of the tutorials that end by themselves are run with all others of the pages.
+// Tutorial programs that exit on their own are run by the test of all pages' programs.
 describe('what the tutorials say of several terminals', () => {
   it('streams: a display goes on when a sensor is killed, and has another one that comes', async () => {
     const display = start('examples/tutorials/streams/display.ts')
@@ -80,7 +80,7 @@ function member(...args: readonly string[]): Terminal {
   return start('examples/tutorials/groups/member.ts', ...args)
 }
 
-/** The three members, as the page starts them. */
+/** Starts the three members as the page does. */
 async function together(): Promise<Map<string, Terminal>> {
   const ann = member('ann')
   const address = await addressOf(ann)

@@ -6,7 +6,7 @@ const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']
 await using server = await createEndpoint('my-app', { listen })
 await using client = await createEndpoint('my-app', { listen })
 
-// Answers each message. A link sends whole messages; when the receiver is slow, they wait at the sender.
+// The server replies to each message. A link carries whole messages, and they wait at the sender if the receiver is slow.
 server.handle(PROTOCOL, (stream) => {
   const link = createLink(stream, { clock: server.clock })
   link.onMessage((message) => void link.send(Buffer.from(Buffer.from(message).toString().toUpperCase())))

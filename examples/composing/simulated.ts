@@ -6,7 +6,7 @@ import type { Group } from 'mosaik/raft'
 await using world = simWorld({ seed: 7 })
 const key = groupKey('a secret that the members share')
 
-/** A runtime of three layers on an endpoint of the simulated world. */
+/** Starts a node of three layers on an endpoint of the simulated world. */
 async function start(bootstrap: readonly string[]) {
   const endpoint = await world.endpoint('my-app')
   const groups = createGroups(await createDiscovery(endpoint, { bootstrap }))

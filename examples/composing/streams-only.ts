@@ -5,13 +5,13 @@ import type { Streams } from 'mosaik/streams'
 
 const Ticks = defineStream<number>('ticks')
 
-/** A runtime of three layers. The stack closes them in the opposite order. */
+/** Starts a node of three layers. The stack closes the layers in reverse order. */
 async function start(bootstrap: readonly string[]): Promise<{ streams: Streams; addresses: readonly string[] } & AsyncDisposable> {
   await using stack = new AsyncDisposableStack()
   const endpoint = stack.use(await createEndpoint('my-app', { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'] }))
   const discovery = stack.use(await createDiscovery(endpoint, { bootstrap }))
   const streams = stack.use(createStreams(discovery))
-  const all = stack.move() // all have started: now the caller closes them
+  const all = stack.move() // all layers have started, so the caller now owns them
   return { streams, addresses: endpoint.addresses, [Symbol.asyncDispose]: () => all.disposeAsync() }
 }
 

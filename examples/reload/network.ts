@@ -3,5 +3,5 @@ import type { Network } from 'mosaik'
 
 const kept = globalThis as { mosaikNetwork?: Promise<Network> }
 
-/** One node for the process, however often this module is evaluated. */
+/** The process's single node, which is reused when this module is evaluated again. */
 export const network: Network = await (kept.mosaikNetwork ??= createNetwork('my-app'))

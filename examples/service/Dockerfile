@@ -12,5 +12,5 @@ EXPOSE 3000 9090 4001/tcp 4001/udp
 HEALTHCHECK --interval=2s --start-period=60s \
   CMD ["node", "-e", "fetch('http://localhost:9090/readyz').then((response) => process.exit(response.ok ? 0 : 1))"]
 
-# Node must receive SIGTERM itself, so no shell or npm stands before it.
+# Node must receive SIGTERM itself, so it is started without a shell or npm.
 CMD ["node", "server.ts"]

@@ -1,4 +1,4 @@
-# Three replicas in memory. Compose answers the name `shop` with the addresses of all of them.
+# Three replicas in memory. Compose resolves the name `shop` to the addresses of all of them.
 # `docker compose up` replaces replicas without waiting for the new ones, which can lose a state in memory: see the README.
 services:
   shop:

@@ -3,7 +3,7 @@ import type { Network } from 'mosaik'
 import { attest, createCollateralStore, intelPcs, ownPolicy, teeValidator, tsmProvider } from 'mosaik/tee'
 import { createMockTee } from 'mosaik/tee/testing'
 
-// A TDX guest makes its own evidence. Anywhere else a mock does, which is trusted only because its root is named below.
+// A TDX guest produces its own evidence. Other machines use a mock, which is trusted only because its root is listed below.
 const mock = createMockTee({ measurements: { rtmr1: 'a1'.repeat(48) } })
 const hardware = await tsmProvider().catch(() => undefined)
 const provider = hardware?.platform === 'tdx' ? hardware : mock.provider
@@ -16,7 +16,7 @@ await using fetched = await createCollateralStore({ sources: isMock ? [] : [inte
 const onlyOurs = teeValidator({
   ...sameProgram,
   collateral: isMock ? mock.collateral : fetched,
-  recheck: '1s', // so that a revocation shows soon; the default is an hour
+  recheck: '1s', // detects a revocation quickly; the default is an hour
 })
 const Secrets = defineStream<string>('secrets')
 const Prices = defineMap<string, number>('prices', undefined, { requireTicket: onlyOurs })
@@ -36,13 +36,13 @@ const consumer = two.streams.consume(Secrets)
 await producer.send('for guests only')
 console.log('stream:', await consumer.receive())
 
-// 2. A map that only equal guests hold.
+// 2. A map that only guests with the same image replicate.
 const { version } = await one.collections.writer(Prices).insert('ETH', 3200)
 const copy = two.collections.reader(Prices)
 await copy.when.reaches(version)
 console.log('map: ETH is', copy.get('ETH'))
 
-// 3. A stranger, whose hardware is genuine and whose program is another one.
+// 3. A stranger has genuine hardware but runs a different program.
 const other = createMockTee({ vendor: mock.vendor, measurements: { rtmr1: 'b2'.repeat(48) } })
 await using shown = await attest(stranger.discovery, { provider: other.provider })
 try {
@@ -51,7 +51,7 @@ try {
   console.log('stranger:', (error as { value: { reason: string } }).value.reason)
 }
 
-// 4. The vendor finds that a machine cannot be trusted any more. Only a mock does that when asked to.
+// 4. The vendor revokes a machine's certificate. Only a mock can do that on request.
 if (isMock) {
   const channel = producer.consumers[0]
   mock.revoke()

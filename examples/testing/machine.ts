@@ -1,4 +1,4 @@
-import { describe, it } from 'node:test' // or of vitest
+import { describe, it } from 'node:test' // vitest works too
 import { stateMachineSuite } from 'mosaik/raft/testing'
 import { orderBook } from '../tutorials/orderbook/book.ts'
 

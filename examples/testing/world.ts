@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test' // or of vitest
+import { test } from 'node:test' // vitest works too
 import { simWorld } from 'mosaik/testing'
 import { openBoxOffice } from './seats.ts'
 

@@ -21,7 +21,7 @@ const pods = (): Pod[] => [...cluster.pods]
 const start = (project: string, disks: string[]): Promise<Pod[]> =>
   Promise.all(disks.map((disk) => cluster.start(project, hasDisks ? join(directory, disk) : undefined)))
 
-/** The load balancer drops the pods first, which the manifests' `preStop` hook waits for. */
+/** Stops pods. The load balancer drops them first, as it does while the manifests' `preStop` hook waits. */
 async function terminate(leaving: readonly Pod[]): Promise<void> {
   for (const pod of leaving) pod.isServing = false
   await load.settled()

@@ -87,7 +87,7 @@ export class Load implements AsyncDisposable {
   /** Records the requests during `operation`, and until 100 more have been acknowledged. */
   async during(name: string, operation: () => Promise<unknown>): Promise<void> {
     this.#figures = this.steps[name] = { requests: 0, longestMs: 0, failures: [] }
-    await this.settled() // an earlier step's request must not suffer from this operation
+    await this.settled() // the operation must not disturb requests of an earlier step
     await operation()
     const wanted = this.#acknowledged + 100
     await eventually(async () => assert.ok(this.#acknowledged >= wanted, `${name}: writes have stopped: ${this.#figures.failures.at(-1)}`))
@@ -99,7 +99,7 @@ export class Load implements AsyncDisposable {
     await Promise.all(this.#pending)
   }
 
-  /** Returns a function that takes the expectations back to this moment, as a restore does. Later writes may or may not be there. */
+  /** Returns a function that rolls the expectations back to this moment, as a restore does. Later writes may or may not exist. */
   checkpoint(): () => void {
     const then = new Map(this.#bounds)
     return () => void (this.#bounds = new Map([...this.#bounds].map(([id, [, most]]) => [id, [then.get(id)?.[0] ?? 0, most]])))

@@ -2,7 +2,7 @@ import { createNetwork, defineStream } from 'mosaik'
 import { attest, teeValidator } from 'mosaik/tee'
 import { createMockTee } from 'mosaik/tee/testing'
 
-const ours = { rtmr1: 'a1'.repeat(48) } // the kernel that our guests boot
+const ours = { rtmr1: 'a1'.repeat(48) } // the measurement of the kernel that our guests boot
 const tee = createMockTee({ measurements: ours })
 
 const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']

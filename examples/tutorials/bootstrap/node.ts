@@ -1,11 +1,11 @@
 import { createNetwork, secretKey } from 'mosaik'
 
-// Its port, and addresses of other bootstrap nodes.
+// The arguments are this node's port and the addresses of other bootstrap nodes.
 const [port = '4001', ...others] = process.argv.slice(2)
 
 await using network = await createNetwork('my-app', {
-  secretKey: secretKey(process.env['SECRET'] ?? 'change this text'), // the same text is the same peer id
-  listen: [`/ip4/0.0.0.0/udp/${port}/quic-v1`, `/ip4/0.0.0.0/tcp/${port}`], // TCP where UDP is blocked
+  secretKey: secretKey(process.env['SECRET'] ?? 'change this text'), // the same text gives the same peer id
+  listen: [`/ip4/0.0.0.0/udp/${port}/quic-v1`, `/ip4/0.0.0.0/tcp/${port}`], // TCP is for networks that block UDP
   relay: { serve: true }, // carries connections to nodes that cannot be dialled
   discovery: { tags: 'bootstrap', bootstrap: others },
 })

@@ -7,7 +7,7 @@ await using one = await createNetwork('tutorial', { listen })
 await using two = await createNetwork('tutorial', { listen, discovery: { bootstrap: one.local.addresses } })
 
 const prices = one.collections.writer(Prices)
-const replica = two.collections.reader(Prices) // the same, without the methods that write
+const replica = two.collections.reader(Prices) // the same Map, read-only
 
 const { version, result } = await prices.insert('ETH', 3_200)
 console.log('before:', result, 'now:', prices.get('ETH'))

@@ -12,9 +12,9 @@ const key = groupKey('a secret that the members share')
 const consensus = { preset: 'fast', minMembers: 3 } as const
 const [a, b, c] = [one, two, three].map(({ groups }) => groups.join({ key, machine: counter(), consensus }))
 
-// Any member may write, whichever one leads. It gets the reply once the command has been applied on it.
+// Any member may write, not only the leader. A member gets the reply once it has applied the command.
 for (const member of [a, b, c]) console.log('counted to', (await member!.execute(1)).reply)
 
 console.log('strong:', (await a!.query('apples')).result) // includes every command that has succeeded on any member
 await a!.when.committed((await c!.execute(1)).index)
-console.log('weak:', (await a!.query('apples', { consistency: 'weak' })).result) // this member's state as it is, without a message
+console.log('weak:', (await a!.query('apples', { consistency: 'weak' })).result) // reads this member's local state and sends no message

@@ -14,7 +14,7 @@ const [a, b, c] = [one, two, three].map(({ groups }) => groups.join({ key, conse
 const leaders = await Promise.all([a, b, c].map((group) => group!.when.leaderElected()))
 console.log('leaders:', new Set(leaders).size)
 
-// Any member can ask for another one, for example before its machine is restarted.
+// Any member can request a new leader, for example before the leader's machine is restarted.
 const next = leaders[0] === one.local.id ? two : one
 await c!.transferLeadership(next.local.id)
 await a!.when.leaderIs(next.local.id)

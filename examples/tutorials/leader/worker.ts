@@ -10,7 +10,7 @@ const group = network.groups.join({ key: groupKey('a secret that the workers sha
 
 async function work(): Promise<void> {
   for (;;) {
-    await group.when.isLeader() // until then it stands by
+    await group.when.isLeader() // the worker stands by until it is the leader
     while (group.isLeader) {
       console.log(`${name} works`)
       await delay(500)

@@ -1,4 +1,4 @@
-/** Whole numbers, so that every member calculates the same: the price in cents, the quantity in pieces. */
+/** The price is in cents and the quantity in pieces. With integers, every member calculates the same result. */
 export interface Order {
   readonly trader: string
   readonly side: 'buy' | 'sell'
@@ -17,7 +17,7 @@ export interface Fill {
 export function orderBook() {
   let open: readonly Order[] = [] // replaced, never changed: a snapshot must stay as it is
 
-  /** The open order that a new one trades with: best price, then oldest. */
+  /** Returns the open order to match a new one with: the best price first, then the oldest. */
   function bestFor({ side, price }: Order): Order | undefined {
     const sign = side === 'buy' ? 1 : -1 // buyers want the lowest price, sellers the highest
     const matching = open.filter((other) => other.side !== side && sign * other.price <= sign * price)
@@ -27,7 +27,7 @@ export function orderBook() {
   return {
     name: 'tutorial.orderbook',
 
-    /** Trades a new order with the open ones. What is left of it becomes an open order. */
+    /** Matches a new order against the open ones. Its remainder becomes an open order. */
     apply(order: Order): readonly Fill[] {
       const fills: Fill[] = []
       let left = order.quantity

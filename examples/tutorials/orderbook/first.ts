@@ -11,7 +11,7 @@ const key = groupKey('a secret that the matchers share')
 const consensus = { preset: 'fast', minMembers: 3 } as const
 const [a, b, c] = [one, two, three].map(({ groups }) => groups.join({ key, machine: orderBook(), consensus }))
 
-// Each order goes to another matcher. All three keep the same book.
+// Each order goes to a different matcher. All three keep the same book.
 await a!.execute({ trader: 'ann', side: 'sell', price: 730, quantity: 5 })
 await b!.execute({ trader: 'bob', side: 'sell', price: 720, quantity: 5 })
 const { reply: fills } = await c!.execute({ trader: 'eve', side: 'buy', price: 735, quantity: 8 })

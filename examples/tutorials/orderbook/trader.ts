@@ -4,7 +4,7 @@ import { Fills, joinMarket } from './market.ts'
 
 const [trader = 'ann'] = process.argv.slice(2)
 await using network = await createNetwork('tutorial', { zeroConfig: 'machine' })
-const market = joinMarket(network, 'observer') // has the book and sends orders, but never votes
+const market = joinMarket(network, 'observer') // an observer has the book and sends orders, but never votes
 const ticker = network.streams.produce(Fills)
 
 async function trade(): Promise<void> {
@@ -12,7 +12,7 @@ async function trade(): Promise<void> {
     const order = { trader, side: Math.random() < 0.5 ? 'buy' : 'sell', price: 700 + Math.round(Math.random() * 20), quantity: 5 } as const
     const { reply: fills } = await market.execute(order, { timeout: '1m' }) // applied exactly once, whichever matcher leads
     console.log(`${trader}: ${order.side} 5 at ${order.price}, ${fills.length} fills`)
-    for (const fill of fills) ticker.trySend(fill) // does not wait: perhaps no ticker runs
+    for (const fill of fills) ticker.trySend(fill) // does not wait, because there may be no ticker
     await delay(500)
   }
 }

@@ -9,7 +9,7 @@ export interface Job {
 
 export const Jobs = defineMap<string, Job>('jobs')
 
-/** What all programs of the queue share. */
+/** Joins the network. All programs of the queue use this function. */
 export function join(): Promise<Network> {
   return createNetwork('my-queue', { zeroConfig: 'machine' })
 }

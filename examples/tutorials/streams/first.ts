@@ -1,6 +1,6 @@
 import { createNetwork, defineStream } from 'mosaik'
 
-// A name and a type: producers and consumers must agree on nothing else.
+// Producers and consumers need to agree only on a name and a type.
 const Readings = defineStream<{ sensor: string; celsius: number }>('readings')
 
 const listen = ['/ip4/127.0.0.1/udp/0/quic-v1']

@@ -4,7 +4,7 @@ interface Order {
   readonly price: number
 }
 
-// A Standard Schema. With zod it is `z.object({ price: z.number().positive() })`; valibot and arktype do as well.
+// A Standard Schema. With zod it is `z.object({ price: z.number().positive() })`; valibot and arktype work too.
 const order = {
   '~standard': {
     version: 1 as const,
