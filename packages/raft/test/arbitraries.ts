@@ -3,7 +3,7 @@ import type { PeerId } from '@mosaik/core'
 import fc from 'fast-check'
 import type { Configuration } from '../src/logic/configuration.ts'
 import type { EntryData } from '../src/logic/entry.ts'
-import type { Lineage, LineageFacts } from '../src/logic/lineage.ts'
+import type { Lineage, LineageFacts } from '../src/logic/lineage/lineage.ts'
 import type { Content, Message } from '../src/logic/messages.ts'
 import type { MemberId } from '../src/logic/types.ts'
 

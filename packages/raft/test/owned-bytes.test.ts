@@ -5,7 +5,7 @@ import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
 import { compactEntryData, decodeEntryData, encodeEntryData } from '../src/wire/entry-codec.ts'
-import { decodeFrequent, encodeFrequent } from '../src/wire/frequent-codec.ts'
+import { decodeFrequent, encodeFrequent } from '../src/wire/replication-codec.ts'
 import { CommandSealer } from '../src/wire/run-codec.ts'
 import { Journal } from './group/world.ts'
 

@@ -1,6 +1,6 @@
 import { shortId } from '@mosaik/core'
 import type { Clock, Logger } from '@mosaik/core'
-import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/departure.ts'
+import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
 import type { Life } from './life.ts'
 

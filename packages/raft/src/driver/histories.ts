@@ -1,5 +1,5 @@
 import type { Restored } from '../logic/effects.ts'
-import type { Lineage } from '../logic/lineage.ts'
+import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { GroupEvent } from '../types.ts'
 
 export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {

@@ -1,9 +1,8 @@
 import type { PeerId } from '@mosaik/core'
-import type { Peer } from '../logic/peer.ts'
 import { majorityOf } from '../logic/configuration.ts'
-import { isForeign, missingVoters } from '../logic/reach.ts'
-import type { State } from '../logic/state.ts'
-import { standingOf } from '../logic/state.ts'
+import { isForeign, missingVoters } from '../logic/membership/reachability.ts'
+import type { Peer } from '../logic/peer.ts'
+import { standingOf, type State } from '../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../types.ts'
 
 /** Who is in the group as this node knows it: the voters, and everyone bonded. */

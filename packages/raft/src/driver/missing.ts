@@ -1,10 +1,8 @@
 import { shortId } from '@mosaik/core'
-import { majorityOf } from '../logic/configuration.ts'
-import type { Voter } from '../logic/configuration.ts'
-import { isForeign, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../logic/reach.ts'
-import { hopeEnd } from '../logic/stuck.ts'
-import { standingOf } from '../logic/state.ts'
-import type { State } from '../logic/state.ts'
+import { majorityOf, type Voter } from '../logic/configuration.ts'
+import { hopeEnd } from '../logic/lineage/recovery-timing.ts'
+import { isForeign, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../logic/membership/reachability.ts'
+import { standingOf, type State } from '../logic/state.ts'
 
 const NAMED = 4
 const TAIL = 6

@@ -1,4 +1,4 @@
-import type { Standpoint } from '../logic/standpoint.ts'
+import type { Standpoint } from '../logic/apply-position.ts'
 import type { Index, Term } from '../logic/types.ts'
 
 /**

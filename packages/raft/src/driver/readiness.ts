@@ -1,10 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
+import { standpointOf } from '../logic/apply-position.ts'
 import { hasAnnounced } from '../logic/lineage/stamps.ts'
-import { MERGES } from '../logic/peer.ts'
-import { isForeign } from '../logic/reach.ts'
-import { standpointOf } from '../logic/standpoint.ts'
+import { isForeign } from '../logic/membership/reachability.ts'
 import type { Index, LineageId, Term } from '../logic/types.ts'
+import { MERGES } from '../logic/versions.ts'
 import type { Life } from './life.ts'
 
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */

@@ -1,9 +1,8 @@
 import type { Clock, Logger } from '@mosaik/core'
-import { sizeOf } from '../logic/entry.ts'
-import type { CommandsData } from '../logic/entry.ts'
+import { type CommandsData, sizeOf } from '../logic/entry.ts'
 import type { CoverageSet, StampRange } from '../logic/lineage/coverage.ts'
+import { MAX_AWAITED } from '../logic/lineage/unmerged.ts'
 import type { Proposal } from '../logic/messages.ts'
-import { MAX_AWAITED } from '../logic/parting.ts'
 
 /** Proposed at a time; the next go out when these are known to be applied, so that the order stays. */
 const CHUNK_BYTES = 1024 * 1024

@@ -1,9 +1,8 @@
 import type { Clock } from '@mosaik/core'
 import type { Effect, SendEffect } from '../logic/effects.ts'
-import { sizeOf } from '../logic/entry.ts'
+import { countOf, sizeOf } from '../logic/entry.ts'
 import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
-import { countOf } from '../logic/run.ts'
 import { CommitNews } from './commit-news.ts'
 
 /** Proposals of one step; one that has more bytes goes alone. Far below what a frame, and a write of the log, may have. */

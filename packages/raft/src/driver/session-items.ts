@@ -1,5 +1,5 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
-import type { BatchOutcome, StoredSession } from '../logic/sessions.ts'
+import type { BatchOutcome, StoredSession } from '../logic/client-sessions.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { bytes, count, listOf, malformed } from '../wire/shape.ts'
 import type { MachineHost } from './machine-host.ts'

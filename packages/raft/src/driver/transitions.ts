@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { Lineage } from '../logic/lineage.ts'
+import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { LineageId, Term } from '../logic/types.ts'
 import type { GroupTransition } from '../types.ts'
 import type { MemberInit } from './member-init.ts'

@@ -1,9 +1,8 @@
-import { forgetFormerVoters } from './absence.ts'
-import type { EntryData } from './entry.ts'
-import type { RunData, Span } from './run.ts'
+import type { EntryData, RunData, Span } from './entry.ts'
+import { forgetFormerVoters } from './membership/absence.ts'
+import { noteVacancy } from './membership/vacancy.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
-import { noteVacancy } from './vacancy.ts'
 
 /** Appends an entry of this leader's term. It is sent to the others while it is written here. */
 export function appendOwn(s: State, data: EntryData | RunData): Index {

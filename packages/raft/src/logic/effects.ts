@@ -1,11 +1,9 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
-import type { Entry } from './entry.ts'
-import type { Lineage } from './lineage.ts'
-import type { Descent } from './parting.ts'
+import type { Entry, Span } from './entry.ts'
+import type { Descent, Lineage } from './lineage/lineage.ts'
 import type { Message } from './messages.ts'
-import type { Span } from './run.ts'
-import type { SnapshotMeta } from './snapshot.ts'
+import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
 
 /** What must survive a restart besides entries. */

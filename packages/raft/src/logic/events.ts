@@ -1,9 +1,9 @@
 import type { PeerId } from '@mosaik/core'
+import type { Holdings } from './lineage/state.ts'
 import type { Message, Proposal } from './messages.ts'
 import type { Preference } from './options.ts'
 import type { PeerStatus } from './peer.ts'
-import type { SnapshotMeta } from './snapshot.ts'
-import type { Holdings } from './state.ts'
+import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, MemberId } from './types.ts'
 
 /** Everything that can happen to a core. */

@@ -1,7 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import { committedCursor } from './state.ts'
-import type { State } from './state.ts'
-import type { LineageFacts } from './lineage.ts'
+import type { LineageFacts } from './lineage/lineage.ts'
+import { committedCursor, type State } from './state.ts'
 
 /** What the own lineage can say for itself. */
 export function factsOf(s: State): LineageFacts | undefined {

@@ -1,11 +1,9 @@
 import type { PeerId } from '@mosaik/core'
-import type { Claim } from './claim.ts'
 import type { Configuration } from './configuration.ts'
-import type { Entry, ProposedData } from './entry.ts'
-import type { Lineage, LineageFacts } from './lineage.ts'
+import type { Entry, ProposedData, RunData, Span } from './entry.ts'
+import type { Claim, Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Preference } from './options.ts'
-import type { RunData, Span } from './run.ts'
-import type { SnapshotMeta } from './snapshot.ts'
+import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
 /** What every message says of its sender. Who that is, the bond knows. */

@@ -1,14 +1,7 @@
 import type { PeerId } from '@mosaik/core'
-import type { Absence } from './absence.ts'
 import type { HelloContent } from './messages.ts'
-import type { Window } from './in-flight.ts'
-import { Progress } from './progress.ts'
+import { Progress, type Window } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
-
-/** From this version on members merge histories without losing what either holds. */
-export const MERGES = 2
-/** From this version on members keep stamps and merge states. */
-export const STAMPS = 3
 
 /** What a member announces with the heartbeats of a bond. */
 export interface PeerStatus {
@@ -88,4 +81,19 @@ export class Peer {
     this.isProbed = true
     this.offeredAt = -Infinity
   }
+}
+
+/** A voter without a bond. */
+export interface Absence {
+  readonly incarnation: string
+  /** When this member first missed the voter, in ticked time. */
+  readonly notedAt: number
+  /** When the voter was last in contact, in ticked time. */
+  since: number
+  /** Whether a member saw the contact end. Otherwise `since` is only when this member first missed the voter. */
+  isWitnessed: boolean
+  /** Whether there is proof that this incarnation will not return. */
+  isForGood: boolean
+  /** Whether it said goodbye to this member. */
+  hasLeft: boolean
 }

@@ -1,40 +1,9 @@
 import type { PeerId } from '@mosaik/core'
-import { wake } from './idle.ts'
 import { isVoter, majorityOf } from './configuration.ts'
 import type { ReadAnswer, ReadRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { hasQuorumOf, isVoterPeer } from './state.ts'
-import type { State } from './state.ts'
-import type { Index } from './types.ts'
-
-/** Reads of other members that share a round. */
-interface RemoteRead {
-  readonly peerId: PeerId
-  readonly ticket: number
-}
-
-/** One question to a majority: do I still lead? All reads that waited when it was asked share it (th. 6.4). */
-interface Round {
-  readonly number: number
-  readonly index: Index
-  readonly local: readonly number[]
-  readonly remote: readonly RemoteRead[]
-}
-
-/** Where strong reads stand: `waiting` → (`round` here, or `asked` of the leader) → `positioned` → applied: ready. */
-export interface Reads {
-  waiting: number[]
-  waitingRemote: RemoteRead[]
-  round: Round | undefined
-  rounds: number
-  asked: { readonly ticket: number; readonly ids: readonly number[]; readonly until: number } | undefined
-  tickets: number
-  positioned: { readonly id: number; readonly index: Index }[]
-}
-
-export function noReads(): Reads {
-  return { waiting: [], waitingRemote: [], round: undefined, rounds: 0, asked: undefined, tickets: 0, positioned: [] }
-}
+import { wake } from './quiescence.ts'
+import { hasQuorumOf, isVoterPeer, type RemoteRead, type State } from './state.ts'
 
 export function currentRound(s: State): number {
   return s.reads.round?.number ?? 0

@@ -1,10 +1,10 @@
 import { advanceCommit } from './commit.ts'
-import { agreeToIdle, isQuiet, wake } from './idle.ts'
+import { agreeToIdle, isQuiet, wake } from './quiescence.ts'
 import type { AppendAnswer, HeartbeatAnswer } from './messages.ts'
 import type { Peer } from './peer.ts'
 import type { Progress } from './progress.ts'
 import { confirmRound, currentRound } from './read-index.ts'
-import { settledMeta } from './snapshots.ts'
+import { settledMeta } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Cursor } from './types.ts'
 

@@ -1,23 +1,16 @@
 import type { PeerId, Prng } from '@mosaik/core'
-import type { Absence } from './absence.ts'
-import type { Audit } from './audit.ts'
+import type { Openings } from './client-sessions.ts'
 import { isVoter } from './configuration.ts'
 import type { Role, Standing } from './effects.ts'
-import type { Founding } from './founding.ts'
-import type { Lineage } from './lineage.ts'
+import type { Lineage } from './lineage/lineage.ts'
+import type { Ended, Founding, Holdings, Meeting, Recovery } from './lineage/state.ts'
 import type { Log } from './log.ts'
-import type { Meeting } from './meeting-state.ts'
 import type { Verdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
-import type { Openings } from './openings.ts'
 import type { Outbox } from './outbox.ts'
-import type { Peer } from './peer.ts'
-import type { Reads } from './read-index.ts'
-import type { Recovery } from './recovery-state.ts'
-import type { Ended } from './succession.ts'
-import type { SnapshotMeta } from './snapshot.ts'
+import type { Absence, Peer } from './peer.ts'
+import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'
-import type { Vacancy } from './vacancy.ts'
 
 /** What only a leader has. */
 export interface Leadership {
@@ -39,20 +32,6 @@ export interface Leadership {
   offeredAt?: number
   /** Whether it has appended the entry at which stamps begin. */
   hasBegunStamps?: boolean
-}
-
-/** What this member could hand over to another lineage. */
-export interface Holdings {
-  /** Whether its machine can merge states. */
-  readonly mergesStates: boolean
-  /** Whether its state has stamps. */
-  readonly hasStamps: boolean
-  /** Whether it proposes the commands of an ended lineage again. */
-  readonly resubmits: boolean
-  /** Whether it is about to leave, and hands over what it can before that. */
-  readonly isClosing: boolean
-  /** Index from which on its store has the commands that made its state. */
-  readonly first: Index
 }
 
 /** Where a write ends, until it is durable. */
@@ -158,4 +137,51 @@ export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => bo
 /** Whether this bonded peer is the very voter that the configuration names. */
 export function isVoterPeer(s: State, peer: Peer): boolean {
   return isVoter(s.log.configuration, peer.id)
+}
+
+/** The voters as they were before recent removals. Every member tracks this, since any of them may be the next leader. */
+export interface Vacancy {
+  /** Number of voters to restore: odd, and at least three. */
+  readonly places: number
+  /** Places that were held by durable voters. */
+  readonly disks: number
+  /** Time left, ms. Counted in real time, since ticked time slows down in an idle group. */
+  left: number
+}
+
+/** Two members have found that their logs differ below a committed index: now every voter says what it has. */
+export interface Audit {
+  readonly index: Index
+  readonly at: number
+  /** The running hash at `index`, by voter. */
+  readonly hashes: Map<PeerId, number>
+}
+
+/** Reads of other members that share a round. */
+export interface RemoteRead {
+  readonly peerId: PeerId
+  readonly ticket: number
+}
+
+/** One question to a majority: do I still lead? All reads that waited when it was asked share it (th. 6.4). */
+interface Round {
+  readonly number: number
+  readonly index: Index
+  readonly local: readonly number[]
+  readonly remote: readonly RemoteRead[]
+}
+
+/** Where strong reads stand: `waiting` → (`round` here, or `asked` of the leader) → `positioned` → applied: ready. */
+export interface Reads {
+  waiting: number[]
+  waitingRemote: RemoteRead[]
+  round: Round | undefined
+  rounds: number
+  asked: { readonly ticket: number; readonly ids: readonly number[]; readonly until: number } | undefined
+  tickets: number
+  positioned: { readonly id: number; readonly index: Index }[]
+}
+
+export function noReads(): Reads {
+  return { waiting: [], waitingRemote: [], round: undefined, rounds: 0, asked: undefined, tickets: 0, positioned: [] }
 }

@@ -33,3 +33,9 @@ export function noVoterLacks(s: State, version: number): boolean {
     return !sameMember(peer?.id, voter) || (peer as Peer).version >= version
   })
 }
+
+/** From this version on members merge histories without losing what either holds. */
+export const MERGES = 2
+
+/** From this version on members keep stamps and merge states. */
+export const STAMPS = 3

@@ -1,18 +1,16 @@
 import { decodeCanonical } from '@mosaik/core'
-import { decodeStoredState } from '../driver/log-writer.ts'
-import type { StoredState } from '../driver/log-writer.ts'
+import { decodeStoredState, type StoredState } from '../driver/log-writer.ts'
 import type { EntryData } from '../logic/entry.ts'
-import type { SnapshotMeta } from '../logic/snapshot.ts'
+import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { LogEntry, SnapshotMark } from '../storage/types.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
 import { snapshotShape } from '../wire/message-codec.ts'
-import { life, record } from '../wire/shape.ts'
-import type { Shape } from '../wire/shape.ts'
+import { life, record, type Shape } from '../wire/shape.ts'
 
 export type { Configuration, Voter } from '../logic/configuration.ts'
 export type { EntryData } from '../logic/entry.ts'
-export type { Lineage } from '../logic/lineage.ts'
-export type { SnapshotMeta } from '../logic/snapshot.ts'
+export type { Lineage } from '../logic/lineage/lineage.ts'
+export type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 export type { StoredState } from '../driver/log-writer.ts'
 
 export interface StoredSnapshot {

@@ -1,10 +1,9 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { StampRange } from '../logic/lineage/coverage.ts'
-import type { Name } from '../logic/parting.ts'
+import type { Name } from '../logic/lineage/unmerged.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
-import { count, flag, listOf, malformed, optional, plain, record, text, Unknown } from './shape.ts'
-import type { Shape } from './shape.ts'
+import { count, flag, listOf, malformed, optional, plain, record, type Shape, text, Unknown } from './shape.ts'
 
 // The annex of a snapshot holds what merges need. It is not under the snapshot's root, so members of earlier versions compute the same root.
 

@@ -1,15 +1,12 @@
-import { canonical, decodeCanonical } from '@mosaik/core'
-import type { CanonicalValue } from '@mosaik/core'
-import { FrameWriter } from './bytes.ts'
+import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { Entry } from '../logic/entry.ts'
-import type { LineageFacts } from '../logic/lineage.ts'
+import type { Claim, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
 import type { AbsenceReport, Content, Envelope, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
-import type { Claim, Handover } from '../logic/claim.ts'
-import type { Meet, SnapshotMeta } from '../logic/snapshot.ts'
+import type { Meet, SnapshotMeta } from '../logic/snapshot-meta.ts'
+import { FrameWriter } from './bytes.ts'
 import { configurationShape, cursorShape, decodeEntryData, encodeEntryData, lineageShape } from './entry-codec.ts'
-import { decodeFrequent, encodeFrequent, isFrequent, MAX_ENTRIES } from './frequent-codec.ts'
-import type { Frequent } from './frequent-codec.ts'
+import { decodeFrequent, encodeFrequent, type Frequent, isFrequent, MAX_ENTRIES } from './replication-codec.ts'
 import {
   bytes,
   count,
@@ -23,11 +20,11 @@ import {
   peerIdShape,
   plain,
   record,
+  type Shape,
   text,
   uniqueIdShape,
   Unknown,
 } from './shape.ts'
-import type { Shape } from './shape.ts'
 
 const PLAIN = 1
 /** Histories that a snapshot, or a claim, may name. */

@@ -1,5 +1,4 @@
-import type { Caller, CommandsData, EntryData } from '../logic/entry.ts'
-import type { RunData } from '../logic/run.ts'
+import type { Caller, CommandsData, EntryData, RunData } from '../logic/entry.ts'
 import { COMMAND_HEADER_BYTES, COMMANDS, encodeEntryData, viewEntryData } from './entry-codec.ts'
 
 /** A larger entry joins no run: it gains nothing from one, and it is checked against the limits of size on its own. */

@@ -1,17 +1,15 @@
-import { MosaikError, seededPrng } from '@mosaik/core'
-import type { Clock, GroupId, NetworkId, Prng } from '@mosaik/core'
+import { type Clock, type GroupId, MosaikError, type NetworkId, type Prng, seededPrng } from '@mosaik/core'
 import { Applier } from '../../src/driver/applier.ts'
 import type { CallMethod, Outcome } from '../../src/driver/call.ts'
 import { Calls } from '../../src/driver/calls.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
+import { standpointOf } from '../../src/logic/apply-position.ts'
 import type { Effect } from '../../src/logic/effects.ts'
-import { lastIndexOf } from '../../src/logic/run.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
-import { standpointOf } from '../../src/logic/standpoint.ts'
+import { lastIndexOf } from '../../src/logic/entry.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { SnapshotItem } from '../../src/types.ts'
 import { Journal } from '../group/world.ts'
-import { Cluster, LINEAGE } from '../logic/cluster.ts'
-import type { Node, NodeOptions } from '../logic/cluster.ts'
+import { Cluster, LINEAGE, type Node, type NodeOptions } from '../logic/cluster.ts'
 
 const TRY_MS = 300
 const EXECUTE: CallMethod<Outcome> = {

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest'
-import { MAX_SESSIONS } from '../../src/logic/sessions.ts'
+import { MAX_SESSIONS } from '../../src/logic/client-sessions.ts'
 import type { Packet } from '../logic/cluster.ts'
-import { groupOf } from './callers.ts'
-import type { Called, Callers, Group } from './callers.ts'
+import { type Called, type Callers, type Group, groupOf } from './callers.ts'
 
 const VOTERS = ['a', 'b', 'c']
 const LIMITS = { snapshotEntries: 300, tailEntries: 20 }

@@ -6,7 +6,7 @@ import { groupSettings } from '../../src/config.ts'
 import { Life } from '../../src/driver/life.ts'
 import { groupKey } from '../../src/group-key.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
-import { countOf } from '../../src/logic/run.ts'
+import { countOf } from '../../src/logic/entry.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/message-codec.ts'
 

@@ -1,11 +1,9 @@
 import type { Role } from '../../src/logic/effects.ts'
-import { MERGES } from '../../src/logic/peer.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import { MERGES } from '../../src/logic/versions.ts'
 import { hashOf, textOfMember } from './canonical.ts'
-import { textsOf } from './disk.ts'
-import type { MachineState } from './disk.ts'
-import { Member } from './member.ts'
-import type { Input, Remains } from './member.ts'
+import { type MachineState, textsOf } from './disk.ts'
+import { type Input, Member, type Remains } from './member.ts'
 import type { MemberSetup } from './setup.ts'
 
 /** Cores that are kept for the states they are in; a core of another state is made again by playing its inputs. */

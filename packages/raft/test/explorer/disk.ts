@@ -1,7 +1,6 @@
 import type { HardState, PersistEffect, Restored } from '../../src/logic/effects.ts'
-import { entriesOf } from '../../src/logic/run.ts'
-import type { CommandsData, Entry } from '../../src/logic/entry.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
+import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId } from '../../src/logic/types.ts'
 
 /** Applied commands, each once: `keys` name them by session and number. */

@@ -1,21 +1,28 @@
 import type { PeerId, Prng } from '@mosaik/core'
-import { entriesOf } from '../../src/logic/run.ts'
-import { createCore } from '../../src/logic/core.ts'
-import type { Core } from '../../src/logic/core.ts'
+import { type Core, createCore } from '../../src/logic/core.ts'
 import type { Effect, PersistEffect, SendEffect } from '../../src/logic/effects.ts'
-import type { CommandsData, Entry } from '../../src/logic/entry.ts'
+import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
-import { isStuck } from '../../src/logic/stuck.ts'
-import type { Lineage } from '../../src/logic/lineage.ts'
+import type { Lineage } from '../../src/logic/lineage/lineage.ts'
+import { isStuck } from '../../src/logic/lineage/recovery-timing.ts'
+import { legacyOf, nativesOf } from '../../src/logic/lineage/unmerged.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
-import { legacyOf, nativesOf } from '../../src/logic/parting.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
 import { validate } from '../../src/logic/validate.ts'
-import { emptyDisk, installed, keyOf, NOTHING, restoredFrom, textsOf, written } from './disk.ts'
-import type { Disk, MachineState, StoredSnapshot } from './disk.ts'
-import { optionsOf, TICK } from './setup.ts'
-import type { MemberSetup } from './setup.ts'
+import {
+  type Disk,
+  emptyDisk,
+  installed,
+  keyOf,
+  type MachineState,
+  NOTHING,
+  restoredFrom,
+  type StoredSnapshot,
+  textsOf,
+  written,
+} from './disk.ts'
+import { type MemberSetup, optionsOf, TICK } from './setup.ts'
 
 /** Ticks between two tries of a call. */
 const RETRY = 2

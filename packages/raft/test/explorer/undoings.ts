@@ -1,15 +1,14 @@
 import { appendOwn } from '../../src/logic/append.ts'
-import { claimOf } from '../../src/logic/claim.ts'
-import type * as ClaimRules from '../../src/logic/claim.ts'
-import type { Claim } from '../../src/logic/claim.ts'
+import type { Claim } from '../../src/logic/lineage/lineage.ts'
+import { claimOf } from '../../src/logic/lineage/summary.ts'
+import { isForeign, isGoneForGood, missingVoters } from '../../src/logic/membership/reachability.ts'
+import { standingOf, type State } from '../../src/logic/state.ts'
+import type * as Stuck from '../../src/logic/lineage/recovery-timing.ts'
+import type * as Recovery from '../../src/logic/lineage/recovery.ts'
+import type * as Parting from '../../src/logic/lineage/unmerged.ts'
+import type * as Meeting from '../../src/logic/lineage/merge.ts'
 import type * as Election from '../../src/logic/election.ts'
-import type * as Meeting from '../../src/logic/meeting.ts'
-import type * as Parting from '../../src/logic/parting.ts'
-import { isForeign, isGoneForGood, missingVoters } from '../../src/logic/reach.ts'
-import type * as Recovery from '../../src/logic/recovery.ts'
-import { standingOf } from '../../src/logic/state.ts'
-import type { State } from '../../src/logic/state.ts'
-import type * as Stuck from '../../src/logic/stuck.ts'
+import type * as ClaimRules from '../../src/logic/lineage/summary.ts'
 
 /** A rule that was in force once, and lost or stranded acknowledged commands: put back in terms of the present ones. */
 export interface Undoing {
@@ -50,20 +49,30 @@ function wasBetter(a: Claim, b: Claim): boolean {
 
 /** Named after programs that showed the fault in whole groups. */
 export const UNDOINGS: readonly Undoing[] = [
-  undoing('client-first-empties-the-server', 'clients start before their server', 'recovery', joinWhoeverLeads),
-  undoing('newcomer-empties-three-disks', 'three servers restart beside a newcomer', 'recovery', joinWhoeverLeads),
-  undoing('switch-restart-loses-the-majoritys-lines', 'a parent comes back one by one beside its child', 'recovery', joinWhoeverLeads),
+  undoing('client-first-empties-the-server', 'clients start before their server', 'lineage/recovery', joinWhoeverLeads),
+  undoing('newcomer-empties-three-disks', 'three servers restart beside a newcomer', 'lineage/recovery', joinWhoeverLeads),
+  undoing(
+    'switch-restart-loses-the-majoritys-lines',
+    'a parent comes back one by one beside its child',
+    'lineage/recovery',
+    joinWhoeverLeads,
+  ),
   undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election', ({ mayStand }: typeof Election) => ({
     mayStand: (s) => mayStand(s) && standingOf(s) === 'voter',
   })),
-  undoing('server-stops-when-a-client-is-killed', 'both clients of a server are killed', 'stuck', ({ isDue }: typeof Stuck) => ({
-    isDue: (s, turn) => isDue(s, turn) && !(s.options.durable && missingVoters(s).some((voter) => !isGoneForGood(s, voter))),
-  })),
+  undoing(
+    'server-stops-when-a-client-is-killed',
+    'both clients of a server are killed',
+    'lineage/recovery-timing',
+    ({ isDue }: typeof Stuck) => ({
+      isDue: (s, turn) => isDue(s, turn) && !(s.options.durable && missingVoters(s).some((voter) => !isGoneForGood(s, voter))),
+    }),
+  ),
   // The limit was 64 histories.
-  undoing('merge-65-never-happens', 'three histories meet', 'meeting', ({ onMerge }: typeof Meeting) => ({
+  undoing('merge-65-never-happens', 'three histories meet', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge: (s, peer, m) => (s.log.binding.took.length > 0 ? undefined : onMerge(s, peer, m)),
   })),
-  undoing('2000-lines-give-way-to-11', 'a history grows after the first word', 'claim', ({ claimOf }: typeof ClaimRules) => ({
+  undoing('2000-lines-give-way-to-11', 'a history grows after the first word', 'lineage/summary', ({ claimOf }: typeof ClaimRules) => ({
     claimOf(s, id) {
       const claim = claimOf(s, id)
       const meeting = s.meeting as { first?: number }
@@ -71,7 +80,7 @@ export const UNDOINGS: readonly Undoing[] = [
     },
   })),
   // A history that had yielded went on telling the others what it was.
-  undoing('three-histories-lose-to-each-other', 'a parent, its child and a stranger', 'meeting', ({ onMerge }: typeof Meeting) => ({
+  undoing('three-histories-lose-to-each-other', 'a parent, its child and a stranger', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge(s, peer, m) {
       if (s.leading === undefined || s.lineage === undefined || m.to !== s.lineage.id || m.stance === 'yields') return onMerge(s, peer, m)
       const claim = claimOf(s, s.lineage.id)
@@ -80,12 +89,12 @@ export const UNDOINGS: readonly Undoing[] = [
         s.out.send(peer.id.peerId, { type: 'merge', to: m.claim.id, claim, stance: 'free', round: 1, echo: 0, hops: 1 })
     },
   })),
-  undoing('disk-emptied-for-a-laptop-that-leaves', 'a server and a laptop', 'meeting', (_: typeof Meeting) => ({ afterYield: drop })),
-  undoing('fork-behind-a-firewall', 'leaders that cannot reach each other', 'meeting', ({ onMerge }: typeof Meeting) => ({
+  undoing('disk-emptied-for-a-laptop-that-leaves', 'a server and a laptop', 'lineage/merge', (_: typeof Meeting) => ({ afterYield: drop })),
+  undoing('fork-behind-a-firewall', 'leaders that cannot reach each other', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onSighting: () => undefined,
     onMerge: (s, peer, m) => (s.leading === undefined ? undefined : onMerge(s, peer, m)),
   })),
-  undoing('resubmit-forgets-8000-of-12000', 'a server and a laptop', 'parting', ({ legacyOf }: typeof Parting) => ({
+  undoing('resubmit-forgets-8000-of-12000', 'a server and a laptop', 'lineage/unmerged', ({ legacyOf }: typeof Parting) => ({
     legacyOf(own, by, entries, ...rest) {
       const behindSnapshot = entries.slice(entries.findLastIndex(({ data }) => data.kind === 'snapshot-mark') + 1)
       return { ...legacyOf(own, by, behindSnapshot, ...rest), isComplete: true }

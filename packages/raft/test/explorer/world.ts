@@ -1,7 +1,6 @@
-import { Automata } from './automaton.ts'
-import type { Known, Local, Output, View } from './automaton.ts'
+import { MERGES } from '../../src/logic/versions.ts'
+import { Automata, type Known, type Local, type Output, type View } from './automaton.ts'
 import { hashOf } from './canonical.ts'
-import { MERGES } from '../../src/logic/peer.ts'
 import type { Input } from './member.ts'
 import type { MemberSetup } from './setup.ts'
 

@@ -1,15 +1,14 @@
+import fc from 'fast-check'
 import { readFileSync } from 'node:fs'
 import { systemClock } from '@mosaik/core/system'
-import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { StoredSession } from '../../src/logic/sessions.ts'
 import { holdState } from '../../src/driver/held-state.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
 import { SessionReceiver, sessionSource } from '../../src/driver/session-items.ts'
 import { Turns } from '../../src/driver/turns.ts'
+import type { StoredSession } from '../../src/logic/client-sessions.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
-import { CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
-import type { Chunk } from '../../src/wire/chunks.ts'
+import { type Chunk, CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
 
 type Plain = readonly (readonly [number, number])[]
 

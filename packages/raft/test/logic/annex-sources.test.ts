@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { annexSources } from '../../src/logic/lineage/stamps.ts'
-import { Peer, STAMPS } from '../../src/logic/peer.ts'
+import { Peer } from '../../src/logic/peer.ts'
+import { STAMPS } from '../../src/logic/versions.ts'
 import { Cluster } from './cluster.ts'
 
 test('a new peer that has not announced its version is not taken for a release without stamps', () => {

@@ -1,11 +1,10 @@
 import { uniqueId } from '@mosaik/core'
-import { isNamed } from '../../src/logic/parting.ts'
 import type { HardState } from '../../src/logic/effects.ts'
 import type { CommandsData, Entry } from '../../src/logic/entry.ts'
+import { isNamed } from '../../src/logic/lineage/unmerged.ts'
 import type { Message } from '../../src/logic/messages.ts'
-import { DEFAULT_LIMITS } from '../../src/logic/options.ts'
-import type { CoreOptions, Limits, Preference, Timing } from '../../src/logic/options.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
+import { type CoreOptions, DEFAULT_LIMITS, type Limits, type Preference, type Timing } from '../../src/logic/options.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
 
 const utf8 = new TextEncoder()

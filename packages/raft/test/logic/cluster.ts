@@ -1,20 +1,27 @@
-import { seededPrng, uniqueId } from '@mosaik/core'
-import { entriesOf, lastIndexOf } from '../../src/logic/run.ts'
-import type { PeerId, Prng } from '@mosaik/core'
+import { type PeerId, type Prng, seededPrng, uniqueId } from '@mosaik/core'
 import type { Voter } from '../../src/logic/configuration.ts'
-import { createCore } from '../../src/logic/core.ts'
-import type { Core } from '../../src/logic/core.ts'
+import { type Core, createCore } from '../../src/logic/core.ts'
 import type { Effect, HardState, PersistEffect, Restored, SendEffect } from '../../src/logic/effects.ts'
-import { legacyOf, nativesOf } from '../../src/logic/parting.ts'
-import type { CommandsData, Entry } from '../../src/logic/entry.ts'
+import { type CommandsData, entriesOf, type Entry, lastIndexOf } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
+import { isStuck } from '../../src/logic/lineage/recovery-timing.ts'
+import { legacyOf, nativesOf } from '../../src/logic/lineage/unmerged.ts'
 import type { CoreOptions, Timing } from '../../src/logic/options.ts'
-import type { SnapshotMeta } from '../../src/logic/snapshot.ts'
-import { isStuck } from '../../src/logic/stuck.ts'
+import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId, MemberId } from '../../src/logic/types.ts'
 import { validate } from '../../src/logic/validate.ts'
-import { apply, commandOf, key, mayBond, optionsOf, originOf } from './cluster-parts.ts'
-import type { Applied, Disk, NodeOptions, Packet } from './cluster-parts.ts'
+import {
+  type Applied,
+  apply,
+  commandOf,
+  type Disk,
+  key,
+  mayBond,
+  type NodeOptions,
+  optionsOf,
+  originOf,
+  type Packet,
+} from './cluster-parts.ts'
 
 export { commandOf, textOf } from './cluster-parts.ts'
 export type { NodeOptions, Packet } from './cluster-parts.ts'

@@ -1,8 +1,6 @@
 import type { Effect } from '../../src/logic/effects.ts'
-import { entriesOf } from '../../src/logic/run.ts'
-import type { Entry } from '../../src/logic/entry.ts'
-import { textOf } from './cluster.ts'
-import type { Cluster, Node } from './cluster.ts'
+import { entriesOf, type Entry } from '../../src/logic/entry.ts'
+import { type Cluster, type Node, textOf } from './cluster.ts'
 
 interface Fact {
   readonly term: number

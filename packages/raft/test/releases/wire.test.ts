@@ -1,9 +1,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { bare, data, messages } from '../arbitraries.ts'
-import type { EntryData } from '../../src/logic/entry.ts'
+import type { EntryData, RunData } from '../../src/logic/entry.ts'
 import type { Message } from '../../src/logic/messages.ts'
-import type { RunData } from '../../src/logic/run.ts'
+import { bare, data, messages } from '../arbitraries.ts'
 import { current, released } from './mixed.ts'
 
 /** Types of version 1. Others go only to members that have announced a later one. */

@@ -1,12 +1,10 @@
-import type { Effect } from '../../src/logic/effects.ts'
-import { entriesOf } from '../../src/logic/run.ts'
-import type { Entry } from '../../src/logic/entry.ts'
-import { textOf } from '../logic/cluster.ts'
-import type { Node, Packet } from '../logic/cluster.ts'
-import type { Message } from '../../src/logic/messages.ts'
 import type { Configuration } from '../../src/logic/configuration.ts'
-import type { Cursor } from '../../src/logic/types.ts'
+import type { Effect } from '../../src/logic/effects.ts'
+import { entriesOf, type Entry } from '../../src/logic/entry.ts'
+import type { Message } from '../../src/logic/messages.ts'
 import { standingOf } from '../../src/logic/state.ts'
+import type { Cursor } from '../../src/logic/types.ts'
+import { type Node, type Packet, textOf } from '../logic/cluster.ts'
 
 /** Lineages by letter, in the order in which a script meets them. */
 export class Lineages {

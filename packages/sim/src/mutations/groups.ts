@@ -77,7 +77,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'retry-applied-twice',
-    file: 'raft/src/logic/sessions.ts',
+    file: 'raft/src/logic/client-sessions.ts',
     find: 'outcome === undefined && number >= found.lowWater',
     replacement: 'true',
     invariant: 'exactly-once',
@@ -85,7 +85,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'configuration-changes-overlap',
-    file: 'raft/src/logic/membership.ts',
+    file: 'raft/src/logic/membership/reconfiguration.ts',
     find: ' && log.configurationIndex <= commit',
     replacement: '',
     invariant: 'one-voter-at-a-time',
@@ -93,7 +93,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'configuration-before-term-commits',
-    file: 'raft/src/logic/membership.ts',
+    file: 'raft/src/logic/membership/reconfiguration.ts',
     find: 'commit >= leading.start && ',
     replacement: '',
     invariant: 'one-voter-at-a-time',
@@ -158,7 +158,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'lineage-yields-on-current-counts',
-    file: 'raft/src/logic/meeting.ts',
+    file: 'raft/src/logic/lineage/merge.ts',
     find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else speak(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
     invariant: 'yields-to-a-bound-lineage',
@@ -230,7 +230,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'recovery-ignores-durable-voters',
-    file: 'raft/src/logic/stuck.ts',
+    file: 'raft/src/logic/lineage/recovery-timing.ts',
     find: 'voter.durable && areDisksAwaited',
     replacement: 'false',
     invariant: 'data-on-disks-is-waited-for',

@@ -42,7 +42,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'leader-leaves-without-handover',
-    file: 'raft/src/logic/departure.ts',
+    file: 'raft/src/logic/membership/departure.ts',
     find: 'function mustStay(s: State): boolean {',
     replacement: 'function mustStay(s: State): boolean {\n  if (s.leading !== undefined) return false',
     invariant: 'no-needless-lineage',
@@ -50,7 +50,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-skips-members-of-the-parent',
-    file: 'raft/src/logic/successors.ts',
+    file: 'raft/src/logic/membership/successors.ts',
     find: 'if (isForeign(s, peer)) return ',
     replacement: 'if (isForeign(s, peer)) return false && ',
     also: [{ file: 'raft/src/driver/passage.ts', find: 'if (mayJoin) this.#expected', replacement: 'if (false) this.#expected' }],
@@ -59,7 +59,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'goodbyes-not-passed-on',
-    file: 'raft/src/logic/absence.ts',
+    file: 'raft/src/logic/membership/absence.ts',
     find: 'if (isWitnessed || isForGood) voters.push(',
     replacement: 'if (false) voters.push(',
     invariant: 'replicas-converge',
@@ -67,7 +67,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'closing-leader-promotes-nobody',
-    file: 'raft/src/logic/membership.ts',
+    file: 'raft/src/logic/membership/reconfiguration.ts',
     find: 'return best && candidateOf(best)',
     replacement: 'return undefined',
     invariant: 'writes-continue',
@@ -75,7 +75,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'voter-leaves-before-its-removal',
-    file: 'raft/src/logic/departure.ts',
+    file: 'raft/src/logic/membership/departure.ts',
     find: 'if (leader !== undefined) return ',
     replacement: 'if (leader !== undefined) return false\n  if (false) return ',
     invariant: 'writes-continue',
@@ -83,7 +83,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'former-leader-leaves-during-election',
-    file: 'raft/src/logic/departure.ts',
+    file: 'raft/src/logic/membership/departure.ts',
     find: 'return holdsVote(s, s.options.me) && reachesQuorum(s)',
     replacement: 'return false',
     invariant: 'writes-continue',
@@ -107,7 +107,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'vacancy-not-filled',
-    file: 'raft/src/logic/vacancy.ts',
+    file: 'raft/src/logic/membership/vacancy.ts',
     find: 'if (s.vacancy === undefined) return []',
     replacement: 'return []',
     invariant: 'writes-continue',
@@ -115,7 +115,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'silent-voter-not-replaced',
-    file: 'raft/src/logic/membership.ts',
+    file: 'raft/src/logic/membership/reconfiguration.ts',
     find: 'if (suspect !== undefined) return',
     replacement: 'if (false) return',
     invariant: 'writes-continue',
@@ -123,7 +123,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'learner-must-have-newest-commit',
-    file: 'raft/src/logic/health.ts',
+    file: 'raft/src/logic/membership/follower-health.ts',
     find: 's.now - progress.currentAt <',
     replacement: 'Infinity <',
     invariant: 'roles-follow-health',
@@ -131,7 +131,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'child-founded-beside-a-leader',
-    file: 'raft/src/logic/recovery.ts',
+    file: 'raft/src/logic/lineage/recovery.ts',
     find: 'if (driveRejoin(s) ||',
     replacement: "if ((s.options.preference === 'observer' && driveRejoin(s)) ||",
     invariant: 'no-needless-lineage',
@@ -139,7 +139,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'founding-ignores-pending-dial',
-    file: 'raft/src/logic/founding.ts',
+    file: 'raft/src/logic/lineage/bootstrap.ts',
     find: 'return isYoung(s) && (',
     replacement: 'return false && (',
     invariant: 'no-needless-lineage',
@@ -147,7 +147,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'leader-with-hanging-disk-stays',
-    file: 'raft/src/logic/stall.ts',
+    file: 'raft/src/logic/leader-transfer.ts',
     find: 'transferLeadership(s, best.id.peerId)',
     replacement: '',
     invariant: 'roles-follow-health',
@@ -163,7 +163,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'loser-hands-over-only-its-log',
-    file: 'raft/src/logic/claim.ts',
+    file: 'raft/src/logic/lineage/summary.ts',
     find: 'if (holdings === undefined) return claim',
     replacement: 'return claim',
     also: [REPLAY],
@@ -172,7 +172,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'snapshot-forgets-ancestors',
-    file: 'raft/src/logic/binding.ts',
+    file: 'raft/src/logic/lineage/binding.ts',
     find: 'const ancestors = line.slice(0, -1)',
     replacement: 'const ancestors = []',
     also: [REPLAY, NO_COVERAGE],
@@ -222,7 +222,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     replacement: 'return true',
     also: [
       { file: 'raft/src/logic/commit.ts', find: 'if (options.quorum === 1) return Infinity', replacement: 'return Infinity' },
-      { file: 'raft/src/logic/recovery.ts', find: 'if (1 + granters.length < s.options.quorum)', replacement: 'if (false)' },
+      { file: 'raft/src/logic/lineage/recovery.ts', find: 'if (1 + granters.length < s.options.quorum)', replacement: 'if (false)' },
     ],
     invariant: 'quorum-excludes',
     seed: 13,

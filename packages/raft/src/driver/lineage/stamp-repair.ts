@@ -1,4 +1,4 @@
-import { isForeign } from '../../logic/reach.ts'
+import { isForeign } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Applier } from '../applier.ts'
 import type { MemberInit } from '../member-init.ts'

@@ -2,11 +2,11 @@ import type { PeerId } from '@mosaik/core'
 import { appendOwn } from '../append.ts'
 import { sameMember } from '../configuration.ts'
 import { STAMPS_SESSION } from '../entry.ts'
-import { STAMPS } from '../peer.ts'
+import { isForeign } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
-import { isForeign } from '../reach.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
+import { STAMPS } from '../versions.ts'
 
 /** Heartbeat intervals within which a peer of version 2 or later has announced its version and whether it has stamps. */
 const ANNOUNCEMENT = 2

@@ -1,6 +1,5 @@
 import type { ConsensusOptions } from '../../group-id.ts'
-import { electorateOf } from '../../logic/electorate.ts'
-import type { Eligible } from '../../logic/electorate.ts'
+import { electorateOf, type Eligible } from '../../logic/membership/voter-selection.ts'
 import { patience } from '../../logic/options.ts'
 import type { Place } from './member.ts'
 import type { SimMachine } from './types.ts'

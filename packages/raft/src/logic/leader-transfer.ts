@@ -1,0 +1,99 @@
+import type { PeerId } from '@mosaik/core'
+import { campaign, mayStand } from './election.ts'
+import { isCaughtUp } from './membership/follower-health.ts'
+import { patience } from './options.ts'
+import type { Peer } from './peer.ts'
+import { hearsLeader } from './role.ts'
+import { reportSnapshot } from './snapshot.ts'
+import { isVoterPeer, standingOf, type State } from './state.ts'
+
+/** From here or, at another member, by way of the leader (th. 3.10). */
+export function transferLeadership(s: State, to: PeerId | undefined): void {
+  if (s.leading === undefined) {
+    if (s.leader !== undefined && s.peers.has(s.leader)) s.out.send(s.leader, { type: 'transfer', to }, 'nothing')
+    return
+  }
+  const target = to === undefined ? mostAdvanced(s) : s.peers.get(to as PeerId)
+  if (target === undefined || !isVoterPeer(s, target) || target.progress === undefined) return
+  s.leading.transfer = { to: target.id.peerId, until: s.now + s.options.timing.electionTimeout, sent: false }
+}
+
+/** The voter that has most, among those the gladdest to lead. */
+function mostAdvanced(s: State): Peer | undefined {
+  let best: Peer | undefined
+  for (const peer of s.peers.values()) {
+    if (peer.progress === undefined || !isVoterPeer(s, peer) || peer.isLeaving) continue
+    if (s.now - peer.heardAt >= s.options.timing.electionTimeout) continue
+    if (best === undefined || byReadiness(peer, best) < 0) best = peer
+  }
+  return best
+}
+
+/** Orders candidates for leadership: the most willing first, then the most advanced. */
+export function byReadiness(a: Peer, b: Peer): number {
+  const gladness = (peer: Peer): number => patience(peer.introduction?.preference ?? 'normal')
+  return gladness(a) - gladness(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
+}
+
+/**
+ * Meanwhile nothing is appended, neither for others nor of the leader's own: the target catches up and is told to stand, and whoever had
+ * more than the target would not vote for it. Given up after an election timeout, or when the target leaves.
+ */
+export function driveTransfer(s: State): void {
+  const transfer = s.leading?.transfer
+  if (s.leading === undefined || transfer === undefined) return
+  if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
+    s.leading.transfer = undefined
+    return reportSnapshot(s) // a root that a majority has agreed on meanwhile
+  }
+  if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
+  transfer.sent = true
+  s.out.send(transfer.to, { type: 'timeout-now' })
+}
+
+export function onTimeoutNow(s: State): void {
+  if (mayStand(s) && s.closing === undefined && s.role !== 'leader') campaign(s, true)
+}
+
+/** Election timeouts for which a member is without a leader before a follower that reaches it wants to lead, and between two such attempts. */
+const PATIENCE = 16
+const PAUSE = 64
+
+/**
+ * On a tick of a follower. A leader feeds only members that it is bonded with. Where a firewall keeps one from it, a voter that reaches
+ * both of them asks to lead instead.
+ */
+export function driveBridge(s: State): void {
+  const { meeting, options } = s
+  const { electionTimeout } = options.timing
+  if (!hearsLeader(s) || s.ended !== undefined || s.closing !== undefined || s.now - meeting.bridgedAt < PAUSE * electionTimeout) return
+  if (standingOf(s) !== 'voter' || options.preference === 'observer') return
+  for (const { unledSince } of s.peers.values()) {
+    if (unledSince === undefined || s.now - unledSince < PATIENCE * electionTimeout) continue
+    meeting.bridgedAt = s.now
+    return transferLeadership(s, options.me.peerId)
+  }
+}
+
+/** A write that is pending for an election timeout, and at least this long, counts as hanging, ms. */
+const MIN_STALL_MS = 2_000
+
+/** On a tick: reports a store that hangs, once until it has caught up. A leader then hands over, provided that the other voters commit without it. */
+export function watchStore(s: State): void {
+  const [oldest] = s.writes
+  const { electionTimeout } = s.options.timing
+  if (oldest === undefined || s.now - oldest.at < Math.max(electionTimeout, MIN_STALL_MS)) {
+    s.isStoreStalled &&= oldest !== undefined
+    return
+  }
+  if (!s.isStoreStalled) s.out.emit({ type: 'store-stalled', ms: s.now - oldest.at })
+  s.isStoreStalled = true
+  const { leading } = s
+  if (leading === undefined || leading.transfer !== undefined || s.commit <= s.stored) return
+  // Nothing is appended during a transfer, so one that failed is not repeated at once.
+  if (leading.offeredAt !== undefined && s.now - leading.offeredAt < 2 * electionTimeout) return
+  const [best] = [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && !peer.isLeaving && isCaughtUp(s, peer)).sort(byReadiness)
+  if (best === undefined) return
+  leading.offeredAt = s.now
+  transferLeadership(s, best.id.peerId)
+}

@@ -1,0 +1,207 @@
+import { deriveId, type PeerId } from '@mosaik/core'
+import { appendOwn } from '../append.ts'
+import { advanceCommit } from '../commit.ts'
+import type { Configuration, Voter } from '../configuration.ts'
+import { sendHello } from '../hello.ts'
+import { electorateOf } from '../membership/voter-selection.ts'
+import type { FoundingAnswer, FoundingAsk } from '../messages.ts'
+import { patience } from '../options.ts'
+import type { Peer } from '../peer.ts'
+import { beginFeeding } from '../replication.ts'
+import { setLeader, setRole } from '../role.ts'
+import { committedCursor, type State } from '../state.ts'
+import type { LineageId } from '../types.ts'
+import { bare, type Lineage } from './lineage.ts'
+import { noMeeting } from './state.ts'
+
+const NONCE_BYTES = 16
+/** A promise is kept for so many election timeouts. */
+const PROMISE = 2
+/** Longest wait for nodes that have not answered, in ms of ticked time from joining: stalls of the event loop do not count. */
+const CONTACT_MS = 10_000
+
+/** On a tick, while there is no lineage: waits, asks, founds. */
+export function driveFounding(s: State): void {
+  if (isHeldUp(s)) return
+  const { ask } = s.founding
+  if (ask !== undefined) return concludeFounding(s, s.now - ask.at >= s.options.timing.electionTimeout && !isYoung(s))
+  // Counted from the moment it joined, whoever comes meanwhile.
+  if (s.now - s.founding.startedAt >= s.options.timing.bootstrapDelay * patience(s.options.preference)) askToFound(s)
+}
+
+/** Everybody who is known to be in the group is bonded: there is nothing to wait for. */
+export function onAllMet(s: State): void {
+  if (!isHeldUp(s) && s.founding.ask === undefined) askToFound(s)
+}
+
+function isYoung(s: State): boolean {
+  return s.now - s.founding.startedAt < CONTACT_MS
+}
+
+/** Whether a member that has just joined still waits for a node that may have a lineage, before it founds one or a child. */
+export function awaitsContact(s: State): boolean {
+  return isYoung(s) && (s.founding.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
+}
+
+/** There is a lineage, or this node founds none now. */
+function isHeldUp(s: State): boolean {
+  const { founding, options } = s
+  if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer') return true
+  const { granted } = founding
+  if (granted === undefined) return false
+  if (s.now - granted.at < PROMISE * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
+  founding.granted = undefined
+  return false
+}
+
+/** Bonded, without a lineage, not an observer and not leaving. */
+function isFounder(peer: Peer): boolean {
+  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined
+}
+
+/** What decides on who founds: a disk first, then the best preference, then the lowest peer id. */
+interface Claim {
+  readonly peerId: PeerId
+  readonly durable: boolean
+  readonly patience: number
+}
+
+function claimOf({ id, introduction }: Peer): Claim {
+  return { peerId: id.peerId, durable: introduction?.durable === true, patience: patience(introduction?.preference ?? 'normal') }
+}
+
+function ownClaim({ options }: State): Claim {
+  return { peerId: options.me.peerId, durable: options.durable, patience: patience(options.preference) }
+}
+
+/** Whether `a` should found rather than `b`, although `b` has asked first. */
+function outranks(a: Claim, b: Claim): boolean {
+  return a.durable === b.durable ? a.patience < b.patience : a.durable
+}
+
+/** Of two that ask at once. */
+function precedes(a: Claim, b: Claim): boolean {
+  return outranks(a, b) || (!outranks(b, a) && a.peerId < b.peerId)
+}
+
+/** Unless it has to wait: after an attempt, for `minMembers`, or for a new bond's introduction, which may name a lineage. */
+function askToFound(s: State): void {
+  const { heartbeatInterval } = s.options.timing
+  const peers = [...s.peers.values()]
+  if (s.now < s.founding.retryAt || awaitsContact(s)) return
+  if (peers.some((peer) => peer.introduction === undefined && s.now - peer.since < heartbeatInterval)) return
+  const asked = peers.filter(isFounder).map((peer) => peer.id.peerId)
+  if (1 + asked.length < s.options.minMembers) return
+  const lineageToBe = drawLineage(s, '')
+  s.founding.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
+  for (const peerId of asked) s.out.send(peerId, { type: 'founding', lineageToBe, parent: undefined, last: s.log.last })
+  concludeFounding(s, false)
+}
+
+/** The id of a new history: of the group, the founder, chance and, for a child, where it comes from. */
+export function drawLineage(s: State, origin: string): LineageId {
+  const nonce = [...s.prng.bytes(NONCE_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+  return deriveId(s.options.groupId, `${s.options.me.peerId} ${nonce} ${origin}`)
+}
+
+export function onFoundingAsk(s: State, peer: Peer, m: FoundingAsk): void {
+  const { peerId } = peer.id
+  const granted = mayGrant(s, peer)
+  if (granted) {
+    s.founding.granted = { peerId, at: s.now }
+    s.founding.ask = undefined
+  } else if (s.lineage !== undefined) sendHello(s, peerId)
+  const { last } = s.log
+  s.out.send(peerId, { type: 'founding-answer', lineageToBe: m.lineageToBe, granted, last, committed: committedCursor(s) }, 'nothing')
+  if (!granted && insists(s, peer)) onAllMet(s)
+}
+
+/** One promise at a time, but who comes first may take another's: else many who ask at once would hold each other up for ever. */
+function mayGrant(s: State, peer: Peer): boolean {
+  if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
+  const { granted, ask } = s.founding
+  const rival = granted === undefined ? undefined : s.peers.get(granted.peerId)
+  if (rival !== undefined && rival !== peer && !precedes(claimOf(peer), claimOf(rival))) return false
+  return ask === undefined || precedes(claimOf(peer), ownClaim(s))
+}
+
+/** A member that should found rather than the one that asks does so at once. */
+function insists(s: State, peer: Peer): boolean {
+  return s.lineage === undefined && !s.founding.wasDeclined && outranks(ownClaim(s), claimOf(peer))
+}
+
+export function onFoundingAnswer(s: State, peer: Peer, m: FoundingAnswer): void {
+  if (s.founding.ask?.lineageToBe !== m.lineageToBe || s.lineage !== undefined) return
+  s.founding.ask.answers.set(peer.id.peerId, m.granted)
+  concludeFounding(s, false)
+}
+
+/** All have answered, or have had the time to. */
+function concludeFounding(s: State, isLate: boolean): void {
+  const { ask } = s.founding
+  if (ask === undefined) return
+  const isWaiting = ask.asked.some((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
+  if (isWaiting && !isLate) return
+  const grants = ask.asked.filter((peerId) => s.peers.has(peerId) && ask.answers.get(peerId) === true)
+  s.founding.ask = undefined
+  const isRivalled = [...ask.answers.values()].includes(false)
+  s.founding.wasDeclined ||= isRivalled
+  if (1 + grants.length < s.options.minMembers || isRivalled) {
+    s.founding.retryAt = s.now + s.options.timing.electionTimeout
+    return
+  }
+  const granters = grants.map((peerId) => s.peers.get(peerId) as Peer)
+  found(s, { id: ask.lineageToBe }, granters)
+}
+
+/** Begins a history: the founding entry opens its first term here, so its founder leads it without a vote. */
+export function found(s: State, lineage: Lineage, granters: readonly Peer[]): void {
+  s.lineage = lineage
+  s.ended = undefined
+  s.meeting = noMeeting()
+  s.term++
+  s.vote = s.options.me
+  s.out.hardStateChanged()
+  s.out.emit({ type: 'lineage', lineage })
+  s.leading = { since: s.now, start: s.log.lastIndex + 1, transfer: undefined, heartbeatAt: s.now, refusing: new Set(), reports: new Map() }
+  setRole(s, 'leader')
+  setLeader(s, s.options.me.peerId)
+  const configuration = firstConfiguration(s, granters)
+  appendOwn(s, { kind: 'founding', lineage: lineage.id, founder: s.options.me, configuration, ...originOf(lineage) })
+  s.hasNews = true
+  for (const peer of s.peers.values()) {
+    peer.progress = undefined
+    beginFeeding(s, peer, peer.introduction?.last)
+  }
+  advanceCommit(s)
+}
+
+function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
+  const { id: _, ...origin } = bare(lineage)
+  return origin
+}
+
+/**
+ * The founder and, of those that granted, whoever should vote. Of two in memory the founder votes alone until the other has stayed: either
+ * could only hold up the other, and a program that writes once and ends may be one of them.
+ */
+function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
+  const { me, durable, maxVoters } = s.options
+  const founder = { ...ownClaim(s), ...me, durable, isLeader: true, isVoter: true }
+  const others = granters
+    .filter((peer) => !peer.isLeaving)
+    .map((peer) => ({ ...claimOf(peer), ...peer.id, isLeader: false, isVoter: false }))
+  const chosen = electorateOf([founder, ...others], maxVoters).filter((member) => member !== founder)
+  const [second] = chosen
+  if (chosen.length === 1 && second !== undefined && !durable && !second.durable && isNew(s, second.peerId)) chosen.pop()
+  const voters: Voter[] = [founder, ...chosen].map((each) => ({
+    peerId: each.peerId,
+    incarnation: each.incarnation,
+    durable: each.durable,
+  }))
+  return { voters: voters.sort((a, b) => (a.peerId < b.peerId ? -1 : 1)) }
+}
+
+function isNew(s: State, peerId: PeerId): boolean {
+  return s.peers.get(peerId)?.isNewcomer(s.now, s.options.timing.newcomerDelay) === true
+}

@@ -1,0 +1,210 @@
+import { commitTo } from '../commit.ts'
+import { isUpToDate } from '../election.ts'
+import { isForeign } from '../membership/reachability.ts'
+import type { FoundingAnswer, FoundingAsk } from '../messages.ts'
+import { patience } from '../options.ts'
+import type { Peer } from '../peer.ts'
+import { becomeFollower } from '../role.ts'
+import { committedCursor, type State } from '../state.ts'
+import type { Cursor } from '../types.ts'
+import { MERGES } from '../versions.ts'
+import { awaitsContact, drawLineage, found } from './bootstrap.ts'
+import { followChild, forsake } from './join.ts'
+import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
+import { isDue, isStuck, knowsVoters } from './recovery-timing.ts'
+import { driveRejoin } from './rejoin.ts'
+
+const PROMISE = 2
+
+/** The timeout of a fetch grows to 64 election timeouts. A link that needs longer for one frame cannot carry a recovery. */
+const MAX_DOUBLINGS = 6
+
+/** On a tick: can this history go on by itself, and is it this node's turn to go on without those who are missing? */
+export function driveRecovery(s: State): void {
+  const { recovery } = s
+  if (!isStuck(s)) return calmDown(s)
+  recovery.since ??= s.now
+  const { electionTimeout } = s.options.timing
+  if (recovery.granted !== undefined && s.now - recovery.granted.at >= PROMISE * electionTimeout) recovery.granted = undefined
+  if (recovery.granted !== undefined || s.closing !== undefined || s.installing !== undefined) return
+  const foreigner = ledForeigner(s)
+  if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return forsake(s)
+  for (const peer of s.peers.values()) if (followChild(s, peer)) return
+  if (driveRejoin(s) || s.options.preference === 'observer') return
+  if (!isDue(s, turnOf(s))) return learnVoters(s)
+  if (recovery.fetching !== undefined) {
+    if (s.now - recovery.fetching.at < electionTimeout * 2 ** recovery.lateFetches) return
+    recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
+    abandonFetch(s)
+  } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
+  else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
+}
+
+/** A member whose log ends before the fork fetches the rest at once: the voters that it waits for may all have said goodbye. */
+function learnVoters(s: State): void {
+  if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
+  for (const [peerId, { introduction }] of s.peers) {
+    if (introduction === undefined || introduction.lineage !== s.lineage?.id || s.recovery.contradicted.has(peerId)) continue
+    if (!isUpToDate(s.log.last, introduction.last)) return fetchFrom(s, peerId)
+  }
+}
+
+function calmDown(s: State): void {
+  const { recovery } = s
+  recovery.since = undefined
+  recovery.ask = undefined
+  recovery.granted = undefined
+  recovery.isForced = false
+  recovery.rejoin = undefined
+  abandonFetch(s)
+  recovery.lateFetches = 0
+  recovery.contradicted.clear()
+}
+
+/** The operator says that the missing voters will not return, whatever they have on disk. */
+export function recoverNow(s: State): void {
+  if (s.options.preference === 'observer') return urgeOthers(s)
+  if (!isStuck(s)) return
+  s.recovery.isForced = true
+  s.recovery.retryAt = s.now
+}
+
+/** An observer continues no history, and hands on the operator's word to those that can: they decline its question, and remember that. */
+function urgeOthers(s: State): void {
+  if (s.leader !== undefined) return
+  for (const { id, introduction, version } of s.peers.values()) {
+    const parent = introduction?.lineage
+    if (parent === undefined || introduction?.preference === 'observer' || version < MERGES) continue
+    s.out.send(id.peerId, { type: 'founding', lineageToBe: drawLineage(s, parent), parent, last: s.log.last, forced: true })
+  }
+}
+
+/** A bonded member of another history that has a leader. */
+function ledForeigner(s: State): Peer | undefined {
+  for (const peer of s.peers.values()) if (isForeign(s, peer) && peer.introduction?.led === true) return peer
+  return undefined
+}
+
+function turnOf(s: State): number {
+  let turn = 0
+  for (const peer of s.peers.values()) if (isSurvivor(s, peer) && comesBefore(s, peer)) turn++
+  return turn
+}
+
+/** Of this lineage, and able to lead it. */
+function isSurvivor(s: State, peer: Peer): boolean {
+  return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === s.lineage?.id
+}
+
+/** Who has a log comes before who has none; then the best preference, then the lowest peer id. */
+function comesBefore(s: State, peer: Peer): boolean {
+  const hasLog = (peer.introduction?.last.index ?? 0) > 0
+  if (hasLog !== s.log.lastIndex > 0) return hasLog
+  const difference = patience(peer.introduction?.preference ?? 'normal') - patience(s.options.preference)
+  return difference < 0 || (difference === 0 && peer.id.peerId < s.options.me.peerId)
+}
+
+/** Asks everybody who may have entries, observers too. */
+function askSurvivors(s: State): void {
+  const parent = s.lineage?.id
+  const asked = [...s.peers.values()].filter((peer) => peer.introduction?.lineage === parent).map((peer) => peer.id.peerId)
+  const lineageToBe = drawLineage(s, `${parent} ${s.log.lastTerm} ${s.log.lastIndex}`)
+  s.recovery.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
+  for (const peerId of asked) {
+    const forced = s.recovery.isForced && (s.peers.get(peerId)?.version ?? 0) >= MERGES
+    s.out.send(peerId, { type: 'founding', lineageToBe, parent, last: s.log.last, ...(forced && { forced }) })
+  }
+  conclude(s, false)
+}
+
+/** A survivor of this lineage wants to go on with a child of it. */
+export function onRecoveryAsk(s: State, peer: Peer, m: FoundingAsk): void {
+  const { peerId } = peer.id
+  const { recovery } = s
+  if (peer.introduction !== undefined) peer.introduction = { ...peer.introduction, last: m.last }
+  const rival = recovery.granted === undefined ? undefined : s.peers.get(recovery.granted.peerId)
+  const isFree = rival === undefined || rival === peer || precedes(peer, rival)
+  const stuck = isStuck(s)
+  if (stuck && m.forced === true) recovery.isForced = true
+  const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isDue(s, 0)
+  const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
+  // Who is ahead knows newer voters: what this node thinks of its majority is out of date.
+  const isAhead = !isUpToDate(s.log.last, m.last)
+  const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
+  const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isDue(s, 0))
+  if (granted) {
+    recovery.granted = { peerId, at: s.now }
+    recovery.ask = undefined
+    abandonFetch(s)
+    if (s.role !== 'follower') becomeFollower(s, s.term, undefined)
+  }
+  const { lineageToBe } = m
+  s.out.send(peerId, { type: 'founding-answer', lineageToBe, granted, last: s.log.last, committed: committedCursor(s) }, 'log')
+}
+
+export function onRecoveryAnswer(s: State, peer: Peer, m: FoundingAnswer): void {
+  const { ask } = s.recovery
+  if (ask?.lineageToBe !== m.lineageToBe) return
+  ask.answers.set(peer.id.peerId, m)
+  conclude(s, false)
+}
+
+/**
+ * When all have answered: first get what anybody knows to be committed, then whatever a more advanced log has; only
+ * then found the child, with who granted it.
+ */
+function conclude(s: State, isLate: boolean): void {
+  const { ask, contradicted } = s.recovery
+  if (ask === undefined || s.lineage === undefined) return
+  const { electionTimeout } = s.options.timing
+  const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
+  if (!isLate && silent.length > 0) return
+  // The answer of a member with a longer log may wait behind a frame of its entries.
+  const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
+  if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
+  for (const peerId of awaited) contradicted.add(peerId)
+  s.recovery.ask = undefined
+  const present = [...ask.answers].filter(([peerId]) => s.peers.has(peerId))
+  const answers = present.filter(([, answer]) => answer.granted)
+  const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
+  const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
+  // A member that declines sees a leader or a majority, follows another one, or still waits. The majority may be of voters that this one lacks.
+  if (answers.length < present.length) {
+    s.recovery.retryAt = s.now + s.options.timing.electionTimeout
+    return best === undefined ? undefined : fetchFrom(s, best[0])
+  }
+  for (const [peerId, { committed }] of answers) {
+    if (committed.index <= s.commit) continue
+    if (!has(s, committed)) return fetchFrom(s, peerId)
+    commitTo(s, committed.index)
+  }
+  if (best !== undefined) return fetchFrom(s, best[0])
+  if (s.log.lastIndex === 0) {
+    // Those who have something may only be out of reach for now.
+    if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) forsake(s)
+    else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
+    return
+  }
+  if (s.now - ask.at >= PROMISE * electionTimeout) return // The grants have expired, so it asks again.
+  const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
+  if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
+  const fork = s.log.last
+  const parent = s.lineage.id
+  found(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)
+}
+
+function hasLongerLog(s: State, { introduction }: Peer): boolean {
+  return introduction !== undefined && introduction.lineage === s.lineage?.id && !isUpToDate(s.log.last, introduction.last)
+}
+
+function has(s: State, cursor: Cursor): boolean {
+  return s.log.termAt(cursor.index) === cursor.term
+}
+
+/** Of two who want to found, or to go on: who has a log, then the best preference, then the lowest peer id. The same on every member. */
+function precedes(a: Peer, b: Peer): boolean {
+  const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0
+  if (hasLog(a) !== hasLog(b)) return hasLog(a)
+  const gladness = (peer: Peer): number => patience(peer.introduction?.preference ?? 'normal')
+  return gladness(a) < gladness(b) || (gladness(a) === gladness(b) && a.id.peerId < b.id.peerId)
+}

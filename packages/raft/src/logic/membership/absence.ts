@@ -1,0 +1,80 @@
+import type { PeerId } from '@mosaik/core'
+import { isVoter, sameMember, type Voter, voterOf } from '../configuration.ts'
+import type { AbsenceReport, AbsencesContent } from '../messages.ts'
+import type { Absence, Peer } from '../peer.ts'
+import type { State } from '../state.ts'
+import type { MemberId } from '../types.ts'
+import { STAMPS } from '../versions.ts'
+
+/** Notes since when each voter has had no bond, by this member's and its peers' knowledge. */
+export function noteAbsences(s: State): void {
+  forgetFormerVoters(s)
+  for (const voter of s.log.configuration.voters) {
+    const peer = s.peers.get(voter.peerId)
+    if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
+    const absence = absenceOf(s, voter)
+    // A bond that has been silent since then may be the dead one of an earlier incarnation.
+    if (peer !== undefined && (peer.since >= absence.notedAt || peer.heardAt > absence.notedAt)) prove(s, absence)
+    for (const { reports } of s.peers.values()) {
+      const report = reports.get(voter.peerId)
+      if (report?.incarnation !== voter.incarnation) continue
+      // The shortest silence that a member has witnessed counts.
+      absence.since = absence.isWitnessed ? Math.max(absence.since, report.since) : report.since
+      if (!absence.isWitnessed) s.hasAbsenceNews = true
+      absence.isWitnessed = true
+      if (report.isForGood) prove(s, absence)
+    }
+  }
+}
+
+export function forgetFormerVoters({ absences, log }: State): void {
+  for (const [peerId, { incarnation }] of absences) if (!isVoter(log.configuration, { peerId, incarnation })) absences.delete(peerId)
+}
+
+function absenceOf(s: State, { peerId, incarnation }: Voter): Absence {
+  let absence = s.absences.get(peerId)
+  if (absence?.incarnation !== incarnation) {
+    absence = { incarnation, notedAt: s.now, since: s.now, isWitnessed: false, isForGood: false, hasLeft: false }
+    s.absences.set(peerId, absence)
+  }
+  return absence
+}
+
+function prove(s: State, absence: Absence): void {
+  if (!absence.isForGood) s.hasAbsenceNews = true
+  absence.isForGood = true
+}
+
+/** This member has lost contact with `member`. Returns its absence if it is a voter. */
+export function witnessAbsence(s: State, member: MemberId): Absence | undefined {
+  const voter = voterOf(s.log.configuration, member.peerId)
+  if (voter?.incarnation !== member.incarnation) return undefined
+  const absence = absenceOf(s, voter)
+  absence.isWitnessed = true
+  s.hasAbsenceNews = true
+  return absence
+}
+
+/** The peer is bonded: it is not absent, whatever others have reported. */
+export function forgetAbsence(s: State, member: MemberId): void {
+  if (s.absences.get(member.peerId)?.incarnation !== member.incarnation) return
+  s.absences.delete(member.peerId)
+  s.hasAbsenceNews = true
+}
+
+export function sendAbsences(s: State, to: PeerId): void {
+  if ((s.peers.get(to)?.version ?? 0) < STAMPS) return
+  const voters: AbsenceReport[] = []
+  for (const [peerId, { incarnation, since, isWitnessed, isForGood }] of s.absences) {
+    if (isWitnessed || isForGood) voters.push({ peerId, incarnation, silence: Math.floor(s.now - since), isForGood })
+  }
+  s.out.send(to, { type: 'absences', voters }, 'nothing')
+}
+
+/** Reports stay with the peer, since a newcomer does not know the voters yet. Each replaces the one before it. */
+export function onAbsences(s: State, peer: Peer, { voters }: AbsencesContent): void {
+  peer.reports.clear()
+  for (const { peerId, incarnation, silence, isForGood } of voters)
+    peer.reports.set(peerId, { incarnation, since: s.now - silence, isForGood })
+  noteAbsences(s)
+}

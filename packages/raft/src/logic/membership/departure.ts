@@ -1,0 +1,134 @@
+import { isVoter } from '../configuration.ts'
+import { isUpToDate } from '../election.ts'
+import { sendHello } from '../hello.ts'
+import { fetchFrom } from '../lineage/recovery-fetch.ts'
+import { onPeerGone } from '../peer-events.ts'
+import type { Peer } from '../peer.ts'
+import { sendHeartbeats } from '../replication.ts'
+import { isVoterPeer, standingOf, type State } from '../state.ts'
+import type { MemberId } from '../types.ts'
+import { STAMPS } from '../versions.ts'
+import { probeFollowers } from './follower-health.ts'
+import { isForeign, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
+import { isShuttingDown, stayingPeers, successorsOf } from './successors.ts'
+
+/** Announces the departure to all members. `force`: the time is up, and the member leaves whatever remains. */
+export function beginClosing(s: State, force: boolean): void {
+  if (s.closing === undefined) {
+    s.closing = s.now
+    for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+    if (successorsOf(s).length > 0) probeFollowers(s)
+  }
+  if (force) depart(s)
+}
+
+/** On a tick: repeats the announcement, since it or the response may be lost. Without a leader it goes to all members. */
+export function remindLeader(s: State): void {
+  if (s.closing === undefined) return
+  for (const peerId of s.peers.keys()) {
+    if (s.leader === undefined || s.leader === peerId) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
+  }
+}
+
+/** After every step: a closing member says goodbye once it has nothing to wait for. The driver limits the wait. */
+export function driveClosing(s: State): void {
+  if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
+}
+
+function mustStay(s: State): boolean {
+  if (s.leading !== undefined) return successorsOf(s).length > 0 || laggingPeers(s).length > 0
+  if (s.isReleased || s.log.yieldIndex !== undefined) return false
+  if (peersBehind(s).length > 0) return true
+  if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
+  const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
+  // Members without a vote wait for the leader, too: a promotion may be in flight, or the leader may be dead. Earlier versions do not respond.
+  if (leader !== undefined) return leader.version >= STAMPS || holdsVote(s, s.options.me)
+  // This member's vote may be needed to elect the leader that finishes the job.
+  return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? successorsOf(s) : stayingPeers(s)).length > 0
+}
+
+/** Staying members that lack entries of this one while no leader is known. They fetch these when they learn that it leaves. */
+export function peersBehind(s: State): Peer[] {
+  if (s.leader !== undefined) return []
+  return stayingPeers(s).filter(
+    ({ version, introduction }) =>
+      version >= STAMPS && introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
+  )
+}
+
+/** Tells a leaver without a leader how far this member's log reaches, and fetches what only the leaver has. */
+function relieve(s: State, { id, introduction }: Peer): void {
+  if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
+  sendHello(s, id.peerId)
+  const isFree = s.leader === undefined && s.closing === undefined && s.installing === undefined && s.recovery.fetching === undefined
+  if (isFree && s.ended === undefined && !isUpToDate(s.log.last, introduction.last)) fetchFrom(s, id.peerId)
+}
+
+/** Whether the member is a voter, or its removal is not committed yet. */
+function holdsVote({ log, commit }: State, member: MemberId): boolean {
+  return isVoter(log.configuration, member) || (log.configurationIndex > commit && isVoter(log.formerConfiguration, member))
+}
+
+/** Staying members that lack entries of this leader. They would end with its memory, or with a disk that is not used again. */
+export function laggingPeers(s: State): Peer[] {
+  if (s.leading === undefined) return []
+  const disks = [...s.peers.values()].filter((peer) => peer.isLeaving && !peer.isReleased && outlivesLeader(s, peer))
+  return [...stayingPeers(s), ...disks].filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
+}
+
+/** Whether a leaver's disk may be the only copy that remains, because this leader is in memory and may be closed with it. */
+function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
+  return !s.options.durable && introduction?.durable === true && progress !== undefined
+}
+
+/** Whether this member has left, or would leave, with a vote that staying members depend on. */
+export function leavesVoteBehind(s: State): boolean {
+  return !s.isReleased && standingOf(s) === 'voter' && successorsOf(s).length > 0
+}
+
+/** Whether a state in memory ends with this member, because no leader is there and only members of other lineages stay. */
+export function leavesLastCopy(s: State): boolean {
+  if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
+  return s.peers.values().some((peer) => !peer.isLeaving && isForeign(s, peer))
+}
+
+function depart(s: State): void {
+  if (s.leading !== undefined) {
+    sendHeartbeats(s) // the last commit index
+    if (isShuttingDown(s)) for (const peer of s.peers.values()) release(s, peer)
+  }
+  for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: false }, 'nothing')
+  s.halted = 'left'
+  s.out.emit({ type: 'departed' })
+}
+
+/** The leader tells each leaver that it may go: it holds no vote, or keeps it because no other disk stays. */
+export function releaseLeavers(s: State): void {
+  for (const peer of s.peers.values()) {
+    if (!peer.isLeaving || peer.isReleased) continue
+    const needed = s.closing === undefined ? peer.leavingIndex : s.log.lastIndex
+    if (outlivesLeader(s, peer) && (peer.progress?.match ?? 0) < needed) continue
+    if (!holdsVote(s, peer.id) || (s.closing === undefined && isShuttingDown(s))) release(s, peer)
+  }
+}
+
+function release(s: State, peer: Peer): void {
+  if (!peer.isLeaving || peer.version < STAMPS) return
+  peer.isReleased = true
+  s.out.send(peer.id.peerId, { type: 'departure-answer' }, 'nothing')
+}
+
+export function onDepartureResponse(s: State): void {
+  s.isReleased = s.closing !== undefined
+}
+
+/** A member announces that it leaves, or says goodbye. */
+export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
+  if (!isLeaving) return onPeerGone(s, peer.id, true)
+  peer.isReleased = false
+  if (peer.version >= STAMPS) relieve(s, peer)
+  if (peer.isLeaving) return
+  peer.leavingSince = s.now
+  peer.leavingIndex = s.log.lastIndex
+  if (isVoterPeer(s, peer)) probeFollowers(s)
+}

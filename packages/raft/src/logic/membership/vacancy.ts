@@ -1,0 +1,41 @@
+import { type Configuration, disksOf } from '../configuration.ts'
+import type { State } from '../state.ts'
+
+/** How long a vacated place may be filled without `newcomerDelay`, ms. */
+const VACANCY_MS = 60_000
+
+/** Opens or closes the vacancy after the log's newest configuration has replaced `before`. */
+export function noteVacancy(s: State, before: Configuration): void {
+  const count = before.voters.length
+  const { configuration } = s.log
+  const { length } = configuration.voters
+  if (length < count) {
+    const places = Math.max(3, count - 1 + (count % 2), s.vacancy?.places ?? 0)
+    s.vacancy = { places, disks: Math.max(disksOf(before), s.vacancy?.disks ?? 0), left: VACANCY_MS }
+  }
+  if (s.vacancy !== undefined && length >= s.vacancy.places && disksOf(configuration) >= s.vacancy.disks) s.vacancy = undefined
+}
+
+export function ageVacancy(s: State, elapsed: number): void {
+  if (s.vacancy === undefined) return
+  s.vacancy.left -= elapsed
+  if (s.vacancy.left <= 0) s.vacancy = undefined
+}
+
+/**
+ * Those of `newcomers`, in order, for which a place is vacant after `stayed` have theirs. The place of a disk stays open to a durable
+ * newcomer, and a newcomer in memory never takes it.
+ */
+export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
+  if (s.vacancy === undefined) return []
+  const { places, disks } = s.vacancy
+  const taken = [...s.log.configuration.voters, ...stayed]
+  let onDisk = taken.filter(({ durable }) => durable).length
+  let inMemory = taken.length - onDisk
+  return newcomers.filter(({ durable }) => {
+    if (inMemory + Math.max(onDisk, disks) >= places && !(durable && onDisk < disks)) return false
+    if (durable) onDisk++
+    else inMemory++
+    return true
+  })
+}

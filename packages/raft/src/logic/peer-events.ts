@@ -1,0 +1,87 @@
+import type { PeerId } from '@mosaik/core'
+import { sameMember, voterOf } from './configuration.ts'
+import { sendHello } from './hello.ts'
+import { followChild, joinSomebody } from './lineage/join.ts'
+import { greet } from './lineage/merge.ts'
+import { abandonFetch } from './lineage/recovery-fetch.ts'
+import { forgetAbsence, noteAbsences, witnessAbsence } from './membership/absence.ts'
+import { probeFollowers } from './membership/follower-health.ts'
+import type { Envelope, HelloContent } from './messages.ts'
+import { patience, type Preference } from './options.ts'
+import { Peer } from './peer.ts'
+import { wake } from './quiescence.ts'
+import { forgetReadsOf } from './read-index.ts'
+import { beginFeeding } from './replication.ts'
+import { becomeFollower, drawPatience, loseLeader } from './role.ts'
+import type { State } from './state.ts'
+import type { MemberId } from './types.ts'
+
+export function onBondUp(s: State, member: MemberId): void {
+  const voter = voterOf(s.log.configuration, member.peerId)
+  s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
+  forgetAbsence(s, member)
+  // A recovery's question or its answer may have been lost with the former bond, so the recovery asks again.
+  if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
+  if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
+  sendHello(s, member.peerId)
+  if (s.closing !== undefined) s.out.send(member.peerId, { type: 'departure', isLeaving: true }, 'nothing')
+}
+
+export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
+  const peer = s.peers.get(peerId)
+  if (peer === undefined) return
+  s.peers.delete(peerId)
+  if (peerId === s.leader) {
+    // Another process of the leader's node may answer next, which has never agreed to the silence.
+    s.isIdle = false
+    if (isBroken) loseLeader(s)
+  }
+  s.leading?.reports.delete(peerId)
+  forgetReadsOf(s, peerId)
+  if (s.recovery.fetching?.peerId === peerId) abandonFetch(s)
+  if (witnessAbsence(s, peer.id) !== undefined) probeFollowers(s)
+  noteAbsences(s)
+}
+
+/**
+ * A member has said goodbye (`hasLeft`), or its process has ended. A voter in memory is then gone for good. One with a disk may return as the
+ * same member, and others that continued without it would fork the lineage.
+ */
+export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
+  if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
+  const absence = witnessAbsence(s, member)
+  if (absence === undefined) return
+  absence.hasLeft ||= hasLeft
+  absence.isForGood ||= voterOf(s.log.configuration, member.peerId)?.durable === false
+}
+
+/** What a member says of itself. A leader feeds whoever has its lineage, or none. */
+export function onHello(s: State, peer: Peer, m: Envelope & HelloContent): void {
+  peer.introduction = m
+  peer.unledSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.unledSince ?? s.now)
+  // Who is without a leader has not heard that this node leads.
+  if (s.isIdle && !m.led) {
+    if (s.leading !== undefined) wake(s)
+    else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)
+  }
+  if (s.lineage === undefined) {
+    joinSomebody(s)
+  } else if (m.origin !== undefined && m.origin.id !== s.lineage.id) {
+    peer.progress = undefined
+    if (!followChild(s, peer)) greet(s, peer.id.peerId)
+  } else beginFeeding(s, peer, m.last)
+}
+
+/**
+ * From now on this node stands more gladly. An observer becomes a learner, which the leader may give a vote when it reads
+ * so in the hello. The other way would leave voters behind that never vote, so it is not taken.
+ */
+export function prefer(s: State, preference: Preference): void {
+  const before = s.options.preference
+  if (patience(preference) >= patience(before)) return
+  s.options = { ...s.options, preference }
+  // Who founds nothing has not waited yet to found something.
+  if (before === 'observer') s.founding.startedAt = s.now
+  drawPatience(s)
+  s.hasNews = true
+}

@@ -1,0 +1,302 @@
+import { idFromBytes } from '@mosaik/core'
+import { bytesAt, countOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
+import type {
+  AppendContent,
+  Content,
+  Envelope,
+  ForwardAnswer,
+  ForwardContent,
+  HeartbeatContent,
+  Message,
+  Proposal,
+} from '../logic/messages.ts'
+import type { Index, Term } from '../logic/types.ts'
+import { DecodeCache, FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
+import { encodeEntryData, isTooLong, laterKind, viewEntryData } from './entry-codec.ts'
+import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from './run-codec.ts'
+import { count, malformed } from './shape.ts'
+
+/** Messages that every command or read takes: by hand, at a tenth of what canonical CBOR costs. */
+const KINDS = {
+  append: 2, 'append-answer': 3, heartbeat: 4, 'heartbeat-answer': 5, read: 6, 'read-answer': 7, forward: 8, 'forward-answer': 9,
+} as const // prettier-ignore
+export type Frequent = keyof typeof KINDS
+type Of<K extends Frequent> = Extract<Content, { type: K }>
+
+const TYPES: readonly (Frequent | undefined)[] = [undefined, undefined, ...(Object.keys(KINDS) as Frequent[])]
+/** Entries in one frame, and proposals in one forward. */
+export const MAX_ENTRIES = 65_536
+const LIFE_BYTES = 8
+const ID_BYTES = 32
+const NO_LINEAGE = '0'.repeat(2 * ID_BYTES)
+/** Kind, lineage, life, term. */
+const HEADER_BYTES = 1 + ID_BYTES + LIFE_BYTES + 8
+/** Number, again, length. */
+const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
+
+/** The entries of a run have the same term. */
+const ENTRIES: ListLayout = {
+  prefixBytes: ENTRY_HEADER_BYTES,
+  continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
+}
+/** The proposals of a run have consecutive ids, and only the first may say `again`. */
+const PROPOSALS: ListLayout = {
+  prefixBytes: PROPOSAL_HEADER_BYTES,
+  continues: (frame, first, at, n) => countAt(frame, at) === countAt(frame, first) + n && frame.getUint8(at + 8) === 0,
+}
+
+type Sender = Pick<Envelope, 'lineage' | 'incarnation'>
+
+const senders = new DecodeCache((from): Sender => {
+  const id = idFromBytes(from.bytes(ID_BYTES))
+  return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(LIFE_BYTES)).toString('hex') }
+})
+/** The encoded senders of this process, by incarnation. The table is emptied when it is full. */
+const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
+const MAX_ENCODED_SENDERS = 4_096
+
+const ANSWER = 1
+const LEADING = 2
+const IDLE = 4
+const HASH = 8
+
+/** Whether `decodeFrequent` reads frames of this kind. */
+export function isFrequent(kind: number | undefined): boolean {
+  return TYPES[kind ?? 0] !== undefined
+}
+
+/** Undefined: a message of another type. */
+export function encodeFrequent(message: Message): Uint8Array | undefined {
+  // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the shapes of message-codec.ts have the others, all of them
+  switch (message.type) {
+    case 'append':
+      return encodeAppend(message)
+    case 'append-answer': {
+      const { index, hint } = message
+      const to = begin(message, 8 + 1 + 16)
+        .count(index)
+        .flag(hint !== undefined)
+      return (hint === undefined ? to : to.count(hint.term).count(hint.index)).done()
+    }
+    case 'heartbeat':
+      return encodeHeartbeat(message)
+    case 'heartbeat-answer':
+      return begin(message, 8 + 1)
+        .count(message.round)
+        .flag(message.idle)
+        .done()
+    case 'read':
+      return begin(message, 8).count(message.ticket).done()
+    case 'read-answer': {
+      const to = begin(message, 8 + 1 + 8)
+        .count(message.ticket)
+        .flag(message.index !== undefined)
+      return (message.index === undefined ? to : to.count(message.index)).done()
+    }
+    case 'forward':
+      return encodeForward(message)
+    case 'forward-answer': {
+      const { accepted, refused } = message
+      const to = begin(message, 4 + 4 + 16 * accepted.length + 8 * refused.length).u32(accepted.length)
+      for (const { id, index } of accepted) to.count(id).count(index)
+      to.u32(refused.length)
+      for (const id of refused) to.count(id)
+      return to.done()
+    }
+    default:
+      return undefined
+  }
+}
+
+/** Throws `ERR_PROTOCOL`. The message shares no memory with the frame. */
+export function decodeFrequent(frame: Uint8Array): Message {
+  const type = TYPES[frame[0] ?? 0] as Frequent
+  // The entries of one frame are neighbours in one log, so they share one copy. A buffer for each is much slower.
+  const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
+  const from = new FrameReader(bytes, type)
+  const { lineage, incarnation } = from.cached(ID_BYTES + LIFE_BYTES, senders)
+  const term = position(from, type)
+  // What stands behind the content is of a later version.
+  const message = decodeContent(type, from, bytes) as Of<Frequent> & { -readonly [K in keyof Envelope]: Envelope[K] }
+  message.lineage = lineage
+  message.term = term
+  message.incarnation = incarnation
+  return message
+}
+
+function begin({ type, lineage, incarnation, term }: Envelope & { readonly type: Frequent }, size: number): FrameWriter {
+  let sender = encodedSenders.get(incarnation)
+  if (sender === undefined || sender.lineage !== lineage) {
+    if (encodedSenders.size === MAX_ENCODED_SENDERS) encodedSenders.clear()
+    sender = { lineage, bytes: new Uint8Array(Buffer.from((lineage ?? NO_LINEAGE) + incarnation, 'hex')) }
+    encodedSenders.set(incarnation, sender)
+  }
+  return new FrameWriter(KINDS[type], HEADER_BYTES + size).bytes(sender.bytes).count(term)
+}
+
+function encodeAppend(message: Envelope & AppendContent): Uint8Array {
+  const { previous, entries, commit } = message
+  const { length, size } = measure(entries, ENTRY_HEADER_BYTES)
+  const to = begin(message, 3 * 8 + 4 + size)
+  to.count(previous.term).count(previous.index).count(commit).u32(length)
+  for (const { term, data } of entries) {
+    if (data.kind === 'run' && data.bounds[2] === (data.bounds[1] as number) + ENTRY_HEADER_BYTES) copyRun(to, term, data)
+    else {
+      for (let i = 0; i < countOf(data); i++) {
+        const bytes = encodedAt(data, i)
+        to.count(term).u32(bytes.length).bytes(bytes)
+      }
+    }
+  }
+  return to.done()
+}
+
+/** Copies a run that has room for a header in front of each entry in one piece, and then writes the headers. */
+function copyRun(to: FrameWriter, term: Term, { memory, bounds }: RunData): void {
+  const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
+  const copy = to.editable(new Uint8Array(memory.buffer, memory.byteOffset + first, (bounds.at(-1) as number) - first))
+  for (let i = 0; i < bounds.length; i += 2) {
+    const start = bounds[i] as number
+    setCount(copy, start - first - ENTRY_HEADER_BYTES, term)
+    copy.setUint32(start - first - 4, (bounds[i + 1] as number) - start)
+  }
+}
+
+/** Returns how many entries a list has on the wire, and their size with a prefix in front of each. */
+function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
+  let [length, size] = [0, 0]
+  for (const { data } of list) {
+    length += countOf(data)
+    if (data.kind !== 'run') size += encodeEntryData(data).length
+    else for (let i = 0; i < data.bounds.length; i += 2) size += (data.bounds[i + 1] as number) - (data.bounds[i] as number)
+  }
+  return { length, size: size + length * prefixBytes }
+}
+
+function encodedAt(data: EntryData | RunData, i: number): Uint8Array {
+  return data.kind === 'run' ? bytesAt(data, i, 0) : encodeEntryData(data)
+}
+
+function encodeHeartbeat(message: Envelope & HeartbeatContent): Uint8Array {
+  const { commit, round, answer, hash, leading, idle } = message
+  const flags = (answer ? ANSWER : 0) | (leading ? LEADING : 0) | (idle ? IDLE : 0) | (hash === undefined ? 0 : HASH)
+  const to = begin(message, 1 + 3 * 8)
+    .u8(flags)
+    .count(commit)
+    .count(round)
+  return (hash === undefined ? to : to.count(hash)).done()
+}
+
+function encodeForward(message: Envelope & ForwardContent): Uint8Array {
+  const { length, size } = measure(message.proposals, PROPOSAL_HEADER_BYTES)
+  const to = begin(message, 4 + size).u32(length)
+  for (const { id, data, again } of message.proposals) {
+    for (let i = 0; i < countOf(data); i++) {
+      const bytes = encodedAt(data, i)
+      to.count(id + i).flag(again === true && i === 0)
+      to.u32(bytes.length).bytes(bytes)
+    }
+  }
+  return to.done()
+}
+
+function decodeContent(type: Frequent, from: FrameReader, frame: Uint8Array): Of<Frequent> {
+  switch (type) {
+    case 'append':
+      return decodeAppend(from, frame)
+    case 'append-answer': {
+      const index = position(from, type)
+      return { type, index, hint: from.flag() ? { term: position(from, type), index: position(from, type) } : undefined }
+    }
+    case 'heartbeat':
+      return decodeHeartbeat(from)
+    case 'heartbeat-answer':
+      return { type, round: position(from, type), idle: from.flag() }
+    case 'read':
+      return { type, ticket: position(from, type) }
+    case 'read-answer':
+      return { type, ticket: position(from, type), index: from.flag() ? position(from, type) : undefined }
+    case 'forward':
+      return decodeForward(from, frame)
+    case 'forward-answer':
+      return decodeForwardAnswer(from)
+  }
+}
+
+function decodeAppend(from: FrameReader, frame: Uint8Array): Of<'append'> {
+  const type = 'append'
+  const previous = { term: position(from, type), index: position(from, type) }
+  const commit = position(from, type)
+  const entries: Span[] = []
+  for (let i = 0, length = lengthOf(from, type); i < length;) {
+    const term = position(from, type)
+    const bytes = from.bytes(from.u32())
+    const unknown = laterKind(bytes)
+    if (unknown !== undefined) return { type, previous, entries, commit, unknown }
+    const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, ENTRIES)
+    entries.push({ index: previous.index + 1 + i, term, data } as Span)
+    i += countOf(data)
+  }
+  return { type, previous, entries, commit }
+}
+
+/** Reads the entries that form a run with `first`, which was read last. */
+function readRun(first: EntryData, from: FrameReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
+  if (more === 0) return first
+  const end = frame.length - from.left
+  const data = viewRun(first, new DataView(frame.buffer, frame.byteOffset, frame.length), end, more, layout)
+  if (data.kind === 'run') from.skip((data.bounds.at(-1) as number) - end)
+  return data
+}
+
+function decodeHeartbeat(from: FrameReader): HeartbeatContent {
+  const type = 'heartbeat'
+  const flags = from.u8()
+  const has = (flag: number): boolean => (flags & flag) !== 0
+  const commit = position(from, type)
+  const round = position(from, type)
+  const hash = has(HASH) ? position(from, type) : undefined
+  return { type, commit, round, answer: has(ANSWER), hash, leading: has(LEADING), idle: has(IDLE) }
+}
+
+function decodeForward(from: FrameReader, frame: Uint8Array): ForwardContent {
+  const type = 'forward'
+  const proposals: Proposal[] = []
+  for (let i = 0, length = lengthOf(from, type); i < length;) {
+    const id = position(from, type)
+    const again = from.flag()
+    const bytes = from.bytes(from.u32())
+    // An entry that fits into this frame, but not into the leader's own, would end the leader.
+    if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
+    const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, PROPOSALS)
+    const { kind } = data
+    if (kind !== 'run' && kind !== 'commands' && kind !== 'session-open' && kind !== 'session-expire' && kind !== 'piece') {
+      throw malformed(`forward: members propose no ${kind}`)
+    }
+    proposals.push(again ? { id, data, again } : { id, data })
+    i += countOf(data)
+  }
+  return { type, proposals }
+}
+
+function decodeForwardAnswer(from: FrameReader): ForwardAnswer {
+  const type = 'forward-answer'
+  const accepted = listOf(from, type, () => ({ id: position(from, type), index: position(from, type) }))
+  return { type, accepted, refused: listOf(from, type, () => position(from, type)) }
+}
+
+function listOf<T>(from: FrameReader, what: string, item: () => T): T[] {
+  const items: T[] = []
+  for (let left = lengthOf(from, what); left > 0; left--) items.push(item())
+  return items
+}
+
+function lengthOf(from: FrameReader, what: string): number {
+  const length = from.u32()
+  if (length > MAX_ENTRIES) throw malformed(`${what}: a list of ${length}`)
+  return length
+}
+
+function position(from: FrameReader, what: string): Index {
+  return count(from.count(), what)
+}
