@@ -3,7 +3,7 @@ import type { CloseReason, GroupId, PeerId, Watch } from '@mosaik/core'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'
-import { Party } from './driver/party.ts'
+import { Party } from './driver/local-group.ts'
 import type { Bond, BondingOptions, Bonds, BondsOptions, Membership } from './types.ts'
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 

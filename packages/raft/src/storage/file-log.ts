@@ -1,16 +1,11 @@
-import { check, createSlabAllocator, MosaikError, optionNames, type Disk } from '@mosaik/core'
+import { check, createSlabAllocator, type Disk, MosaikError, optionNames } from '@mosaik/core'
 import { systemDisk } from '@mosaik/core/system'
 import type { Cursor, Index, Term } from '../logic/types.ts'
-import { checkNewSnapshot, checkNextHistory } from './check-snapshot.ts'
-import { checkPrune, checkWrite, type Extent } from './check-write.ts'
-import { copyWrite } from './copy-write.ts'
-import { endedLog, keptOf } from './ended.ts'
+import { endedLog, keptOf } from './archive.ts'
+import { checkNewSnapshot, checkNextHistory, checkPrune, checkWrite, copyWrite, type Extent, warnOfOptions } from './checks.ts'
+import { historyEnded, notOpen, pruned, reasonOf, storageError } from './errors.ts'
 import { MAX_OWNER_LENGTH } from './limits.ts'
-import { openStore, type OpenStore, type StoreOptions } from './open-store.ts'
-import { warnOfOptions } from './option-warnings.ts'
-import { readRange } from './read-entries.ts'
-import type { Mark } from './record.ts'
-import { historyEnded, notOpen, pruned, reasonOf, storageError } from './refusal.ts'
+import { openStore, type OpenStore, type StoreOptions } from './open.ts'
 import type { SnapshotFile } from './snapshot-file.ts'
 import type {
   EndedLog,
@@ -24,6 +19,8 @@ import type {
   SnapshotMark,
   StoreSpace,
 } from './types.ts'
+import type { Mark } from './wal/record.ts'
+import { readRange } from './wal/state.ts'
 
 const MIB = 2 ** 20
 

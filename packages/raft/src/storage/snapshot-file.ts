@@ -1,11 +1,10 @@
+import { crc32 } from 'node:zlib'
 import { canonical, decodeCanonical, type Disk, type DiskFile } from '@mosaik/core'
-import { checkChunk } from './check-snapshot.ts'
-import { whileOpen } from './chunks.ts'
-import { RECORD_HEAD, readRecord, TAG, type RawRecord } from './record.ts'
-import { corrupt, laterVersion, storageError } from './refusal.ts'
-import { SnapshotReader } from './snapshot-reader.ts'
-import { failed, SnapshotWriter, type ChunkFile } from './snapshot-writer.ts'
+import { checkChunk, whileOpen } from './checks.ts'
+import { corrupt, laterVersion, reasonOf, storageError } from './errors.ts'
+import { MAX_CHUNK_BYTES } from './limits.ts'
 import type { NewSnapshot, SnapshotMark } from './types.ts'
+import { encodeRecord, type RawRecord, readRecord, RECORD_HEAD, TAG } from './wal/record.ts'
 
 const FORMAT = 1
 
@@ -152,4 +151,130 @@ export async function readChunk({ path, file, offsets }: ChunkFile, number: numb
   if (record?.tag !== TAG.chunk || record.body.length !== to - from - RECORD_HEAD)
     throw corrupt(path, from, `chunk ${number} is unreadable`)
   return record.body
+}
+
+export const TEMPORARY = '.tmp'
+const WRITE_BYTES = 2 ** 20
+
+/** A snapshot file or an annex that has been verified: a head, chunks, and an end that counts them, all as records. */
+export interface ChunkFile {
+  readonly path: string
+  readonly file: DiskFile
+  /** Offset of each chunk's record, and the end of the last one. */
+  readonly offsets: readonly number[]
+  /** Total length of the chunks. */
+  readonly bytes: number
+  /** CRC-32 of the length, checksum and kind of all its records. Identifies the content. */
+  readonly checksum: number
+}
+
+/** Writes the records of a snapshot file or an annex in large steps, under a temporary name. */
+class SnapshotWriter implements ChunkFile {
+  readonly path: string
+  readonly file: DiskFile
+  readonly offsets: number[] = []
+  bytes = 0
+  checksum = 0
+  readonly #disk: Disk
+  #waiting: Buffer[] = []
+  #written = 0
+  #size = 0
+
+  static async create(disk: Disk, path: string, head: Uint8Array): Promise<SnapshotWriter> {
+    const writer = new SnapshotWriter(disk, path, await disk.open(path + TEMPORARY, 'create').catch(failed))
+    writer.offsets.push(writer.#push(TAG.snapshotHead, head))
+    return writer
+  }
+
+  private constructor(disk: Disk, path: string, file: DiskFile) {
+    this.#disk = disk
+    this.path = path
+    this.file = file
+  }
+
+  async add(chunk: Uint8Array): Promise<void> {
+    this.offsets.push(this.#push(TAG.chunk, chunk))
+    this.bytes += chunk.length
+    if (this.#size - this.#written >= WRITE_BYTES) await this.#flush()
+  }
+
+  /** Writes the last record and makes the content durable. */
+  async end(body: Uint8Array): Promise<void> {
+    this.#push(TAG.snapshotEnd, body)
+    await this.#flush()
+    await this.file.datasync().catch(failed)
+  }
+
+  /** Gives the file its final name. The caller syncs the directory. */
+  async rename(): Promise<void> {
+    await this.#disk.rename(this.path + TEMPORARY, this.path).catch(failed)
+  }
+
+  /** Closes and removes the temporary file. The next `open` removes whatever remains. */
+  async abandon(): Promise<void> {
+    await this.file.close().catch(() => {})
+    await this.#disk.remove(this.path + TEMPORARY).catch(() => {})
+  }
+
+  /** Returns the offset at which the record ends. */
+  #push(tag: number, body: Uint8Array): number {
+    const record = encodeRecord(tag, body)
+    this.checksum = crc32(record.subarray(0, RECORD_HEAD), this.checksum)
+    this.#waiting.push(record)
+    return (this.#size += record.length)
+  }
+
+  async #flush(): Promise<void> {
+    await this.file.write(this.#written, Buffer.concat(this.#waiting)).catch(failed)
+    this.#written = this.#size
+    this.#waiting = []
+  }
+}
+
+function failed(cause: unknown): never {
+  throw storageError(`a snapshot could not be written: ${reasonOf(cause)}`, cause)
+}
+
+const READ_BYTES = 2 ** 20
+
+/** Reads the records of a snapshot one after the other, in large steps. */
+class SnapshotReader {
+  /** Where the next record begins. */
+  offset = 0
+  /** CRC-32 of the length, checksum and kind of the records read so far. */
+  checksum = 0
+  readonly size: number
+  readonly #path: string
+  readonly #file: DiskFile
+  #block: Buffer = Buffer.alloc(0)
+  #blockAt = 0
+
+  constructor(path: string, file: DiskFile, size: number) {
+    this.#path = path
+    this.#file = file
+    this.size = size
+  }
+
+  async next(): Promise<RawRecord> {
+    const head = await this.#bytes(RECORD_HEAD)
+    const length = head.readUInt32BE(0)
+    if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record of ${length} bytes`)
+    const record = readRecord(await this.#bytes(RECORD_HEAD + length), 0)
+    if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
+    this.checksum = crc32(head, this.checksum)
+    this.offset += RECORD_HEAD + length
+    return record
+  }
+
+  async #bytes(length: number): Promise<Buffer> {
+    if (this.offset + length > this.size) throw corrupt(this.#path, this.offset, 'the file ends within a record')
+    if (this.offset + length > this.#blockAt + this.#block.length) {
+      const bytes = await this.#file.read(this.offset, Math.min(Math.max(length, READ_BYTES), this.size - this.offset))
+      if (bytes.length < length) throw corrupt(this.#path, this.offset, 'the file ends within a record')
+      this.#block = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+      this.#blockAt = this.offset
+    }
+    const at = this.offset - this.#blockAt
+    return this.#block.subarray(at, at + length)
+  }
 }

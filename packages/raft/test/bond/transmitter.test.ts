@@ -1,9 +1,7 @@
-import { createMetrics } from '@mosaik/core'
-import type { Link } from '@mosaik/core'
+import { createMetrics, type Link } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { BondMeters } from '../../src/bond/driver/meters.ts'
-import { Transmitter } from '../../src/bond/driver/transmitter.ts'
-import type { BeatSource } from '../../src/bond/driver/transmitter.ts'
+import { BondMeters } from '../../src/bond/driver/metrics.ts'
+import { type BeatSource, Transmitter } from '../../src/bond/driver/transmitter.ts'
 import { decodeFrame } from '../../src/bond/wire/frames.ts'
 
 test('a heartbeat that overtakes frames of the bond itself is told so: it must not speak of groups that are not up yet', () => {

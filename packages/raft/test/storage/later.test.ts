@@ -3,7 +3,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { simDisk, type SimDisk } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
-import { encodeRecord, readRecord, TAG } from '../../src/storage/record.ts'
+import { encodeRecord, readRecord, TAG } from '../../src/storage/wal/record.ts'
 
 const SEGMENT = '/log/log-0000000001.seg'
 const SNAPSHOT = '/log/snapshot-0000000001.snap'

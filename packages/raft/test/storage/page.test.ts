@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { simDisk } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
-import { TAG } from '../../src/storage/record.ts'
+import { TAG } from '../../src/storage/wal/record.ts'
 
 const page = readFileSync(new URL('../../../../docs/protocol/storage.md', import.meta.url), 'utf8')
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { gather, inFile, SECTOR_MARK, spread } from '../../src/storage/sectors.ts'
+import { gather, inFile, SECTOR_MARK, spread } from '../../src/storage/wal/sectors.ts'
 
 it('what is spread over sectors is gathered again, wherever it begins and ends, and what was read stays as it is', () => {
   for (const from of [0, 1, 255, 510, 511, 512, 1_021, 1_022, 5_000]) {

@@ -155,7 +155,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'heartbeats-wait-behind-data',
-    file: 'raft/src/bond/logic/silence.ts',
+    file: 'raft/src/bond/logic/failure-detector.ts',
     find: 'const STRIDE_BYTES = 16 * 1024',
     replacement: 'const STRIDE_BYTES = Infinity',
     invariant: 'roles-follow-health',

@@ -4,8 +4,8 @@ import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import type { BondsOptions } from '../types.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
-import { BondMeters } from './meters.ts'
-import type { Party } from './party.ts'
+import { BondMeters } from './metrics.ts'
+import type { Party } from './local-group.ts'
 
 /** What the tickets of a peer say: fine until then (ms since the epoch), or refused. */
 export type Judgement =

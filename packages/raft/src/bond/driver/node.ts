@@ -1,17 +1,23 @@
-import { CloseReasons, createScope, MosaikError } from '@mosaik/core'
-import type { CloseReason, GroupId, Link, PeerId, Scope } from '@mosaik/core'
-import { createPeerRoster } from '@mosaik/discovery'
-import type { PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
-import { hasSameTickets, isSameOffer } from '../logic/offer.ts'
+import {
+  type CloseReason,
+  CloseReasons,
+  createScope,
+  type GroupId,
+  type Link,
+  MosaikError,
+  type PeerId,
+  type Scope,
+  type Ticket,
+} from '@mosaik/core'
+import { createPeerRoster, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
 import type { Start } from '../wire/frames.ts'
 import { PROTOCOL } from '../wire/protocol.ts'
-import { Acceptor } from './acceptor.ts'
-import { Company } from './company.ts'
+import { Misfits } from './config-mismatch.ts'
+import { Acceptor } from './connect.ts'
 import type { BondContext } from './context.ts'
-import { Misfits } from './misfits.ts'
-import { Pair } from './pair.ts'
-import type { PairHost } from './pair.ts'
-import type { Party } from './party.ts'
+import { Company } from './known-members.ts'
+import type { Party } from './local-group.ts'
+import { Pair, type PairHost } from './peer-state.ts'
 
 /** Bonds with peers that have proved no group yet; more are refused with `TooManyRequests`. */
 const MAX_UNPROVED = 256
@@ -157,4 +163,24 @@ export class BondNode implements PairHost, PeerFollower {
     }
     this.pairWith(link.peerId).accept(link, start)
   }
+}
+
+/** The part of a peer's entry that decides on bonds. */
+interface Offer {
+  readonly startedAt: number
+  readonly groups: ReadonlySet<string>
+  readonly tickets: readonly Ticket[]
+}
+
+/** Does this entry say the same as that one, as far as bonds are concerned? */
+function isSameOffer(a: Offer, b: Offer): boolean {
+  return a === b || (a.startedAt === b.startedAt && isSameSet(a.groups, b.groups) && hasSameTickets(a, b))
+}
+
+function hasSameTickets(a: Pick<Offer, 'tickets'>, b: Pick<Offer, 'tickets'>): boolean {
+  return isSameSet(new Set(a.tickets.map(({ id }) => id)), new Set(b.tickets.map(({ id }) => id)))
+}
+
+function isSameSet<T>(a: ReadonlySet<T>, b: ReadonlySet<T>): boolean {
+  return a.size === b.size && a.isSubsetOf(b)
 }

@@ -1,7 +1,7 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
-import type { Party } from './party.ts'
+import type { Party } from './local-group.ts'
 
 /** What this node knows of the network: since when it has company, and who of it is in a group. */
 export class Company {

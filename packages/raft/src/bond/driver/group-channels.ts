@@ -1,14 +1,87 @@
-import { CloseReasons } from '@mosaik/core'
-import type { CloseReason, GroupId, PeerId } from '@mosaik/core'
-import { Handshake } from '../logic/handshake.ts'
-import type { Verdict } from '../logic/handshake.ts'
-import { violation } from '../wire/frames.ts'
-import type { BondFrame } from '../wire/frames.ts'
+import { type CloseReason, CloseReasons, type GroupId, type PeerId } from '@mosaik/core'
+import { Handshake, type Verdict } from '../logic/handshake.ts'
+import { type BondFrame, violation } from '../wire/frames.ts'
 import { GroupCloseReasons, NONCE_BYTES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
-import type { Party } from './party.ts'
-import { Session } from './session.ts'
-import type { Sessions } from './sessions.ts'
+import type { Party } from './local-group.ts'
+
+/** One opening of one group on one bond. */
+export class Session {
+  readonly n: number
+  readonly party: Party
+  readonly handshake: Handshake
+  /** The peer is an observer in this group. */
+  peerObserves: boolean
+  /** When it came up, by the monotonic clock. */
+  upAt: number | undefined
+  cancelTimeout: () => void = () => {}
+  cancelExpiry: () => void = () => {}
+
+  constructor(n: number, party: Party, handshake: Handshake, peerObserves: boolean) {
+    this.n = n
+    this.party = party
+    this.handshake = handshake
+    this.peerObserves = peerObserves
+  }
+
+  get isUp(): boolean {
+    return this.upAt !== undefined
+  }
+
+  stop(): void {
+    this.cancelTimeout()
+    this.cancelExpiry()
+  }
+}
+
+/** The groups being opened or up on one bond, by number and by group. */
+export class Sessions {
+  /** The newest number. */
+  newest = 0
+  readonly #byNumber = new Map<number, Session>()
+  readonly #byGroup = new Map<GroupId, Session>()
+
+  get size(): number {
+    return this.#byNumber.size
+  }
+  get all(): Session[] {
+    return [...this.#byNumber.values()]
+  }
+  get up(): Session[] {
+    return this.all.filter(({ isUp }) => isUp)
+  }
+
+  /** Undefined for one that has ended; throws for one that never was. */
+  at(n: number): Session | undefined {
+    if (n === 0 || n > this.newest) throw violation(`a frame of group number ${n}, which was never opened`)
+    return this.#byNumber.get(n)
+  }
+
+  /** Whoever has this group now. */
+  ofGroup(groupId: GroupId): Session | undefined {
+    return this.#byGroup.get(groupId)
+  }
+
+  of(party: Party): Session | undefined {
+    const session = this.#byGroup.get(party.groupId)
+    return session?.party === party ? session : undefined
+  }
+
+  /** It has not ended. */
+  has(session: Session): boolean {
+    return this.#byNumber.get(session.n) === session
+  }
+
+  add(session: Session): void {
+    this.#byNumber.set(session.n, session)
+    this.#byGroup.set(session.party.groupId, session)
+  }
+
+  remove({ n, party }: Session): void {
+    this.#byNumber.delete(n)
+    this.#byGroup.delete(party.groupId)
+  }
+}
 
 /** The bond, as the opening of its groups needs it. */
 export interface OpeningHost {

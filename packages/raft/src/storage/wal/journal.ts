@@ -1,14 +1,13 @@
-import { MosaikError, type Disk, type DiskFile } from '@mosaik/core'
-import { encodeFrame, type FramePart } from './frame.ts'
-import type { Index, Term } from '../logic/types.ts'
-import { GROUP_BYTES, MAX_WAITING_BYTES } from './limits.ts'
-import type { LogState } from './log-state.ts'
+import { type Disk, type DiskFile, MosaikError } from '@mosaik/core'
+import type { Index, Term } from '../../logic/types.ts'
+import { reasonOf, storageError } from '../errors.ts'
+import { GROUP_BYTES, MAX_WAITING_BYTES } from '../limits.ts'
+import { encodeFrame, type FramePart, SEGMENT_FORMAT } from './frame.ts'
+import type { Start } from './record.ts'
 import type { Recovered } from './recover.ts'
-import type { Start } from './start.ts'
-import { reasonOf, storageError } from './refusal.ts'
 import { inFile } from './sectors.ts'
-import { SEGMENT_FORMAT } from './segment-file.ts'
 import { newSegment, type Segment } from './segment.ts'
+import type { LogState } from './state.ts'
 
 /** Room is taken ahead of small frames: a file that does not grow is synced faster. Large frames would be written twice. */
 const AHEAD = Buffer.alloc(512 * 1024)

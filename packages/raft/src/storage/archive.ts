@@ -1,12 +1,12 @@
 import type { Disk } from '@mosaik/core'
-import { LogState } from './log-state.ts'
-import { readRange } from './read-entries.ts'
-import type { EndedHistory, Start } from './start.ts'
-import { recover } from './recover.ts'
-import { segmentNumber } from './segment.ts'
-import { readStart } from './segment-start.ts'
 import { annexName, snapshotName } from './snapshot-file.ts'
 import type { EndedLog } from './types.ts'
+import { HEADER_BYTES, openSegment, readHead, readItems } from './wal/frame.ts'
+import type { EndedHistory, Start } from './wal/record.ts'
+import { recover } from './wal/recover.ts'
+import { inFile } from './wal/sectors.ts'
+import { segmentNumber, segmentPath } from './wal/segment.ts'
+import { LogState, readRange } from './wal/state.ts'
 
 /** Ended histories that are kept, and how many while their commands have not been handed over. */
 const KEPT = 3
@@ -88,5 +88,29 @@ export function endedLog(disk: Disk, root: string, ended: EndedHistory, handedOv
       })
       return readRange(disk, state, { from, to, maxBytes })
     },
+  }
+}
+
+/** Enough for the head of the first frame. */
+const HEAD_BYTES = 512
+
+/** What a segment begins with, when that is all that its first frame holds. Throws for a later format. */
+async function readStart(disk: Disk, directory: string, number: number): Promise<Start | undefined> {
+  const path = segmentPath(directory, number)
+  const file = await disk.open(path, 'read')
+  try {
+    const read = async (length: number): Promise<ReturnType<typeof openSegment>> => {
+      const bytes = await file.read(0, length)
+      return openSegment(path, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+    }
+    const top = await read(HEAD_BYTES)
+    if (top === undefined || top.format === 1) return undefined
+    const head = readHead(top.bytes, HEADER_BYTES, top.salt)
+    if (head === undefined) return undefined
+    const items = readItems((await read(inFile(head.end)))?.bytes ?? top.bytes, HEADER_BYTES, head)
+    const first = items?.length === 1 ? items[0] : undefined
+    return first !== undefined && 'mark' in first && first.mark.type === 'start' ? first.mark.start : undefined
+  } finally {
+    await file.close()
   }
 }

@@ -1,7 +1,6 @@
-import { MosaikError, type Disk, type DiskLock } from '@mosaik/core'
-import { notOpen, reasonOf, storageError } from './refusal.ts'
-import { countOf, openSnapshot, readChunk, writeSnapshot, type SnapshotFile } from './snapshot-file.ts'
-import { TEMPORARY } from './snapshot-writer.ts'
+import { type Disk, type DiskLock, MosaikError } from '@mosaik/core'
+import { notOpen, reasonOf, storageError } from './errors.ts'
+import { countOf, openSnapshot, readChunk, type SnapshotFile, TEMPORARY, writeSnapshot } from './snapshot-file.ts'
 import type { NewSnapshot } from './types.ts'
 
 const ENDINGS = ['.snap', '.annex', TEMPORARY]

@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
-import type { Party } from './party.ts'
+import type { Party } from './local-group.ts'
 
 /** Peers for which a group remembers that it has warned of them. */
 const MAX_TOLD = 4096

@@ -1,15 +1,13 @@
 import type { Disk } from '@mosaik/core'
-import { isBlank, isMarked, judge, judgeSegment, type Verdict } from './damage.ts'
-import { readHead } from './frame-head.ts'
-import { readItems, type Item } from './frame.ts'
-import { MAX_SEGMENT_BYTES } from './limits.ts'
-import type { LogState } from './log-state.ts'
+import { corrupt, laterVersion, storageError } from '../errors.ts'
+import { MAX_SEGMENT_BYTES } from '../limits.ts'
+import type { CutTail } from '../types.ts'
+import { isBlank, isMarked, judge, judgeSegment, type Verdict } from './corruption.ts'
+import { type Item, openSegment, readHead, readItems, type SegmentBytes } from './frame.ts'
 import { decodeEntry, RECORD_HEAD } from './record.ts'
-import { corrupt, laterVersion, storageError } from './refusal.ts'
 import { inFile, spread } from './sectors.ts'
-import { openSegment, type SegmentBytes } from './segment-file.ts'
-import { newSegment, segmentNumber, segmentPath, type Segment } from './segment.ts'
-import type { CutTail } from './types.ts'
+import { newSegment, type Segment, segmentNumber, segmentPath } from './segment.ts'
+import type { LogState } from './state.ts'
 
 /** What was found in the segments of a log. */
 export interface Recovered {

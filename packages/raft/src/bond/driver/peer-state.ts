@@ -1,17 +1,126 @@
-import { backoff, CloseReasons } from '@mosaik/core'
-import type { CloseReason, GroupId, Link, PeerId } from '@mosaik/core'
-import { Retry } from '../logic/retry.ts'
-import { whenDialled } from '../logic/rivals.ts'
-import type { Standing } from '../logic/rivals.ts'
-import { encodeFrame } from '../wire/frames.ts'
-import type { Start } from '../wire/frames.ts'
+import { backoff, type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
+import { type Standing, whenDialled } from '../logic/simultaneous-dial.ts'
+import { encodeFrame, type Start } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
-import { PeerBond } from './bond.ts'
-import type { BondHost } from './bond.ts'
+import { type BondHost, PeerBond } from './bond.ts'
+import { Dial } from './connect.ts'
 import type { BondContext, Judgement } from './context.ts'
-import { Dial } from './dial.ts'
-import type { Party } from './party.ts'
-import { Wants } from './wants.ts'
+import type { Party } from './local-group.ts'
+
+/** How long something must have lasted for the failures before it to be forgotten, ms. */
+const STABLE_MS = 5_000
+
+/** What is remembered of failed attempts: how long to wait for the next one. */
+class Retry {
+  readonly #delays: () => Iterator<number>
+  #current: Iterator<number> | undefined
+
+  /** `delays` starts a fresh series, which must not end. */
+  constructor(delays: () => Iterator<number>) {
+    this.#delays = delays
+  }
+
+  /** It failed, or ended after having lasted since `since`. The delay before the next attempt, ms. */
+  failed(now: number, since?: number): number {
+    if (since !== undefined && now - since >= STABLE_MS) this.reset()
+    this.#current ??= this.#delays()
+    const next = this.#current.next()
+    return next.done === true ? STABLE_MS : next.value
+  }
+
+  /** Something has changed that may change the outcome. */
+  reset(): void {
+    this.#current = undefined
+  }
+}
+
+/**
+ * - `now`: it is being bonded with, or would be if there were a bond
+ * - `later`: it was refused or has not answered, and is tried again after a pause
+ * - `parked`: both observe; whoever becomes a member, or another one, sees to it
+ */
+interface Want {
+  phase: 'now' | 'later' | 'parked'
+  readonly retry: Retry
+  cancel: () => void
+}
+
+/** The groups in which this node wants to be bonded with one peer, and when to try each again. */
+class Wants {
+  readonly #context: BondContext
+  readonly #onDue: (party: Party) => void
+  readonly #delays: () => Iterator<number>
+  readonly #wants = new Map<Party, Want>()
+
+  constructor(context: BondContext, delays: () => Iterator<number>, onDue: (party: Party) => void) {
+    this.#context = context
+    this.#delays = delays
+    this.#onDue = onDue
+  }
+
+  get size(): number {
+    return this.#wants.size
+  }
+
+  /** What is to be tried now. */
+  get due(): Party[] {
+    return [...this.#wants].filter(([, { phase }]) => phase === 'now').map(([party]) => party)
+  }
+
+  get all(): Party[] {
+    return [...this.#wants.keys()]
+  }
+
+  /** It is wanted. `news`: something may have changed the outcome. Answers whether to try it now. */
+  add(party: Party, news: boolean): boolean {
+    const want = this.#wants.get(party)
+    if (want === undefined) {
+      this.#wants.set(party, { phase: 'now', retry: new Retry(this.#delays), cancel: () => {} })
+      return true
+    }
+    if (want.phase !== 'now' && news) {
+      want.retry.reset()
+      this.#now(want)
+    }
+    return want.phase === 'now'
+  }
+
+  delete(party: Party): void {
+    this.#wants.get(party)?.cancel()
+    this.#wants.delete(party)
+  }
+
+  /** It is up. */
+  up(party: Party): void {
+    const want = this.#wants.get(party)
+    if (want !== undefined) this.#now(want)
+  }
+
+  /** Another attempt after a pause, unless `up` or `add` comes first. `upAt`: since when it had been up. */
+  later(party: Party, reason: CloseReason | undefined, upAt: number | undefined): void {
+    const want = this.#wants.get(party)
+    if (want === undefined) return
+    want.cancel()
+    want.cancel = () => {}
+    want.phase = reason?.code === GroupCloseReasons.BothObserve.code ? 'parked' : 'later'
+    if (want.phase === 'parked') return
+    const { clock } = this.#context
+    want.cancel = clock.after(want.retry.failed(clock.monotonic(), upAt), () => {
+      this.#now(want)
+      this.#onDue(party)
+    })
+  }
+
+  clear(): void {
+    for (const party of this.all) this.delete(party)
+  }
+
+  #now(want: Want): void {
+    want.cancel()
+    want.cancel = () => {}
+    want.phase = 'now'
+  }
+}
 
 /** Delays between attempts, ms, each ± half. */
 const REDIAL = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 }
