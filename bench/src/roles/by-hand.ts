@@ -1,6 +1,6 @@
 import type { KeyedStateMachine } from '@mosaik/raft'
 import { decodeCanonical } from '@mosaik/core'
-import { createTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/tree.ts'
+import { createTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
 import type { Entry } from './entries.ts'
 
 /**

@@ -1,14 +1,22 @@
-import { check, createClosing, componentLogger, MosaikError, optionNames, shortId, warnUnknownOptions } from '@mosaik/core'
-import type { GroupId, Logger, StoreId } from '@mosaik/core'
+import {
+  check,
+  componentLogger,
+  createClosing,
+  type GroupId,
+  type Logger,
+  MosaikError,
+  optionNames,
+  type OptionNames,
+  shortId,
+  type StoreId,
+  warnUnknownOptions,
+} from '@mosaik/core'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
-import { partsOf } from './definition.ts'
-import type { Definition, DefinitionParts } from './definition.ts'
-import { DisplacedLog } from './driver/displaced.ts'
-import type { DisplacedSummary } from './driver/displaced.ts'
-import { ReplicaMeters } from './driver/meters.ts'
+import { type Definition, type DefinitionParts, partsOf } from './definition.ts'
+import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
+import { ReplicaMeters } from './driver/metrics.ts'
 import { Replica } from './driver/replica.ts'
 import type { CollectionKind, CollectionMachine, Command, Reply } from './machines/index.ts'
-import { DEFINITION, TYPES } from './option-names.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
 
 /** How this node takes part, where that is not for the definition to say. */
@@ -220,3 +228,22 @@ class NodeCollections implements Collections {
     return componentLogger(this.#groups.endpoint.logger, 'mosaik:collections')
   }
 }
+
+/** What is within `sync` and `consensus` is looked at when the group is joined. */
+const DEFINITION: OptionNames = optionNames<CollectionOptions & { capacity?: number }>('the definition of a collection', {
+  version: true,
+  sync: true,
+  secret: true,
+  requireTicket: true,
+  consensus: true,
+  storage: true,
+  quorum: true,
+  capacity: true,
+})
+
+/** The second argument of `defineMap` and `definePriorityQueue`, in which options are easily put by mistake. */
+const TYPES: OptionNames = optionNames<{ priority?: unknown; key?: unknown; value?: unknown }>(
+  'an object of types',
+  { priority: true, key: true, value: true },
+  Object.fromEntries(Array.from(DEFINITION.names.keys(), (name) => [name, `it in the third argument: (name, {}, { ${name}: … })`])),
+)

@@ -1,16 +1,29 @@
 import type { DatumWithInput, ExtraInput } from '@mosaik/core'
-import { define } from './definition.ts'
-import type { Definition } from './definition.ts'
-import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell.ts'
+import { define, type Definition } from './definition.ts'
+import { CellReaderHandle, CellWriterHandle, OnceReaderHandle, OnceWriterHandle } from './handles/cell-and-once.ts'
 import { MapReaderHandle, MapWriterHandle } from './handles/map.ts'
 import { PriorityQueueReaderHandle, PriorityQueueWriterHandle } from './handles/priority-queue.ts'
 import { SetReaderHandle, SetWriterHandle } from './handles/set.ts'
 import { VecReaderHandle, VecWriterHandle } from './handles/vec.ts'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from './machines/index.ts'
 import type {
-  CellReader, CellWriter, CollectionOptions, MapReader, MapWriter, OnceReader, OnceWriter, Priority, PriorityQueueReader,
-  PriorityQueueWriter, SetReader, SetWriter, VecReader, VecWriter,
-} from './types/index.ts' // prettier-ignore
+  CellReader,
+  CellWriter,
+  CollectionOptions,
+  MapReader,
+  MapWriter,
+  OnceReader,
+  OnceWriter,
+  Priority,
+  PriorityQueueReader,
+  PriorityQueueWriter,
+  SetReader,
+  SetWriter,
+  VecReader,
+  VecWriter,
+} from './types/index.ts'
+
+// prettier-ignore
 
 /**
  * Names a replicated Map and gives its types, in one place for all programs that use it. The same name is the same Map everywhere. Types

@@ -21,7 +21,7 @@
  */
 export { createCollections } from './collections.ts'
 export type { CollectionDescription, Collections, OpenOptions } from './collections.ts'
-export type { DisplacedSummary, DisplacedText } from './driver/displaced.ts'
+export type { DisplacedSummary, DisplacedText } from './driver/displaced-values.ts'
 export { defineCell, defineMap, defineOnce, definePriorityQueue, defineRegister, defineSet, defineVec } from './define.ts'
 export type { Definition, ReaderOf, WriterOf } from './definition.ts'
 export type {

@@ -1,6 +1,6 @@
 import { check, dialAddresses, optionNames } from '@mosaik/core'
 import type { OptionNames, RendezvousTable } from '@mosaik/core'
-import { MAX_TEXT } from './logic/about.ts'
+import { MAX_TEXT } from './logic/catalog/about.ts'
 import { MAX_TAGS } from './wire/limits.ts'
 import type { AboutOptions, DhtOptions, DiscoveryOptions } from './types.ts'
 

@@ -13,9 +13,9 @@ import {
 import type { Endpoint, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 import { checkTags, DISCOVERY, readOptions, whereabouts } from './config.ts'
 import { DiscoveryNode } from './driver/node.ts'
-import type { Keeper } from './driver/keeper.ts'
-import { createEntry, freezeDetails } from './logic/entry.ts'
-import type { OwnEntry } from './logic/own.ts'
+import type { Keeper } from './driver/catalog/catalog-state.ts'
+import { createEntry, freezeDetails } from './logic/catalog/entry.ts'
+import type { OwnEntry } from './logic/catalog/own-entry.ts'
 import type {
   Advertisement,
   Catalog,

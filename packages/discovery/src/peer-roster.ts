@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { catalogChanges } from './logic/snapshot.ts'
+import { catalogChanges } from './logic/catalog/snapshot.ts'
 import type { Catalog, Discovery, PeerEntry } from './types.ts'
 
 /** What a protocol is told of the peers of its node. */

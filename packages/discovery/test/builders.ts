@@ -1,7 +1,7 @@
 import { generateSecretKey, peerIdOf, secretKey, signWith, uniqueId } from '@mosaik/core'
 import type { NetworkId, PeerId, SecretKey } from '@mosaik/core'
-import { freezeDetails } from '../src/logic/entry.ts'
-import type { Details, Statement } from '../src/logic/statement.ts'
+import { freezeDetails } from '../src/logic/catalog/entry.ts'
+import type { Details, Statement } from '../src/logic/catalog/statement.ts'
 import { encodeDetails } from '../src/wire/details.ts'
 import { networkMark, signStatement } from '../src/wire/statement.ts'
 

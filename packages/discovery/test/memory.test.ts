@@ -1,12 +1,10 @@
-import { peerIdOf, secretKey } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
+import { type PeerId, peerIdOf, secretKey } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, test } from 'vitest'
-import { Losses } from '../src/logic/losses.ts'
-import { Recent } from '../src/logic/recent.ts'
+import { Recent } from '../src/logic/memo-cache.ts'
+import { Losses } from '../src/logic/suspicions.ts'
 import { decodeDetailsOf, decodeHead, decodeStatement, forgetStatements, networkMark } from '../src/wire/statement.ts'
-import { closeAll, converged, simNetwork } from './helpers.ts'
-import type { Node } from './helpers.ts'
+import { closeAll, converged, type Node, simNetwork } from './helpers.ts'
 
 test('the cache keeps eight results per peer and evicts those of a forgotten peer', () => {
   const [ann, bob] = [peerIdOf(secretKey('ann')), peerIdOf(secretKey('bob'))]

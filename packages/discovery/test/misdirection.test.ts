@@ -1,14 +1,13 @@
 import { createLink, signWith } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, test } from 'vitest'
-import type { Statement } from '../src/logic/statement.ts'
+import type { Statement } from '../src/logic/catalog/statement.ts'
 import { encodeDetails } from '../src/wire/details.ts'
 import { announceTopic, SYNC_PROTOCOL } from '../src/wire/protocols.ts'
 import { encodeAnnouncement, networkMark, signStatement, toWire } from '../src/wire/statement.ts'
 import { encodeSync } from '../src/wire/sync.ts'
 import { author, details, NETWORK } from './builders.ts'
-import { closeAll, converged, metric, simNetwork } from './helpers.ts'
-import type { Node } from './helpers.ts'
+import { closeAll, converged, metric, type Node, simNetwork } from './helpers.ts'
 
 const SYBILS = 200
 

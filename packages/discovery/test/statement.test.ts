@@ -2,8 +2,8 @@ import { canonical, createTicket, MosaikError, signWith, toBytes, uniqueId } fro
 import type { UniqueId } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { freezeDetails } from '../src/logic/entry.ts'
-import { compareVersions } from '../src/logic/statement.ts'
+import { freezeDetails } from '../src/logic/catalog/entry.ts'
+import { compareVersions } from '../src/logic/catalog/statement.ts'
 import { checkLimits, decodeDetails, encodeDetails } from '../src/wire/details.ts'
 import { MAX_TAGS, MAX_TICKETS } from '../src/wire/limits.ts'
 import {

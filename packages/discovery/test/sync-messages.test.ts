@@ -1,9 +1,8 @@
-import { MosaikError, uniqueId } from '@mosaik/core'
 import fc from 'fast-check'
+import { MosaikError, uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { createDigest, differingBuckets } from '../src/logic/digest.ts'
-import { decodeSync, encodeSync } from '../src/wire/sync.ts'
-import type { SyncMessage } from '../src/wire/sync.ts'
+import { createDigest, differingBuckets } from '../src/logic/sync/digest.ts'
+import { decodeSync, encodeSync, type SyncMessage } from '../src/wire/sync.ts'
 
 const hex = (bytes: number): fc.Arbitrary<string> =>
   fc.uint8Array({ minLength: bytes, maxLength: bytes }).map((value) => Buffer.from(value).toString('hex'))

@@ -1,16 +1,13 @@
-import { createLink, secretKey, seededPrng } from '@mosaik/core'
-import type { Endpoint, PeerId } from '@mosaik/core'
-import { simWorld } from '@mosaik/core/testing'
-import type { SimWorld } from '@mosaik/core/testing'
+import { createLink, type Endpoint, type PeerId, secretKey, seededPrng } from '@mosaik/core'
+import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { describe, expect, test } from 'vitest'
-import type { ReportedLoss } from '../src/logic/losses.ts'
-import { keyOf } from '../src/logic/statement.ts'
-import { encodeLosses } from '../src/wire/losses.ts'
+import { createDiscovery } from '../src/index.ts'
+import { keyOf } from '../src/logic/catalog/statement.ts'
+import type { ReportedLoss } from '../src/logic/suspicions.ts'
 import { LOSS_PROTOCOL } from '../src/wire/protocols.ts'
 import { decodeHead, decodeStatement, networkMark } from '../src/wire/statement.ts'
-import { createDiscovery } from '../src/index.ts'
-import { converged, LONG, metric, simNetwork, simNode } from './helpers.ts'
-import type { Node } from './helpers.ts'
+import { encodeLosses } from '../src/wire/suspicions.ts'
+import { converged, LONG, metric, type Node, simNetwork, simNode } from './helpers.ts'
 
 /** What the issue of a killed process promises, ms. */
 const SHOWN_MS = 10_000

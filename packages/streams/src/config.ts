@@ -1,5 +1,4 @@
-import { backoff, check, datumCodec, MosaikError, uniqueId } from '@mosaik/core'
-import type { Codec, Prng, TicketValidator } from '@mosaik/core'
+import { backoff, check, type Codec, datumCodec, MosaikError, type Prng, type TicketValidator, uniqueId } from '@mosaik/core'
 import type { Condition } from './logic/condition.ts'
 import { Retry } from './logic/retry.ts'
 import type {
@@ -13,9 +12,8 @@ import type {
   StreamDefaults,
   Validators,
 } from './types.ts'
+import { resolveWhere, type Where } from './wire/criteria.ts'
 import { MAX_CREDIT_ITEMS } from './wire/protocol.ts'
-import { resolveWhere } from './where.ts'
-import type { Where } from './where.ts'
 
 /** Whom an end accepts at the other end: every rule and every validator. */
 export interface Rules {

@@ -2,7 +2,7 @@ import { canonical } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileCriteria } from '../src/logic/criteria.ts'
-import { readWhere, resolveWhere } from '../src/where.ts'
+import { readWhere, resolveWhere } from '../src/wire/criteria.ts'
 
 /** As a producer sees it, after a trip over the wire. */
 function matches(where: unknown, datum: unknown): boolean {

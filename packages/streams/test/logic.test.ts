@@ -2,11 +2,11 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import { sameContent } from '../src/logic/entries.ts'
-import { mayTake } from '../src/logic/fanout.ts'
+import { sameContent } from '../src/logic/entry-equality.ts'
+import { mayTake } from '../src/driver/producer/fanout.ts'
 import { Retry, STABLE_MS } from '../src/logic/retry.ts'
-import { Ring } from '../src/logic/ring.ts'
-import { commonRoom, Window } from '../src/logic/window.ts'
+import { Ring } from '../src/logic/ring-buffer.ts'
+import { commonRoom, Window } from '../src/logic/credit-window.ts'
 
 describe('ring', () => {
   test('behaves as an array does', () => {

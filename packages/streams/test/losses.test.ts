@@ -2,7 +2,7 @@ import type { Codec, Logger } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { defineStream } from '../src/index.ts'
-import { MAX_WAITING } from '../src/driver/fanout.ts'
+import { MAX_WAITING } from '../src/driver/producer/fanout.ts'
 import { collect, range, scenario, take } from './support/world.ts'
 
 // What is lost is told where the loop runs, and nothing piles up without end.

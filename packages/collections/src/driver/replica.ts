@@ -1,13 +1,13 @@
 import { closedError, createBroadcast, mapWatch, MosaikError, sleep } from '@mosaik/core'
 import type { Broadcast, Clock, Logger, WaitOptions, WatchSource } from '@mosaik/core'
 import type { ApplyContext, Group, GroupEvent, LineageId } from '@mosaik/raft'
-import type { Part } from '../logic/element.ts'
-import { History } from '../logic/history.ts'
-import { lazyArray } from '../logic/lazy-array.ts'
+import type { Part } from '../logic/values/element.ts'
+import { History } from '../logic/lineage-graph.ts'
+import { lazyArray } from '../logic/structures/lazy-array.ts'
 import type { AppliedWrite, CollectionMachine, Command, MachineObserver, Reply } from '../machines/types.ts'
 import type { Change, Displaced, Lagged, Version } from '../types/index.ts'
-import type { DisplacedLog, DisplacedSummary } from './displaced.ts'
-import type { ReplicaMeters } from './meters.ts'
+import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
+import type { ReplicaMeters } from './metrics.ts'
 
 /** Changes kept for readers that fall behind. */
 const BACKLOG = 4_096

@@ -3,9 +3,9 @@
  *
  * @module
  */
-export { cellMachine, onceMachine } from './cell.ts'
+export { cellMachine, onceMachine } from './cell-and-once.ts'
 export { mapMachine } from './map.ts'
-export { priorityQueueMachine } from './queue.ts'
+export { priorityQueueMachine } from './priority-queue.ts'
 export { outcomeOf } from './reply.ts'
 export { setMachine } from './set.ts'
 export { vecMachine } from './vec.ts'

@@ -1,6 +1,6 @@
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
-import type { Element } from '../logic/element.ts'
+import type { Element } from '../logic/values/element.ts'
 import type { Outcome, Reply } from './types.ts'
 
 /** Between results and plain data. */

@@ -1,7 +1,7 @@
 import type { Datum, StoreId } from '@mosaik/core'
 import type { ApplyContext, MergingStateMachine } from '@mosaik/raft'
-import type { ReportMisfit } from '../logic/element.ts'
-import type { Displaced } from '../types/changes.ts'
+import type { ReportMisfit } from '../logic/values/element.ts'
+import type { Displaced } from '../types/collection.ts'
 
 /** One write as it travels, and as a `superseded` event of the group hands it back: the method and the arguments of the writer. */
 export interface Command {

@@ -1,6 +1,5 @@
 import type { StoreId, TicketValidator, WaitOptions } from '@mosaik/core'
 import type { ConsensusOptions, Group, Index, LineageId, LogStore, SyncOptions } from '@mosaik/raft'
-import type { Change } from './changes.ts'
 
 /** What a definition says beside name and types. All members of a collection need the same, but for `storage`. */
 export interface CollectionOptions {
@@ -78,3 +77,34 @@ export interface Collection<S, C extends Change = Change> extends AsyncDisposabl
    */
   close(): Promise<void>
 }
+
+/** A snapshot or a merge has replaced the whole state. Read it again. */
+export type Reset = { readonly type: 'reset'; readonly version: Version }
+
+/** A value that a merge removed, although no caller had removed or overwritten it. It is a copy. */
+export type Displaced<K = unknown, V = unknown> = {
+  /** Undefined in a Cell or Once. */
+  readonly key: K
+  /** The value that won the conflict. Undefined if `value` exceeded a queue's capacity. */
+  readonly kept: V | undefined
+  readonly value: V
+}
+
+/** A reset of a kind whose merges can displace values. `displaced` is missing if there are none. Its first use copies the values. */
+export type DisplacingReset<K, V> = Reset & { readonly displaced?: readonly Displaced<K, V>[] }
+
+/** The reader was too slow for this many changes. */
+export type Lagged = { readonly type: 'lagged'; readonly missed: number }
+
+/** Any collection's change. Every `write` has the `method` of the writer, its arguments by name, and its `result`; also when nothing changed. */
+export type Change =
+  | { readonly type: 'write'; readonly version: Version; readonly [detail: string]: unknown }
+  | DisplacingReset<unknown, unknown>
+  | Lagged
+
+export type Wrote<Method extends string, Detail, Result> = {
+  readonly type: 'write'
+  readonly version: Version
+  readonly method: Method
+  readonly result: Result
+} & { readonly [Name in keyof Detail]: Detail[Name] }

@@ -1,11 +1,10 @@
+export type { CellChange, CellReader, CellWriter, OnceChange, OnceReader, OnceWriter } from './cell-and-once.ts'
 export type {
-  CellChange, Change, Displaced, Lagged, MapChange, OnceChange, PriorityQueueChange, Reset, SetChange, VecChange,
-} from './changes.ts' // prettier-ignore
-export type { CellReader, CellWriter, OnceReader, OnceWriter } from './cell.ts'
-export type {
-  Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Version, Write,
+  Change, Collection, CollectionConditions, CollectionGroup, CollectionOptions, Committed, Displaced, Lagged, Reset, Version, Write,
 } from './collection.ts' // prettier-ignore
-export type { MapReader, MapWriter } from './map.ts'
-export type { Priority, PriorityEntry, PriorityQueueReader, PriorityQueueWriter, PriorityRange } from './priority-queue.ts'
-export type { SetLike, SetReader, SetWriter } from './set.ts'
-export type { VecReader, VecWriter } from './vec.ts'
+export type { MapChange, MapReader, MapWriter } from './map.ts'
+export type {
+  Priority, PriorityEntry, PriorityQueueChange, PriorityQueueReader, PriorityQueueWriter, PriorityRange,
+} from './priority-queue.ts' // prettier-ignore
+export type { SetChange, SetLike, SetReader, SetWriter } from './set.ts'
+export type { VecChange, VecReader, VecWriter } from './vec.ts'

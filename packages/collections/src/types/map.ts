@@ -1,6 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { MapChange } from './changes.ts'
-import type { Collection, Write } from './collection.ts'
+import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collection.ts'
 
 /** A replicated Map. Keys are equal by value, whatever their type. Iteration is over one state, whatever is written meanwhile. */
 export interface MapReader<K, V> extends Collection<ReadonlyMap<K, V>, MapChange<K, V>>, ReadonlyMap<K, V> {}
@@ -23,3 +22,13 @@ export interface MapWriter<K, V, KeyInput = never, ValueInput = never> extends M
   /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }
+
+export type MapChange<K, V> =
+  | Wrote<'insert', { key: K; value: V }, V | undefined>
+  | Wrote<'extend', { entries: readonly (readonly [K, V])[] }, number>
+  | Wrote<'remove', { key: K }, V | undefined>
+  | Wrote<'removeMany', { keys: readonly K[] }, number>
+  | Wrote<'compareExchange', { key: K; expected: V | undefined; next: V | undefined }, boolean>
+  | Wrote<'clear', unknown, number>
+  | DisplacingReset<K, V>
+  | Lagged

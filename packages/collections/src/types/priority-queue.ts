@@ -1,6 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { PriorityQueueChange } from './changes.ts'
-import type { Collection, Write } from './collection.ts'
+import type { Collection, DisplacingReset, Lagged, Write, Wrote } from './collection.ts'
 
 /** What can be ordered: numbers by value, bigints by value, text by its UTF-8 bytes. Mixed: every bigint before every number, and those before text. */
 export type Priority = number | bigint | string
@@ -63,3 +62,17 @@ export interface PriorityQueueWriter<P, K, V, PriorityInput = never, KeyInput = 
   /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }
+
+export type PriorityQueueChange<P, K, V> =
+  | Wrote<'insert', { priority: P; key: K; value: V }, PriorityEntry<P, K, V> | undefined>
+  | Wrote<'extend', { entries: readonly PriorityEntry<P, K, V>[] }, number>
+  | Wrote<'updatePriority', { key: K; priority: P }, boolean>
+  | Wrote<'updateValue', { key: K; value: V }, boolean>
+  | Wrote<'compareExchangeValue', { key: K; expected: V; next: V | undefined }, boolean>
+  | Wrote<'remove', { key: K }, PriorityEntry<P, K, V> | undefined>
+  | Wrote<'removeMany', { keys: readonly K[] }, number>
+  | Wrote<'removeRange', { range: PriorityRange<P> }, number>
+  | Wrote<'popMin' | 'popMax', unknown, PriorityEntry<P, K, V> | undefined>
+  | Wrote<'clear', unknown, number>
+  | DisplacingReset<K, PriorityEntry<P, K, V>>
+  | Lagged

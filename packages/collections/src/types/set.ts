@@ -1,6 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { SetChange } from './changes.ts'
-import type { Collection, Write } from './collection.ts'
+import type { Collection, Lagged, Reset, Write, Wrote } from './collection.ts'
 
 /** What a set is compared with: read through `keys()`, compared by value. */
 export interface SetLike<T> {
@@ -24,3 +23,10 @@ export interface SetWriter<T, Input = never> extends SetReader<T> {
   /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }
+
+export type SetChange<T> =
+  | Wrote<'insert' | 'remove', { value: T }, boolean>
+  | Wrote<'extend' | 'removeMany', { values: readonly T[] }, number>
+  | Wrote<'clear', unknown, number>
+  | Reset
+  | Lagged

@@ -1,6 +1,5 @@
 import type { CallOptions } from '@mosaik/raft'
-import type { VecChange } from './changes.ts'
-import type { Collection, Write } from './collection.ts'
+import type { Collection, Lagged, Reset, Write, Wrote } from './collection.ts'
 
 /** A replicated list. Elements are equal by value. */
 export interface VecReader<T> extends Collection<readonly T[], VecChange<T>>, Iterable<T> {
@@ -40,3 +39,16 @@ export interface VecWriter<T, Input = never> extends VecReader<T> {
   /** Returns how many there were. */
   clear(options?: CallOptions): Write<number>
 }
+
+export type VecChange<T> =
+  | Wrote<'pushBack' | 'pushFront', { value: T }, number>
+  | Wrote<'insert', { index: number; value: T }, boolean>
+  | Wrote<'extend', { values: readonly T[] }, number>
+  | Wrote<'popBack' | 'popFront', unknown, T | undefined>
+  | Wrote<'remove', { index: number }, T | undefined>
+  | Wrote<'set', { index: number; value: T }, T | undefined>
+  | Wrote<'swap', { i: number; j: number }, boolean>
+  | Wrote<'truncate', { length: number }, number>
+  | Wrote<'clear', unknown, number>
+  | Reset
+  | Lagged

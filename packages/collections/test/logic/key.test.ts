@@ -2,9 +2,9 @@ import type { CanonicalValue } from '@mosaik/core'
 import { canonical } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { elementOf } from '../../src/logic/element.ts'
-import { bytesOfKeyText, findKeyText, keyOfText, keyText, keyTextOfBytes } from '../../src/logic/key.ts'
-import { afterPriority, priorityText } from '../../src/logic/order.ts'
+import { elementOf } from '../../src/logic/values/element.ts'
+import { bytesOfKeyText, findKeyText, keyOfText, keyText, keyTextOfBytes } from '../../src/logic/keys/key-text.ts'
+import { afterPriority, priorityText } from '../../src/logic/keys/order.ts'
 import { textOf } from '../machines/kit.ts'
 
 const text = fc.string({ unit: 'binary', maxLength: 40 }).filter((each) => each.isWellFormed())

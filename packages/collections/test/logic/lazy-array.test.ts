@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lazyArray } from '../../src/logic/lazy-array.ts'
+import { lazyArray } from '../../src/logic/structures/lazy-array.ts'
 
 const lazy = (): { array: readonly number[]; fills: () => number } => {
   let fills = 0

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Sequence } from '../../src/logic/sequence.ts'
+import { Sequence } from '../../src/logic/structures/sequence.ts'
 
 const sequenceOf = (items: Iterable<number>): Sequence<number> => {
   let sequence = new Sequence<number>()

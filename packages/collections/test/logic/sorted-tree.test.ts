@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { SortedTree } from '../../src/logic/sorted-tree.ts'
+import { SortedTree } from '../../src/logic/structures/sorted-tree.ts'
 
 /** Texts of bytes with beginnings in common, some of them a part of others, and some of zeros: what heads are made for, and what could mislead them. */
 const PREFIXES = ['', 'account:', 'account:0000', 'account:\0', 'b', '\0n@\x8f', '\xff\xff\xff\xff\xff']

@@ -1,22 +1,31 @@
-import { componentLogger, createClosing, createScope, isPeerId, MosaikError, splitAddress } from '@mosaik/core'
-import type { Endpoint, PeerId, Scope } from '@mosaik/core'
+import {
+  componentLogger,
+  createClosing,
+  createScope,
+  deadline,
+  type Endpoint,
+  isPeerId,
+  MosaikError,
+  type PeerId,
+  type Scope,
+  splitAddress,
+} from '@mosaik/core'
 import type { DiscoveryConfig } from '../config.ts'
-import { PING_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
+import { sample } from '../logic/schedule.ts'
 import { MAX_ADDRESSES } from '../wire/limits.ts'
-import { Announcer } from './announcer.ts'
-import { Connector } from './connector.ts'
-import type { NodeContext } from './context.ts'
-import { sayFarewell } from './farewell.ts'
-import { follow } from './follow.ts'
-import { Intake } from './intake.ts'
-import { Keeper } from './keeper.ts'
-import { Lookout } from './lookout.ts'
-import { Meeting } from './meeting.ts'
-import { createMeters } from './meters.ts'
-import { Pinger } from './pinger.ts'
-import { Puller } from './puller.ts'
-import { Reconciler } from './reconciler.ts'
-import { Syncer } from './syncer.ts'
+import { PING_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
+import { Announcer } from './catalog/announcer.ts'
+import { Keeper } from './catalog/catalog-state.ts'
+import { Intake } from './catalog/statement-ingress.ts'
+import { follow, type NodeContext } from './context.ts'
+import { Connector } from './dial/connector.ts'
+import { Meeting } from './dial/rendezvous-client.ts'
+import { Lookout } from './failure-detection/failure-detector.ts'
+import { createMeters } from './metrics.ts'
+import { Pinger } from './rtt-pinger.ts'
+import { Reconciler } from './sync/anti-entropy.ts'
+import { Puller } from './sync/details-fetcher.ts'
+import { Syncer } from './sync/syncer.ts'
 
 /** Everything that runs for one node's discovery, wired together and ended together. */
 export class DiscoveryNode {
@@ -156,5 +165,30 @@ export class DiscoveryNode {
     } catch (error) {
       this.#node.log.warn("this node's entry keeps its old addresses: %s", error instanceof Error ? error.message : error)
     }
+  }
+}
+
+/** How long a departing node waits until its neighbours have heard it. */
+const FAREWELL_MS = 500
+/** Neighbours that are told one by one; the others hear it by gossip. */
+const TOLD = 16
+
+/** Says goodbye: announces the departure, and makes sure that some neighbours really have it before the node goes. */
+async function sayFarewell(node: NodeContext, announcer: Announcer, syncer: Syncer, neighbours: ReadonlySet<PeerId>): Promise<void> {
+  const { clock, prng } = node.endpoint
+  const statement = node.keeper.farewell()
+  if (neighbours.size === 0 || node.config.hidden) return
+  announcer.announce(statement)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `not every neighbour has confirmed the departure within ${FAREWELL_MS} ms`)
+  try {
+    await deadline(
+      clock,
+      FAREWELL_MS,
+      (signal) => Promise.allSettled(sample([...neighbours], TOLD, prng).map((peer) => syncer.tell(peer, statement, signal))),
+      late,
+      { signal: node.scope.signal },
+    )
+  } catch (error) {
+    node.log.debug('%s', error instanceof Error ? error.message : error)
   }
 }

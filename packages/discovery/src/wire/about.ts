@@ -1,6 +1,6 @@
 import { canonical, createTicket, decodeCanonical, uniqueId } from '@mosaik/core'
 import type { CanonicalValue, Ticket, UniqueId } from '@mosaik/core'
-import { aboutOf, MAX_KIND, shown } from '../logic/about.ts'
+import { aboutOf, MAX_KIND, shown } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
 /** Nodes of the first release take no entry with another form, and any ticket. So this stands among the tickets. */

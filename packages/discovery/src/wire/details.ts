@@ -12,11 +12,11 @@ import {
   uniqueId,
 } from '@mosaik/core'
 import type { PeerId, Ticket, UniqueId } from '@mosaik/core'
-import { freezeDetails } from '../logic/entry.ts'
-import type { Details, EncodedDetails } from '../logic/statement.ts'
+import { freezeDetails } from '../logic/catalog/entry.ts'
+import type { Details, EncodedDetails } from '../logic/catalog/statement.ts'
 import { ABOUT, aboutTicket, readAbout } from './about.ts'
 import { MAX_ADDRESSES, MAX_DETAILS_BYTES, MAX_GROUPS, MAX_STREAMS, MAX_TAGS, MAX_TICKET_BYTES, MAX_TICKETS } from './limits.ts'
-import { asBytes, asFixed, asList, malformed } from './shape.ts'
+import { asBytes, asFixed, asList, malformed } from './primitives.ts'
 
 const DOMAIN = uniqueId('mosaik/discovery/details/1')
 const HINT_BYTES = 8

@@ -6,17 +6,18 @@ import {
   ID_BYTES,
   idFromBytes,
   isPeerId,
+  type NetworkId,
+  type PeerId,
   toBytes,
   uniqueId,
+  type UniqueId,
   verify,
 } from '@mosaik/core'
-import type { NetworkId, PeerId, UniqueId } from '@mosaik/core'
-import type { EncodedDetails, Head, Statement } from '../logic/statement.ts'
-import { Recent } from '../logic/recent.ts'
+import type { EncodedDetails, Head, Statement } from '../logic/catalog/statement.ts'
+import { Recent } from '../logic/memo-cache.ts'
 import { decodeDetails, detailsId } from './details.ts'
-import { toLatin1 } from './hex.ts'
 import { MAX_ANNOUNCED_BYTES, MAX_DETAILS_BYTES, MAX_HEAD_BYTES } from './limits.ts'
-import { asBytes, asFixed, asList, asTime, malformed } from './shape.ts'
+import { asBytes, asFixed, asList, asTime, malformed, toLatin1 } from './primitives.ts'
 
 const FORMAT = 1
 const DOMAIN = uniqueId('mosaik/discovery/head/1')

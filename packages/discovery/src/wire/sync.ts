@@ -1,14 +1,10 @@
-import { canonical, decodeCanonical, ID_BYTES, idFromBytes, toBytes } from '@mosaik/core'
-import type { UniqueId } from '@mosaik/core'
-import { ABBREVIATED_DIGITS } from '../logic/delta.ts'
-import type { SummaryItem, Wanted } from '../logic/delta.ts'
-import { BUCKET_HASH_BYTES, BUCKETS } from '../logic/digest.ts'
-import { KEY_DIGITS } from '../logic/statement.ts'
-import { fromHex, toHex } from './hex.ts'
+import { canonical, decodeCanonical, ID_BYTES, idFromBytes, toBytes, type UniqueId } from '@mosaik/core'
+import { KEY_DIGITS } from '../logic/catalog/statement.ts'
+import { ABBREVIATED_DIGITS, type SummaryItem, type Wanted } from '../logic/sync/delta.ts'
+import { BUCKET_HASH_BYTES, BUCKETS } from '../logic/sync/digest.ts'
 import { MAX_DEPARTED, MAX_FETCH, MAX_PEERS, PAGE_STATEMENTS } from './limits.ts'
-import { asBytes, asFixed, asFlag, asList, asTime, malformed } from './shape.ts'
-import { asWireStatement } from './statement.ts'
-import type { WireStatement } from './statement.ts'
+import { asBytes, asFixed, asFlag, asList, asTime, fromHex, malformed, toHex } from './primitives.ts'
+import { asWireStatement, type WireStatement } from './statement.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
 const ABBREVIATED_BYTES = ABBREVIATED_DIGITS / 2

@@ -28,7 +28,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cell-compares-by-identity',
-    file: 'collections/src/machines/cell.ts',
+    file: 'collections/src/machines/cell-and-once.ts',
     find: 'sameElement(element, value, expected)',
     replacement: 'value === expected',
     invariant: 'as-a-plain-one',
@@ -36,7 +36,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cell-exchange-does-not-clear',
-    file: 'collections/src/machines/cell.ts',
+    file: 'collections/src/machines/cell-and-once.ts',
     find: 'write(state, stamper, next, false)',
     replacement: 'if (next !== undefined) write(state, stamper, next, false)',
     invariant: 'as-a-plain-one',
@@ -44,7 +44,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'pop-max-takes-first-of-equals',
-    file: 'collections/src/machines/queue.ts',
+    file: 'collections/src/machines/priority-queue.ts',
     find: 'pop(state.trees.highest())',
     replacement: 'pop([...state.trees.byOrder.values()].find(({ priority }) => priority === state.trees.highest().priority))',
     invariant: 'as-a-plain-one',
@@ -52,7 +52,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'full-queue-evicts-highest',
-    file: 'collections/src/machines/queue.ts',
+    file: 'collections/src/machines/priority-queue.ts',
     find: 'capacity ? state.trees.lowest()',
     replacement: 'capacity ? state.trees.highest()',
     invariant: 'as-a-plain-one',
@@ -60,7 +60,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'remove-range-includes-end',
-    file: 'collections/src/machines/queue.ts',
+    file: 'collections/src/machines/priority-queue.ts',
     find: 'toInclusive ? afterPriority(to) : priorityText(to)',
     replacement: 'afterPriority(to)',
     invariant: 'as-a-plain-one',
@@ -68,7 +68,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'removed-entry-keeps-priority',
-    file: 'collections/src/machines/queue-state.ts',
+    file: 'collections/src/machines/priority-queue.ts',
     find: 'if (slot !== undefined) this.byOrder.delete(slot.order)',
     replacement: '',
     invariant: 'as-a-plain-one',
@@ -108,7 +108,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'keys-in-descending-order',
-    file: 'collections/src/logic/tree-node.ts',
+    file: 'collections/src/logic/structures/tree-node.ts',
     find: 'other < head || (other === head && (keys[middle] as string) < key)',
     replacement: 'other > head || (other === head && keys[middle] > key)',
     invariant: 'as-a-plain-one',
@@ -116,7 +116,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'once-overwritten',
-    file: 'collections/src/machines/cell.ts',
+    file: 'collections/src/machines/cell-and-once.ts',
     find: 'if (state.value !== undefined) return stamper.refuse()',
     replacement: 'if (state.value !== undefined) return ((state.value = value), false)',
     invariant: 'as-a-plain-one',
@@ -124,7 +124,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'once-reports-every-write-as-first',
-    file: 'collections/src/machines/cell.ts',
+    file: 'collections/src/machines/cell-and-once.ts',
     find: 'if (state.value !== undefined) return stamper.refuse()',
     replacement: 'if (state.value !== undefined) return true',
     invariant: 'as-a-plain-one',
@@ -132,7 +132,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'tree-snapshot-drops-item',
-    file: 'collections/src/logic/tree.ts',
+    file: 'collections/src/logic/structures/key-tree.ts',
     find: 'const now = tree.clone()',
     replacement: 'const now = tree.clone()\n  if (now.size > 0) now.delete([...now.keys()].at(-1))',
     invariant: 'same-version-same-state',
@@ -156,7 +156,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'snapshot-follows-later-writes',
-    file: 'collections/src/logic/tree.ts',
+    file: 'collections/src/logic/structures/key-tree.ts',
     find: 'const now = tree.clone()',
     replacement: 'const now = tree',
     invariant: 'nobody-fails',
@@ -164,7 +164,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'keys-in-utf-16-order',
-    file: 'collections/src/logic/text.ts',
+    file: 'collections/src/logic/keys/latin1.ts',
     find: "return Buffer.from(text, 'utf8').toString('latin1')",
     replacement: 'return text',
     invariant: 'nobody-fails',
@@ -246,7 +246,7 @@ export const COLLECTIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'version-reached-in-any-lineage',
-    file: 'collections/src/logic/history.ts',
+    file: 'collections/src/logic/lineage-graph.ts',
     find: 'this.#shared(wanted.lineage, here.lineage)',
     replacement: 'Infinity',
     invariant: 'versions-are-reached',

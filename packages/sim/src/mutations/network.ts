@@ -4,7 +4,7 @@ import type { Fault } from './mutation.ts'
 export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'departure-without-tombstone',
-    file: 'discovery/src/logic/store.ts',
+    file: 'discovery/src/logic/catalog/store.ts',
     find: 'this.#departed.add(head.peerId)',
     replacement: 'this.#drop(this.#held.get(head.peerId))',
     invariant: 'departed-stay-away',
@@ -12,7 +12,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'future-entries-admitted',
-    file: 'discovery/src/logic/admission.ts',
+    file: 'discovery/src/logic/catalog/admission.ts',
     find: "if (isFuture(candidate, now, rules)) return 'future'",
     replacement: '',
     invariant: 'dates-are-checked',
@@ -20,7 +20,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'address-dialled-once',
-    file: 'discovery/src/driver/dialler.ts',
+    file: 'discovery/src/driver/dial/dial-queue.ts',
     find: 'if (this.#dialling.has(to)) return',
     replacement: 'if ((this.dialled ??= new Set()).has(to)) return\n    this.dialled.add(to)',
     invariant: 'catalogs-converge',
@@ -28,7 +28,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'entry-signed-after-goodbye',
-    file: 'discovery/src/driver/keeper.ts',
+    file: 'discovery/src/driver/catalog/catalog-state.ts',
     find: 'if (this.#hasLeft && this.#signed !== undefined) return this.#signed',
     replacement: 'if (this.#hasLeft) return this.#sign(this.#encoded)',
     invariant: 'departed-stay-away',
@@ -36,7 +36,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'digest-of-count-only',
-    file: 'discovery/src/logic/digest.ts',
+    file: 'discovery/src/logic/sync/digest.ts',
     find: 'deriveId(ROOT_DOMAIN, this.hashes())',
     replacement: 'deriveId(ROOT_DOMAIN, Uint8Array.of(this.#buckets.reduce((sum, { size }) => sum + size, 0)))',
     invariant: 'syncs-bring-everything',
@@ -44,7 +44,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'purge-without-event',
-    file: 'discovery/src/driver/keeper.ts',
+    file: 'discovery/src/driver/catalog/catalog-state.ts',
     find: "this.commit({ type: 'departed', peerId: entry.peerId })",
     replacement: 'this.touch(entry.peerId)',
     invariant: 'events-tell-the-catalog',
@@ -52,7 +52,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'start-time-outranks-update-time',
-    file: 'discovery/src/logic/statement.ts',
+    file: 'discovery/src/logic/catalog/statement.ts',
     find: 'if (a.updatedAt !== b.updatedAt)',
     replacement: 'if (a.startedAt === b.startedAt && a.updatedAt !== b.updatedAt)',
     invariant: 'versions-go-forward',
@@ -60,7 +60,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'older-entries-admitted',
-    file: 'discovery/src/logic/admission.ts',
+    file: 'discovery/src/logic/catalog/admission.ts',
     find: "'same' : 'older'",
     replacement: "'same' : 'newer'",
     invariant: 'versions-go-forward',
@@ -68,7 +68,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'foreign-network-admitted',
-    file: 'discovery/src/driver/intake.ts',
+    file: 'discovery/src/driver/catalog/statement-ingress.ts',
     find: "if (foreign) return this.#refuse('network')",
     replacement: '',
     invariant: 'networks-apart',
@@ -84,7 +84,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'inserted-entry-replaces-signed',
-    file: 'discovery/src/logic/store.ts',
+    file: 'discovery/src/logic/catalog/store.ts',
     find: 'if (peerId === this.#self || this.#held.get(peerId)?.entry !== undefined) return false',
     replacement: 'if (peerId === this.#self) return false\n    if (this.#held.has(peerId)) this.#drop(this.#held.get(peerId))',
     invariant: 'events-tell-the-catalog',
@@ -92,7 +92,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'closed-producer-advertised',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'this.#withdraw()',
     replacement: '',
     invariant: 'offers-are-advertised',
@@ -100,7 +100,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'old-subscription-not-ended',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'void old?.end(SUPERSEDED)',
     replacement: '',
     invariant: 'queues-are-bounded',
@@ -108,7 +108,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'former-subscriber-gets-items',
-    file: 'streams/src/driver/subscription.ts',
+    file: 'streams/src/driver/consumer/subscription.ts',
     find: 'this.#setMembers(this.#members.filter((other) => other !== member))',
     replacement: 'if (this.#members.length === 1) this.#setMembers([])',
     invariant: 'in-order-once',
@@ -116,7 +116,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'credit-granted-twice',
-    file: 'streams/src/driver/subscription.ts',
+    file: 'streams/src/driver/consumer/subscription.ts',
     find: 'this.#window.grant(missing)',
     replacement: 'Object.assign(missing, { items: 2 * missing.items })\n    this.#window.grant(missing)',
     invariant: 'queues-are-bounded',
@@ -124,7 +124,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'drops-not-reported',
-    file: 'streams/src/driver/outlet.ts',
+    file: 'streams/src/driver/producer/downstream.ts',
     find: 'this.#next += 1',
     replacement: '',
     invariant: 'gaps-are-counted',
@@ -132,7 +132,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-does-not-drain',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'await Promise.race([outlet.drained(), timeout.promise])',
     replacement: '',
     invariant: 'close-delivers-first',
@@ -140,7 +140,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'subscription-shared-across-criteria',
-    file: 'streams/src/driver/subscriptions.ts',
+    file: 'streams/src/driver/consumer/subscription-pool.ts',
     find: " ${where?.key ?? ''}",
     replacement: '',
     invariant: 'criteria-hold',
@@ -148,7 +148,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'changed-entry-not-judged',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'outlet.channel.entry = entry\n      this.#judge(outlet)',
     replacement: 'outlet.channel.entry = entry',
     invariant: 'rules-hold',
@@ -164,7 +164,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'aborted-receive-swallows-item',
-    file: 'streams/src/driver/item-queue.ts',
+    file: 'streams/src/driver/consumer/item-queue.ts',
     find: 'this.#takers.delete(taker)\n        reject(signal?.reason)',
     replacement: 'reject(signal?.reason)',
     invariant: 'nothing-lost-in-reading',
@@ -172,7 +172,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-forgets-waiting-sends',
-    file: 'streams/src/driver/fanout.ts',
+    file: 'streams/src/driver/producer/fanout.ts',
     find: 'for (const { datum, reject } of this.#waiting) reject(this.#refusal(datum))',
     replacement: '',
     invariant: 'everything-settles',
@@ -180,15 +180,15 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'wait-needs-room-at-one-consumer',
-    file: 'streams/src/logic/fanout.ts',
-    find: "lagging === 'wait'",
-    replacement: 'false',
+    file: 'streams/src/driver/producer/fanout.ts',
+    find: "needsAll = lagging === 'wait'",
+    replacement: 'needsAll = false',
     invariant: 'gaps-are-counted',
     seed: 1,
   },
   {
     name: 'one-consumer-too-many',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'others.length >= this.settings.maxConsumers',
     replacement: 'others.length > this.settings.maxConsumers',
     invariant: 'queues-are-bounded',
@@ -196,7 +196,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'broken-channel-not-retried',
-    file: 'streams/src/driver/lane.ts',
+    file: 'streams/src/driver/consumer/upstream.ts',
     find: 'return void this.#syncThenConnect(delay)\n    this.#connectIn(delay)',
     replacement: 'return void this.#syncThenConnect(delay)\n    if (!this.#lost) this.#connectIn(delay)',
     invariant: 'pairs-connect-once',
@@ -204,7 +204,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'producer-gauge-only-grows',
-    file: 'streams/src/producer.ts',
+    file: 'streams/src/driver/producer/producer.ts',
     find: 'this.#context.metrics.producers.add(-1)',
     replacement: '',
     invariant: 'gauges-tell-the-truth',
@@ -212,7 +212,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'room-does-not-wake-sends',
-    file: 'streams/src/driver/outlet.ts',
+    file: 'streams/src/driver/producer/downstream.ts',
     find: 'if (this.#backlog.waiting < before) this.#host.onRoom()',
     replacement: '',
     invariant: 'sends-wait-for-room-only',
@@ -220,7 +220,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'last-credited-item-sent-again',
-    file: 'streams/src/driver/outlet.ts',
+    file: 'streams/src/driver/producer/downstream.ts',
     find: 'this.#write(this.#backlog.shift(), number)',
     replacement: 'this.#write(this.#backlog.next(), number)\n      if (this.#window.items > 0) this.#backlog.shift()',
     invariant: 'same-reason-at-both-ends',
@@ -228,7 +228,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'offline-producer-takes-items',
-    file: 'streams/src/driver/fanout.ts',
+    file: 'streams/src/driver/producer/fanout.ts',
     find: "if (!this.#options.isOnline()) return { ok: false, reason: 'offline', datum }",
     replacement: '',
     invariant: 'online-means-online',

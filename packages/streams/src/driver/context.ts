@@ -7,7 +7,7 @@ import type { PeerView } from '../types.ts'
 import { StreamCloseReasons } from '../wire/protocol.ts'
 import type { ChannelContext } from './channel.ts'
 import { StreamMetrics } from './metrics.ts'
-import { Search } from './search.ts'
+import { Search } from './redialer.ts'
 import { TicketRefusals } from './ticket-refusals.ts'
 
 /** What rules and tickets say of a peer: fine until then (ms since the epoch), or refused with this. */

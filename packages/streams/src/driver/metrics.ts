@@ -1,5 +1,14 @@
-import { metricsScope, shortId } from '@mosaik/core'
-import type { Counter, Gauge, Labels, Metrics, MetricsScope, StreamId } from '@mosaik/core'
+import {
+  type Counter,
+  type Endpoint,
+  type Gauge,
+  type Labels,
+  type Metrics,
+  metricsScope,
+  type MetricsScope,
+  shortId,
+  type StreamId,
+} from '@mosaik/core'
 
 /** Series of one producer. */
 export interface ProducerMetrics {
@@ -81,5 +90,42 @@ export class StreamMetrics {
     const metrics = metricsScope(this.#metrics)
     metrics.gauge('mosaik.streams.info', { ...labels, name }).set(1)
     return { metrics, labels }
+  }
+}
+
+/**
+ * Counts items and their bytes, and tells the counters when the turn is over or somebody looks: calls for each would cost
+ * as much as the item.
+ */
+export class Tally {
+  readonly #node: Pick<Endpoint, 'clock' | 'metrics'>
+  readonly #itemCounters: readonly Counter[]
+  readonly #byteCounters: readonly Counter[]
+  #items = 0
+  #bytes = 0
+  #cancel: (() => void) | undefined
+
+  constructor(node: Pick<Endpoint, 'clock' | 'metrics'>, items: readonly Counter[], bytes: readonly Counter[]) {
+    this.#node = node
+    this.#itemCounters = items
+    this.#byteCounters = bytes
+  }
+
+  add(bytes: number): void {
+    if (this.#items === 0) {
+      this.#node.clock.turn(this.#tell)
+      this.#cancel = this.#node.metrics.beforeText?.(this.#tell)
+    }
+    this.#items += 1
+    this.#bytes += bytes
+  }
+
+  readonly #tell = (): void => {
+    if (this.#items === 0) return
+    this.#cancel?.()
+    for (const counter of this.#itemCounters) counter.add(this.#items)
+    for (const counter of this.#byteCounters) counter.add(this.#bytes)
+    this.#items = 0
+    this.#bytes = 0
   }
 }

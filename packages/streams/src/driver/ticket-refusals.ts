@@ -1,8 +1,7 @@
 import type { Logger, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { Rules } from '../config.ts'
-import { sameContent } from '../logic/entries.ts'
-import { refusalName } from '../logic/refusal-name.ts'
+import { sameContent } from '../logic/entry-equality.ts'
 import type { StreamMetrics } from './metrics.ts'
 
 /** Names that get a series of their own; validators are the application's, and may make up names without end. */
@@ -54,4 +53,20 @@ export class TicketRefusals {
     if (this.#names.size < MAX_NAMES) this.#names.add(name)
     return this.#names.has(name) ? name : 'other'
   }
+}
+
+const NAME = /^[a-z][a-z0-9-]{0,39}$/
+
+/**
+ * A short name for why tickets were refused, fit for a label: the `value.reason` that the validator gave its error (as
+ * `jwtValidator` does: `expired`, `bad-signature` …), `missing` when the peer has no ticket of the class, else `invalid`.
+ */
+function refusalName(error: unknown): string {
+  const cause = error instanceof Error ? error.cause : undefined
+  return givenName(error) ?? givenName(cause) ?? (cause === undefined ? 'missing' : 'invalid')
+}
+
+function givenName(error: unknown): string | undefined {
+  const reason = (error as { readonly value?: { readonly reason?: unknown } | null } | null | undefined)?.value?.reason
+  return typeof reason === 'string' && NAME.test(reason) ? reason : undefined
 }

@@ -1,6 +1,6 @@
 import { createSlabAllocator } from '@mosaik/core'
 import type { SlabAllocator } from '@mosaik/core'
-import { Ring } from './ring.ts'
+import { Ring } from './ring-buffer.ts'
 
 /**
  * A subscription's items at its producer, in order: first those that were sent and are kept until the consumer node has confirmed

@@ -1,0 +1,55 @@
+import { NO_STAMP, type PackedStamp, type StampColumns } from '../stamps/stamp-table.ts'
+
+/** Neighbouring entries of a tree or a sequence, as columns. */
+export interface Columns<V> extends StampColumns {
+  /** Undefined in a sequence. */
+  readonly keys?: readonly string[] | undefined
+  readonly values: readonly V[]
+}
+
+const END: Columns<never> = { values: [], stamps: [] }
+
+/** Walks over the entries of leaves without allocating for each. The leaves must not change meanwhile. */
+export class Cursor<V> {
+  readonly #leaves: Iterator<Columns<V>, undefined>
+  #leaf: Columns<V> = END
+  #at: number
+
+  /** Begins at the entry with the index `first`. */
+  constructor(leaves: Iterable<Columns<V>, undefined>, first: number = 0) {
+    this.#leaves = leaves[Symbol.iterator]()
+    this.#at = first
+    this.#settle()
+  }
+
+  get isDone(): boolean {
+    return this.#leaf === END
+  }
+
+  get key(): string {
+    return this.#leaf.keys?.[this.#at] as string
+  }
+
+  get value(): V {
+    return this.#leaf.values[this.#at] as V
+  }
+
+  get stamp(): PackedStamp {
+    return this.#leaf.stamps[this.#at] as PackedStamp
+  }
+
+  get swap(): PackedStamp {
+    return this.#leaf.swaps?.[this.#at] ?? NO_STAMP
+  }
+
+  next(): void {
+    if (++this.#at >= this.#leaf.stamps.length) this.#settle()
+  }
+
+  #settle(): void {
+    do {
+      this.#at -= this.#leaf.stamps.length
+      this.#leaf = this.#leaves.next().value ?? END
+    } while (this.#leaf !== END && this.#at >= this.#leaf.stamps.length)
+  }
+}

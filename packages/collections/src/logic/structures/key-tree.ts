@@ -1,0 +1,86 @@
+import { canonicalInto, canonicalPooled, type CanonicalValue } from '@mosaik/core'
+import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { bytesOfKeyText, keyTextOfBytes, writeKeyText } from '../keys/key-text.ts'
+import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
+import { SortedTree } from './sorted-tree.ts'
+
+/** The value of a set's items. */
+export const NO_BYTES: Uint8Array = new Uint8Array()
+/** The lengths of the key and the value in front of a packed item. */
+const LENGTHS_BYTES = 8
+
+type Packed = ReturnType<NonNullable<SnapshotSource['packItems']>>
+
+/** Ordered by the texts of keys. */
+export type Tree<V> = SortedTree<V>
+
+export function createTree<V>(): Tree<V> {
+  return new SortedTree<V>()
+}
+
+/** Returns the data whose canonical bytes are an item's value. Undefined in a set, whose items have empty values. */
+type DataOf<V> = ((value: V) => CanonicalValue) | undefined
+
+/** The items of a tree as it is now. */
+export function treeSource<V>(tree: Tree<V>, dataOf: DataOf<V>): SnapshotSource {
+  const now = tree.clone()
+  return {
+    count: now.size,
+    items: (from) => itemsOf(now, dataOf, from),
+    packItems: (from, target, maxItems) => packItems(now, dataOf, from, target, maxItems),
+  }
+}
+
+function* itemsOf<V>(tree: Tree<V>, dataOf: DataOf<V>, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
+  for (const [{ keys, values }, start] of tree.leaves(firstText(from))) {
+    for (let i = start; i < keys.length; i++) {
+      yield [bytesOfKeyText(keys[i] as string), dataOf === undefined ? NO_BYTES : canonicalPooled(dataOf(values[i] as V))]
+    }
+  }
+}
+
+function packItems<V>(tree: Tree<V>, dataOf: DataOf<V>, from: Uint8Array, target: Uint8Array, maxItems: number): Packed {
+  const view = new DataView(target.buffer, target.byteOffset, target.length)
+  let length = 0
+  let count = 0
+  for (const [{ keys, values }, start] of tree.leaves(firstText(from))) {
+    for (let i = start; i < keys.length; i++) {
+      const text = keys[i] as string
+      const keyAt = length + LENGTHS_BYTES
+      const valueAt = writeKeyText(text, target, keyAt)
+      const end = dataOf === undefined ? valueAt : canonicalInto(dataOf(values[i] as V), target, valueAt)
+      if (end > target.length || count++ === maxItems) return { length, next: bytesOfKeyText(text) }
+      view.setUint32(length, valueAt - keyAt)
+      view.setUint32(length + 4, end - valueAt)
+      length = end
+    }
+  }
+  return { length, next: undefined }
+}
+
+function firstText(from: Uint8Array | undefined): string | undefined {
+  return from === undefined || from.length === 0 ? undefined : keyTextOfBytes(from)
+}
+
+/** Builds a tree aside. `put` adds one item to it, and throws for one that is none: it is left out, as such a write is refused. */
+export function treeReceiver<V>(
+  put: (tree: Tree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
+  replace: (tree: Tree<V>, dropped: number) => void,
+  stamps?: { next(item: SnapshotItem): PackedStamp },
+): SnapshotReceiver {
+  const aside = createTree<V>()
+  let dropped = 0
+  return {
+    add: (items) => {
+      for (const item of items) {
+        const stamp = stamps?.next(item) ?? NO_STAMP
+        try {
+          put(aside, keyTextOfBytes(item[0]), item[1], stamp)
+        } catch {
+          dropped++
+        }
+      }
+    },
+    commit: () => replace(aside, dropped),
+  }
+}

@@ -1,0 +1,189 @@
+import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
+import type { Columns } from './cursor.ts'
+import { Node } from './tree-node.ts'
+
+/**
+ * A B+ tree of texts with one byte for each character, in their order. A clone costs nothing: what is changed later is copied then. Either all values are
+ * undefined, or none is. Likewise, either every entry is given a stamp or none is.
+ */
+export class SortedTree<V> {
+  /** Stamp of the entry that the last `set` or `delete` replaced or removed, or `NO_STAMP`. */
+  droppedStamp: PackedStamp = NO_STAMP
+  #owner: object = {}
+  #root: Node<V> = new Node(this.#owner, [], [])
+  #size = 0
+  #previous: V | undefined
+
+  get size(): number {
+    return this.#size
+  }
+
+  clone(): SortedTree<V> {
+    const clone = new SortedTree<V>()
+    clone.#root = this.#root
+    clone.#size = this.#size
+    this.#owner = {} // from now on neither may change the nodes
+    return clone
+  }
+
+  has(key: string): boolean {
+    const leaf = this.#leafOf(key)
+    return leaf !== undefined && leaf.keys[leaf.find(key)] === key
+  }
+
+  get(key: string): V | undefined {
+    const leaf = this.#leafOf(key)
+    if (leaf === undefined) return undefined
+    const at = leaf.find(key)
+    return leaf.keys[at] === key ? leaf.values[at] : undefined
+  }
+
+  stampOf(key: string): PackedStamp {
+    const leaf = this.#leafOf(key)
+    return stampAt(leaf, leaf?.find(key), key)
+  }
+
+  /** Returns the value that was there. */
+  set(key: string, value: V, stamp?: PackedStamp): V | undefined {
+    const leaf = this.#leafOf(key)
+    const at = leaf?.find(key)
+    const isPresent = leaf !== undefined && at !== undefined && leaf.keys[at] === key
+    this.droppedStamp = isPresent ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
+    if (isPresent && leaf.owner === this.#owner) return leaf.replace(at, value, stamp)
+    if (at !== undefined && leaf?.owner === this.#owner && leaf.fitsBetween(at, key)) {
+      leaf.insert(at, key, value, stamp)
+      this.#size++
+      return undefined
+    }
+    this.#previous = undefined
+    const root = (this.#root = this.#editable(this.#root))
+    const right = this.#put(root, key, value, stamp)
+    if (right !== undefined) {
+      this.#root = new Node(this.#owner, [root.keys.at(-1) as string, right.keys.at(-1) as string], [], [root, right])
+      this.#root.measure()
+    }
+    const previous = this.#previous
+    this.#previous = undefined
+    return previous
+  }
+
+  /** Returns the value that was there. */
+  delete(key: string): V | undefined {
+    const leaf = this.#leafOf(key)
+    const at = leaf?.find(key)
+    this.droppedStamp = stampAt(leaf, at, key)
+    if (leaf === undefined || at === undefined || leaf.keys[at] !== key) return undefined
+    const previous = leaf.values[at]
+    let root = this.#editable(this.#root)
+    this.#take(root, key)
+    while (root.children?.length === 1) root = root.children[0] as Node<V>
+    this.#root = root.keys.length === 0 ? new Node(this.#owner, [], []) : root // one that has been emptied expects keys like those that it had
+    this.#size--
+    return previous
+  }
+
+  first(): V | undefined {
+    let node = this.#root
+    while (node.children !== undefined) node = node.children[0] as Node<V>
+    return node.values[0]
+  }
+
+  last(): V | undefined {
+    let node = this.#root
+    while (node.children !== undefined) node = node.children.at(-1) as Node<V>
+    return node.values.at(-1)
+  }
+
+  /** Of the tree as it is now: it must not be changed meanwhile. From the first key that is not below `from`. */
+  *entries(from?: string): Generator<[key: string, value: V], undefined> {
+    for (const [{ keys, values }, first] of this.leaves(from)) {
+      for (let i = first; i < keys.length; i++) yield [keys[i] as string, values[i] as V]
+    }
+  }
+
+  /** As `entries`, many at a time: those of each leaf from a place on. */
+  *leaves(from?: string): Generator<readonly [leaf: Pick<Node<V>, 'keys' | 'values'>, first: number], undefined> {
+    let first = from
+    for (const leaf of leavesOf(this.#root, from)) {
+      yield [leaf, first === undefined ? 0 : leaf.lowerBound(first)]
+      first = undefined
+    }
+  }
+
+  /** The leaves, in order. */
+  columns(): Generator<Columns<V>, undefined> {
+    return leavesOf(this.#root)
+  }
+
+  *keys(): Generator<string, undefined> {
+    for (const { keys } of leavesOf(this.#root)) yield* keys
+  }
+
+  *values(): Generator<V, undefined> {
+    for (const { values } of leavesOf(this.#root)) yield* values
+  }
+
+  *valuesDown(): Generator<V, undefined> {
+    for (const { values } of leavesDown(this.#root)) for (let i = values.length - 1; i >= 0; i--) yield values[i] as V
+  }
+
+  /** Where the key is, if it is anywhere. */
+  #leafOf(key: string): Node<V> | undefined {
+    let node: Node<V> | undefined = this.#root
+    while (node?.children !== undefined) node = node.children[node.find(key)]
+    return node
+  }
+
+  /** Puts an entry below an editable node. Its key and the keys there share their first `common` characters. Returns the upper half if the node was split. */
+  #put(node: Node<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): Node<V> | undefined {
+    node.widen(key, common)
+    let at = node.find(key)
+    if (node.children === undefined) {
+      if (node.keys[at] === key) {
+        this.#previous = node.replace(at, value, stamp)
+        return undefined
+      }
+      node.insert(at, key, value, stamp)
+      this.#size++
+      return node.split(at)
+    }
+    if (at === node.keys.length) {
+      at--
+      node.raise(key)
+    }
+    const child = (node.children[at] = this.#editable(node.children[at] as Node<V>))
+    const right = this.#put(child, key, value, stamp, node.skip)
+    if (right === undefined) return undefined
+    node.insertBehind(at, right)
+    return node.split(at + 1)
+  }
+
+  /** Removes a key that is below a node, which may be changed. */
+  #take(node: Node<V>, key: string): void {
+    const at = node.find(key)
+    if (node.children === undefined) return node.remove(at)
+    const child = (node.children[at] = this.#editable(node.children[at] as Node<V>))
+    this.#take(child, key)
+    node.join(at, this.#editable)
+  }
+
+  readonly #editable = (node: Node<V>): Node<V> => (node.owner === this.#owner ? node : node.copy(this.#owner))
+}
+
+function stampAt<V>(leaf: Node<V> | undefined, at: number | undefined, key: string): PackedStamp {
+  return at !== undefined && leaf?.keys[at] === key ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
+}
+
+function* leavesOf<V>(node: Node<V>, from?: string): Generator<Node<V>, undefined> {
+  if (node.children === undefined) {
+    yield node
+    return
+  }
+  const first = from === undefined ? 0 : node.lowerBound(from)
+  for (let i = first; i < node.children.length; i++) yield* leavesOf(node.children[i] as Node<V>, i === first ? from : undefined)
+}
+
+function* leavesDown<V>(node: Node<V>): Generator<Node<V>, undefined> {
+  if (node.children === undefined) yield node
+  else for (let i = node.children.length - 1; i >= 0; i--) yield* leavesDown(node.children[i] as Node<V>)
+}

@@ -1,0 +1,155 @@
+import type { Datum } from '@mosaik/core'
+import type { SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
+import { invalid } from '../logic/invalid.ts'
+import { keyTextOfBytes } from '../logic/keys/key-text.ts'
+import { NO_STAMP, type PackedStamp } from '../logic/stamps/stamp-table.ts'
+import { Stamper } from '../logic/stamps/stamper.ts'
+import { createTree, type Tree } from '../logic/structures/key-tree.ts'
+import { one, optional } from '../logic/values/argument.ts'
+import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameElement } from '../logic/values/element.ts'
+import { expectedOrNone } from '../logic/values/lookup.ts'
+import type { StampReader } from '../wire/stamped-state.ts'
+import { createMachine, method, type Method } from './machine.ts'
+import { type Keyed, mergeableKeyed, treeDraft } from './merge/by-key.ts'
+import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
+
+/** The key of the only item. */
+const KEY = new Uint8Array()
+const KEY_TEXT = keyTextOfBytes(KEY)
+
+/** A value or none. Throws `ERR_INVALID_OPTION` for a type that is none. */
+export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
+  return single('cell', options, elementOf(type), (state, stamper, element) => ({
+    write: method([one('value', element)], (value) => write(state, stamper, value, true)),
+    compareExchange: method([expectedOrNone(element, () => state.value), optional('next', element)], (expected, next) => {
+      const { value } = state
+      const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
+      if (!isExpected) return stamper.refuse()
+      write(state, stamper, next, false)
+      return true
+    }),
+    clear: method([], () => write(state, stamper, undefined, false)),
+  }))
+}
+
+/** None, then one for good. Throws `ERR_INVALID_OPTION` for a type that is none. */
+export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
+  return single('once', options, elementOf(type), (state, stamper, element) => ({
+    write: method([one('value', element)], (value) => {
+      if (state.value !== undefined) return stamper.refuse()
+      write(state, stamper, value, false)
+      return true
+    }),
+  }))
+}
+
+/** Returns the previous value. */
+function write<T>(state: Single<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
+  const previous = state.value
+  stamper.drop(state.stamp)
+  state.value = value
+  state.stamp = value === undefined ? NO_STAMP : stamper.stamp(isPlain)
+  return previous
+}
+
+class Single<T> implements CellState<T> {
+  value: T | undefined
+  stamp: PackedStamp = NO_STAMP
+  readonly #element: Element<T>
+
+  constructor(element: Element<T>) {
+    this.#element = element
+  }
+
+  get isEmpty(): boolean {
+    return this.value === undefined
+  }
+
+  get(): T | undefined {
+    return this.value === undefined ? undefined : this.#element.copy(this.value)
+  }
+
+  snapshot(): T | undefined {
+    return this.get()
+  }
+}
+
+function single<T>(
+  kind: CollectionKind,
+  options: MachineOptions,
+  element: Element<T>,
+  methodsOf: (state: Single<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
+): CollectionMachine<CellState<T>> {
+  const state = new Single(element)
+  const stamper = new Stamper()
+  return createMachine<CellState<T>>(options, {
+    kind,
+    state,
+    methods: methodsOf(state, stamper, element),
+    result: element,
+    schemaResults: element.schema === undefined || kind === 'once' ? [] : ['write', 'clear'],
+    stamper,
+    entries: mergeableKeyed(keyedOf(state, element)),
+    size: () => (state.isEmpty ? 0 : 1),
+    source: () => sourceOf(state.value, element),
+    receiver: (replaced, misfit, stamps) => receiverOf(state, element, replaced, misfit, stamps),
+  })
+}
+
+/** A cell merges as a map with one key. */
+function keyedOf<T>(state: Single<T>, element: Element<T>): Keyed<T> {
+  const tree = (): Tree<T> => {
+    const entries = createTree<T>()
+    if (state.value !== undefined) entries.set(KEY_TEXT, state.value, state.stamp)
+    return entries
+  }
+  return {
+    tree,
+    draft: () =>
+      treeDraft(tree(), (merged) => {
+        state.value = merged.get(KEY_TEXT)
+        state.stamp = merged.stampOf(KEY_TEXT)
+      }),
+    encode: (value) => encodeElement(element, value),
+    decode: (text, bytes, misfit) => {
+      if (text !== KEY_TEXT) throw invalid('the key of a cell must be empty', text)
+      return decodeElement(element, bytes, misfit)
+    },
+    displaced: (_, kept, value) => ({ key: undefined, kept: element.copy(kept as T), value: element.copy(value) }),
+  }
+}
+
+function sourceOf<T>(value: T | undefined, element: Element<T>): SnapshotSource {
+  if (value === undefined) return { count: 0, items: () => [] }
+  return { count: 1, items: (from = KEY) => (from.length === 0 ? [[KEY, encodeElement(element, value)]] : []) }
+}
+
+function receiverOf<T>(
+  state: Single<T>,
+  element: Element<T>,
+  replaced: (dropped: number) => void,
+  misfit: ReportMisfit,
+  stamps: StampReader,
+): SnapshotReceiver {
+  let value: T | undefined
+  let stamp = NO_STAMP
+  let dropped = 0
+  return {
+    add: (items) => {
+      for (const item of items) {
+        const next = stamps.next(item)
+        try {
+          value = decodeElement(element, item[1], misfit)
+          stamp = next
+        } catch {
+          dropped++ // as such a write is refused
+        }
+      }
+    },
+    commit: () => {
+      state.value = value
+      state.stamp = stamp
+      replaced(dropped)
+    },
+  }
+}

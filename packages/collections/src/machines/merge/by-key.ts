@@ -1,0 +1,191 @@
+import type { PreparedMerge, Steps } from '@mosaik/raft'
+import { bytesOfKeyText } from '../../logic/keys/key-text.ts'
+import { NO_STAMP, packContent, type PackedStamp, type StampTable, type WriteId } from '../../logic/stamps/stamp-table.ts'
+import { Cursor } from '../../logic/structures/cursor.ts'
+import type { Tree } from '../../logic/structures/key-tree.ts'
+import type { ReportMisfit } from '../../logic/values/element.ts'
+import type { Displaced } from '../../types/collection.ts'
+import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
+import { type Merge, type Mergeable, Pace } from './context.ts'
+
+/** A kind whose entries have keys. A cell has one key. */
+export interface Keyed<V> {
+  /** The current entries. */
+  tree(): Tree<V>
+  draft(): Draft<V>
+  readonly encode: (value: V) => Uint8Array
+  /** Throws for a key or value that is not of this collection. */
+  decode(text: string, bytes: Uint8Array, misfit: ReportMisfit): V
+  /** Returns copies, for readers. Undefined in a kind without values. */
+  readonly displaced: ((text: string, kept: V | undefined, value: V) => Displaced) | undefined
+}
+
+/** A copy of the current entries that can be edited, and then made the state. */
+export interface Draft<V> {
+  readonly tree: Tree<V>
+  set(text: string, value: V, stamp: PackedStamp): void
+  delete(text: string): void
+  /** The key to evict next, while the entries exceed a capacity. */
+  surplus?(): string | undefined
+  commit(): void
+}
+
+export function treeDraft<V>(current: Tree<V>, commit: (tree: Tree<V>) => void): Draft<V> {
+  const tree = current.clone()
+  return {
+    tree,
+    set: (text, value, stamp) => void tree.set(text, value, stamp),
+    delete: (text) => void tree.delete(text),
+    commit: () => commit(tree),
+  }
+}
+
+export function mergeableKeyed<V>(kind: Keyed<V>): Mergeable<V> {
+  return {
+    view: () => kind.tree().clone(),
+    encode: kind.encode,
+    restamp: () => restamp(kind),
+    holds: (entries, table) => {
+      const tree = kind.tree()
+      return entries.map((entry) => holds(kind, tree, table, entry))
+    },
+    merge: (records, merge) => new KeyedMerge(kind, merge).run(records),
+  }
+}
+
+function* restamp<V>(kind: Keyed<V>): Steps<void> {
+  const [draft, pace] = [kind.draft(), new Pace()]
+  for (const cursor = new Cursor(kind.tree().clone().columns()); !cursor.isDone; cursor.next()) {
+    const { key, value } = cursor
+    const bytes = kind.encode(value)
+    draft.tree.set(key, value, packContent(contentNumber(bytesOfKeyText(key), bytes)))
+    if (pace.isDue(key.length + bytes.length)) yield
+  }
+  draft.commit()
+}
+
+function holds<V>(kind: Keyed<V>, tree: Tree<V>, table: StampTable, { key, stamp, value }: RecordEntry): boolean {
+  if (key === undefined || value === undefined) return false
+  const packed = tree.stampOf(key)
+  return packed !== NO_STAMP && isSameWrite(table.unpack(packed), stamp) && Buffer.compare(kind.encode(tree.get(key) as V), value) === 0
+}
+
+function isSameWrite(a: WriteId, b: WriteId): boolean {
+  return a.number === b.number && a.session === b.session
+}
+
+/** Walks over both states in the order of their keys, and edits a draft where the result differs from the continuing state. */
+class KeyedMerge<V> {
+  readonly #kind: Keyed<V>
+  readonly #merge: Merge
+  readonly #before: Tree<V>
+  readonly #ours: Cursor<V>
+  readonly #draft: Draft<V>
+  /** Keys whose entry in the draft differs from the one before. */
+  #changes = 0
+
+  constructor(kind: Keyed<V>, merge: Merge) {
+    this.#kind = kind
+    this.#merge = merge
+    this.#before = kind.tree().clone()
+    this.#ours = new Cursor(this.#before.columns())
+    this.#draft = kind.draft()
+  }
+
+  *run(records: Iterable<Uint8Array>): Steps<PreparedMerge> {
+    const [ours, merge, draft] = [this.#ours, this.#merge, this.#draft]
+    let previous: string | undefined
+    for (const record of records) {
+      for (const theirs of merge.read(record)) {
+        const { key } = theirs
+        if (key === undefined || (previous !== undefined && key <= previous)) {
+          merge.leaveOut()
+          continue
+        }
+        previous = key
+        for (; !ours.isDone && ours.key < key; ours.next()) {
+          this.#onlyOurs()
+          if (merge.pace.isDue()) yield
+        }
+        if (!ours.isDone && ours.key === key) {
+          this.#both(key, theirs)
+          ours.next()
+        } else if (!this.#isNew(theirs) || !this.#adopt(key, theirs)) merge.drop(theirs.stamp)
+        if (merge.pace.isDue()) yield
+      }
+      if (merge.pace.isDue(record.length)) yield
+    }
+    for (; !ours.isDone; ours.next()) {
+      this.#onlyOurs()
+      if (merge.pace.isDue()) yield
+    }
+    for (let key = draft.surplus?.(); key !== undefined; key = draft.surplus?.()) {
+      this.#evict(key)
+      if (merge.pace.isDue()) yield
+    }
+    return { isChanged: this.#changes > 0, commit: () => draft.commit() }
+  }
+
+  #isNew(theirs: RecordEntry): boolean {
+    return theirs.value !== undefined && this.#merge.isNewToUs(theirs.stamp)
+  }
+
+  #onlyOurs(): void {
+    const stamp = this.#merge.table.unpack(this.#ours.stamp)
+    if (this.#merge.keepsLone(stamp)) return
+    this.#draft.delete(this.#ours.key)
+    this.#merge.pace.countEdit()
+    this.#merge.drop(stamp)
+    this.#changes++
+  }
+
+  #both(key: string, theirs: RecordEntry): void {
+    const merge = this.#merge
+    const { value } = this.#ours
+    const stamp = merge.table.unpack(this.#ours.stamp)
+    const isSame = isSameWrite(stamp, theirs.stamp)
+    const isOursNew = !isSame && merge.isNewToThem(stamp)
+    const isTheirsNew = !isSame && this.#isNew(theirs)
+    const bytes = theirs.value
+    const isConflict = isOursNew === isTheirsNew && bytes !== undefined && Buffer.compare(this.#kind.encode(value), bytes) !== 0
+    if (isTheirsNew && (!isOursNew || theirs.stamp.isPlain)) {
+      const isAdopted = this.#adopt(key, theirs)
+      merge.drop(isAdopted ? stamp : theirs.stamp)
+      if (isAdopted && isConflict) this.#displace(key, this.#draft.tree.get(key), value)
+      return
+    }
+    if (!isSame) merge.drop(theirs.stamp)
+    const loser = isConflict ? this.#decode(key, bytes) : undefined
+    if (loser !== undefined) this.#displace(key, value, loser.value)
+  }
+
+  /** Stores a new incoming entry. Returns false if it is malformed. */
+  #adopt(key: string, { stamp, value }: RecordEntry): boolean {
+    const decoded = this.#decode(key, value as Uint8Array)
+    if (decoded === undefined) return false
+    this.#draft.set(key, decoded.value, this.#merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
+    this.#merge.pace.countEdit()
+    this.#changes++
+    return true
+  }
+
+  #decode(key: string, bytes: Uint8Array): { readonly value: V } | undefined {
+    return this.#merge.decode((misfit) => this.#kind.decode(key, bytes, misfit))
+  }
+
+  #evict(key: string): void {
+    const { tree } = this.#draft
+    const [stamp, stampBefore] = [tree.stampOf(key), this.#before.stampOf(key)]
+    if (stampBefore === NO_STAMP) this.#changes--
+    else if (stampBefore === stamp) this.#changes++
+    this.#displace(key, undefined, tree.get(key) as V)
+    this.#merge.drop(this.#merge.table.unpack(stamp))
+    this.#draft.delete(key)
+    this.#merge.pace.countEdit()
+  }
+
+  #displace(key: string, kept: V | undefined, value: V): void {
+    const { displaced } = this.#kind
+    if (displaced !== undefined) this.#merge.displaced.push(() => displaced(key, kept, value))
+  }
+}

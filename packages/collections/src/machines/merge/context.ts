@@ -1,0 +1,149 @@
+import type { MergeCoverages, PreparedMerge, StateMerging, Steps } from '@mosaik/raft'
+import type { StampTable, WriteId } from '../../logic/stamps/stamp-table.ts'
+import type { Stamper } from '../../logic/stamps/stamper.ts'
+import type { Part, ReportMisfit } from '../../logic/values/element.ts'
+import type { Displaced } from '../../types/collection.ts'
+import { readRecord, type RecordEntry, RecordWriter } from '../../wire/merge-records.ts'
+import { type EntryView, recordsOf, stampSource } from '../../wire/stamped-state.ts'
+import type { Command, MachineObserver, Reply } from '../types.ts'
+
+const STEP_ENTRIES = 2_000
+/** Editing a tree takes about as long as comparing this many entries. */
+const ENTRIES_PER_EDIT = 4
+const STEP_BYTES = 256 * 1024
+
+/** The part of merging that differs between a Vec and the kinds with keys. */
+export interface Mergeable<V> {
+  view(): EntryView<V>
+  /** Returns the value of the entry's snapshot item. */
+  encode(value: V): Uint8Array
+  restamp(): Steps<void>
+  /** Returns for each entry whether the current state holds its value under the same stamp. */
+  holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
+  /** The result's `commit` only replaces the entries. */
+  merge(records: Iterable<Uint8Array>, merge: Merge): Steps<PreparedMerge>
+}
+
+/** Cuts long work into steps. */
+export class Pace {
+  #entries = 0
+  #bytes = 0
+
+  countEdit(): void {
+    this.#entries += ENTRIES_PER_EDIT
+  }
+
+  /** Counts one entry. Returns true if the step should end. */
+  isDue(bytes: number = 0): boolean {
+    this.#bytes += bytes
+    if (++this.#entries < STEP_ENTRIES && this.#bytes < STEP_BYTES) return false
+    this.#entries = 0
+    this.#bytes = 0
+    return true
+  }
+}
+
+/** One merge: its inputs, and what it reports if it is committed. */
+export class Merge {
+  readonly pace: Pace = new Pace()
+  readonly table: StampTable
+  /** Each function returns a copy. */
+  readonly displaced: (() => Displaced)[] = []
+  readonly #coverages: MergeCoverages
+  readonly #misfits = new Map<Part, { readonly reason: string; count: number }>()
+  #dropped = 0
+  /** Whether a part of the incoming state could not be read. The absence of an entry then proves no removal. */
+  #isIncomplete = false
+
+  constructor(table: StampTable, coverages: MergeCoverages) {
+    this.table = table
+    this.#coverages = coverages
+  }
+
+  /** Returns no entries for a malformed record. */
+  read(record: Uint8Array): readonly RecordEntry[] {
+    const entries = readRecord(record)
+    if (entries === undefined) this.leaveOut()
+    return entries ?? []
+  }
+
+  /** Counts a malformed record or entry. */
+  leaveOut(): void {
+    this.#dropped++
+    this.#isIncomplete = true
+  }
+
+  /** Returns undefined, and counts the entry as left out, if `decode` throws. */
+  decode<V>(decode: (misfit: ReportMisfit) => V): { readonly value: V } | undefined {
+    try {
+      return { value: decode(this.#misfit) }
+    } catch {
+      this.#dropped++
+      return undefined
+    }
+  }
+
+  isNewToUs({ session, number }: WriteId): boolean {
+    return !this.#coverages.ours.has(session, number)
+  }
+
+  isNewToThem({ session, number }: WriteId): boolean {
+    return !this.#coverages.theirs.has(session, number)
+  }
+
+  /** Whether an entry stays that only the continuing state holds. */
+  keepsLone(stamp: WriteId): boolean {
+    return this.#isIncomplete || this.isNewToThem(stamp)
+  }
+
+  /** Covers the stamp of an entry that the merged state does not hold. */
+  drop({ session, number }: WriteId): void {
+    this.#coverages.merged.add(session, number)
+  }
+
+  report(observer: MachineObserver): void {
+    for (const [part, { reason, count }] of this.#misfits) for (let i = 0; i < count; i++) observer.misfit?.(part, reason)
+    observer.replaced(this.#dropped, this.displaced)
+  }
+
+  readonly #misfit: ReportMisfit = (part, reason) => {
+    const misfits = this.#misfits.get(part) ?? { reason, count: 0 }
+    misfits.count++
+    this.#misfits.set(part, misfits)
+  }
+}
+
+/** The methods of `StateMerging` that involve neither commands nor snapshot items. */
+export function mergingOf<V>(
+  entries: Mergeable<V>,
+  stamper: Stamper,
+  observer: () => MachineObserver | undefined,
+): Omit<StateMerging<Command, Reply>, 'apply' | 'receiver'> {
+  return {
+    restamp: () => entries.restamp(),
+    stamps: () => stampSource(entries.view(), stamper.table),
+    records: () => {
+      const [view, { table }] = [entries.view(), stamper]
+      return { [Symbol.iterator]: () => recordsOf(view, table, (value) => entries.encode(value)) }
+    },
+    abridge: (record) => {
+      const found = readRecord(record)
+      if (found === undefined) return record // the merge reports it
+      const isHeld = entries.holds(found, stamper.table)
+      const writer = new RecordWriter()
+      found.forEach(({ stamp, swap, key, value }, i) => writer.add({ stamp, swap, key, value: isHeld[i] === true ? undefined : value }))
+      return writer.finish()
+    },
+    *merge(records, coverages) {
+      const merge = new Merge(stamper.table, coverages)
+      const prepared = yield* entries.merge(records, merge)
+      const commit = (): void => {
+        prepared.commit()
+        stamper.table = merge.table
+        const current = observer()
+        if (current !== undefined) merge.report(current)
+      }
+      return { isChanged: prepared.isChanged, commit }
+    },
+  }
+}

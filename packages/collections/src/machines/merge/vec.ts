@@ -1,0 +1,221 @@
+import type { PreparedMerge, Steps } from '@mosaik/raft'
+import { NO_STAMP, packContent, type PackedStamp, type Stamp, type StampTable } from '../../logic/stamps/stamp-table.ts'
+import { Cursor } from '../../logic/structures/cursor.ts'
+import { type Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
+import { decodeElement, type Element, encodeElement } from '../../logic/values/element.ts'
+import { indexKey } from '../../wire/index-key.ts'
+import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
+import { type Merge, type Mergeable, Pace } from './context.ts'
+
+// An element's packed stamp includes its offset, so it serves as the element's key. It also determines the value.
+
+/** What the incoming state says about an element of the continuing one. */
+const LONE = 0
+const SHARED = 1
+const SWAPPED = 2
+/** Stands for the index of an incoming element that the continuing state lacks. */
+const ABSENT = -1
+const FILTER_BITS = 16
+
+interface VecStorage<T> {
+  sequence: Sequence<T>
+}
+
+export function mergeableVec<T>(state: VecStorage<T>, element: Element<T>): Mergeable<T> {
+  const finder = new Finder()
+  return {
+    view: () => {
+      const { sequence } = state
+      return { size: sequence.length, columns: () => sequence.columns() }
+    },
+    encode: (value) => encodeElement(element, value),
+    restamp: () => restamp(state, element),
+    holds: (entries, table) => {
+      const keys = entries.map(({ stamp }) => keyOf(stamp, table))
+      const missing = finder.missing(state.sequence, keys)
+      return keys.map((key) => !missing.has(key))
+    },
+    merge: (records, merge) => new VecMerge(state, element, merge).run(records),
+  }
+}
+
+function keyOf({ session, number, offset }: Stamp, table: StampTable): PackedStamp {
+  return table.pack(session, number, offset, false)
+}
+
+function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
+  const [builder, counts, pace, firstKey] = [new SequenceBuilder<T>(), new NumberMap(), new Pace(), indexKey(0)]
+  for (const value of state.sequence) {
+    const bytes = encodeElement(element, value)
+    const first = contentNumber(firstKey, bytes)
+    const count = counts.get(first) ?? 0
+    counts.set(first, count + 1)
+    builder.push(value, packContent(count === 0 ? first : contentNumber(indexKey(count), bytes)), NO_STAMP)
+    if (pace.isDue(bytes.length)) yield
+  }
+  state.sequence = builder.finish()
+}
+
+/**
+ * Looks for elements by their keys. A Vec has no index of them, so it scans the stamps, at a few milliseconds for a million. Records arrive in
+ * order, so a scan that begins where the last one ended usually ends early.
+ */
+class Finder {
+  #start = 0
+
+  missing(sequence: Sequence<unknown>, keys: readonly PackedStamp[]): Set<PackedStamp> {
+    const missing = new Set(keys)
+    const filter = new Uint8Array(2 ** FILTER_BITS)
+    for (const key of keys) filter[spread(key, FILTER_BITS)] = 1
+    const start = Math.min(this.#start, sequence.length)
+    for (const [from, to] of [
+      [start, sequence.length],
+      [0, start],
+    ] as const) {
+      // prettier-ignore
+      let index = from
+      for (const { stamps } of sequence.columns(from)) {
+        if (index >= to || missing.size === 0) break
+        for (let i = 0; i < stamps.length; i++) {
+          const key = stamps[i] as PackedStamp
+          if (filter[spread(key, FILTER_BITS)] === 1 && missing.delete(key)) this.#start = index + i + 1
+        }
+        index += stamps.length
+      }
+    }
+    return missing
+  }
+}
+
+/** Incoming elements that go in front of one element of the continuing state. */
+interface Run {
+  readonly before: number
+  readonly length: number
+}
+
+/** Merges in three passes: it indexes the continuing state, reads the incoming one, and interleaves both. */
+class VecMerge<T> {
+  readonly #state: VecStorage<T>
+  readonly #element: Element<T>
+  readonly #merge: Merge
+  readonly #ours: Sequence<T>
+  readonly #indexByKey = new NumberMap()
+  /** `LONE`, `SHARED` or `SWAPPED`, by index. */
+  readonly #marks: Uint8Array
+  /** Incoming elements that are new or newly swapped, in their order. */
+  readonly #placed = new SequenceBuilder<T>()
+  /** Where they go, in ascending order. Those after the last run go to the end. */
+  readonly #runs: Run[] = []
+  #inRuns = 0
+  /** Index after the last of our elements that the incoming state has listed so far. */
+  #reached = 0
+
+  constructor(state: VecStorage<T>, element: Element<T>, merge: Merge) {
+    this.#state = state
+    this.#element = element
+    this.#merge = merge
+    this.#ours = state.sequence
+    this.#marks = new Uint8Array(state.sequence.length)
+  }
+
+  *run(records: Iterable<Uint8Array>): Steps<PreparedMerge> {
+    const { pace } = this.#merge
+    for (let index = 0, cursor = new Cursor(this.#ours.columns()); !cursor.isDone; index++, cursor.next()) {
+      this.#indexByKey.set(cursor.stamp, index)
+      if (pace.isDue()) yield
+    }
+    for (const record of records) {
+      for (const theirs of this.#merge.read(record)) {
+        this.#read(theirs)
+        if (pace.isDue()) yield
+      }
+      if (pace.isDue(record.length)) yield
+    }
+    const merged = yield* this.#interleave()
+    const state = this.#state
+    return { isChanged: yield* differ(this.#ours, merged, pace), commit: () => void (state.sequence = merged) }
+  }
+
+  #read({ stamp, swap, key: text, value }: RecordEntry): void {
+    const merge = this.#merge
+    const key = keyOf(stamp, merge.table)
+    const index = this.#indexByKey.get(key)
+    const isRepeated = index !== undefined && (index === ABSENT || this.#marks[index] !== LONE)
+    if (isRepeated || text !== undefined) return merge.leaveOut()
+    const packedSwap = swap === undefined ? NO_STAMP : merge.table.pack(swap.session, swap.number, 0, false)
+    if (index === undefined) {
+      const isNew = value !== undefined && merge.isNewToUs(stamp)
+      const decoded = isNew ? merge.decode((misfit) => decodeElement(this.#element, value, misfit)) : undefined
+      if (decoded === undefined) return merge.drop(stamp)
+      this.#indexByKey.set(key, ABSENT)
+      this.#placed.push(decoded.value, key, packedSwap)
+    } else if (swap !== undefined && merge.isNewToUs(swap)) {
+      this.#marks[index] = SWAPPED
+      this.#placed.push(this.#ours.get(index) as T, key, packedSwap)
+    } else {
+      this.#marks[index] = SHARED
+      const length = this.#placed.length - this.#inRuns
+      if (length > 0) this.#runs.push({ before: this.#reached, length })
+      this.#inRuns += length
+      this.#reached = Math.max(this.#reached, index + 1)
+    }
+  }
+
+  *#interleave(): Steps<Sequence<T>> {
+    const merge = this.#merge
+    const merged = new SequenceBuilder<T>()
+    const [ours, placed] = [new Cursor(this.#ours.columns()), new Cursor(this.#placed.finish().columns())]
+    this.#runs.push({ before: this.#ours.length, length: this.#placed.length - this.#inRuns })
+    let index = 0
+    for (const { before, length } of this.#runs) {
+      for (; index < before; index++, ours.next()) {
+        if (this.#marks[index] === SHARED || (this.#marks[index] === LONE && this.#keepsLone(ours.stamp))) {
+          merged.push(ours.value, ours.stamp, ours.swap)
+        }
+        if (merge.pace.isDue()) yield
+      }
+      for (let i = 0; i < length; i++, placed.next()) {
+        merged.push(placed.value, placed.stamp, placed.swap)
+        if (merge.pace.isDue()) yield
+      }
+    }
+    return merged.finish()
+  }
+
+  #keepsLone(key: PackedStamp): boolean {
+    const stamp = this.#merge.table.unpack(key)
+    if (this.#merge.keepsLone(stamp)) return true
+    this.#merge.drop(stamp)
+    return false
+  }
+}
+
+function* differ<T>(first: Sequence<T>, second: Sequence<T>, pace: Pace): Steps<boolean> {
+  if (first.length !== second.length) return true
+  for (const [a, b] = [new Cursor(first.columns()), new Cursor(second.columns())]; !a.isDone; a.next(), b.next()) {
+    if (a.stamp !== b.stamp || a.swap !== b.swap) return true
+    if (pace.isDue()) yield
+  }
+  return false
+}
+
+const SHARD_BITS = 8
+
+/** Spreads the low 32 bits of an integer over `bits` bits. */
+function spread(key: number, bits: number): number {
+  return Math.imul(key, 0x9e37_79b1) >>> (32 - bits)
+}
+
+/** A map of integers that grows in small steps. One `Map` with a million entries blocks for tens of milliseconds when it doubles. */
+class NumberMap {
+  readonly #shards: (Map<number, number> | undefined)[] = Array.from({ length: 2 ** SHARD_BITS })
+
+  get(key: number): number | undefined {
+    return this.#shards[spread(key, SHARD_BITS)]?.get(key)
+  }
+
+  set(key: number, value: number): void {
+    const shard = (this.#shards[spread(key, SHARD_BITS)] ??= new Map())
+    shard.set(key, value)
+  }
+}

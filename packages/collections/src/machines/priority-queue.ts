@@ -1,0 +1,379 @@
+import { canonicalPooled, type CanonicalValue, check, decodeCanonical } from '@mosaik/core'
+import { findValue, keyOfText, keyText } from '../logic/keys/key-text.ts'
+import { afterPriority, priorityText } from '../logic/keys/order.ts'
+import type { PackedStamp } from '../logic/stamps/stamp-table.ts'
+import { Stamper } from '../logic/stamps/stamper.ts'
+import { createTree, type Tree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
+import { lazyArray } from '../logic/structures/lazy-array.ts'
+import { type Argument, list, many, one, optional, tuples } from '../logic/values/argument.ts'
+import {
+  type Element,
+  elementOf,
+  keyElementOf,
+  priorityElementOf,
+  receiveElement,
+  type ReportMisfit,
+  sameElement,
+} from '../logic/values/element.ts'
+import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
+import { createMachine, method, type Method } from './machine.ts'
+import { type Keyed, mergeableKeyed } from './merge/by-key.ts'
+import type { CollectionMachine, Entry, MachineOptions, PriorityQueueState, PriorityQueueTypes, PriorityRange } from './types.ts'
+
+interface Elements<P, K, V> {
+  readonly priority: Element<P>
+  readonly key: Element<K>
+  readonly value: Element<V>
+}
+
+/** `capacity` (default: any number) is part of the group's id. Throws `ERR_INVALID_OPTION` for it, and for types that are none. */
+export function priorityQueueMachine<P, K, V>(
+  options: MachineOptions & { readonly capacity?: number | undefined },
+  types: PriorityQueueTypes<P, K, V> = {},
+): CollectionMachine<PriorityQueueState<P, K, V>> {
+  const capacity = check.integer('capacity', options.capacity, { min: 1, default: undefined })
+  const elements = { priority: priorityElementOf(types.priority), key: keyElementOf(types.key), value: elementOf(types.value) }
+  const state = new TreeQueue<P, K, V>(elements.key, elements.value, capacity)
+  const stamper = new Stamper()
+  const writer = new QueueWriter(state, stamper)
+  return createMachine<PriorityQueueState<P, K, V>>(options, {
+    kind: 'priority-queue',
+    variant: capacity?.toString(),
+    state,
+    methods: { ...addMethods(writer, elements), ...updateMethods(writer, elements), ...removeMethods(writer, elements) },
+    result: entryElement(elements),
+    schemaResults: elements.value.schema === undefined ? [] : ['insert', 'remove', 'popMin', 'popMax'],
+    stamper,
+    entries: mergeableKeyed(keyedOf(state, elements)),
+    size: () => state.size,
+    source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
+    receiver: (replaced, misfit, stamps) => {
+      const aside = new TwoTrees<P, V>()
+      return treeReceiver<Slot<P, V>>(
+        (_, text, bytes, stamp) => aside.set(decodeSlot(text, bytes, elements, misfit), stamp),
+        (_, dropped) => {
+          state.trees = aside
+          replaced(dropped)
+        },
+        stamps,
+      )
+    },
+  })
+}
+
+/** An entry's priority counts as a part of its value. */
+function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): Keyed<Slot<P, V>> {
+  const { capacity = Number.POSITIVE_INFINITY } = state
+  const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
+  const copy = ({ priority, text, value }: Slot<P, V>): Entry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
+  return {
+    tree: () => state.trees.byKey,
+    draft: () => {
+      const trees = state.trees.clone()
+      return {
+        tree: trees.byKey,
+        set: (_, slot, stamp) => void trees.set(slot, stamp),
+        delete: (text) => void trees.take(text),
+        surplus: () => (trees.byKey.size > capacity ? trees.lowest()?.text : undefined),
+        commit: () => void (state.trees = trees),
+      }
+    },
+    encode: (slot) => canonicalPooled(slotData(slot, elements)),
+    decode: (text, bytes, misfit) => decodeSlot(text, bytes, elements, misfit),
+    displaced: (text, kept, slot) => ({ key: keyOf(text), kept: kept && copy(kept), value: copy(slot) }),
+  }
+}
+
+/** Changes a queue on behalf of a command. */
+class QueueWriter<P, K, V> {
+  readonly state: TreeQueue<P, K, V>
+  readonly stamper: Stamper
+
+  constructor(state: TreeQueue<P, K, V>, stamper: Stamper) {
+    this.state = state
+    this.stamper = stamper
+  }
+
+  put(priority: P, text: string, value: V, isPlain: boolean = true): void {
+    const { trees } = this.state
+    trees.put(priority, text, value, this.stamper.stamp(isPlain))
+    this.stamper.drop(trees.byKey.droppedStamp)
+  }
+
+  take(text: string): Slot<P, V> | undefined {
+    const { trees } = this.state
+    const slot = trees.take(text)
+    this.stamper.drop(trees.byKey.droppedStamp)
+    return slot
+  }
+}
+
+function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+  const { state } = writer
+  const { capacity = Number.POSITIVE_INFINITY } = state
+  const text = (k: K): string => keyText(key.dataOf(k))
+  const put = keyToPut(key, () => state.trees.byKey)
+  const add = (p: P, at: string, v: V): Slot<P, V> | undefined => {
+    writer.put(p, at, v)
+    const lowest = state.size > capacity ? state.trees.lowest() : undefined
+    return lowest && writer.take(lowest.text)
+  }
+  return {
+    insert: method([one('priority', priority), one('key', put), one('value', value)], (p, k, v) => state.entry(add(p, text(k), v))),
+    extend: method([tuples<[P, K, V]>('entries', priority, put, value)], (entries) => {
+      const texts = entries.map(([, k]) => text(k))
+      entries.forEach(([p, , v], i) => add(p, texts[i] as string, v))
+      return entries.length
+    }),
+  }
+}
+
+function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
+  const { state, stamper } = writer
+  const find = (k: K): Slot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
+  const found = keyToFind(key, () => state.trees.byKey)
+  const expectation = expectedValue(value, (at) => state.trees.byKey.get(at())?.value)
+  return {
+    updatePriority: method([one('key', found), one('priority', priority)], (k, p) => {
+      const slot = find(k)
+      if (slot === undefined) return stamper.refuse()
+      writer.put(p, slot.text, slot.value)
+      return true
+    }),
+    updateValue: method([one('key', found), one('value', value)], (k, v) => {
+      const slot = find(k)
+      if (slot === undefined) return stamper.refuse()
+      writer.put(slot.priority, slot.text, v)
+      return true
+    }),
+    compareExchangeValue: method([one('key', found), expectation, optional('next', value)], (k, expected, next) => {
+      const slot = find(k)
+      if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
+      if (next === undefined) writer.take(slot.text)
+      else writer.put(slot.priority, slot.text, next, false)
+      return true
+    }),
+  }
+}
+
+function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }: Elements<P, K, V>): Record<string, Method> {
+  const { state, stamper } = writer
+  const text = (k: K): string => keyText(key.dataOf(k))
+  const found = keyToFind(key, () => state.trees.byKey)
+  const pop = (slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
+  return {
+    remove: method([one('key', found)], (k) => state.entry(writer.take(text(k)))),
+    removeMany: method([many('keys', found)], (keys) => {
+      let removed = 0
+      for (const at of keys.map(text)) if (writer.take(at) !== undefined) removed++
+      return removed
+    }),
+    removeRange: method([range(comparand(priority))], ({ from, to, fromExclusive = false, toInclusive = false }) => {
+      const low = from === undefined ? '' : fromExclusive ? afterPriority(from) : priorityText(from)
+      const high = to === undefined ? undefined : toInclusive ? afterPriority(to) : priorityText(to)
+      const slots: Slot<P, V>[] = []
+      for (const [order, slot] of state.trees.byOrder.entries(low)) {
+        if (high !== undefined && order >= high) break
+        slots.push(slot)
+      }
+      for (const slot of slots) writer.take(slot.text)
+      return slots.length
+    }),
+    popMin: method([], () => pop(state.trees.lowest())),
+    popMax: method([], () => pop(state.trees.highest())),
+    clear: method([], () => {
+      const { size } = state
+      stamper.dropAll(state.trees.byKey.columns())
+      state.trees = new TwoTrees()
+      return size
+    }),
+  }
+}
+
+/** Travels as both bounds, each a list of none or one, and whether they are as they are by default. */
+function range<P>(priority: Element<P>): Argument<PriorityRange<P>> {
+  const bound = optional('bound', priority)
+  return {
+    name: 'range',
+    accept: (value) => {
+      const { from, to, fromExclusive, toInclusive } = (value ?? {}) as PriorityRange<P>
+      return [bound.accept(from), bound.accept(to), fromExclusive === true, toInclusive === true]
+    },
+    receive: (data) => {
+      const [from, to, fromExclusive, toInclusive] = list(data, 'range', 4, 4)
+      return {
+        from: bound.receive(from as CanonicalValue),
+        to: bound.receive(to as CanonicalValue),
+        fromExclusive: fromExclusive === true,
+        toInclusive: toInclusive === true,
+      }
+    },
+    inspect:
+      bound.inspect &&
+      (({ from, to }, report) => {
+        bound.inspect?.(from, report)
+        bound.inspect?.(to, report)
+      }),
+    copy: (value) => ({ ...value }), // bounds are scalars
+  }
+}
+
+function slotData<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, K, V>): CanonicalValue {
+  return [priority.dataOf(slot.priority), value.dataOf(slot.value)]
+}
+
+function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): Slot<P, V> {
+  const [priority, value] = list(decodeCanonical(bytes), 'entry', 2, 2)
+  receiveElement(elements.key, keyOfText(text), misfit)
+  const received = receiveElement(elements.priority, priority as CanonicalValue, misfit)
+  const order = orderText(received, text)
+  return { priority: received, text, order, value: receiveElement(elements.value, value as CanonicalValue, misfit) }
+}
+
+/** Of entries as results. */
+function entryElement<P, K, V>({ priority, key, value }: Elements<P, K, V>): Pick<Element<Entry<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
+  return {
+    dataOf: ([p, k, v]) => [priority.dataOf(p), key.dataOf(k), value.dataOf(v)],
+    valueOf: (data) => {
+      const [p, k, v] = list(data, 'entry', 3, 3) as [CanonicalValue, CanonicalValue, CanonicalValue]
+      return [priority.valueOf(p), key.valueOf(k), value.valueOf(v)]
+    },
+    copy: ([p, k, v]) => [p, key.copy(k), value.copy(v)],
+  }
+}
+
+/** What both trees hold of an entry. Never changed: views share it. */
+interface Slot<P, V> {
+  readonly priority: P
+  /** Of the key. */
+  readonly text: string
+  /** Of the priority, with that of the key behind it. */
+  readonly order: string
+  readonly value: V
+}
+
+/** Returns the `order` of a slot. `join` makes a flat string, which is faster to compare than the result of `+`. */
+function orderText(priority: unknown, text: string): string {
+  return [priorityText(priority), text].join('')
+}
+
+/** The same slots twice: by their keys, and by their priorities with the keys behind. Only `byKey` has stamps. Of a view nobody changes either. */
+class TwoTrees<P, V> {
+  readonly byKey: Tree<Slot<P, V>>
+  readonly byOrder: Tree<Slot<P, V>>
+
+  constructor(byKey: Tree<Slot<P, V>> = createTree(), byOrder: Tree<Slot<P, V>> = createTree()) {
+    this.byKey = byKey
+    this.byOrder = byOrder
+  }
+
+  clone(): TwoTrees<P, V> {
+    return new TwoTrees(this.byKey.clone(), this.byOrder.clone())
+  }
+
+  /** Returns what was there. */
+  put(priority: P, text: string, value: V, stamp: PackedStamp): Slot<P, V> | undefined {
+    const previous = this.byKey.get(text)
+    const order = previous?.priority === priority ? previous.order : orderText(priority, text)
+    return this.set({ priority, text, order, value }, stamp)
+  }
+
+  /** Like `put`, for a slot that exists. */
+  set(slot: Slot<P, V>, stamp: PackedStamp): Slot<P, V> | undefined {
+    const { text, order } = slot
+    const previous = this.byKey.set(text, slot, stamp)
+    if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
+    this.byOrder.set(order, slot)
+    return previous
+  }
+
+  take(text: string): Slot<P, V> | undefined {
+    const slot = this.byKey.delete(text)
+    if (slot !== undefined) this.byOrder.delete(slot.order)
+    return slot
+  }
+
+  lowest(): Slot<P, V> | undefined {
+    return this.byOrder.first()
+  }
+
+  highest(): Slot<P, V> | undefined {
+    return this.byOrder.last()
+  }
+}
+
+class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
+  trees: TwoTrees<P, V> = new TwoTrees()
+  readonly capacity: number | undefined
+  readonly #key: Element<K>
+  readonly #value: Element<V>
+
+  constructor(key: Element<K>, value: Element<V>, capacity: number | undefined) {
+    this.#key = key
+    this.#value = value
+    this.capacity = capacity
+  }
+
+  get size(): number {
+    return this.trees.byKey.size
+  }
+
+  has(key: K): boolean {
+    return this.#find(key) !== undefined
+  }
+
+  get(key: K): V | undefined {
+    const slot = this.#find(key)
+    return slot && this.#value.copy(slot.value)
+  }
+
+  priorityOf(key: K): P | undefined {
+    return this.#find(key)?.priority
+  }
+
+  min(): Entry<P, K, V> | undefined {
+    const slot = this.trees.lowest()
+    return slot && this.#read(slot)
+  }
+
+  max(): Entry<P, K, V> | undefined {
+    const slot = this.trees.highest()
+    return slot && this.#read(slot)
+  }
+
+  ascending(): Generator<Entry<P, K, V>, undefined> {
+    return this.#entries(this.trees.byOrder.clone().values())
+  }
+
+  descending(): Generator<Entry<P, K, V>, undefined> {
+    return this.#entries(this.trees.byOrder.clone().valuesDown())
+  }
+
+  [Symbol.iterator](): Generator<Entry<P, K, V>, undefined> {
+    return this.ascending()
+  }
+
+  snapshot(): readonly Entry<P, K, V>[] {
+    const slots = this.trees.byOrder.clone()
+    return lazyArray((array) => {
+      for (const entry of this.#entries(slots.values())) array.push(entry)
+    })
+  }
+
+  /** With the value that the state itself has: not for readers. */
+  entry(slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined {
+    return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
+  }
+
+  #read({ priority, text, value }: Slot<P, V>): Entry<P, K, V> {
+    return [priority, this.#key.valueOf(keyOfText(text)), this.#value.copy(value)]
+  }
+
+  #find(key: K): Slot<P, V> | undefined {
+    return findValue(this.#key, key, this.trees.byKey)
+  }
+
+  *#entries(slots: Iterable<Slot<P, V>>): Generator<Entry<P, K, V>, undefined> {
+    for (const slot of slots) yield this.#read(slot)
+  }
+}

@@ -1,0 +1,150 @@
+import { hash } from 'node:crypto'
+import { canonical, decodeCanonical, isBytes } from '@mosaik/core'
+import { invalid } from '../logic/invalid.ts'
+import { bytesOfKeyText, keyTextAt } from '../logic/keys/key-text.ts'
+import { MAX_OFFSET, type Stamp, type WriteId } from '../logic/stamps/stamp-table.ts'
+import { list } from '../logic/values/argument.ts'
+
+// A record is the canonical list [sessions, integers, bytes]; docs/protocol/collections.md has the layout. An item of stamps is a record
+// whose entries have neither keys nor values.
+
+const PLAIN = 1
+const HAS_OFFSET = 2
+const HAS_SWAP = 4
+const HAS_KEY = 8
+const HAS_VALUE = 16
+/** The first integer of an entry is the index of its session times this, plus its flags. */
+const FLAG_RANGE = 32
+/** Upper estimate of an encoded integer's size. */
+const INTEGER_BYTES = 9
+
+export interface RecordEntry {
+  readonly stamp: Stamp
+  /** The last swap of a Vec's element. */
+  readonly swap: WriteId | undefined
+  /** Text of the key. Undefined in a Vec. */
+  readonly key: string | undefined
+  /** Value of the entry's snapshot item. Undefined if the continuing lineage held the entry when the record was abridged. */
+  readonly value: Uint8Array | undefined
+}
+
+export class RecordWriter {
+  readonly #sessions = new Map<string, number>()
+  readonly #integers: number[] = []
+  readonly #parts: Uint8Array[] = []
+  #bytes = 0
+  #count = 0
+
+  /** Entries so far. */
+  get count(): number {
+    return this.#count
+  }
+
+  /** Upper estimate of the record's size in bytes. */
+  get size(): number {
+    return this.#bytes + this.#integers.length * INTEGER_BYTES
+  }
+
+  add({ stamp, swap, key, value }: RecordEntry): void {
+    const stampFlags = (stamp.isPlain ? PLAIN : 0) | (stamp.offset > 0 ? HAS_OFFSET : 0) | (swap === undefined ? 0 : HAS_SWAP)
+    const flags = stampFlags | (key === undefined ? 0 : HAS_KEY) | (value === undefined ? 0 : HAS_VALUE)
+    this.#integers.push(this.#indexOf(stamp.session) * FLAG_RANGE + flags, stamp.number)
+    if (stamp.offset > 0) this.#integers.push(stamp.offset)
+    if (swap !== undefined) this.#integers.push(this.#indexOf(swap.session), swap.number)
+    if (key !== undefined) this.#addBytes(bytesOfKeyText(key))
+    if (value !== undefined) this.#addBytes(value)
+    this.#count++
+  }
+
+  finish(): Uint8Array {
+    return canonical([[...this.#sessions.keys()], this.#integers, Buffer.concat(this.#parts)])
+  }
+
+  #indexOf(session: string): number {
+    const known = this.#sessions.get(session)
+    if (known !== undefined) return known
+    this.#sessions.set(session, this.#sessions.size)
+    this.#bytes += Buffer.byteLength(session) + 2
+    return this.#sessions.size - 1
+  }
+
+  #addBytes(bytes: Uint8Array): void {
+    this.#integers.push(bytes.length)
+    this.#parts.push(bytes)
+    this.#bytes += bytes.length
+  }
+}
+
+/** Returns undefined for a malformed record. */
+export function readRecord(record: Uint8Array): RecordEntry[] | undefined {
+  try {
+    return new RecordReader(record).entries()
+  } catch {
+    return undefined
+  }
+}
+
+class RecordReader {
+  readonly #sessions: readonly unknown[]
+  readonly #integers: readonly unknown[]
+  readonly #bytes: Uint8Array
+  readonly #buffer: Buffer
+  #integersRead = 0
+  #bytesRead = 0
+
+  constructor(record: Uint8Array) {
+    const [sessions = null, integers = null, bytes] = list(decodeCanonical(record), 'record', 3, 3)
+    if (!isBytes(bytes)) throw invalid('a record must end with bytes', bytes)
+    this.#sessions = list(sessions, 'sessions')
+    this.#integers = list(integers, 'integers')
+    this.#bytes = bytes
+    this.#buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  }
+
+  entries(): RecordEntry[] {
+    const entries: RecordEntry[] = []
+    while (this.#integersRead < this.#integers.length) entries.push(this.#entry())
+    if (this.#bytesRead < this.#bytes.length) throw invalid('a record has bytes after its last entry', this.#bytes)
+    return entries
+  }
+
+  #entry(): RecordEntry {
+    const head = this.#integer()
+    const session = this.#session(Math.floor(head / FLAG_RANGE))
+    const number = this.#integer()
+    const offset = head & HAS_OFFSET ? this.#integer(MAX_OFFSET) : 0
+    return {
+      stamp: { session, number, offset, isPlain: (head & PLAIN) !== 0 },
+      swap: head & HAS_SWAP ? { session: this.#session(this.#integer()), number: this.#integer() } : undefined,
+      key: head & HAS_KEY ? keyTextAt(this.#buffer, this.#bytesRead, this.#skipBytes()) : undefined,
+      value: head & HAS_VALUE ? this.#bytes.subarray(this.#bytesRead, this.#skipBytes()) : undefined,
+    }
+  }
+
+  /** Reads a length. Returns the position after that many bytes. */
+  #skipBytes(): number {
+    return (this.#bytesRead += this.#integer(this.#bytes.length - this.#bytesRead))
+  }
+
+  #integer(max: number = Number.MAX_SAFE_INTEGER): number {
+    const value = this.#integers[this.#integersRead++]
+    if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max) return value
+    throw invalid(`a record needs an integer from 0 to ${max}`, value)
+  }
+
+  #session(index: number): string {
+    const session = this.#sessions[index]
+    if (typeof session === 'string') return session
+    throw invalid(`a record has no session ${index}`, session)
+  }
+}
+
+/** The number of a content stamp: the first 53 bits of the SHA-256 of the key's length (u32), the key and the value. */
+export function contentNumber(key: Uint8Array, value: Uint8Array): number {
+  const bytes = Buffer.allocUnsafe(4 + key.length + value.length)
+  bytes.writeUInt32BE(key.length)
+  bytes.set(key, 4)
+  bytes.set(value, 4 + key.length)
+  const hex = hash('sha256', bytes)
+  return Number.parseInt(hex.slice(0, 13), 16) * 2 + (Number.parseInt(hex.charAt(13), 16) >> 3)
+}

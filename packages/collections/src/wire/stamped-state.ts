@@ -1,0 +1,79 @@
+import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
+import { NO_STAMP, packContent, type PackedStamp, StampTable } from '../logic/stamps/stamp-table.ts'
+import { type Columns, Cursor } from '../logic/structures/cursor.ts'
+import { firstIndex, indexKey } from './index-key.ts'
+import { contentNumber, readRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
+
+/** Entries whose stamps make one item. The item has 80 KiB if each has a session of its own, and usually 6 KiB. */
+const STAMPS_PER_ITEM = 1_024
+const RECORD_BYTES = 64 * 1024
+
+/** The entries of a state at one moment, in the order of its snapshot items. */
+export interface EntryView<V> {
+  readonly size: number
+  columns(): Iterable<Columns<V>, undefined>
+}
+
+export function stampSource(view: EntryView<unknown>, table: StampTable): SnapshotSource {
+  const count = Math.ceil(view.size / STAMPS_PER_ITEM)
+  function* items(from?: Uint8Array): Generator<SnapshotItem, void, undefined> {
+    const first = firstIndex(from)
+    const cursor = new Cursor(view.columns(), first * STAMPS_PER_ITEM)
+    for (let index = first; index < count; index++) {
+      const writer = new RecordWriter()
+      for (; !cursor.isDone && writer.count < STAMPS_PER_ITEM; cursor.next()) writer.add(entryAt(cursor, table))
+      yield [indexKey(index), writer.finish()]
+    }
+  }
+  return { count, items }
+}
+
+export function* recordsOf<V>(view: EntryView<V>, table: StampTable, encode: (value: V) => Uint8Array): Generator<Uint8Array, void> {
+  let writer = new RecordWriter()
+  for (const cursor = new Cursor(view.columns()); !cursor.isDone; cursor.next()) {
+    const key: string | undefined = cursor.key
+    const value = encode(cursor.value)
+    if (writer.count > 0 && writer.size + (key?.length ?? 0) + value.length > RECORD_BYTES) {
+      yield writer.finish()
+      writer = new RecordWriter()
+    }
+    writer.add(entryAt(cursor, table, key, value))
+  }
+  if (writer.count > 0) yield writer.finish()
+}
+
+function entryAt({ stamp, swap }: Cursor<unknown>, table: StampTable, key?: string, value?: Uint8Array): RecordEntry {
+  return { stamp: table.unpack(stamp), swap: swap === NO_STAMP ? undefined : table.unpack(swap), key, value }
+}
+
+/** Gives each item of a snapshot its stamps, from the items of a `stampSource`. Without those it gives `NO_STAMP`. */
+export class StampReader {
+  readonly table: StampTable = new StampTable()
+  /** Swap stamp of the item that was last passed to `next`. */
+  swap: PackedStamp = NO_STAMP
+  /** Items of stamps that were malformed or missing. Their entries get content stamps. */
+  dropped = 0
+  readonly #items: readonly SnapshotItem[] | undefined
+  #entries: readonly RecordEntry[] = []
+  #position = 0
+
+  constructor(items?: readonly SnapshotItem[]) {
+    this.#items = items
+  }
+
+  /** Must be called once for every item, including those that are left out. */
+  next([key, value]: SnapshotItem): PackedStamp {
+    if (this.#items === undefined) return NO_STAMP
+    const at = this.#position % STAMPS_PER_ITEM
+    if (at === 0) {
+      const item = this.#items[this.#position / STAMPS_PER_ITEM]
+      this.#entries = (item && readRecord(item[1])) ?? []
+    }
+    this.#position++
+    if (at === this.#entries.length) this.dropped++
+    const { stamp, swap } = this.#entries[at] ?? {}
+    this.swap = swap === undefined ? NO_STAMP : this.table.pack(swap.session, swap.number, 0, false)
+    if (stamp === undefined) return packContent(contentNumber(key, value))
+    return this.table.pack(stamp.session, stamp.number, stamp.offset, stamp.isPlain)
+  }
+}

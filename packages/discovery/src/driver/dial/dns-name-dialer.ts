@@ -1,0 +1,160 @@
+import { dialAddresses, MosaikError, sleep, splitAddress } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import { jittered, sample } from '../../logic/schedule.ts'
+import type { NodeContext } from '../context.ts'
+
+/** Pause between two lookups, ms. It doubles from `first` up to `alone` while this node is alone, otherwise up to `connected`. */
+const PAUSE_MS = { first: 250, alone: 2500, connected: 15_000 }
+const JITTER = 0.2
+/** Dials in progress for one name. Further addresses wait for a later lookup. */
+const MAX_DIALS = 16
+/** Time for which the other addresses of the first lookup are awaited once one has answered, ms. DNS may list nodes that have stopped. */
+const STRAGGLER_MS = 2000
+/** Time from the start for which a failing resolver keeps this node bootstrapping, ms. */
+const RESOLVER_RETRY_MS = 5000
+/** Time for which the replicas behind a name may be starting, ms. Cluster DNS caches "no such name" for 30 s. */
+const STARTUP_MS = 60_000
+
+/** Whether an address has a DNS name and no peer id, so that it may lead to many peers. */
+export function isPeerSetName(address: string): boolean {
+  return dialAddresses(address)[0].startsWith('/dns') && !address.includes('/p2p/')
+}
+
+export interface NameDialerHooks {
+  isAlone(): boolean
+  /** Whether a peer should be dialled again. */
+  isMissing(peer: PeerId): boolean
+  /** Resolves when catalogs have been compared with the peer, or that has failed. */
+  onReached(peer: PeerId): Promise<void>
+  /** Called when no address of the name leads to a peer, and that is unlikely to pass. */
+  onUnreachable(error: unknown): void
+}
+
+/** Resolves one DNS name again and again, and dials those of its addresses at which this node knows no peer. */
+export class NameDialer {
+  readonly #node: NodeContext
+  readonly #name: string
+  readonly #hooks: NameDialerHooks
+  readonly #dialling = new Set<string>()
+  /** Addresses of the first lookup whose first dial is in progress. */
+  readonly #firstDials = new Set<string>()
+  /** The peer that last answered at each address of the latest lookup. */
+  readonly #owners = new Map<string, PeerId>()
+  /** Comparisons of catalogs in progress. */
+  #syncs = 0
+  #hasAnswered = false
+  /** Monotonic time of the first failure since the name last listed only this node. */
+  #failingSince: number | undefined
+  #isRefreshing = false
+  #hasLookedUp = false
+  #isBootstrapped = false
+
+  constructor(node: NodeContext, name: string, hooks: NameDialerHooks) {
+    this.#node = node
+    this.#name = name
+    this.#hooks = hooks
+  }
+
+  /** Whether the first lookup, the dials of its addresses or the comparisons of catalogs that follow them are pending. */
+  get isBootstrapping(): boolean {
+    return !this.#isBootstrapped
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, prng } = this.#node.endpoint
+    const startedAt = clock.monotonic()
+    for (let pause = PAUSE_MS.first; ; pause = Math.min(2 * pause, this.#hooks.isAlone() ? PAUSE_MS.alone : PAUSE_MS.connected)) {
+      const isConclusive = await this.#lookUp(signal)
+      this.#hasLookedUp ||= isConclusive || clock.monotonic() - startedAt >= RESOLVER_RETRY_MS
+      this.#checkBootstrapped()
+      // A long pause is taken in steps, so that a node that has lost its peers looks again soon.
+      for (let rest = pause; rest > 0; rest -= PAUSE_MS.alone) {
+        await sleep(clock, jittered(Math.min(rest, PAUSE_MS.alone), JITTER, prng), { signal })
+        if (this.#hooks.isAlone()) break
+      }
+    }
+  }
+
+  /** Resolves the name now, unless an earlier call still does. */
+  refresh(): void {
+    if (this.#isRefreshing) return
+    this.#isRefreshing = true
+    this.#node.scope.spawn((signal) => this.#lookUp(signal).finally(() => (this.#isRefreshing = false)))
+  }
+
+  /** Starts the dials and does not wait for them. Returns false if the resolver failed. */
+  async #lookUp(signal: AbortSignal): Promise<boolean> {
+    const { endpoint, log } = this.#node
+    try {
+      this.#dialMissing((await endpoint.resolve?.(this.#name, { signal })) ?? [])
+      return true
+    } catch (error) {
+      signal.throwIfAborted()
+      log.debug('resolving %s: %s', this.#name, (error as Error).message)
+      this.#onFailure(error, true)
+      return !MosaikError.is(error, 'ERR_TIMEOUT')
+    }
+  }
+
+  #dialMissing(addresses: readonly string[]): void {
+    const { endpoint, scope } = this.#node
+    const others = addresses.filter((address) => endpoint.listensAt?.(address) !== true && splitAddress(address).peerId !== endpoint.id)
+    if (others.length === 0) this.#failingSince = undefined
+    for (const address of this.#owners.keys()) if (!others.includes(address)) this.#owners.delete(address)
+    const missing = others.filter((address) => {
+      const owner = splitAddress(address).peerId ?? this.#owners.get(address)
+      return !this.#dialling.has(address) && (owner === undefined || this.#hooks.isMissing(owner))
+    })
+    const isReplica = others.length < addresses.length
+    for (const address of sample(missing, MAX_DIALS - this.#dialling.size, endpoint.prng)) {
+      this.#dialling.add(address)
+      if (!this.#hasLookedUp) this.#firstDials.add(address)
+      scope.spawn((signal) => this.#dial(address, isReplica, signal))
+    }
+  }
+
+  /** @param isReplica whether the name also lists this node */
+  async #dial(address: string, isReplica: boolean, signal: AbortSignal): Promise<void> {
+    const { endpoint, log, meters } = this.#node
+    meters.dials.add()
+    try {
+      const peer = await endpoint.connect(address, { signal })
+      await this.#onAnswer(address, peer)
+    } catch (error) {
+      signal.throwIfAborted()
+      log.debug('dialling %s of %s: %s', address, this.#name, (error as Error).message)
+      const isAbsent = MosaikError.is(error, 'ERR_UNREACHABLE') || MosaikError.is(error, 'ERR_TIMEOUT')
+      this.#onFailure(error, (isReplica && isAbsent) || this.#dialling.size > 1)
+    } finally {
+      this.#dialling.delete(address)
+      this.#firstDials.delete(address)
+      this.#checkBootstrapped()
+    }
+  }
+
+  async #onAnswer(address: string, peer: PeerId): Promise<void> {
+    const { endpoint, scope } = this.#node
+    this.#owners.set(address, peer)
+    if (!this.#hasAnswered) scope.add(endpoint.clock.after(STRAGGLER_MS, () => this.#stopAwaitingStragglers()))
+    this.#hasAnswered = true
+    this.#syncs++
+    await this.#hooks.onReached(peer).finally(() => this.#syncs--)
+  }
+
+  /** @param mayPass whether the failure is normal while replicas start, or another address may still answer */
+  #onFailure(error: unknown, mayPass: boolean): void {
+    if (this.#hasAnswered) return
+    const now = this.#node.endpoint.clock.monotonic()
+    this.#failingSince ??= now
+    if (!mayPass || now - this.#failingSince >= STARTUP_MS) this.#hooks.onUnreachable(error)
+  }
+
+  #stopAwaitingStragglers(): void {
+    this.#firstDials.clear()
+    this.#checkBootstrapped()
+  }
+
+  #checkBootstrapped(): void {
+    this.#isBootstrapped ||= this.#hasLookedUp && this.#firstDials.size === 0 && this.#syncs === 0
+  }
+}

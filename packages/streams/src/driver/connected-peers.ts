@@ -1,0 +1,157 @@
+import {
+  type Clock,
+  createWatch,
+  explained,
+  type Logger,
+  MosaikError,
+  waitNames,
+  type WaitOptions,
+  warnUnknownOptions,
+  type Watch,
+  type WatchSource,
+} from '@mosaik/core'
+import { resolveCondition } from '../config.ts'
+import { type Condition, type Countable, isMet, progress } from '../logic/condition.ts'
+import { CONDITION_WAIT } from '../option-names.ts'
+import type { PeerCondition, When } from '../types.ts'
+
+export interface PresenceOptions {
+  /** `producer of x`, for messages. */
+  readonly what: string
+  readonly onlineWhen: Condition
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly channels: () => Iterable<Countable>
+}
+
+/**
+ * Who is connected to an end, and what holds because of it. Nothing runs here: whoever changes a channel says so, and
+ * waits are decided at that moment.
+ */
+export class Presence {
+  readonly when: When
+  readonly #options: PresenceOptions
+  readonly #changes: WatchSource<number> = createWatch(0)
+  readonly #online: WatchSource<boolean>
+  #onlineSince: number | undefined
+  #leaving = false
+
+  constructor(options: PresenceOptions) {
+    this.#options = options
+    this.#online = createWatch(false)
+    const { onlineWhen, logger } = options
+    const online = (is: boolean, wait: WaitOptions | undefined): Promise<void> => {
+      warnUnknownOptions(logger, waitNames, wait)
+      const state = is ? 'to be online' : 'to be offline'
+      return this.#explained(
+        state,
+        onlineWhen,
+        this.#online.until((now) => now === is, wait),
+        wait?.signal,
+      )
+    }
+    this.when = {
+      online: (wait) => online(true, wait),
+      offline: (wait) => online(false, wait),
+      subscribed: (given) => this.#until(true, given),
+      unsubscribed: ({ signal } = {}) => this.#until(false, signal === undefined ? {} : { signal }),
+      unmet: (given) => this.#until(false, given),
+    }
+    this.update()
+  }
+
+  get isOnline(): boolean {
+    return this.#online.value
+  }
+
+  get uptime(): number | undefined {
+    return this.#onlineSince === undefined ? undefined : this.#options.clock.monotonic() - this.#onlineSince
+  }
+
+  condition(condition: PeerCondition): Watch<boolean> {
+    return new ConditionWatch(this.#changes, this.#test(condition))
+  }
+
+  /** A channel came, went, or its peer changed. */
+  update(): void {
+    const online = !this.#leaving && this.#isMet(this.#options.onlineWhen)
+    if (online !== this.#online.value) this.#onlineSince = online ? this.#options.clock.monotonic() : undefined
+    this.#online.set(online)
+    this.#changes.set(this.#changes.value + 1)
+  }
+
+  /** Offline from now on, whatever is still connected. */
+  leave(): void {
+    this.#leaving = true
+    this.update()
+  }
+
+  /** Its channels are gone, which is told first; then waits are rejected. */
+  close(): void {
+    this.leave()
+    const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed while its state was waited for`)
+    this.#online.close(reason)
+    this.#changes.close(reason)
+  }
+
+  async #until(met: boolean, { signal, ...condition }: PeerCondition & WaitOptions = {}): Promise<void> {
+    warnUnknownOptions(this.#options.logger, CONDITION_WAIT, condition)
+    const resolved = resolveCondition('condition', condition, 1)
+    const wait = this.#changes.until(() => this.#isMet(resolved) === met, signal === undefined ? {} : { signal })
+    await this.#explained(met ? 'to be subscribed' : 'to lose its peers', resolved, wait, signal)
+  }
+
+  async #explained(state: string, condition: Condition, wait: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+    const { what, channels } = this.#options
+    await explained(wait, signal, () => `waited for the ${what} ${state}; ${progress(condition, channels())}`)
+  }
+
+  #test(condition: PeerCondition): () => boolean {
+    const resolved = resolveCondition('condition', condition, 1)
+    return () => this.#isMet(resolved)
+  }
+
+  #isMet(condition: Condition): boolean {
+    const { channels, logger, what } = this.#options
+    return isMet(condition, channels(), (error) =>
+      logger.warn('a predicate on the peers of the %s threw; that peer does not count: %o', what, error),
+    )
+  }
+}
+
+/** A condition as a watch. It keeps nothing: it looks when asked, and follows its source only while someone waits. */
+class ConditionWatch implements Watch<boolean> {
+  readonly #source: Watch<number>
+  readonly #test: () => boolean
+
+  constructor(source: Watch<number>, test: () => boolean) {
+    this.#source = source
+    this.#test = test
+  }
+
+  get value(): boolean {
+    return this.#test()
+  }
+
+  async changed(options?: WaitOptions): Promise<boolean> {
+    const before = this.#test()
+    await this.#source.until(() => this.#test() !== before, options)
+    return !before
+  }
+
+  async until(predicate: (value: boolean) => boolean, options?: WaitOptions): Promise<boolean> {
+    let held = false
+    await this.#source.until(() => predicate((held = this.#test())), options)
+    return held
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<boolean, void, undefined> {
+    let last: boolean | undefined
+    for await (const _ of this.#source) {
+      const now = this.#test()
+      if (now === last) continue
+      last = now
+      yield now
+    }
+  }
+}

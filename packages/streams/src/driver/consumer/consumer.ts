@@ -1,0 +1,295 @@
+import {
+  closedError,
+  type CloseReason,
+  CloseReasons,
+  type Codec,
+  createClosing,
+  explained,
+  type PeerId,
+  showAs,
+  singleLine,
+  traced,
+  waitNames,
+  type WaitOptions,
+  warnUnknownOptions,
+  type Watch,
+} from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
+import type { ConsumerSettings, DefinitionParts } from '../../config.ts'
+import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
+import { StreamCloseReasons } from '../../wire/protocol.ts'
+import { Presence } from '../connected-peers.ts'
+import type { NodeContext } from '../context.ts'
+import { type ConsumerMetrics, Tally } from '../metrics.ts'
+import { receivingStream, type ReceivingStream } from '../web-streams.ts'
+import { END, ItemQueue } from './item-queue.ts'
+import type { Subscriptions } from './subscription-pool.ts'
+import { Lane, type LaneHost } from './upstream.ts'
+
+export interface ConsumerParts {
+  readonly context: NodeContext
+  readonly definition: StreamDef<unknown>
+  readonly parts: DefinitionParts
+  readonly settings: ConsumerSettings
+  readonly subscriptions: Subscriptions
+  readonly onClose: () => void
+}
+
+const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
+/** Least time between two warnings about invalid items, ms. */
+const INVALID_WARNING_MS = 60_000
+/** Characters of the reason in such a warning. The reason may quote the peer's data. */
+const MAX_REASON = 500
+
+/** The consumer a user holds, and what the node's roster tells it. */
+export class StreamConsumer implements Consumer<unknown>, LaneHost {
+  readonly id: StreamDef<unknown>['id']
+  readonly when: When
+  readonly context: NodeContext
+  readonly stream: StreamDef<unknown>['id']
+  readonly settings: ConsumerSettings
+  readonly subscriptions: Subscriptions
+  readonly #name: string
+  readonly #codec: Codec<unknown>
+  readonly #metrics: ConsumerMetrics
+  readonly #presence: Presence
+  readonly #lanes = new Map<PeerId, Lane>()
+  readonly #queue: ItemQueue
+  readonly #arrived: Tally
+  readonly #onClose: () => void
+  #datums = 0
+  #bytes = 0
+  #dropped = 0
+  #invalid = 0
+  #invalidWarnedAt = Number.NEGATIVE_INFINITY
+  /** From so many missed items on the next warning is due. */
+  #nextWarning = 1
+  readonly #faults = new Set<number>()
+  #readable: ReceivingStream | undefined
+  /** Until the first producer is there. */
+  readonly #stopSearch: () => void
+  /** Why a producer has refused this consumer, the last time. */
+  #refusal = ''
+  readonly #closing = createClosing()
+
+  constructor({ context, definition, parts, settings, subscriptions, onClose }: ConsumerParts) {
+    this.id = definition.id
+    this.stream = definition.id
+    this.context = context
+    this.settings = settings
+    this.subscriptions = subscriptions
+    this.#name = definition.name
+    this.#codec = parts.codec
+    this.#onClose = onClose
+    this.#metrics = context.metrics.consumer(this.id, definition.name)
+    this.#metrics.active.add(1)
+    this.#arrived = new Tally(context.endpoint, this.#metrics.allItems, this.#metrics.allBytes)
+    const taken = new Tally(context.endpoint, this.#metrics.items, this.#metrics.bytes)
+    this.#queue = new ItemQueue((bytes) => {
+      this.#datums += 1
+      this.#bytes += bytes
+      taken.add(bytes)
+    })
+    this.#presence = new Presence({
+      what: `consumer of ${definition.name}`,
+      clock: context.clock,
+      logger: context.logger,
+      onlineWhen: settings.onlineWhen,
+      channels: () => this.#channels(),
+    })
+    this.when = this.#presence.when
+    this.#stopSearch = context.whenLate(
+      () =>
+        `the consumer of ${this.#name} has found no producer for 10 s${this.#refusal}; producers need the same name and version in defineStream, and another node, or includeLocal here`,
+    )
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.hasBegun
+  }
+
+  get isOnline(): boolean {
+    return this.#presence.isOnline
+  }
+
+  get stats(): Stats {
+    const invalid = this.#invalid
+    return { datums: this.#datums, bytes: this.#bytes, dropped: this.#dropped + invalid, invalid, uptime: this.#presence.uptime }
+  }
+
+  get producers(): readonly ChannelInfo[] {
+    return Array.from(this.#channels(), (channel) => channel.info)
+  }
+
+  describe(): StreamDescription {
+    const { id, isOnline, stats } = this
+    const peers = Array.from(this.#channels(), (channel) => channel.info)
+    return { id, name: this.#name, role: 'consumer', isOnline, stats, bufferSize: this.settings.bufferSize, peers }
+  }
+
+  get readable(): ReadableStream<unknown> {
+    const source = { tryReceive: () => this.tryReceive(), ready: (signal: AbortSignal) => this.#queue.ready(signal) }
+    this.#readable ??= receivingStream(source, () => (this.#readable = undefined))
+    if (this.isClosed) this.#readable.end()
+    return this.#readable.stream
+  }
+
+  condition(condition: PeerCondition): Watch<boolean> {
+    return this.#presence.condition(condition)
+  }
+
+  receive(options?: WaitOptions): Promise<unknown> {
+    if (options !== undefined) warnUnknownOptions(this.context.logger, waitNames, options)
+    const isThere = this.#queue.isServable
+    const next = this.#queue.next(options?.signal)
+    if (options?.signal === undefined) return isThere ? next : traced(next, this.receive)
+    return explained(next, options.signal, () => {
+      const connected = this.producers.filter(({ state }) => state === 'connected').length
+      return `waited for an item of ${this.#name}; ${connected} producers are connected`
+    })
+  }
+
+  tryReceive(): Received<unknown> {
+    if (this.#queue.closed !== undefined) return { ok: false, reason: 'closed' }
+    return this.#queue.size > 0 ? { ok: true, datum: this.#queue.take() } : { ok: false, reason: 'empty' }
+  }
+
+  [Symbol.asyncIterator](): AsyncIterator<unknown, undefined> {
+    const queue = this.#queue
+    let isOver = false
+    const iteration: AsyncIterator<unknown, undefined> = {
+      next: () => (isOver ? Promise.resolve(END) : queue.step(iteration)),
+      return: () => {
+        isOver = true
+        queue.leave(iteration)
+        return Promise.resolve(END)
+      },
+    }
+    return iteration
+  }
+
+  close(reason: CloseReason = CloseReasons.Cancelled): Promise<void> {
+    return this.#closing.run(() => this.#close(reason))
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
+    if (this.#closing.hasBegun || (peerId === this.context.endpoint.id && !this.settings.includeLocal)) return
+    const lane = this.#lanes.get(peerId) ?? this.#newLane(peerId, entry)
+    if (lane === undefined) return
+    lane.update(entry)
+    this.#presence.update()
+  }
+
+  onOwnNews(): void {
+    for (const lane of this.#lanes.values()) lane.ownNews()
+  }
+
+  onCatalog(): void {
+    for (const lane of this.#lanes.values()) lane.reviewRtt()
+  }
+
+  onConnected(peerId: PeerId): void {
+    this.#lanes.get(peerId)?.connected()
+  }
+
+  deliver(bytes: Uint8Array, lane: Lane): void {
+    const value = this.#codec.decode(bytes)
+    if (this.isClosed) return
+    lane.count(bytes.length)
+    this.#arrived.add(bytes.length)
+    this.#queue.push(value, bytes.length, lane)
+  }
+
+  onInvalid(error: unknown, peerId: PeerId): void {
+    if (this.isClosed) return
+    const { clock, logger } = this.context
+    this.#invalid += 1
+    this.#metrics.invalid.add()
+    if (clock.monotonic() - this.#invalidWarnedAt < INVALID_WARNING_MS) return
+    this.#invalidWarnedAt = clock.monotonic()
+    logger.warn(
+      'the consumer of %s skips items that do not fit its type (skipped: %d so far, the last from %s); give both nodes the same definition: %s',
+      this.#name,
+      this.#invalid,
+      peerId,
+      singleLine(error instanceof Error ? error.message : String(error)).slice(0, MAX_REASON),
+    )
+  }
+
+  onDropped(count: number, peerId: PeerId): void {
+    this.#dropped += count
+    if (this.#dropped < this.#nextWarning) return
+    while (this.#nextWarning <= this.#dropped) this.#nextWarning *= 10
+    this.context.logger.warn(
+      'the consumer of %s has missed %d items so far, the last ones from %s: it reads slower than they are sent; %s',
+      this.#name,
+      this.#dropped,
+      peerId,
+      REMEDY,
+    )
+  }
+
+  onFault({ code, detail, name }: CloseReason, peerId: PeerId): void {
+    this.#refusal = `, and ${peerId} has refused it (${detail ?? name})`
+    const isSlow = code === StreamCloseReasons.TooSlow.code
+    if ((!isSlow && code !== CloseReasons.ProtocolViolation.code) || this.#faults.has(code)) return
+    this.#faults.add(code) // the same again is only counted
+    const { logger } = this.context
+    if (isSlow)
+      logger.warn(
+        'the consumer of %s was cut off by %s and misses items until it is back: it reads too slowly; %s',
+        this.#name,
+        peerId,
+        REMEDY,
+      )
+    else
+      logger.warn(
+        'the consumer of %s cannot read what %s sends; give both nodes the same definition: %s',
+        this.#name,
+        peerId,
+        detail ?? name,
+      )
+  }
+
+  onChannel(connected: -1 | 0 | 1): void {
+    if (connected !== 0) this.#metrics.producers.add(connected)
+    if (connected > 0) this.#stopSearch()
+    if (!this.#closing.hasBegun) this.#presence.update()
+  }
+
+  forget(lane: Lane): void {
+    if (this.#lanes.get(lane.peerId) === lane) this.#lanes.delete(lane.peerId)
+  }
+
+  #newLane(peerId: PeerId, entry: PeerEntry | undefined): Lane | undefined {
+    if (entry === undefined || !entry.streams.has(this.id)) return undefined
+    const lane = new Lane(this, peerId)
+    this.#lanes.set(peerId, lane)
+    return lane
+  }
+
+  *#channels(): Generator<NonNullable<Lane['channel']>, void, undefined> {
+    for (const { channel } of this.#lanes.values()) if (channel !== undefined) yield channel
+  }
+
+  async #close(reason: CloseReason): Promise<void> {
+    this.#onClose()
+    this.#stopSearch()
+    this.#presence.leave()
+    this.#queue.close(closedError(`the consumer of ${this.#name}`))
+    this.#readable?.end()
+    const lanes = [...this.#lanes.values()]
+    const stopped = lanes.map((lane) => lane.stop(reason))
+    this.#lanes.clear()
+    this.#presence.close()
+    this.#metrics.active.add(-1)
+    this.#metrics.close()
+    await Promise.all(stopped)
+  }
+}
+
+showAs(StreamConsumer, ({ id, isOnline, stats, producers }) => ({ id, isOnline, stats, producers }))

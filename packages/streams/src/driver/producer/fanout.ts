@@ -1,0 +1,260 @@
+import { type Clock, closedError, type Codec, createSlabAllocator, MosaikError } from '@mosaik/core'
+import type { Lagging, Sent } from '../../types.ts'
+import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
+import type { Outlet } from './downstream.ts'
+import { Absences } from './missed-items.ts'
+
+/** A consumer that alone holds up a waiting `send` for so long is cut off under `disconnect`. */
+export const STALL_MS = 10_000
+
+/** Sends that may wait for consumers or for room; one more is refused. */
+export const MAX_WAITING = 65_536
+/** And their encoded bytes, unless there is only one. */
+const MAX_WAITING_BYTES = 256 * 1024 * 1024
+
+export interface FanoutOptions {
+  readonly what: string
+  readonly codec: Codec<unknown>
+  readonly lagging: Lagging
+  readonly clock: Clock
+  readonly isOnline: () => boolean
+  /** Gets what matched nobody. Must not throw. */
+  readonly undelivered: (datum: unknown) => void
+}
+
+/** A `send` that could not be taken yet. */
+interface Waiting {
+  readonly datum: unknown
+  readonly bytes: Uint8Array
+  readonly resolve: () => void
+  readonly reject: (reason: unknown) => void
+}
+
+/** What `send` returns for a datum that was taken at once. */
+export const TAKEN: Promise<void> = Promise.resolve()
+const OK: Sent<never> = Object.freeze({ ok: true })
+
+/**
+ * From one `send` to many outlets. A datum is encoded once; then either every outlet it concerns is decided in the same
+ * step, or the send waits, and those after it wait behind it.
+ */
+export class Fanout {
+  datums = 0
+  bytes = 0
+  dropped = 0
+  readonly absences: Absences = new Absences()
+  readonly #options: FanoutOptions
+  /** Replaced, never changed: whoever goes through it is not disturbed. */
+  #outlets: readonly Outlet[] = []
+  /** Some of them do not want everything. */
+  #selective = false
+  readonly #waiting = new Set<Waiting>()
+  readonly #slabs = createSlabAllocator()
+  #waitingBytes = 0
+  #cancelStall: (() => void) | undefined
+  #settling = false
+  #closed = false
+
+  constructor(options: FanoutOptions) {
+    this.#options = options
+  }
+
+  get outlets(): readonly Outlet[] {
+    return this.#outlets
+  }
+
+  add(outlet: Outlet): void {
+    this.#setOutlets([...this.#outlets, outlet])
+  }
+
+  /** `missed`: items that its consumer was too slow for. It will be told when it is back, with those that it misses until then. */
+  remove(outlet: Outlet, missed?: number): void {
+    if (missed !== undefined) this.absences.begin(outlet.key, { peerId: outlet.channel.peerId, matches: outlet.matches, missed })
+    this.#setOutlets(this.#outlets.filter((other) => other !== outlet))
+  }
+
+  send(datum: unknown, signal: AbortSignal | undefined): Promise<void> {
+    if (signal?.aborted === true) return Promise.reject(signal.reason)
+    if (this.#closed) return Promise.reject(this.#refusal(datum))
+    try {
+      const bytes = this.#encode(datum)
+      // The codec is the application's: it may have closed the producer, or cut this short.
+      if (this.#closed) throw this.#refusal(datum)
+      signal?.throwIfAborted()
+      if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
+      return this.#wait(datum, bytes, signal)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  trySend(datum: unknown): Sent<unknown> {
+    if (this.#closed) return { ok: false, reason: 'closed', datum }
+    const bytes = this.#encode(datum)
+    if (this.#closed) return { ok: false, reason: 'closed', datum }
+    if (!this.#options.isOnline()) return { ok: false, reason: 'offline', datum }
+    return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
+  }
+
+  /** Takes what waits, as far as it goes: something changed that sends wait for. */
+  settle(): void {
+    if (this.#settling || this.#closed) return
+    this.#settling = true
+    for (const waiting of this.#waiting) {
+      if (!this.#options.isOnline() || !this.#take(waiting.datum, waiting.bytes, true)) break
+      this.#stopStall()
+      this.#forget(waiting)
+      waiting.resolve()
+    }
+    this.#settling = false
+    this.#watchStall()
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.size > 0
+  }
+
+  /** What sends wait for. */
+  obstacle(): string {
+    const { what, isOnline } = this.#options
+    return `the ${what} ${isOnline() ? 'has consumers without room' : 'has too few consumers'}`
+  }
+
+  /** Rejects what waits and takes nothing more. */
+  close(): void {
+    if (this.#closed) return
+    this.#closed = true
+    this.#stopStall()
+    for (const { datum, reject } of this.#waiting) reject(this.#refusal(datum))
+    this.#waiting.clear()
+    this.#waitingBytes = 0
+  }
+
+  /** False: it has to wait. Otherwise it is in every queue where it belongs, and whoever had no room lags. */
+  #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
+    const outlets = this.#outlets
+    const matching = this.#selective ? outlets.filter((outlet) => outlet.matches?.(datum) ?? true) : outlets
+    if (!mayTake(this.#options.lagging, matching)) return false
+    if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
+    if (matching.length === 0) {
+      this.absences.count(datum)
+      this.#options.undelivered(datum)
+      return true
+    }
+    // Under `wait` every outlet keeps the item until it is confirmed, so it is adopted once for all of them.
+    const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
+    for (const outlet of matching) if (!outlet.push(item)) this.#lag(outlet)
+    this.absences.count(datum) // also for those that have just been cut off
+    this.datums += 1
+    this.bytes += bytes.length
+    return true
+  }
+
+  /** Whether a send waits for consumers without room although another has room. Under `drop` any remote consumer sets the pace. */
+  #waitsInGrace(matching: readonly Outlet[]): boolean {
+    let waits = false
+    for (const outlet of matching) {
+      if (outlet.hasRoom) continue
+      if (this.#options.lagging === 'drop' && matching.some(({ hasRoom, isLocal }) => hasRoom && !isLocal)) return false
+      if (outlet.grace.wait()) waits = true
+    }
+    return waits
+  }
+
+  #setOutlets(outlets: readonly Outlet[]): void {
+    this.#outlets = outlets
+    this.#selective = outlets.some((outlet) => outlet.matches !== undefined)
+  }
+
+  #lag(outlet: Outlet): void {
+    if (this.#options.lagging === 'drop') {
+      this.dropped += 1
+      return outlet.miss()
+    }
+    void outlet.end({ ...StreamCloseReasons.TooSlow, detail: 'its queue was full when a datum was sent' })
+  }
+
+  #wait(datum: unknown, bytes: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
+    const isFull = this.#waiting.size >= MAX_WAITING || (this.#waiting.size > 0 && this.#waitingBytes + bytes.length > MAX_WAITING_BYTES)
+    if (isFull) throw this.#overflow(datum)
+    return new Promise((resolve, reject) => {
+      const stop = (): void => signal?.removeEventListener('abort', onAbort)
+      const waiting: Waiting = {
+        datum,
+        bytes: this.#slabs.adopt(bytes),
+        resolve: () => (stop(), resolve()),
+        reject: (reason) => (stop(), reject(reason)),
+      }
+      const onAbort = (): void => {
+        this.#forget(waiting)
+        waiting.reject(signal?.reason)
+        this.settle()
+      }
+      signal?.addEventListener('abort', onAbort, { once: true })
+      this.#waiting.add(waiting)
+      this.#waitingBytes += bytes.length
+      this.#watchStall()
+    })
+  }
+
+  #forget(waiting: Waiting): void {
+    if (this.#waiting.delete(waiting)) this.#waitingBytes -= waiting.bytes.length
+  }
+
+  /** Runs while a send waits for room: under `disconnect`, who keeps everyone waiting does not do so for ever. */
+  #watchStall(): void {
+    const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()
+    if (!blocked) return this.#stopStall()
+    this.#cancelStall ??= this.#options.clock.after(STALL_MS, () => {
+      this.#cancelStall = undefined
+      this.#cutStalled()
+    })
+  }
+
+  #stopStall(): void {
+    this.#cancelStall?.()
+    this.#cancelStall = undefined
+  }
+
+  #cutStalled(): void {
+    for (const { datum } of this.#waiting) {
+      const stalled = this.#outlets.filter((outlet) => !outlet.hasRoom && (outlet.matches?.(datum) ?? true))
+      const reason = { ...StreamCloseReasons.TooSlow, detail: `no room for ${STALL_MS / 1000} s while a send waited` }
+      for (const outlet of stalled) void outlet.end(reason)
+      break
+    }
+    this.settle()
+  }
+
+  #encode(datum: unknown): Uint8Array {
+    const bytes = this.#options.codec.encode(datum)
+    if (bytes.length <= MAX_DATUM_BYTES) return bytes
+    throw new MosaikError('ERR_TOO_LARGE', `the datum has ${bytes.length} bytes encoded; at most ${MAX_DATUM_BYTES} can be sent`, { datum })
+  }
+
+  #overflow(datum: unknown): MosaikError {
+    const message = `${this.#waiting.size} sends wait already: ${this.obstacle()}; await each send, or use trySend`
+    return new MosaikError('ERR_OFFLINE', message, { datum })
+  }
+
+  #refusal(datum: unknown): MosaikError {
+    return closedError(`the ${this.#options.what}`, { datum })
+  }
+}
+
+/** Where a datum may go. */
+export interface Place {
+  readonly hasRoom: boolean
+}
+
+/**
+ * May a datum be taken now, when these are the consumers it matches? Under `wait` all of them need room, otherwise one
+ * is enough and the others lag. A datum that matches nobody may always be taken.
+ */
+export function mayTake(lagging: Lagging, matching: readonly Place[]): boolean {
+  const needsAll = lagging === 'wait'
+  for (const place of matching) {
+    if (place.hasRoom !== needsAll) return !needsAll
+  }
+  return needsAll || matching.length === 0
+}

@@ -1,0 +1,49 @@
+import { canonical, type CanonicalValue, decodeCanonical, MosaikError } from '@mosaik/core'
+import { compileCriteria, type Matcher, MAX_DEPTH } from '../logic/criteria.ts'
+import { MAX_CRITERIA_BYTES } from './protocol.ts'
+
+/** Criteria ready to be sent. Two with the same `key` ask for the same. */
+export interface Where {
+  readonly bytes: Uint8Array
+  readonly key: string
+}
+
+/**
+ * Checks what the application asks for. No criteria and empty ones are the same. Throws `ERR_INVALID_OPTION`, also for a value that is
+ * undefined: a condition that was meant to hold would silently match everything.
+ */
+export function resolveWhere(where: unknown): Where | undefined {
+  if (where === undefined) return undefined
+  const missing = pathOfUndefined(where, 'where')
+  if (missing !== undefined) {
+    throw new MosaikError('ERR_INVALID_OPTION', `${missing} is undefined; give it a value, or leave it out to match any`, { value: where })
+  }
+  try {
+    const bytes = canonical(where as CanonicalValue)
+    readWhere(bytes)
+    const key = Buffer.from(bytes).toString('base64')
+    return Object.keys(where as object).length === 0 ? undefined : { bytes, key }
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : String(cause)
+    throw new MosaikError('ERR_INVALID_OPTION', `where cannot be evaluated at a producer: ${why}`, { cause, value: where })
+  }
+}
+
+/** The test that a consumer asks for; undefined for everything. Throws `ERR_PROTOCOL` for criteria that are malformed or too large. */
+export function readWhere(bytes: Uint8Array): Matcher | undefined {
+  if (bytes.length === 0) return undefined
+  if (bytes.length > MAX_CRITERIA_BYTES)
+    throw new MosaikError('ERR_PROTOCOL', `criteria of ${bytes.length} bytes, at most ${MAX_CRITERIA_BYTES}`)
+  return compileCriteria(decodeCanonical(bytes, { depth: MAX_DEPTH + 4 }))
+}
+
+/** Path of the first value in criteria that is undefined. */
+function pathOfUndefined(value: unknown, path: string, depth: number = 0): string | undefined {
+  if (value === undefined) return path
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || depth > MAX_DEPTH) return undefined
+  for (const [key, inner] of Object.entries(value)) {
+    const found = pathOfUndefined(inner, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1)
+    if (found !== undefined) return found
+  }
+  return undefined
+}
