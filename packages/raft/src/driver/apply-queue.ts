@@ -1,6 +1,6 @@
 import { createFifo } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
-import type { Turns } from './turns.ts'
+import type { Turns } from './background-queue.ts'
 
 /** Steps of long work that run at once. A small state is merged without a pause. */
 const STEPS_AT_ONCE = 4

@@ -1,6 +1,6 @@
 import type { SuiteRunner } from '@mosaik/core/testing'
 import { entryCases } from './log-store/entry-cases.ts'
-import { lifeCases } from './log-store/life-cases.ts'
+import { lifeCases } from './log-store/lifecycle-cases.ts'
 import { runLogCase } from './log-store/rig.ts'
 import { stateCases } from './log-store/state-cases.ts'
 import { successionCases } from './log-store/succession-cases.ts'

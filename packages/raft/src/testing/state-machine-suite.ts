@@ -5,7 +5,7 @@ import type { SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
 import { History } from './state-machine/history.ts'
 import { itemCases } from './state-machine/item-cases.ts'
-import { pathCases } from './state-machine/path-cases.ts'
+import { pathCases } from './state-machine/snapshot-cases.ts'
 import type { StateMachineBuilder, StateMachineCase, StateMachineSuiteOptions } from './state-machine/types.ts'
 
 /** Every rule for state machines that can be seen from outside, as named cases. */

@@ -1,10 +1,8 @@
-import { createMetrics, shortId } from '@mosaik/core'
-import type { Clock, GroupId } from '@mosaik/core'
+import { type Clock, createMetrics, type GroupId, shortId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
+import { Probes } from '../../src/driver/status/metrics.ts'
 import { groupKey } from '../../src/group-key.ts'
-import { Probes } from '../../src/driver/probes.ts'
-import { GroupWorld, Journal, outcome } from './world.ts'
-import type { Node } from './world.ts'
+import { GroupWorld, Journal, type Node, outcome } from './world.ts'
 
 /** A series of this node's group; 0 where there is none. */
 function value(node: Node, name: string, labels = ''): number {

@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { groupSettings } from '../../src/config.ts'
 import { groupKey } from '../../src/group-key.ts'
+import { groupSettings } from '../../src/options.ts'
 import type { JoinOptions } from '../../src/types.ts'
-import { GroupWorld, Journal } from './world.ts'
-import type { Node } from './world.ts'
+import { GroupWorld, Journal, type Node } from './world.ts'
 
 const key = groupKey('options')
 const settings = (options: Partial<JoinOptions>) => groupSettings({ key, ...options }, false)

@@ -1,9 +1,9 @@
 import { systemClock } from '@mosaik/core/system'
 import { expect, it } from 'vitest'
 import { CHECKS_LATENCY } from '../../../../tools/test/time.ts'
-import { holdState } from '../../src/driver/held-state.ts'
-import { Intake } from '../../src/driver/snapshot-intake.ts'
-import { Turns } from '../../src/driver/turns.ts'
+import { holdState } from '../../src/driver/snapshot/chunked-state.ts'
+import { Intake } from '../../src/driver/snapshot/installer.ts'
+import { Turns } from '../../src/driver/background-queue.ts'
 import { Shelf } from './support/shelf.ts'
 
 const ITEMS = 200_000

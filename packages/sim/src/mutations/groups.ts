@@ -166,7 +166,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'call-resolves-on-append',
-    file: 'raft/src/driver/calls.ts',
+    file: 'raft/src/driver/calls/pending-proposals.ts',
     find: "if (call.method.kind === 'feed') {",
     replacement: 'if (true) {',
     invariant: 'exactly-once',
@@ -206,7 +206,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'nothing-resubmitted',
-    file: 'raft/src/driver/resubmission.ts',
+    file: 'raft/src/driver/lineage/resubmission.ts',
     find: '.concat(proposals)',
     replacement: '',
     invariant: 'no-silent-loss',
@@ -246,7 +246,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'read-joins-earlier-confirmation',
-    file: 'raft/src/driver/reads.ts',
+    file: 'raft/src/driver/calls/pending-reads.ts',
     find: '(this.#open ??= this.#begin())',
     replacement: 'this.#batches.values().next().value ?? this.#begin()',
     invariant: 'strong-reads-are-current',
@@ -254,7 +254,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'reads-share-a-deadline',
-    file: 'raft/src/driver/reads.ts',
+    file: 'raft/src/driver/calls/pending-reads.ts',
     find: 'now < read.deadline',
     replacement: 'batch.reads.every(({ deadline }) => now < deadline)',
     invariant: 'calls-fail-alone',
@@ -262,7 +262,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'feeds-share-an-index',
-    file: 'raft/src/driver/calls.ts',
+    file: 'raft/src/driver/calls/pending-proposals.ts',
     find: '{ index, replies: [] }',
     replacement: '{ index: index - (index % 2), replies: [] }',
     invariant: 'own-index',
@@ -270,7 +270,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'burst-proposed-in-reverse',
-    file: 'raft/src/driver/calls.ts',
+    file: 'raft/src/driver/calls/pending-proposals.ts',
     find: 'else calls.push(call)',
     replacement: 'else calls.unshift(call)',
     invariant: 'calls-keep-order',

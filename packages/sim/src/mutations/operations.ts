@@ -53,7 +53,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
     file: 'raft/src/logic/membership/successors.ts',
     find: 'if (isForeign(s, peer)) return ',
     replacement: 'if (isForeign(s, peer)) return false && ',
-    also: [{ file: 'raft/src/driver/passage.ts', find: 'if (mayJoin) this.#expected', replacement: 'if (false) this.#expected' }],
+    also: [{ file: 'raft/src/driver/lineage/migration.ts', find: 'if (mayJoin) this.#expected', replacement: 'if (false) this.#expected' }],
     invariant: 'nothing-lost',
     seed: 47,
   },
@@ -91,7 +91,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-gives-up-after-4-s',
-    file: 'raft/src/driver/closing.ts',
+    file: 'raft/src/driver/shutdown.ts',
     find: 'this.#limit(timeout ?? DEFAULT_TIMEOUT_MS)',
     replacement: 'this.#limit(4_000)',
     invariant: 'nothing-lost',
@@ -200,7 +200,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'replay-overtakes-earlier-commands',
-    file: 'raft/src/driver/passage.ts',
+    file: 'raft/src/driver/lineage/migration.ts',
     find: 'legacy.isComplete ? [] : coverage',
     replacement: '[]',
     also: [REPLAY],
@@ -209,7 +209,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'strong-read-overtakes-merge',
-    file: 'raft/src/driver/reads.ts',
+    file: 'raft/src/driver/calls/pending-reads.ts',
     find: 'if (this.#init.isHandingOver()) return',
     replacement: '',
     invariant: 'nothing-lost',
@@ -237,7 +237,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'calls-share-a-version',
-    file: 'raft/src/driver/calls.ts',
+    file: 'raft/src/driver/calls/pending-proposals.ts',
     find: 'else this.#resolve(call, outcome)',
     replacement: 'else this.#resolve(call, { ...outcome, index: outcome.index - (outcome.index % 2) })',
     invariant: 'own-version',
@@ -245,7 +245,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'calls-ignore-their-signal',
-    file: 'raft/src/driver/calls.ts',
+    file: 'raft/src/driver/calls/pending-proposals.ts',
     find: 'if (signal !== undefined) this.#aborts.add(signal, call)',
     replacement: '',
     invariant: 'calls-fail-alone',

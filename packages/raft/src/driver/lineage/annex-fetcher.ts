@@ -1,10 +1,7 @@
-import { silentLogger } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
-import { AnnexReceiver } from '../../wire/annex.ts'
-import type { ReceivedAnnex } from '../../wire/annex.ts'
-import { Fetch } from '../snapshot-fetch.ts'
-import type { FetchInit } from '../snapshot-fetch.ts'
-import { Intake } from '../snapshot-intake.ts'
+import { type PeerId, silentLogger } from '@mosaik/core'
+import { AnnexReceiver, type ReceivedAnnex } from '../../wire/annex.ts'
+import { Fetch, type FetchInit } from '../snapshot/fetcher.ts'
+import { Intake } from '../snapshot/installer.ts'
 
 /** Members that are asked for one annex. */
 const MAX_SOURCES = 8

@@ -7,7 +7,7 @@ import { standpointOf } from '../../logic/apply-position.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { MAX_RECORD_BYTES } from '../../wire/entry-codec.ts'
-import type { MemberInit } from '../member-init.ts'
+import type { MemberInit } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /** Bytes of pieces that may be proposed and not yet applied. A larger piece goes alone. */

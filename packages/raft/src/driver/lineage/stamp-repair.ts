@@ -1,8 +1,8 @@
 import { isForeign } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Applier } from '../applier.ts'
-import type { MemberInit } from '../member-init.ts'
-import type { SnapshotExchange } from '../snapshot-exchange.ts'
+import type { MemberInit } from '../context.ts'
+import type { SnapshotExchange } from '../snapshot/manager.ts'
 
 export interface StampRepairInit {
   readonly member: MemberInit

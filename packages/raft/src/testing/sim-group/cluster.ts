@@ -3,7 +3,7 @@ import type { Duration } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
 import { differenceOf, stateOf } from '../machine-state.ts'
-import { commonLeader, lacking } from './lacking.ts'
+import { commonLeader, lacking } from './settled.ts'
 import { live, Place } from './member.ts'
 import type { SettledOptions, SimGroup, SimGroupOptions, SimMachine, SimMember, SimMemberOptions, SimMembers } from './types.ts'
 

@@ -1,0 +1,125 @@
+import {
+  type ByteStream,
+  type CloseReason,
+  CloseReasons,
+  createInboundGate,
+  createLink,
+  deadline,
+  type GroupId,
+  type Link,
+  MosaikError,
+  type PeerId,
+  sleep,
+} from '@mosaik/core'
+import { type Discovery, PeerContext } from '@mosaik/discovery'
+import { isSameProof } from '../bond/logic/proof.ts'
+import { GroupCloseReasons } from '../bond/wire/protocol.ts'
+import { secretOf } from '../group-key.ts'
+import type { SnapshotSource } from '../types.ts'
+import { encodePieces, encodeStateHead, type StateHead } from '../wire/state-copy.ts'
+import { CannotLead, decodeSteerRequest, MAX_STEER_BYTES, STEER_PROTOCOL, steerProof, type SteerRequest } from '../wire/steering.ts'
+import type { GroupMember } from './member.ts'
+
+/** Requests served at a time, in all and of one peer; more are refused with `TooManyRequests`. */
+const OPEN = { total: 16, perPeer: 4 }
+/** Time for fetching the entry of a caller whose tickets are needed, ms. */
+const SYNC_MS = 5_000
+
+/** Transfers leadership, recovers and sends the state for callers that could be members: they have the group's key and its tickets. */
+export class Steering {
+  readonly #context: PeerContext
+  readonly #memberOf: (group: GroupId) => GroupMember | undefined
+  readonly #gate = createInboundGate(OPEN)
+  readonly #links = new Set<Link>()
+
+  constructor(discovery: Discovery, memberOf: (group: GroupId) => GroupMember | undefined) {
+    this.#context = new PeerContext(discovery, 'mosaik:groups', SYNC_MS)
+    this.#memberOf = memberOf
+    discovery.endpoint.handle(STEER_PROTOCOL, (stream) => void this.#serve(stream))
+  }
+
+  close(): void {
+    this.#context.endpoint.unhandle(STEER_PROTOCOL)
+    for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
+  }
+
+  async #serve(stream: ByteStream): Promise<void> {
+    const { clock, logger } = this.#context
+    const link = createLink(stream, { clock, maxMessageBytes: MAX_STEER_BYTES })
+    const leave = this.#gate.enter(link.peerId)
+    if (leave === undefined) return link.abort(CloseReasons.TooManyRequests)
+    this.#links.add(link)
+    const answer = await this.#answer(link).catch((error: unknown) => because(CloseReasons.ProtocolViolation, error))
+    if (answer !== CloseReasons.Success) logger.info('%s could not steer a group: %s %s', link.peerId, answer.name, answer.detail ?? '')
+    await link.close(answer)
+    this.#links.delete(link)
+    leave()
+  }
+
+  async #answer(link: Link): Promise<CloseReason> {
+    const request = decodeSteerRequest(await link.receive())
+    const member = this.#memberOf(request.group)
+    if (member === undefined) return GroupCloseReasons.GroupNotFound
+    const refusal = await this.#refusal(link.peerId, request, member)
+    if (refusal !== undefined) return refusal
+    member.init.logger.info('%s requests %s', link.peerId, request.action)
+    try {
+      if (request.action === 'recover') await member.recover()
+      else if (request.action === 'transfer') await member.transfer(request.to)
+      else await sendState(link, member, request.action === 'read-stale')
+      return CloseReasons.Success
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_INVALID_OPTION')) return because(CannotLead, error)
+      const isLate = MosaikError.is(error, 'ERR_TIMEOUT') || MosaikError.is(error, 'ERR_OFFLINE')
+      return because(isLate ? CloseReasons.Timeout : GroupCloseReasons.Departed, error)
+    }
+  }
+
+  async #refusal(caller: PeerId, request: SteerRequest, { init }: GroupMember): Promise<CloseReason | undefined> {
+    const { key, networkId, me, settings } = init
+    const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
+    if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
+    if (settings.validators.length === 0) return undefined
+    await this.#context.sync(caller) // its tickets may be new
+    const entry = this.#context.entryOf(caller)
+    if (entry === undefined) return { ...GroupCloseReasons.NotAllowed, detail: 'it is not in the catalog, so its tickets are unknown' }
+    try {
+      this.#context.ticketsHold(settings.validators, entry)
+      return undefined
+    } catch (error) {
+      return because(GroupCloseReasons.NotAllowed, error)
+    }
+  }
+}
+
+function because(reason: CloseReason, error: unknown): CloseReason {
+  return { ...reason, detail: error instanceof Error ? error.message : String(error) }
+}
+
+/** Time in which a leader must confirm that this member is current, ms. */
+const READ_MS = 10_000
+/** Time after which a caller that reads nothing is dropped, ms. */
+const STALL_MS = 30_000
+
+/** Sends the member's state at one log index, and resolves when the caller has closed the link. Rejects with `ERR_OFFLINE` or `ERR_TIMEOUT`. */
+async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
+  const { clock, host } = member.init
+  const take = (): readonly [StateHead, SnapshotSource] => {
+    const { lineage, position } = member.outlook
+    const source = host.source()
+    return [{ lineage, index: position.value.index, count: source.count }, source]
+  }
+  const [head, source] = isStale ? take() : await member.reads.read(take, { timeout: READ_MS })
+  const stalled = (): Error => new MosaikError('ERR_TIMEOUT', `the caller has read nothing for ${STALL_MS} ms`)
+  link.send(encodeStateHead(head))
+  for (const piece of encodePieces(source.items())) {
+    if (link.ended !== undefined) return
+    if (link.send(piece)) await sleep(clock, 0)
+    else await deadline(clock, STALL_MS, () => drained(link), stalled)
+  }
+  await deadline(clock, STALL_MS, () => link.closed, stalled)
+}
+
+function drained(link: Link): Promise<unknown> {
+  return Promise.race([link.closed, new Promise<void>((resolve) => (link.onReady = resolve))])
+}

@@ -1,0 +1,195 @@
+import { type Clock, explained, MosaikError } from '@mosaik/core'
+import type { Event } from '../../logic/events.ts'
+import type { Probes } from '../status/metrics.ts'
+import { Aborts, type Waiter } from './abort-tracker.ts'
+import type { CallLimits } from './call.ts'
+
+/** Strong queries that may wait on one member; one more is refused. */
+const MAX_READS = 65_536
+
+export interface ReadsInit {
+  readonly clock: Clock
+  /** Runs a task when the program has made the calls of this turn, before the group handles its events. */
+  readonly afterCalls: (task: () => void) => void
+  readonly submit: (event: Event) => void
+  readonly missing: () => string
+  readonly probes: Probes
+  /** Whether writes that succeeded on this member are still on their way from another lineage. Reads wait for them. */
+  readonly isHandingOver: () => boolean
+  /** Something waits here, and nothing did before. */
+  readonly onBusy?: () => void
+  /** Called with the number of queries that have shared one confirmation. */
+  readonly onGathered: (count: number) => void
+  /** A query has come to nothing, or was not taken. */
+  readonly onFailed: (error: unknown) => void
+}
+
+interface Read extends Waiter<Read> {
+  readonly batch: Batch
+  readonly query: () => unknown
+  readonly resolve: (result: never) => void
+  readonly reject: (error: unknown) => void
+  readonly signal: AbortSignal | undefined
+  readonly deadline: number
+  isOver: boolean
+}
+
+/** The reads of one turn. The core confirms them as one read, which begins after the last of them. */
+interface Batch {
+  readonly id: number
+  reads: Read[]
+  /** Number of `reads` that are not over. */
+  waiting: number
+  /** The core is asking for a position; otherwise the batch waits for a leader. */
+  isAsked: boolean
+}
+
+/** Linearizable reads that wait for their position. Refused ones are asked again until their deadline: a read can be repeated. */
+export class Reads {
+  readonly #init: ReadsInit
+  readonly #batches = new Map<number, Batch>()
+  readonly #aborts: Aborts<Read>
+  /** The batch that takes new reads. The core has not heard of it yet. */
+  #open: Batch | undefined
+  #size = 0
+  #next = 1
+  #isLed = false
+  #error: Error | undefined
+
+  constructor(init: ReadsInit) {
+    this.#init = init
+    this.#aborts = new Aborts(init.clock, (read, reason) => this.#fail(read, reason))
+  }
+
+  get size(): number {
+    return this.#size
+  }
+
+  /** Runs `query` once this member's state is at least as new as everything acknowledged before this call. */
+  read<R>(query: () => R, { timeout, signal }: CallLimits): Promise<R> {
+    return new Promise<R>((resolve, reject) => {
+      if (signal?.aborted === true) return reject(signal.reason)
+      const refusal = this.#refusal()
+      if (refusal !== undefined) {
+        this.#init.onFailed(refusal)
+        return reject(refusal)
+      }
+      const batch = (this.#open ??= this.#begin())
+      const read: Read = {
+        batch,
+        query,
+        resolve,
+        reject,
+        signal,
+        deadline: this.#init.clock.monotonic() + timeout,
+        isOver: false,
+        earlier: undefined,
+        later: undefined,
+      }
+      if (signal !== undefined) this.#aborts.add(signal, read)
+      batch.reads.push(read)
+      batch.waiting++
+      if (this.#size++ === 0) this.#init.onBusy?.()
+    })
+  }
+
+  /** Why a query is not taken, if it is not. */
+  #refusal(): Error | undefined {
+    if (this.#error !== undefined || this.#size < MAX_READS) return this.#error
+    return new MosaikError('ERR_OFFLINE', `${MAX_READS} strong queries wait for this group already; wait for some of them`)
+  }
+
+  #begin(): Batch {
+    const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
+    this.#batches.set(batch.id, batch)
+    this.#init.probes.begin(batch.id)
+    this.#init.afterCalls(() => {
+      if (this.#open !== batch) return
+      this.#open = undefined
+      if (batch.waiting === 0) this.#batches.delete(batch.id)
+      else if (this.#isLed) this.#ask(batch)
+    })
+    return batch
+  }
+
+  led(isLed: boolean): void {
+    this.#isLed = isLed
+    if (isLed) for (const batch of this.#batches.values()) if (!batch.isAsked) this.#ask(batch)
+  }
+
+  ready(id: number): void {
+    const batch = this.#batches.get(id)
+    if (batch === undefined) return
+    this.#batches.delete(id)
+    this.#init.probes.met(id)
+    if (batch.waiting > 1) this.#init.onGathered(batch.waiting)
+    // The map's discarded tables may still refer to the batch, which must not keep the reads alive.
+    for (const read of batch.reads.splice(0)) {
+      if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
+      if (read.isOver) continue
+      this.#end(read)
+      try {
+        read.resolve(read.query() as never)
+      } catch (error) {
+        read.reject(error)
+      }
+    }
+  }
+
+  refused(id: number): void {
+    const batch = this.#batches.get(id)
+    if (batch !== undefined) batch.isAsked = false
+  }
+
+  tick(): void {
+    if (this.#size === 0) return
+    const now = this.#init.clock.monotonic()
+    for (const batch of this.#batches.values()) {
+      for (const read of batch.reads) {
+        if (read.isOver || now < read.deadline) continue
+        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#init.missing()}`))
+      }
+      if (batch.waiting < batch.reads.length) batch.reads = batch.reads.filter(({ isOver }) => !isOver)
+      if (batch.waiting > 0 && !batch.isAsked && this.#isLed) this.#ask(batch)
+    }
+  }
+
+  fail(error: Error): void {
+    this.#error = error
+    for (const { reads } of this.#batches.values()) for (const read of reads) if (!read.isOver) this.#fail(read, error)
+  }
+
+  /** The core is another one, which has been asked nothing yet. */
+  restart(): void {
+    this.#isLed = false
+    for (const batch of this.#batches.values()) batch.isAsked = false
+  }
+
+  #ask(batch: Batch): void {
+    if (this.#init.isHandingOver()) return
+    if (this.#open === batch) this.#open = undefined
+    batch.isAsked = true
+    this.#init.submit({ type: 'read', id: batch.id })
+  }
+
+  #end(read: Read): void {
+    read.isOver = true
+    read.batch.waiting--
+    this.#size--
+    if (read.signal !== undefined) this.#aborts.release(read.signal, read)
+  }
+
+  #fail(read: Read, cause: unknown): void {
+    const { batch, signal } = read
+    const error: unknown = signal?.aborted === true ? signal.reason : cause
+    this.#end(read)
+    if (batch.waiting === 0) {
+      if (this.#open === batch) this.#open = undefined
+      this.#batches.delete(batch.id)
+      this.#init.submit({ type: 'cancel-read', id: batch.id })
+    }
+    this.#init.onFailed(error)
+    const missing = (): string => `waited for the result of a query; ${this.#init.missing()}`
+    read.resolve(explained(Promise.reject(error as Error), signal, missing) as never)
+  }
+}

@@ -1,0 +1,385 @@
+import { type CloseReason, CloseReasons, deriveId, MosaikError, type PeerId } from '@mosaik/core'
+import { standpointOf } from '../../logic/apply-position.ts'
+import type { Restored } from '../../logic/effects.ts'
+import type { Entry } from '../../logic/entry.ts'
+import type { StampRange } from '../../logic/lineage/coverage.ts'
+import type { Descent, Lineage } from '../../logic/lineage/lineage.ts'
+import { isStuck } from '../../logic/lineage/recovery-timing.ts'
+import { hasOlderVoter } from '../../logic/lineage/stamps.ts'
+import { lastWriteOf, type Legacy, legacyOf, type Name, nativesOf } from '../../logic/lineage/unmerged.ts'
+import { isForeign, isLiving } from '../../logic/membership/reachability.ts'
+import type { State } from '../../logic/state.ts'
+import type { LineageId } from '../../logic/types.ts'
+import { MERGES } from '../../logic/versions.ts'
+import type { LogEntry } from '../../storage/types.ts'
+import type { GroupEvent } from '../../types.ts'
+import type { Contribution } from '../../wire/annex.ts'
+import { decodeEntryData } from '../../wire/entry-codec.ts'
+import type { Applier } from '../applier.ts'
+import type { Calls } from '../calls/pending-proposals.ts'
+import { lineageEvent } from './events.ts'
+import type { Life, Wanted } from '../incarnation.ts'
+import type { Contributor } from './contributor.ts'
+import { encodeStoredState } from '../log-writer.ts'
+import type { MemberInit } from '../context.ts'
+import type { Outlook } from '../status/view.ts'
+import type { Resubmission } from './resubmission.ts'
+import type { SnapshotExchange } from '../snapshot/manager.ts'
+import type { Intake } from '../snapshot/installer.ts'
+import { unreadable } from '../store.ts'
+
+/** Entries decoded in a turn of the event loop. */
+const AT_ONCE = 4_096
+/** Ended lineages that a member has not handed over yet. A store keeps no more than this many. */
+const MAX_NAMED = 16
+/** States that wait to be contributed. A member merges a further one with the latest itself, and only it reports what that displaces. */
+const MAX_PENDING = 3
+
+export interface PassageInit {
+  readonly member: MemberInit
+  readonly outlook: Outlook
+  readonly calls: Calls
+  readonly applier: Applier
+  readonly resubmission: Resubmission
+  readonly contributor: Contributor
+  readonly exchange: SnapshotExchange
+  readonly life: () => Life | undefined
+  /** Ends the current incarnation, and resolves when everything that it has committed is applied. Calls wait for the next one. */
+  readonly leave: (reason: CloseReason) => Promise<void>
+  readonly begin: (incarnation: string, restored: Restored) => void
+  readonly newIncarnation: () => string
+  readonly isOver: () => boolean
+  readonly onFailed: (error: Error) => void
+}
+
+/** What a member had in a lineage, until it has caught up with its next one and can tell how to hand that over. */
+interface Remains {
+  readonly line: readonly Lineage[]
+  readonly entries: readonly Entry[]
+  readonly coverage: readonly StampRange[]
+  /** Its state with stamps from the content, if that can be merged and had no stamps; `pending` if its state is being contributed already. */
+  readonly contribution: Contribution | 'pending' | undefined
+  /** Undefined if the event `superseded` has been emitted. */
+  readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
+}
+
+type Successor = Extract<Wanted, { type: 'need-successor' }>
+
+/**
+ * Takes a member from a lineage that has ended or is stuck to a living one. It stays a member of its lineage, with everything it holds, until
+ * the other one's state has arrived. Then it joins as a new incarnation, and contributes its state or proposes the commands that are missing.
+ */
+export class Passage {
+  readonly #init: PassageInit
+  #mustResume = true
+  /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
+  #hasStoredRemains = false
+  /** Ended lineages that were handed over before `#resume`. The store lists them until their marks are durable. */
+  readonly #handedOver: string[] = []
+  #isMoving = false
+  /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
+  readonly #expected = new Map<PeerId, number>()
+  /** Oldest first. */
+  readonly #remains: Remains[] = []
+  /** Index that the current incarnation must have applied before it hands over what remains. */
+  #caughtUpAt: { readonly life: Life; readonly index: number } | undefined
+
+  constructor(init: PassageInit) {
+    this.#init = init
+  }
+
+  /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
+  get isHandingOver(): boolean {
+    const { resubmission, contributor } = this.#init
+    return this.#hasStoredRemains || this.#remains.length > 0 || resubmission.isBusy || contributor.pending.length > 0
+  }
+
+  /** Finds out whether a restart has interrupted a handover. To be awaited before the first incarnation begins. */
+  async open(): Promise<void> {
+    const { store, settings } = this.#init.member
+    this.#hasStoredRemains = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
+  }
+
+  /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
+  unfinished(): string | undefined {
+    const { contributor, resubmission } = this.#init
+    if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
+    if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
+    const state = this.#init.life()?.core.state as State | undefined
+    const isForked = state?.peers
+      .values()
+      .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
+    const isUnderWay = this.#isMoving || this.#remains.length > 0 || (isForked === true && state?.lineage !== undefined)
+    if (isUnderWay) return "this member's lineage has not merged with another one"
+    this.#noteExpected()
+    return this.#expected.size > 0 ? 'members of another lineage have not fetched the state of this one' : undefined
+  }
+
+  #noteExpected(): void {
+    const { clock, settings } = this.#init.member
+    const state = this.#init.life()?.core.state as State | undefined
+    if (state?.leading === undefined) return this.#expected.clear()
+    for (const [peerId, peer] of state.peers) {
+      const lineage = peer.introduction?.lineage
+      const mayJoin =
+        isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !state.meeting.postponed.has(lineage as LineageId)
+      if (mayJoin) this.#expected.set(peerId, clock.monotonic())
+      else if (peer.introduction !== undefined) this.#expected.delete(peerId)
+    }
+    for (const [peerId, at] of this.#expected) if (clock.monotonic() - at >= settings.timing.electionTimeout) this.#expected.delete(peerId)
+  }
+
+  begin(successor: Successor): void {
+    const { exchange, onFailed } = this.#init
+    const life = this.#init.life()
+    if (life === undefined) return
+    const lineage = successor.by.line.at(-1)?.id
+    const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
+    exchange.fetchAside(successor.snapshot, {
+      peers: () => [...life.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
+      onFetched: (intake) =>
+        this.#move(life, successor, intake)
+          .catch((error: unknown) => onFailed(asFailure(error)))
+          .finally(() => (this.#isMoving = false)),
+      onGivenUp: () => life.runner.submit({ type: 'successor-failed' }),
+      onError: onFailed,
+    })
+  }
+
+  /** Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` says that its state has not diverged. */
+  async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
+    const { member, applier } = this.#init
+    const { line } = state.log.binding
+    if (line.length === 0 || state.lineage === undefined) return
+    const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
+    const mergesStates = isSound && applier.merger.mergesStates && !hasOlderVoter(state, state.lineage.id)
+    const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
+    const unreported = { former: member.host.state(), directory: undefined }
+    this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
+  }
+
+  /** Where the store keeps what is remembered. */
+  isKeptIn(directory: string): void {
+    const unreported = this.#remains.at(-1)?.unreported
+    if (unreported !== undefined) unreported.directory = directory
+  }
+
+  /** What the current lineage has of the ended ones is known once this member has applied all that it had when the member joined. */
+  tick(): void {
+    this.#noteExpected()
+    const life = this.#init.life()
+    if ((!this.#mustResume && this.#remains.length === 0) || life === undefined) return
+    const { state } = life.core
+    const { isCurrent, reached } = standpointOf(state)
+    if (state.leader === undefined || !isCurrent) return
+    if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
+    if (state.applied < this.#caughtUpAt.index) return
+    const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
+    if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredRemains &&= this.#mustResume)))
+    this.#mustResume = false
+    const remains = this.#init.contributor.pending.length === 0 ? this.#remains.shift() : undefined
+    if (remains !== undefined) this.#handOver(remains, by, state)
+    if (this.#remains.length === 0) this.#caughtUpAt = undefined
+  }
+
+  /** Marks ended lineages in the store as handed over. */
+  handedOver(names: readonly string[]): void {
+    if (this.#mustResume) this.#handedOver.push(...names)
+    const mark = async (): Promise<void> => {
+      for (const ended of (await this.#init.member.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
+    }
+    this.#done(mark())
+  }
+
+  #keep(remains: Remains): void {
+    const { logger } = this.#init.member
+    if (this.#remains.push(remains) <= MAX_NAMED) return
+    const lineage = this.#remains.shift()?.line.at(-1)?.id
+    logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
+  }
+
+  #handOver({ line, entries, coverage, contribution, unreported }: Remains, by: Descent, state: State): void {
+    const { member, outlook, applier, resubmission, contributor } = this.#init
+    const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
+    if (lineage === undefined || heir === undefined) return
+    const all = legacyOf(line, by, entries)
+    // If the lineage has stamps for commands in this log, it would take the same entries with stamps from their content for new ones.
+    const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
+    const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
+    const legacy = this.#uncovered(all, covered?.index)
+    const isMissing = !all.isComplete || all.entries.length > 0
+    if (typeof contribution === 'object' && isMissing && covered === undefined && !hasOlderVoter(state, heir)) {
+      contributor.hold([contribution])
+      contributor.start()
+    } else if (contribution !== 'pending' && member.settings.resubmit) {
+      resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
+    }
+    if (unreported === undefined || legacy.entries.length === 0) return
+    const event = supersededEvent(member, { lineage, by: heir, legacy, ...unreported })
+    member.meters.count('raft.superseded', event.entries.length)
+    outlook.events.publish(event)
+  }
+
+  /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
+  async #resume(by: Descent): Promise<void> {
+    const { member, resubmission, contributor } = this.#init
+    const life = this.#init.life()
+    const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
+    for (const { name, directory, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
+      if (!member.settings.resubmit) await handedOver()
+      else if (!skipped.includes(name) && !this.#handedOver.includes(name)) {
+        const left = await entries(first, last.index)
+          .then((stored) => this.#decode(stored))
+          .catch((cause: unknown) => this.#init.onFailed(unreadable(`ended lineage in ${directory}`, cause)))
+        if (left === undefined) return
+        // In another history meanwhile: `by` does not tell what that has.
+        if (this.#init.life() !== life) return void (this.#mustResume = true)
+        const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
+        const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
+        const { proposals, isComplete } = this.#uncovered(legacyOf(own, by, left))
+        // The coverage of the ended lineage is gone, so all earlier numbers of each session count as applied there.
+        const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
+        const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
+        resubmission.moveOn(nativesOf(by), proposals, () => this.#done(handedOver()), earlier)
+      }
+    }
+  }
+
+  async #move(life: Life, { by: descent, snapshot }: Successor, intake: Intake): Promise<void> {
+    const { member, outlook, calls, applier, resubmission, exchange, isOver } = this.#init
+    const { state } = life.core
+    const [own, by] = [state.lineage, descent.line.at(-1)]
+    if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
+    // A lineage that was only stuck may have recovered while the state was fetched, or this member may have followed it into that very child.
+    if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !isStuck(state)))
+      return life.runner.submit({ type: 'successor-failed' })
+    this.#isMoving = true
+    const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
+    await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
+    const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
+    const { line } = state.log.binding
+    const all = legacyOf(line, descent, held)
+    const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
+    const former = all.isComplete ? undefined : member.host.state()
+    const coverage = applier.merger.coverage.ranges()
+    await exchange.reset()
+    if (isOver()) return
+    // State, history and position change together: whoever reads one reads the others.
+    const views = intake.commit()
+    const legacy = this.#uncovered(all)
+    resubmission.moveOn(nativesOf(descent), [], () => {})
+    // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
+    if (contribution !== 'pending' && (contribution !== undefined || member.settings.resubmit)) {
+      this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
+    }
+    outlook.lineage = by.id
+    outlook.committed.set(snapshot.index)
+    outlook.position.set({ term: snapshot.term, index: snapshot.index })
+    const incarnation = this.#init.newIncarnation()
+    const hardState = { lineage: by, term: snapshot.term, vote: undefined, commit: snapshot.index }
+    const next = { hardState: encodeStoredState({ ...hardState, incarnation }), name: own.id }
+    const directory = await exchange.succeed(snapshot, views, { incarnation, ...next })
+    if (isOver()) return
+    const event = supersededEvent(member, { lineage: own.id, by: by.id, legacy, directory, former })
+    member.meters.count('raft.returns')
+    member.meters.count('raft.superseded', event.entries.length)
+    outlook.events.publish(event)
+    calls.supersede(
+      new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
+      whatMayBeIn(state, held),
+      contribution === 'pending',
+    )
+    outlook.events.publish(lineageEvent(by))
+    member.onTransition({ type: 'merged', group: member.groupId, name: member.label.name, lineage: own.id })
+    this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
+  }
+
+  /**
+   * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the first pending contribution, since it
+   * may hold the earlier ones. A state without stamps gets them from its content, and is returned.
+   */
+  async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: Name | undefined): Promise<Contribution | 'pending'> {
+    const { member, applier, contributor } = this.#init
+    const { merger } = applier
+    const last = ended?.last ?? log.lastIndex
+    await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
+    const { hasStamps } = merger
+    const earlier = hasStamps && contributor.pending.length >= MAX_PENDING ? contributor.pending[0] : undefined
+    const id = deriveId(lineage, `${log.termAt(last)} ${last} ${hasStamps} ${earlier?.id ?? ''}`)
+    if (!hasStamps) await member.turns.run(merger.beginStamps())
+    if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.turns.run(merger.merge(earlier.id, earlier))
+    const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
+    const contribution = { id, lineages, ...(earlier === undefined && lastWrite !== undefined && { lastWrite }), ...merger.records() }
+    if (!hasStamps) return contribution
+    contributor.hold([contribution, ...contributor.pending.filter((each) => each !== earlier)])
+    return 'pending'
+  }
+
+  /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
+  #uncovered({ entries, proposals, isComplete }: Legacy, after = 0): Legacy {
+    const { merger } = this.#init.applier
+    const isMissing = proposals.map((data, i) => (entries[i] as Entry).index > after && !merger.covers(data))
+    return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
+  }
+
+  /** Returns the log up to `last`, as far back as the store has it: the store keeps entries for longer than the core. */
+  async #held({ log }: State, last: number): Promise<Entry[]> {
+    const { store } = this.#init.member
+    const older = store.first < log.first ? await this.#decode(await store.entries(store.first, log.base.index)) : []
+    return [...older, ...log.slice(log.first, last)]
+  }
+
+  async #decode(entries: readonly LogEntry[]): Promise<Entry[]> {
+    const decoded: Entry[] = []
+    for (const { index, term, bytes } of entries) {
+      if (decoded.length % AT_ONCE === 0) await this.#init.member.turns.next()
+      decoded.push({ index, term, data: decodeEntryData(bytes) })
+    }
+    return decoded
+  }
+
+  #done(work: Promise<void>): void {
+    work.catch((error: unknown) => {
+      if (!this.#init.isOver()) this.#init.member.logger.warn('an ended history could not be handed over: %o', error)
+    })
+  }
+}
+
+function asFailure(cause: unknown): MosaikError {
+  if (MosaikError.is(cause, 'ERR_GROUP_FAILED') || MosaikError.is(cause, 'ERR_STORAGE')) return cause
+  return new MosaikError('ERR_GROUP_FAILED', `this member could not join another lineage: ${String(cause)}`, { cause })
+}
+
+/**
+ * Which batches a lineage may have. Once its end is committed it has what `entries` say, and nothing is added. A member that leaves a stuck
+ * lineage cannot know.
+ */
+function whatMayBeIn({ ended }: State, entries: readonly Entry[]): (session: string, number: number) => boolean {
+  if (ended === undefined) return () => true
+  const names = new Set(entries.flatMap(({ data }) => (data.kind === 'commands' ? [`${data.session} ${data.number}`] : [])))
+  return (session, number) => names.has(`${session} ${number}`)
+}
+
+interface Loss {
+  readonly lineage: Lineage['id']
+  readonly by: Lineage['id']
+  readonly legacy: Legacy
+  readonly directory: string | undefined
+  readonly former: unknown
+}
+
+function supersededEvent({ host }: MemberInit, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
+  const { lineage, by, legacy, directory, former } = loss
+  const entries = legacy.entries.flatMap(({ index, data }) =>
+    data.kind === 'commands' ? data.payloads.map((payload) => ({ index, command: host.decodeCommand(payload) })) : [],
+  )
+  return {
+    type: 'superseded',
+    lineage,
+    by,
+    entries,
+    complete: legacy.isComplete,
+    ...(directory !== undefined && { directory }),
+    ...(!legacy.isComplete && { state: former }),
+  }
+}

@@ -1,0 +1,198 @@
+import type { Clock, Logger } from '@mosaik/core'
+import { type CommandsData, sizeOf } from '../../logic/entry.ts'
+import type { CoverageSet, StampRange } from '../../logic/lineage/coverage.ts'
+import { MAX_AWAITED } from '../../logic/lineage/unmerged.ts'
+import type { Proposal } from '../../logic/messages.ts'
+
+/** Proposed at a time; the next go out when these are known to be applied, so that the order stays. */
+const CHUNK_BYTES = 1024 * 1024
+/** Tries for which a member waits for other members to propose earlier commands, counted from the last one that arrived. */
+const EARLIER_TRIES = 5
+
+export interface ResubmissionInit {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** One try takes this long, ms. */
+  readonly tryTimeout: number
+  readonly propose: (proposals: readonly Proposal[]) => void
+  /** Whether the voters understand batches with the name that their caller gave. */
+  readonly knowsCallers: () => boolean
+  /** Whether this member has applied all that its history had when the leader's term began. */
+  readonly isCurrent: () => boolean
+  /** The coverage of this member's current state. */
+  readonly coverage: () => CoverageSet
+}
+
+/**
+ * Proposes to a history what another one held that has ended: in order, each batch once, however many members of the ended history do the
+ * same. A batch goes by a name that all of them give it (see `parting.ts`), in place of session and number, so that the replicated table of
+ * sessions drops it when it comes again. When that session is forgotten nobody can tell any more, and the batch is given up, with a log line.
+ */
+export class Resubmission {
+  readonly #init: ResubmissionInit
+  #batches: CommandsData[] = []
+  /** Of the first batches, those that have not been seen applied since they were proposed. */
+  readonly #awaited = new Map<string, CommandsData>()
+  #triedAt: number | undefined
+  /** Since when there is a leader. */
+  #ledAt: number | undefined
+  #onDone: (() => void)[] = []
+  /** Commands before the batches that this member has applied and no longer holds, how many of them were missing since when, and the last look. */
+  #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
+
+  constructor(init: ResubmissionInit) {
+    this.#init = init
+  }
+
+  /** Batches that are not known to have been applied. */
+  get size(): number {
+    return this.#awaited.size + this.#batches.length
+  }
+
+  /** Whether commands of an ended lineage are still on their way, from this member or from others. */
+  get isBusy(): boolean {
+    return this.size > 0 || this.#earlier !== undefined
+  }
+
+  /**
+   * The member goes on in another history, which has whatever `isNative` holds of. `onDone`: all of `proposals` is known to have been applied, or
+   * given up. `covered`: the coverage of the ended lineage, if `proposals` may lack its first commands.
+   */
+  moveOn(
+    isNative: (data: CommandsData) => boolean,
+    proposals: readonly CommandsData[],
+    onDone: () => void,
+    covered: readonly StampRange[] = [],
+  ): void {
+    const queued = [...this.#awaited.values(), ...this.#batches].filter((data) => !isNative(data))
+    // An older lineage may be read from the store after a newer one, which has only the end of its commands, has been queued.
+    const isOlder = this.#earlier !== undefined && fills(this.#earlier.ranges, proposals)
+    this.#batches = isOlder ? proposals.concat(queued) : queued.concat(proposals)
+    this.#awaited.clear()
+    this.#triedAt = undefined
+    this.#onDone.push(onDone)
+    const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
+    this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
+    if (proposals.length > 0) this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
+    if (!this.isBusy) this.#finish()
+  }
+
+  led(isLed: boolean): void {
+    this.#ledAt = isLed ? this.#init.clock.monotonic() : undefined
+    this.#triedAt = undefined
+    this.tick()
+  }
+
+  /** The member is over. */
+  close(): void {
+    if (this.size > 0)
+      this.#init.logger.warn('%d batches of an ended history have not been seen applied: the group has ended here', this.size)
+  }
+
+  /** A batch has been applied, now or before. */
+  applied(session: string, number: number): void {
+    if (this.#awaited.size > 0 && this.#awaited.delete(keyOf(session, number)) && this.#awaited.size === 0) this.#proposeNext()
+  }
+
+  /** Whether any batch of this session has been applied is not known any more. */
+  expired(session: string): void {
+    if (this.size === 0) return
+    const before = this.size
+    for (const [key, data] of this.#awaited) if (data.session === session) this.#awaited.delete(key)
+    this.#batches = this.#batches.filter((data) => data.session !== session)
+    const lost = before - this.size
+    if (lost > 0)
+      this.#init.logger.warn('%d batches of an ended history are not proposed again: their session %s is forgotten', lost, session)
+    if (lost > 0 && this.#awaited.size === 0) this.#proposeNext()
+  }
+
+  /** Time has passed: what has not been seen applied goes out again. */
+  tick(): void {
+    if (this.#ledAt === undefined || !this.isBusy || !this.#init.isCurrent()) return
+    const now = this.#init.clock.monotonic()
+    if (this.#awaitsEarlier(now)) return
+    if (this.size === 0) return this.#finish()
+    // Of what version voters are they tell with their first heartbeat.
+    if (now - this.#ledAt < this.#init.tryTimeout && !this.#init.knowsCallers()) return
+    if (this.#triedAt !== undefined && now - this.#triedAt < this.#init.tryTimeout) return
+    if (this.#awaited.size === 0) this.#proposeNext()
+    else this.#propose([...this.#awaited.values()])
+  }
+
+  /** Whether to wait for members whose logs reach further back, so that the commands of each session arrive in order. */
+  #awaitsEarlier(now: number): boolean {
+    const earlier = this.#earlier
+    if (earlier === undefined) return false
+    const { coverage, tryTimeout, logger } = this.#init
+    const missing = coverage().countMissing(earlier.ranges)
+    // Nobody can propose without a leader, so such a pause counts as one try at most.
+    earlier.since += Math.max(0, now - earlier.lookedAt - tryTimeout)
+    earlier.lookedAt = now
+    if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
+    if (missing > 0 && now - earlier.since < EARLIER_TRIES * tryTimeout) return true
+    if (missing > 0)
+      logger.warn(
+        'up to %d commands of an ended lineage are in no log any more, and are not proposed again; see the event superseded',
+        missing,
+      )
+    this.#earlier = undefined
+    return false
+  }
+
+  #finish(): void {
+    for (const done of this.#onDone.splice(0)) done()
+  }
+
+  #proposeNext(): void {
+    if (this.#earlier !== undefined) return
+    let bytes = 0
+    let count = 0
+    for (const data of this.#batches) {
+      bytes += sizeOf(data)
+      if (this.#awaited.size > 0 && (this.#awaited.size === MAX_AWAITED || bytes > CHUNK_BYTES)) break
+      count++
+      this.#awaited.set(keyOf(data.session, data.number), data)
+    }
+    this.#batches.splice(0, count)
+    if (this.#awaited.size === 0) return this.#finish()
+    if (this.#ledAt !== undefined) this.#propose([...this.#awaited.values()])
+  }
+
+  #propose(batches: readonly CommandsData[]): void {
+    const isKnown = this.#init.knowsCallers()
+    this.#triedAt = this.#init.clock.monotonic()
+    const begun = new Set<string>()
+    const proposals: Proposal[] = []
+    for (const batch of batches) {
+      const { kind, session, number, lowWater, payloads } = batch
+      const data: CommandsData = isKnown ? batch : { kind, session, number, lowWater, payloads }
+      const first = begun.has(session) ? {} : ({ again: true } as const)
+      if (!begun.has(session)) proposals.push({ id: 0, data: { kind: 'session-open', session }, ...first })
+      begun.add(session)
+      proposals.push({ id: 0, data, ...first })
+    }
+    this.#init.propose(proposals)
+  }
+}
+
+function keyOf(session: string, number: number): string {
+  return `${session} ${number}`
+}
+
+/** Whether one of `batches` lies in `ranges`. */
+function fills(ranges: readonly StampRange[], batches: readonly CommandsData[]): boolean {
+  const sizeOfAll = (all: readonly StampRange[]): number => all.reduce((sum, { from, to }) => sum + to - from + 1, 0)
+  return sizeOfAll(before(ranges, batches)) < sizeOfAll(ranges)
+}
+
+/** Returns the parts of `ranges` that come before the first batch of their session among `batches`. */
+function before(ranges: readonly StampRange[], batches: readonly CommandsData[]): StampRange[] {
+  if (ranges.length === 0) return []
+  const first = new Map<string, number>()
+  for (const batch of batches) {
+    const { session, number } = batch.caller ?? batch
+    first.set(session, Math.min(number, first.get(session) ?? number))
+  }
+  const clipped = ranges.map((range) => ({ ...range, to: Math.min(range.to, (first.get(range.session) ?? Infinity) - 1) }))
+  return clipped.filter(({ from, to }) => from <= to)
+}

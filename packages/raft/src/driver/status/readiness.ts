@@ -1,0 +1,104 @@
+import type { PeerId } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
+import { standpointOf } from '../../logic/apply-position.ts'
+import { hasAnnounced } from '../../logic/lineage/stamps.ts'
+import { isForeign } from '../../logic/membership/reachability.ts'
+import type { Index, LineageId, Term } from '../../logic/types.ts'
+import { MERGES } from '../../logic/versions.ts'
+import type { Life } from '../incarnation.ts'
+
+/** Tracks whether a member has caught up with its lineage since it last had no leader. */
+export class Readiness {
+  /** The index that the lineage had reached when this incarnation learned of a leader. Only a handover moves it. */
+  #target: { readonly life: Life; index: Index; isReached: boolean } | undefined
+  /** The incarnation that has been ready. After an election it only has to catch up, so that a slow merge takes no replica out of service. */
+  #established: Life | undefined
+  /** Members that may hold writes of another lineage, and when each was last seen so. They leave their bonds for a moment when they join. */
+  readonly #awaited = new Map<PeerId, number>()
+  /** The incarnation that has founded, or waited for its leader. If it leads before it is ready, it takes the founder's place. */
+  #heir: Life | undefined
+  /** The latest term with a leader, and until when that leader may still announce that it has taken the founder's place. */
+  #succession: { readonly term: Term; readonly until: number } | undefined
+
+  /**
+   * Says what a member with a leader still lacks, or returns undefined once it has caught up.
+   *
+   * @param unfinishedMerge describes a merge that this member takes part in
+   */
+  check(life: Life, now: number, unfinishedMerge: () => string | undefined): string | undefined {
+    const { state } = life.core
+    const { isCurrent, reached } = standpointOf(state)
+    // The next leader needs time to announce that it waits, too.
+    if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
+    if (this.#target?.life !== life || this.#target.index > reached) this.#target = { life, index: reached, isReached: false }
+    const target = this.#target
+    if (target.isReached) return undefined
+    const isNew = this.#established !== life
+    if (this.#awaited.size > 0) target.index = reached // what they hand over lies beyond the first target
+    if (isNew) this.#noteAwaited(life, now)
+    if (!isCurrent || state.applied < target.index) return `this member has applied ${state.applied} of ${reached} entries`
+    const unmet = isNew ? unmetMembers(life, this.#isFounder(life)) : []
+    if (unmet.length > 0) return `this member has not met ${unmet.join(', ')}`
+    if (this.#awaited.size > 0) return `${[...this.#awaited.keys()].join(', ')} may hold or know of writes that this lineage lacks`
+    const merge = isNew ? unfinishedMerge() : undefined
+    if (merge !== undefined) return merge
+    target.isReached = true
+    this.#established = life
+    return undefined
+  }
+
+  /** Whether this member founds a lineage, or may do so, without having met all members and merged what they hold. Its peers are then not ready either. */
+  foundsBesideOthers(life: Life): boolean {
+    const { lineage } = life.core.state
+    if (this.#established === life) return false
+    if (this.#isFounder(life) && this.#awaited.size > 0) return true
+    return (lineage === undefined || this.#isFounder(life)) && unbondedMembers(life).length > 0
+  }
+
+  #isFounder(life: Life): boolean {
+    const { leading } = life.core.state
+    return leading !== undefined && (leading.start === 1 || this.#heir === life)
+  }
+
+  #noteAwaited(life: Life, now: number): void {
+    const { state } = life.core
+    if (this.#heir !== life) this.#succession = { term: state.term, until: now }
+    else if (this.#succession?.term !== state.term)
+      this.#succession = { term: state.term, until: now + state.options.timing.electionTimeout }
+    const successor = now < this.#succession.until ? state.leader : undefined
+    if (this.#isFounder(life) || (state.leader !== undefined && life.handingOver.has(state.leader))) this.#heir = life
+    // A new bond does not tell at once which lineage its peer has.
+    if (this.#isFounder(life)) for (const peerId of unbondedMembers(life)) this.#awaited.set(peerId, now)
+    for (const [peerId, peer] of state.peers) {
+      const isPostponed = state.meeting.postponed.has(peer.introduction?.lineage as LineageId)
+      const mayJoin = isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !isPostponed
+      const isUnknown = peer.introduction === undefined || !hasAnnounced(state, peer)
+      const isHandingOver = (life.handingOver.has(peerId) || peerId === successor) && !isPostponed
+      if (mayJoin || isHandingOver || (isUnknown && this.#awaited.has(peerId))) this.#awaited.set(peerId, now)
+      else this.#awaited.delete(peerId)
+    }
+    for (const [peerId, at] of this.#awaited) if (now - at >= state.options.timing.electionTimeout) this.#awaited.delete(peerId)
+  }
+
+  /** Called while the member has no leader: it may miss writes meanwhile. */
+  reset(): void {
+    this.#target = undefined
+  }
+}
+
+/** A founder, or a member that is alone in its lineage, may be beside another lineage, which has the state. */
+function unmetMembers(life: Life, isFounder: boolean): readonly PeerId[] {
+  const { peers, lineage } = life.core.state
+  const isAlone = !peers.values().some(({ introduction }) => introduction?.lineage === lineage?.id)
+  if (isAlone) return [...peers.keys(), ...unbondedNodes(life).map(({ peerId }) => peerId)]
+  return isFounder ? unbondedMembers(life) : []
+}
+
+/** Leaves out the nodes that `requireTicket` keeps out, since no bond with them is to come. */
+function unbondedMembers(life: Life): readonly PeerId[] {
+  return unbondedNodes(life).flatMap((entry) => (life.membership.admits(entry) ? [entry.peerId] : []))
+}
+
+function unbondedNodes({ membership }: Life): readonly PeerEntry[] {
+  return membership.unbonded().filter(({ unreachableSince }) => unreachableSince === undefined)
+}

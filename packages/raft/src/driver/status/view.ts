@@ -1,0 +1,108 @@
+import { type Broadcast, type Clock, createBroadcast, createWatch, type PeerId, type WatchSource } from '@mosaik/core'
+import type { PeerEntry } from '@mosaik/discovery'
+import type { Configuration } from '../../logic/configuration.ts'
+import type { Role } from '../../logic/effects.ts'
+import { areAllVoters } from '../../logic/membership/reconfiguration.ts'
+import type { Cursor, Index, LineageId } from '../../logic/types.ts'
+import type { Bond, GroupEvent, Member } from '../../types.ts'
+import type { Life } from '../incarnation.ts'
+import { membersOf, sameMembers } from './members.ts'
+
+const EVENTS_BACKLOG = 256
+
+/** What a member shows of its group, to all handles on it. */
+export class Outlook {
+  readonly leader: WatchSource<PeerId | undefined> = createWatch<PeerId | undefined>(undefined)
+  readonly role: WatchSource<Role> = createWatch<Role>('follower')
+  readonly committed: WatchSource<Index> = createWatch(0)
+  readonly position: WatchSource<Cursor> = createWatch<Cursor>({ term: 0, index: 0 })
+  readonly members: WatchSource<readonly Member[]> = createWatch<readonly Member[]>([])
+  readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
+  readonly events: Broadcast<GroupEvent> = createBroadcast<GroupEvent>({ backlog: EVENTS_BACKLOG })
+  lineage: LineageId | undefined
+  /** Nodes of the group that this leader cannot reach. */
+  apart: readonly PeerId[] = []
+  readonly #strangers = new Strangers()
+  readonly #clock: Clock
+  #ledUntil: number
+  #onlyVoters: Configuration | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#ledUntil = clock.monotonic()
+  }
+
+  /** Since nobody leads, or since it began: ms. Means nothing while somebody does. */
+  get leaderless(): number {
+    return this.#clock.monotonic() - this.#ledUntil
+  }
+
+  led(leader: PeerId | undefined): void {
+    if (this.leader.value !== undefined) this.#ledUntil = this.#clock.monotonic()
+    this.leader.set(leader)
+  }
+
+  /** Members and bonds are derived: from the configuration, and from who is bonded. */
+  look({ membership, core }: Life): void {
+    const bonds = membership.bonds.value
+    if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
+    // Where all are voters, the configuration alone says who the members are.
+    const onlyVoters = areAllVoters(core.state) ? core.state.log.configuration : undefined
+    if (onlyVoters !== undefined && onlyVoters === this.#onlyVoters) return
+    this.#onlyVoters = onlyVoters
+    const members = membersOf(core.state)
+    if (sameMembers(members, this.members.value)) return
+    this.members.set(members)
+    this.events.publish({ type: 'membership', members })
+  }
+
+  /** Whom the leader cannot reach, if that has changed. */
+  lookAround({ membership, core }: Life): readonly PeerId[] | undefined {
+    const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
+    const apart = this.#strangers.look(unbonded, this.#clock.monotonic())
+    if (apart === undefined) return undefined
+    this.apart = apart
+    this.events.publish({ type: 'apart', peers: apart })
+    return apart
+  }
+
+  /** Nothing changes any more. */
+  close(error: Error): void {
+    for (const watch of [this.leader, this.role, this.committed, this.position, this.members, this.bonds]) watch.close(error)
+    this.events.close()
+  }
+}
+
+function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
+  return a === b || (a.length === b.length && a.every(({ peerId, since }, i) => peerId === b[i]?.peerId && since === b[i].since))
+}
+
+/** A bond takes its time, and a node that has gone renews its entry no more. */
+const PATIENCE_MS = 30_000
+
+interface Sighting {
+  readonly since: number
+  readonly entry: PeerEntry
+}
+
+/** Nodes that are in the group by their entries, and with whom the leader of this history has no bond: they may be in another history. */
+class Strangers {
+  readonly #seen = new Map<PeerId, Sighting>()
+  #told = ''
+
+  /** Those who have renewed their entries meanwhile; undefined when they are the same as the last time. */
+  look(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
+    if (unbonded.length === 0 && this.#seen.size === 0) return undefined
+    const present = new Map(unbonded.map((entry) => [entry.peerId, entry]))
+    for (const peerId of this.#seen.keys()) if (!present.has(peerId)) this.#seen.delete(peerId)
+    for (const entry of unbonded) if (!this.#seen.has(entry.peerId)) this.#seen.set(entry.peerId, { since: now, entry })
+    const strangers = [...this.#seen]
+      .filter(([peerId, { since, entry }]) => now - since >= PATIENCE_MS && present.get(peerId)?.updatedAt !== entry.updatedAt)
+      .map(([peerId]) => peerId)
+      .sort()
+    const text = strangers.join()
+    if (text === this.#told) return undefined
+    this.#told = text
+    return strangers
+  }
+}

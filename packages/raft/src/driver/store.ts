@@ -1,0 +1,104 @@
+import { canonical, type Clock, decodeCanonical, type Logger, MosaikError } from '@mosaik/core'
+import { groupHint } from '../group-id.ts'
+import type { GroupKey } from '../group-key.ts'
+import type { LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
+import { plain, type Shape, Unknown } from '../wire/shape.ts'
+
+/** How long a member that ends waits for its store to finish opening and to close. */
+const CLOSE_MS = 3_000
+
+/** One member's use of a store. A store that hangs does not keep the member from ending, and one that opens too late is closed then. */
+export class StoreLease {
+  readonly #store: LogStore
+  readonly #clock: Clock
+  readonly #logger: Logger
+  /** Whether `open` succeeded. A store that refused to open may be in use by another group, and must not be closed. */
+  #isOpen = Promise.resolve(false)
+
+  constructor({ store, clock, logger }: { readonly store: LogStore; readonly clock: Clock; readonly logger: Logger }) {
+    this.#store = store
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  open(options: OpenOptions): Promise<Opened> {
+    const opening = Promise.try(() => this.#store.open(options))
+    this.#isOpen = opening.then(
+      () => true,
+      () => false,
+    )
+    return opening
+  }
+
+  /** Never rejects. */
+  async close(): Promise<void> {
+    const closed = this.#isOpen
+      .then((isOpen) => (isOpen ? this.#store.close() : undefined))
+      .catch((cause: unknown) => this.#logger.warn('closing the store failed: %o', cause))
+    const late = Promise.withResolvers<void>()
+    const cancel = this.#clock.after(CLOSE_MS, () => {
+      this.#logger.warn('the store has not responded for %d ms, and stays locked until it does; check its disk', CLOSE_MS)
+      late.resolve()
+    })
+    await Promise.race([closed, late.promise])
+    cancel()
+  }
+}
+
+/**
+ * What a store calls its group: the machine's name and a hint of the key. Not the group's id, which changes with every consensus setting and
+ * with the machine's version: a group that restarts with another election timeout keeps its stores.
+ */
+export function storeGroup(key: GroupKey, machine: string): string {
+  return `${machine}#${Buffer.from(groupHint(key)).toString('hex')}`
+}
+
+export type StoredChunks = Pick<NewSnapshot, 'chunks' | 'annexChunks'>
+
+const NOWHERE = { term: 0, index: 0 }
+
+/**
+ * The member begins again with nothing, since what it has does not fit its history. A store that keeps ended histories keeps this one, too:
+ * resolves with its directory. `name`: the history that it was. `pending`: the chunks of a state that the member has yet to contribute.
+ */
+export async function anew(
+  store: LogStore,
+  hardState: Uint8Array,
+  name: string | undefined,
+  pending: StoredChunks,
+): Promise<string | undefined> {
+  const snapshot = { at: NOWHERE, meta: new Uint8Array(), ...pending }
+  if (store.succeed !== undefined && name !== undefined && store.last.index > 0) {
+    return (await store.succeed(snapshot, { hardState, name })).directory
+  }
+  if ((pending.annexChunks ?? 0) > 0) await store.saveSnapshot(snapshot, { reset: NOWHERE, hardState })
+  else await store.write({ reset: NOWHERE, hardState })
+  return undefined
+}
+
+/**
+ * Reads what this program keeps in a store. Fields that it does not know are refused, not ignored: with the next write they would be lost.
+ * Throws `ERR_STORAGE`.
+ */
+export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>): T {
+  try {
+    const value = decodeCanonical(bytes)
+    const known = shape(value, what)
+    if (Buffer.compare(canonical(plain(known)), bytes) !== 0) throw new Unknown(`the ${what} has a field that`)
+    return known
+  } catch (cause) {
+    throw unreadable(what, cause)
+  }
+}
+
+/** Why `what` cannot be read, and what to do. */
+export function unreadable(what: string, cause: unknown): MosaikError {
+  if (MosaikError.is(cause, 'ERR_STORAGE')) return cause
+  const detail = cause instanceof Error ? cause.message : String(cause)
+  const message =
+    cause instanceof Unknown
+      ? `a later version has written the ${what} in this store (${detail}). Run that version or a later one; the data is intact`
+      : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store returns other bytes than it was given. ` +
+        'Check which store this is; to join without it, give this node another one and keep this one'
+  return new MosaikError('ERR_STORAGE', message, { cause })
+}

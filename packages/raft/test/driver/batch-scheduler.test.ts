@@ -1,0 +1,73 @@
+import type { Clock } from '@mosaik/core'
+import { expect, it } from 'vitest'
+import { Rounds } from '../../src/driver/batch-scheduler.ts'
+
+function rig() {
+  const turns: (() => void)[] = []
+  const told: string[] = []
+  const { groups, links, beforeGroups, sendNow } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
+  return {
+    told,
+    sendNow,
+    first: (name: string, then?: () => void) => beforeGroups(() => (told.push(name), then?.())),
+    work: (name: string, then?: () => void) => groups.turn(() => (told.push(name), then?.())),
+    send: (name: string, then?: () => void) => links.turn(() => (told.push(name), then?.())),
+    /** How many turns of the event loop were asked for. */
+    turn: () => {
+      const due = turns.splice(0)
+      for (const task of due) task()
+      return due.length
+    },
+  }
+}
+
+it('handles what has happened to all groups in one turn, and sends what comes of it in the same', () => {
+  const { told, work, send, turn } = rig()
+  send('early')
+  work('a', () => send('of a'))
+  work('b', () => send('of b'))
+  expect(told).toEqual([])
+  expect(turn()).toBe(1)
+  expect(told).toEqual(['a', 'b', 'early', 'of a', 'of b'])
+  expect(turn()).toBe(0)
+})
+
+it('handles the calls of a turn in that turn', () => {
+  const { told, first, work, send, turn } = rig()
+  work('received')
+  first('calls', () => work('proposed', () => send('sent')))
+  expect([turn(), ...told]).toEqual([1, 'calls', 'received', 'proposed', 'sent'])
+  expect(turn()).toBe(0)
+})
+
+it('lets a group send before it begins long work', () => {
+  const { told, sendNow, work, send, turn } = rig()
+  work('a', () => (send('answer'), sendNow(), told.push('applied')))
+  expect([turn(), ...told]).toEqual([1, 'a', 'answer', 'applied'])
+  expect(turn()).toBe(0)
+})
+
+it('leaves for the next turn what begins in this one, so that others get theirs', () => {
+  const { told, work, send, turn } = rig()
+  work('a', () => work('b'))
+  send('c', () => send('d', () => work('e')))
+  expect([turn(), ...told]).toEqual([1, 'a', 'c'])
+  expect([turn(), ...told.slice(2)]).toEqual([1, 'b', 'd'])
+  expect([turn(), ...told.slice(4)]).toEqual([1, 'e'])
+  expect(turn()).toBe(0)
+})
+
+it('gives the others the next turn when one throws', () => {
+  const { told, work, send, turn } = rig()
+  const fail = (): never => {
+    throw new Error('a fault')
+  }
+  work('a', fail)
+  work('b')
+  send('c', fail)
+  send('d')
+  expect(turn).toThrow('a fault')
+  expect(told).toEqual(['a', 'c'])
+  expect(turn()).toBe(1)
+  expect(told).toEqual(['a', 'c', 'b', 'd'])
+})

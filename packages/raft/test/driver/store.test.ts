@@ -1,0 +1,48 @@
+import { canonical } from '@mosaik/core'
+import { expect, it } from 'vitest'
+import { restoreFrom } from '../../src/driver/incarnation.ts'
+import { encodeStoredState } from '../../src/driver/log-writer.ts'
+import { memoryLog } from '../../src/storage/memory-log.ts'
+import type { LogWrite, NewSnapshot } from '../../src/storage/types.ts'
+import { encodeEntryData } from '../../src/wire/entry-codec.ts'
+
+const state = { incarnation: '0123456789abcdef', term: 4, commit: 1, lineage: undefined, vote: undefined }
+const hardState = encodeStoredState(state)
+const noOp = encodeEntryData({ kind: 'no-op' })
+
+/** What is said about a store with this content; undefined when it can be gone on with. */
+async function refusalOf(write: LogWrite, snapshot?: NewSnapshot): Promise<string | undefined> {
+  const store = memoryLog()
+  await store.open()
+  await store.write(write)
+  if (snapshot !== undefined) await store.saveSnapshot(snapshot)
+  return restoreFrom(store).then(
+    () => undefined,
+    (error: unknown) => {
+      expect(error).toMatchObject({ code: 'ERR_STORAGE' })
+      const { message } = error as Error
+      expect(message).not.toMatch(/empty|delete|remove/)
+      return message
+    },
+  )
+}
+
+const entry = (bytes: Uint8Array): LogWrite => ({ hardState, entries: [{ index: 1, term: 4, bytes }] })
+
+it('a store of this version is read', async () => {
+  expect(await refusalOf(entry(noOp))).toBeUndefined()
+})
+
+it('what a later version has written is said to be that', async () => {
+  const later = /later version.*the data is intact/
+  const more = { ...state, lineage: null, vote: null, more: 1 }
+  expect(await refusalOf({ hardState: canonical(more) })).toMatch(later)
+  expect(await refusalOf(entry(new Uint8Array([200, 1, 2])))).toMatch(later)
+})
+
+it('anything else is not called a later version', async () => {
+  const other = /cannot be read.*another program/
+  expect(await refusalOf({ hardState: new Uint8Array([1, 2, 3]) })).toMatch(other)
+  expect(await refusalOf(entry(new Uint8Array([1, 2, 3])))).toMatch(/the entry 1 .*another program/)
+  expect(await refusalOf(entry(noOp), { at: { term: 4, index: 1 }, meta: new Uint8Array([7]), chunks: [] })).toMatch(/head of the snapshot/)
+})
