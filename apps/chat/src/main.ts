@@ -1,16 +1,11 @@
 #!/usr/bin/env node
 /** The program: enters a room, says what is typed, shows what others say, and leaves. */
-import { runProgram } from '@mosaik/cli'
-import type { Run } from '@mosaik/cli'
-import { invitation } from './invitation.ts'
-import { commandLine } from './options.ts'
-import type { ChatOptions } from './options.ts'
-import { enterRoom } from './room.ts'
-import type { Room } from './room.ts'
-import { openScreen } from './screen.ts'
-import type { Screen } from './screen.ts'
+import { type Run, runProgram } from '@mosaik/cli'
+import { type ChatOptions, commandLine } from './options.ts'
+import { enterRoom, type Room } from './room.ts'
+import { openScreen, type Screen } from './screen.ts'
 import { piecesOf } from './text.ts'
-import { Viewer } from './viewer.ts'
+import { invitation, Viewer } from './viewer.ts'
 
 const LAST_WORDS_MS = 2_000
 

@@ -1,8 +1,5 @@
-import { MosaikError } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
+import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { PeerId } from '@mosaik/node'
-import { sleep } from '@mosaik/core'
-import { Absences } from './absences.ts'
 import type { People } from './definitions.ts'
 
 /** Since the last bond with somebody. */
@@ -45,5 +42,19 @@ export async function mayFail(write: Promise<unknown>): Promise<boolean> {
   } catch (error) {
     if (['ERR_OFFLINE', 'ERR_UNKNOWN', 'ERR_SUPERSEDED'].some((code) => MosaikError.is(error, code as 'ERR_OFFLINE'))) return false
     throw error
+  }
+}
+
+/** Who of the listed has not been there, and for how long. */
+export class Absences {
+  readonly #since = new Map<string, number>()
+
+  /** Those who have been away for `graceMs` or more, without a break that was looked at. `now` never steps back. */
+  gone<Peer extends string>(listed: Iterable<Peer>, isThere: (peer: Peer) => boolean, now: number, graceMs: number): readonly Peer[] {
+    const away = [...listed].filter((peer) => !isThere(peer))
+    const known = new Set<string>(away)
+    for (const peer of this.#since.keys()) if (!known.has(peer)) this.#since.delete(peer)
+    for (const peer of away) if (!this.#since.has(peer)) this.#since.set(peer, now)
+    return away.filter((peer) => now - (this.#since.get(peer) ?? now) >= graceMs)
   }
 }

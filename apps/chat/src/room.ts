@@ -1,10 +1,8 @@
 import { sleep } from '@mosaik/core'
 import type { Network, PeerId } from '@mosaik/node'
-import { definitionsOf, KEPT_MESSAGES, listed } from './definitions.ts'
-import type { Message, Messages, People } from './definitions.ts'
-import { Seen } from './history.ts'
+import { definitionsOf, isMessage, KEPT_MESSAGES, listed, type Message, type Messages, type People } from './definitions.ts'
+import { Talk } from './outbox.ts'
 import { Caretaker, mayFail, stayListed } from './presence.ts'
-import { Talk } from './talk.ts'
 
 const LOOK_EVERY_MS = 500
 const LEAVE_WITHIN_MS = 800
@@ -145,5 +143,34 @@ class News {
     for (const message of this.#seen.fresh(this.#messages)) {
       this.#tell({ type: 'message', message, isHistory: !this.#hasBegun && !this.#wasSaidHere(message) })
     }
+  }
+}
+
+/** Tells which messages are new, however often it is shown the same history. Remembers that, and the last `limit` messages in any case. */
+export class Seen {
+  readonly #ids = new Set<string>()
+  readonly #limit: number
+
+  constructor(limit: number) {
+    this.#limit = limit
+  }
+
+  fresh(history: Iterable<Message>): readonly Message[] {
+    const fresh: Message[] = []
+    let shown = 0
+    for (const message of history) {
+      if (!isMessage(message)) continue
+      shown++
+      // Put back as the newest, so that nothing is forgotten that is shown again the next time.
+      const isNew = !this.#ids.delete(message.id)
+      this.#ids.add(message.id)
+      if (isNew) fresh.push(message)
+    }
+    const kept = Math.max(this.#limit, shown)
+    for (const id of this.#ids) {
+      if (this.#ids.size <= kept) break
+      this.#ids.delete(id)
+    }
+    return fresh
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { invitation } from '../src/invitation.ts'
+import { invitation } from '../src/viewer.ts'
 
 it('invites with one address for this machine, and all for others', () => {
   const loopback = '/ip4/127.0.0.1/udp/1/quic-v1/p2p/a'

@@ -1,8 +1,8 @@
 import { CommanderError, parseProgram } from '@mosaik/cli'
 import { describe, expect, it } from 'vitest'
-import { Absences } from '../src/absences.ts'
+import { Absences } from '../src/presence.ts'
 import type { Message } from '../src/definitions.ts'
-import { Seen } from '../src/history.ts'
+import { Seen } from '../src/room.ts'
 import { commandLine } from '../src/options.ts'
 import { labelOf, MAX_TEXT, piecesOf, shortened } from '../src/text.ts'
 

@@ -2,9 +2,8 @@ import type { Network, PeerId } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it, vi } from 'vitest'
 import { definitionsOf } from '../src/definitions.ts'
-import { enterRoom } from '../src/room.ts'
-import type { Room, RoomEvent } from '../src/room.ts'
-import { Talk } from '../src/talk.ts'
+import { Talk } from '../src/outbox.ts'
+import { enterRoom, type Room, type RoomEvent } from '../src/room.ts'
 
 interface Person extends Room {
   readonly network: Network

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { CollectionState, GroupState } from '../src/overview/index.ts'
+import type { CollectionState, GroupState } from '../src/monitor/index.ts'
 import type { PageNode, PageStream, Picture } from '../src/ui/types.ts'
 import { count, duration, latency } from '../src/terminal/units.ts'
 import { List } from './list.tsx'

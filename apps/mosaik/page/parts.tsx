@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
-import type { GroupState } from '../src/overview/index.ts'
+import type { GroupState } from '../src/monitor/index.ts'
 import { linkTo } from './route.ts'
 import type { Kind } from './route.ts'
 

@@ -1,10 +1,9 @@
 #!/usr/bin/env node
 /** The program: shows what a running network does, and steers it. */
 import { runProgram } from '@mosaik/cli'
-import { withContext } from './contexts/environment.ts'
-import { readContexts } from './contexts/store.ts'
-import { besideService, inheritedSettings } from './inherited.ts'
-import { program } from './verbs/index.ts'
+import { program } from './commands/index.ts'
+import { readContexts, withContext } from './contexts.ts'
+import { besideService, inheritedSettings } from './inherited-settings.ts'
 
 const BAD_ARGUMENTS = 2
 

@@ -1,15 +1,13 @@
 /** What is seen and said of a market, beside what its processes say of themselves. */
-import { createNetwork, randomId } from '@mosaik/node'
-import type { Network } from '@mosaik/node'
+import { createNetwork, type Network, randomId } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../../orderbook/src/demo/child.ts'
-import type { Stage } from '../../orderbook/src/demo/stage.ts'
+import type { Stage } from '../../orderbook/src/demo/cluster.ts'
 import { createStage } from '../../orderbook/test/stages.ts'
-import { VISITOR } from '../src/overview/index.ts'
-import { typed } from './typed.ts'
-import type { Value } from './typed.ts'
+import { VISITOR } from '../src/monitor/index.ts'
+import { typed, type Value } from './typed.ts'
 import { browserPath, launch, openPage } from './ui/browser.ts'
 
 const name = randomId()

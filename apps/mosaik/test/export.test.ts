@@ -1,12 +1,11 @@
+import fc from 'fast-check'
 import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { HANDLING } from '../src/collections/kinds.ts'
-import type { Entry, Kind } from '../src/collections/kinds.ts'
-import { FORMATS, linesOf, writeLines } from '../src/transfer/write.ts'
+import { type Entry, HANDLING, type Kind } from '../src/data/collections/kinds.ts'
+import { FORMATS, linesOf, writeLines } from '../src/data/files/export.ts'
 import { read } from './files.ts'
 
 const WORDS = [

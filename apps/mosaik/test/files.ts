@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { readEntries } from '../src/transfer/read.ts'
-import type { ReadEntries, ReadRules } from '../src/transfer/read.ts'
+import { readEntries, type ReadEntries, type ReadRules } from '../src/data/files/read.ts'
 
 export type ReadOptions = Partial<ReadRules> & { readonly name?: string }
 

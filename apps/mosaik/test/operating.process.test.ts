@@ -9,7 +9,7 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
-import { VISITOR } from '../src/overview/index.ts'
+import { VISITOR } from '../src/monitor/index.ts'
 import { Prices } from './definitions.ts'
 import { run } from './typed.ts'
 

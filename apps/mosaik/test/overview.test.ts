@@ -1,10 +1,10 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
-import { diagnose } from '../src/doctor/diagnose.ts'
-import { adviceFor } from '../src/overview/advice.ts'
-import { merged } from '../src/overview/merge.ts'
-import type { Sighting } from '../src/overview/sighting.ts'
-import type { Overview } from '../src/overview/types.ts'
+import { diagnose } from '../src/monitor/diagnose.ts'
+import { adviceFor } from '../src/monitor/advice.ts'
+import { merged } from '../src/monitor/overview.ts'
+import type { Sighting } from '../src/monitor/observed-node.ts'
+import type { Overview } from '../src/monitor/types.ts'
 import { channel, collection, group, member, NOW, peer, sighting, stream, traffic, unreachable } from './reports.ts'
 
 const look = (...nodes: readonly Sighting[]): Overview => merged(uniqueId('test'), NOW, nodes)

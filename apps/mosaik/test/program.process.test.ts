@@ -7,7 +7,7 @@ import { createNetwork, randomId } from '@mosaik/node'
 import type { MapWriter, Network } from '@mosaik/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
-import type { GroupState, Overview } from '../src/overview/index.ts'
+import type { GroupState, Overview } from '../src/monitor/index.ts'
 import { Prices, Ticks } from './definitions.ts'
 
 const name = randomId()

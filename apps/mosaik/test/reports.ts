@@ -1,7 +1,7 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { PeerId } from '@mosaik/node'
 import type { CollectionReport, GroupReport, MemberReport, NodeReport, StreamReport, Traffic } from '@mosaik/inspect'
-import type { Sighting } from '../src/overview/sighting.ts'
+import type { Sighting } from '../src/monitor/observed-node.ts'
 
 /** When all reports are made. */
 export const NOW: number = Date.parse('2026-01-31T12:00:00Z')

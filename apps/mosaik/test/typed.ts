@@ -3,7 +3,7 @@ import type { ProgramCommand, Run } from '@mosaik/cli'
 import { silentLogger } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
-import { program } from '../src/verbs/index.ts'
+import { program } from '../src/commands/index.ts'
 
 export type Value = Readonly<Record<string, unknown>>
 

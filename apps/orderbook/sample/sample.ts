@@ -1,6 +1,5 @@
-import { CSV_HEADER, csvLine } from '../src/orders/csv.ts'
-import { flow } from '../src/orders/flow.ts'
-import type { FlowOptions } from '../src/orders/flow.ts'
+import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
+import { flow, type FlowOptions } from '../src/orders/flow.ts'
 
 /** Stated in README.md, too. */
 export const SAMPLE = {

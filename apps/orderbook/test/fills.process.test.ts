@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import type { Child, Fields } from '../src/demo/child.ts'
-import type { Stage } from '../src/demo/stage.ts'
+import type { Stage } from '../src/demo/cluster.ts'
 import { number } from '../src/demo/summary.ts'
 import type { Fill } from '../src/market/types.ts'
 import { generated } from '../src/roles/source.ts'

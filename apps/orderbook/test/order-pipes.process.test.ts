@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { CSV_HEADER, csvLine } from '../src/orders/csv.ts'
+import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
 import { readOrders } from '../src/orders/read-orders.ts'
 
 const ORDER = { type: 'order', trader: 'ann', sequence: 1, pair: 'A/B', side: 'sell', price: 7, quantity: 8 } as const

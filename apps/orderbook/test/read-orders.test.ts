@@ -3,10 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Instruction } from '../src/market/types.ts'
-import { CSV_HEADER, csvLine } from '../src/orders/csv.ts'
-
-import { readOrders } from '../src/orders/read-orders.ts'
-import type { BadLineError } from '../src/orders/read-orders.ts'
+import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
+import { type BadLineError, readOrders } from '../src/orders/read-orders.ts'
 
 const MAX_LINE = 4_096
 

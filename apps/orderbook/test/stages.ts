@@ -1,6 +1,6 @@
 import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, Fields } from '../src/demo/child.ts'
-import { Stage } from '../src/demo/stage.ts'
+import { Stage } from '../src/demo/cluster.ts'
 import { number } from '../src/demo/summary.ts'
 import { silentView } from '../src/demo/view.ts'
 

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
-import type { Stage } from '../src/demo/stage.ts'
+import type { Stage } from '../src/demo/cluster.ts'
 import { createStage, sameState, WITHIN } from './stages.ts'
 
 const MATCHERS = [1, 2, 3]

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
-import { adviceFor } from '../../src/overview/advice.ts'
-import type { GroupState, MemberState } from '../../src/overview/index.ts'
+import { adviceFor } from '../../src/monitor/advice.ts'
+import type { GroupState, MemberState } from '../../src/monitor/index.ts'
 import type { Picture } from '../../src/ui/types.ts'
 import { count, duration } from '../../src/terminal/units.ts'
 import { HEALTH, Link, State, titleOf } from '../parts.tsx'

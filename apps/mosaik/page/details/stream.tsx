@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { StreamEdge } from '../../src/overview/index.ts'
+import type { StreamEdge } from '../../src/monitor/index.ts'
 import type { PageStream, Picture } from '../../src/ui/types.ts'
 import { bytes, count } from '../../src/terminal/units.ts'
 import { Link, State, titleOf } from '../parts.tsx'

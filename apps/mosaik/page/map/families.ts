@@ -1,4 +1,4 @@
-import { stemOf } from '../../src/overview/sighting.ts'
+import { stemOf } from '../../src/monitor/observed-node.ts'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
 
 /** Nodes that stand together on the map, so that it stays readable and nobody moves when a leader changes. */

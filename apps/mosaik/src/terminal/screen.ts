@@ -1,7 +1,6 @@
 import { styleText } from 'node:util'
 import type { Output } from '@mosaik/cli'
-import { tableOf } from './table.ts'
-import type { Cell, Colour, Column, Paint } from './table.ts'
+import { type Cell, type Colour, type Column, type Paint, tableOf } from './table.ts'
 
 /** Where people read: tables that fit, and colours where they are wanted. Says nothing with `--quiet` or `--json`. */
 export interface Screen {
@@ -36,6 +35,30 @@ export function createScreen(output: Output, { quiet }: { readonly quiet: boolea
     },
     table: (columns, rows) => {
       for (const each of tableOf(columns, rows, (out.isTTY ? out.columns : 0) || ENDLESS, paint)) line(each)
+    },
+  }
+}
+
+/** One line that is replaced in place, on a terminal only. */
+export interface ProgressLine extends Disposable {
+  show(text: string): void
+}
+
+const EVERY_MS = 100
+
+export function progressLine(out: NodeJS.WriteStream, isWanted: boolean): ProgressLine {
+  let shownAt = Number.NEGATIVE_INFINITY
+  let isShown = false
+  return {
+    show: (text) => {
+      if (!isWanted || !out.isTTY || performance.now() - shownAt < EVERY_MS) return
+      shownAt = performance.now()
+      isShown = true
+      out.write(`\r${text}\u001B[K`)
+    },
+    [Symbol.dispose]: () => {
+      if (isShown) out.write('\r\u001B[K')
+      isShown = false
     },
   }
 }

@@ -1,9 +1,16 @@
-import { MosaikError } from '@mosaik/node'
-import type { CellWriter, Committed, MapWriter, OnceWriter, PriorityQueueWriter, SetWriter, VecWriter } from '@mosaik/node'
-import type { Kind } from '../collections/kinds.ts'
-import { valueOf } from '../values/argument.ts'
-import { parseJson, toJson } from '../values/json.ts'
-import type { OpenCollection } from './shelf.ts'
+import {
+  type CellWriter,
+  type Committed,
+  type MapWriter,
+  MosaikError,
+  type OnceWriter,
+  type PriorityQueueWriter,
+  type SetWriter,
+  type VecWriter,
+} from '@mosaik/node'
+import type { Kind } from '../data/collections/kinds.ts'
+import { parseJson, toJson, valueOf } from '../data/values.ts'
+import type { OpenCollection } from './collection-cache.ts'
 
 /** An entry as `Rows` gives it: JSON by field. */
 export type Shown = Readonly<Record<string, string>>

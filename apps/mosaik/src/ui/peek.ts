@@ -2,9 +2,9 @@ import { deadline } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
 import { defineStream, MosaikError } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
-import type { Overview } from '../overview/index.ts'
-import { versionsOf } from '../streams/find.ts'
-import { toJson } from '../values/json.ts'
+import type { Overview } from '../monitor/index.ts'
+import { versionsOf } from '../data/streams.ts'
+import { toJson } from '../data/values.ts'
 import { truncated } from './rows.ts'
 
 const ITEMS = 10

@@ -1,8 +1,8 @@
 import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
-import { toJson } from '../values/json.ts'
+import { toJson } from '../data/values.ts'
 import { firstOf } from './events.ts'
-import type { OpenCollection } from './shelf.ts'
+import type { OpenCollection } from './collection-cache.ts'
 import type { Rows } from './types.ts'
 
 export interface Query {

@@ -1,13 +1,10 @@
 import { randomBytes } from 'node:crypto'
-import { createServer } from 'node:http'
-import type { Server } from 'node:http'
+import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createWatch } from '@mosaik/core'
-import type { Watch } from '@mosaik/core'
+import { createWatch, type Watch } from '@mosaik/core'
 import { systemHostName } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
-import { handlerOf } from './answer.ts'
-import type { Answers } from './answer.ts'
+import { type Answers, handlerOf } from './routes.ts'
 
 export interface UiOptions {
   readonly host: string

@@ -1,5 +1,5 @@
 import type { StreamId } from '@mosaik/core'
-import type { Overview } from '../overview/index.ts'
+import type { Overview } from '../monitor/index.ts'
 import type { Sample } from './types.ts'
 
 /** Rates of the last ten minutes: of each stream, and of all together. */

@@ -1,6 +1,6 @@
 /** What the server tells the page, as JSON. Names and values in it are those of users: text, never markup. */
-import type { Notice } from '../overview/attention.ts'
-import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../overview/index.ts'
+import type { Notice } from '../monitor/alerts.ts'
+import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../monitor/index.ts'
 
 /** A whole network at one moment. */
 export interface Picture {

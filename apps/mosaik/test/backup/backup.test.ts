@@ -4,8 +4,8 @@ import type { Codec, TicketValidator } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { expect, it } from 'vitest'
-import { decodeBackup, encodeBackup } from '../../src/backup/file.ts'
-import { FAST } from '../verbs/collections.ts'
+import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
+import { FAST } from '../commands/collections.ts'
 import { inWorld } from './rig.ts'
 
 /** Its bytes order differently from its values. */

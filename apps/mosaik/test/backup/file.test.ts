@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { decodeBackup, encodeBackup } from '../../src/backup/file.ts'
-import { pack } from '../../src/collections/items.ts'
+import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
+import { pack } from '../../src/data/collections/items.ts'
 
 const page = readFileSync(new URL('../../../../docs/protocol/backup.md', import.meta.url), 'utf8')
 const ID = 'ab'.repeat(32)

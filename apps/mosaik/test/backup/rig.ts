@@ -1,16 +1,12 @@
 /** Backup and restore in the simulated world, without the files whose I/O virtual time would outrun. */
 import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
-import { simWorld } from '@mosaik/node/testing'
-import type { SimWorld } from '@mosaik/node/testing'
-import type { Backup } from '../../src/backup/file.ts'
-import { restoreCollections } from '../../src/backup/restore.ts'
-import type { Restored, RestoreOptions } from '../../src/backup/restore.ts'
-import { saveCollections } from '../../src/backup/save.ts'
-import type { SaveOptions } from '../../src/backup/save.ts'
-import { VISITOR } from '../../src/overview/index.ts'
-import { withLookout } from '../../src/visit.ts'
-import type { Visit } from '../../src/visit.ts'
+import { simWorld, type SimWorld } from '@mosaik/node/testing'
+import { type Visit, withLookout } from '../../src/connect.ts'
+import type { Backup } from '../../src/data/backup/file.ts'
+import { restoreCollections, type Restored, type RestoreOptions } from '../../src/data/backup/restore.ts'
+import { saveCollections, type SaveOptions } from '../../src/data/backup/save.ts'
+import { VISITOR } from '../../src/monitor/index.ts'
 
 export interface Rig {
   readonly world: SimWorld

@@ -1,15 +1,11 @@
 import { sleep } from '@mosaik/core'
-import { defineCell, defineMap, definePriorityQueue, defineStream, defineVec } from '@mosaik/node'
-import type { Definition } from '@mosaik/node'
-import { simWorld } from '@mosaik/node/testing'
-import type { SimWorld } from '@mosaik/node/testing'
+import { defineCell, defineMap, definePriorityQueue, defineStream, defineVec, type Definition } from '@mosaik/node'
+import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
-import { HANDLING } from '../../src/collections/kinds.ts'
-import type { Kind } from '../../src/collections/kinds.ts'
-import { writeEdit } from '../../src/ui/edit.ts'
-import type { Edit, Shown } from '../../src/ui/edit.ts'
+import { HANDLING, type Kind } from '../../src/data/collections/kinds.ts'
+import type { Handle, OpenCollection } from '../../src/ui/collection-cache.ts'
+import { type Edit, type Shown, writeEdit } from '../../src/ui/edit.ts'
 import { peek } from '../../src/ui/peek.ts'
-import type { Handle, OpenCollection } from '../../src/ui/shelf.ts'
 
 const FAST = { consensus: 'fast' } as const
 const Jobs = defineMap<string, string>('jobs', undefined, FAST)

@@ -1,9 +1,9 @@
 import { uniqueId } from '@mosaik/node'
 import type { StreamReport, Traffic } from '@mosaik/inspect'
-import type { Overview } from '../../src/overview/index.ts'
-import { merged } from '../../src/overview/merge.ts'
-import type { Sighting } from '../../src/overview/sighting.ts'
-import { timelineOf } from '../../src/overview/timeline.ts'
+import type { Overview } from '../../src/monitor/index.ts'
+import { merged } from '../../src/monitor/overview.ts'
+import type { Sighting } from '../../src/monitor/observed-node.ts'
+import { timelineOf } from '../../src/monitor/timeline.ts'
 import { channel, collection, group, member, peer, sighting, stream } from '../reports.ts'
 
 const MATCHERS = ['matcher-1', 'matcher-2', 'matcher-3']

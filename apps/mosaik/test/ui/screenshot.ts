@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { createWatch } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
-import { overviewAnswers } from '../../src/ui/answers.ts'
+import { overviewAnswers } from '../../src/ui/responses.ts'
 import { pageScript } from '../../src/ui/script.ts'
 import { serveUi } from '../../src/ui/server.ts'
 import { createTrends } from '../../src/ui/trends.ts'

@@ -1,17 +1,14 @@
 import { EventEmitter, once } from 'node:events'
-import { createServer, METHODS, request, ServerResponse } from 'node:http'
-import type { IncomingHttpHeaders } from 'node:http'
+import { createServer, type IncomingHttpHeaders, METHODS, request, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { createWatch } from '@mosaik/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { handlerOf, routesOf } from '../../src/ui/answer.ts'
-import type { Answers, Desk } from '../../src/ui/answer.ts'
-import { networkAnswers, overviewAnswers } from '../../src/ui/answers.ts'
 import { sendEvents } from '../../src/ui/events.ts'
-import { serveUi } from '../../src/ui/server.ts'
-import type { UiServer } from '../../src/ui/server.ts'
+import { networkAnswers, overviewAnswers } from '../../src/ui/responses.ts'
+import { type Answers, type Desk, handlerOf, routesOf } from '../../src/ui/routes.ts'
+import { serveUi, type UiServer } from '../../src/ui/server.ts'
 
 const written: unknown[] = []
 const answers: Answers = {

@@ -1,10 +1,8 @@
-import { Option, wholeNumber } from '@mosaik/cli'
-import type { Output, ProgramCommand } from '@mosaik/cli'
+import { Option, type Output, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { randomId } from '@mosaik/node'
-import { Stage } from '../demo/stage.ts'
+import { Stage } from '../demo/cluster.ts'
 import { openMarket } from '../demo/open-market.ts'
-import { play } from '../demo/story.ts'
-import type { Result } from '../demo/story.ts'
+import { play, type Result } from '../demo/scenario.ts'
 import { createView, silentView } from '../demo/view.ts'
 
 /** Generous: on an idle machine it takes half of it. */

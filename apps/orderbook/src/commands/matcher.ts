@@ -3,7 +3,7 @@ import { Option } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
 import { fileLog } from '@mosaik/node'
 import { runMatcher } from '../roles/matcher.ts'
-import { tell } from './tell.ts'
+import { tell } from './common.ts'
 
 interface MatcherFlags {
   readonly store?: string

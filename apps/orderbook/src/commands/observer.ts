@@ -1,9 +1,7 @@
-import { Option } from '@mosaik/cli'
-import type { Output, ProgramCommand } from '@mosaik/cli'
+import { Option, type Output, type ProgramCommand } from '@mosaik/cli'
 import type { Fill } from '../market/types.ts'
 import { runObserver } from '../roles/observer.ts'
-import { pairsFlag } from './pairs.ts'
-import { tell } from './tell.ts'
+import { pairsFlag, tell } from './common.ts'
 
 export const observerCommand: ProgramCommand<{ readonly pairs: readonly string[]; readonly fills: boolean }> = {
   name: 'observer',

@@ -1,6 +1,5 @@
 import { finished } from 'node:stream/promises'
-import { Option, wholeNumber } from '@mosaik/cli'
-import type { Output, ProgramCommand } from '@mosaik/cli'
+import { Option, type Output, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/core'
 import { checkName } from '../market/check-instruction.ts'
 import type { Instruction } from '../market/types.ts'
@@ -8,8 +7,7 @@ import type { BadLineError } from '../orders/read-orders.ts'
 import type { Source } from '../roles/read-ahead.ts'
 import { checkFile, fromFile, generated, heldAfter } from '../roles/source.ts'
 import { runTrader } from '../roles/trader.ts'
-import { pairsFlag } from './pairs.ts'
-import { tell } from './tell.ts'
+import { pairsFlag, tell } from './common.ts'
 
 interface TraderFlags {
   readonly name: string

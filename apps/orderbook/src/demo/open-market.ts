@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Child } from './child.ts'
-import type { Stage } from './stage.ts'
+import type { Stage } from './cluster.ts'
 
 export interface OpenMarketOptions {
   /** Instructions per second of each of the two traders. */

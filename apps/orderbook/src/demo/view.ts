@@ -1,7 +1,6 @@
 import { styleText } from 'node:util'
 import type { Child, ChildState } from './child.ts'
-import { BETWEEN, pictureOf } from './picture.ts'
-import type { Item, Line } from './picture.ts'
+import { BETWEEN, type Item, type Line, pictureOf } from './status-lines.ts'
 
 /** What the demo shows: a picture that is drawn anew on a terminal, and printed now and then anywhere else. */
 export interface View {

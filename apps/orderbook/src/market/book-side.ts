@@ -1,6 +1,5 @@
+import sorted from 'sorted-btree'
 import type { Side } from './types.ts'
-import { createTree } from './tree.ts'
-import type { Tree } from './tree.ts'
 
 /** What decides who is served first: the price, then who came first. */
 export interface Place {
@@ -91,4 +90,15 @@ function lowestFirst(a: Place, b: Place): number {
 
 function highestFirst(a: Place, b: Place): number {
   return b.price - a.price || a.arrival - b.arrival
+}
+
+/** A clone costs nothing: what is changed later is copied then. */
+export type Tree<K, V> = sorted.default<K, V>
+
+/** It is published as CommonJS: Node hands out all exports as the default one, some bundlers and test runners the default of them. */
+const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
+const NODE_SIZE = 64
+
+export function createTree<K, V>(compare: (a: K, b: K) => number): Tree<K, V> {
+  return new BTree<K, V>(undefined, compare, NODE_SIZE)
 }

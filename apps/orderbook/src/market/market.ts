@@ -1,9 +1,6 @@
-import { BookSide } from './book-side.ts'
-import type { Place } from './book-side.ts'
-import { FillRing } from './fill-ring.ts'
+import { BookSide, type Place } from './book-side.ts'
 import type { Limits } from './limits.ts'
-import { OpenOrders } from './open-orders.ts'
-import type { OrderId, Side } from './types.ts'
+import type { Fill, OrderId, Side } from './types.ts'
 
 export interface Trader {
   /** In the order of their first instructions, from 0. */
@@ -138,5 +135,83 @@ function emptyTally(): Tally {
     lotsCancelled: 0n,
     paid: 0n,
     received: 0n,
+  }
+}
+
+/** The orders of one trader that wait, by their sequences. */
+export class OpenOrders {
+  #bySequence = new Map<number, Resting>()
+  /** Above all that were ever added. While orders come as they were sent, the Map is in their order by itself. */
+  #next = 0
+  #isInOrder = true
+
+  get size(): number {
+    return this.#bySequence.size
+  }
+
+  get(sequence: number): Resting | undefined {
+    return this.#bySequence.get(sequence)
+  }
+
+  add(order: Resting): void {
+    const { sequence } = order.id
+    this.#isInOrder &&= sequence >= this.#next
+    this.#next = Math.max(this.#next, sequence + 1)
+    this.#bySequence.set(sequence, order)
+  }
+
+  delete(sequence: number): void {
+    this.#bySequence.delete(sequence)
+  }
+
+  /** So many, in the order of their sequences, from one on. */
+  from(sequence: number, limit: number): Resting[] {
+    if (!this.#isInOrder) this.#sort() // a snapshot has brought them in the order of the book
+    return this.#bySequence
+      .values()
+      .filter(({ id }) => id.sequence >= sequence)
+      .take(limit)
+      .toArray()
+  }
+
+  #sort(): void {
+    this.#bySequence = new Map([...this.#bySequence].toSorted(([a], [b]) => a - b))
+    this.#isInOrder = true
+  }
+}
+
+/** The newest fills. */
+export class FillRing {
+  /** All that were ever made, which is the number of the last one. */
+  count = 0
+  readonly #fills: Fill[] = []
+  readonly #kept: number
+
+  constructor(kept: number) {
+    this.#kept = kept
+  }
+
+  /** The number of the oldest that is kept; of the next one while there is none. */
+  get first(): number {
+    return Math.max(1, this.count - this.#kept + 1)
+  }
+
+  /** Of the next number. */
+  add(fill: Fill): void {
+    this.count = fill.number
+    this.put(fill)
+  }
+
+  /** Of a number that `count` has room for. */
+  put(fill: Fill): void {
+    this.#fills[(fill.number - 1) % this.#kept] = fill
+  }
+
+  /** Up to `limit` that follow each other. O(limit). */
+  from(number: number, limit: number): Fill[] {
+    const start = Math.max(this.first, number)
+    const found: Fill[] = []
+    for (let i = start; i <= this.count && found.length < limit; i++) found.push(this.#fills[(i - 1) % this.#kept] as Fill)
+    return found
   }
 }

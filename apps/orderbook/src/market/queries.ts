@@ -1,7 +1,6 @@
 import type { Level } from './book-side.ts'
 import type { Market } from './market.ts'
-import { marketTotals, positionOf, traderTotals } from './sums.ts'
-import type { MarketTotals, Position, Totals } from './sums.ts'
+import { marketTotals, type MarketTotals, type Position, positionOf, type Totals, traderTotals } from './totals.ts'
 import type { Fill, Side } from './types.ts'
 
 /** Items that one answer has at most. */

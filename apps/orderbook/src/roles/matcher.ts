@@ -1,16 +1,12 @@
+import { createHash } from 'node:crypto'
 import { sleep } from '@mosaik/core'
 import type { LogStore, Network } from '@mosaik/node'
-import { createOrderBook } from '../market/order-book.ts'
-import type { OrderBook } from '../market/order-book.ts'
-import { digestOf } from './digest.ts'
-import { openViews, project } from './project.ts'
-import type { Views } from './project.ts'
-import { Agains, CONSENSUS, Fills, marketKey, Orders, Reports } from './protocol.ts'
-import type { Emit } from './protocol.ts'
+import { createOrderBook, type OrderBook } from '../market/order-book.ts'
+import { Agains, CONSENSUS, type Emit, Fills, marketKey, Orders, Reports } from './protocol.ts'
 import { publishFills } from './publish-fills.ts'
-import { takeOrders } from './take-orders.ts'
-import type { Matchers } from './take-orders.ts'
+import { type Matchers, takeOrders } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
+import { openViews, project, type Views } from './views.ts'
 
 export interface MatcherOptions {
   readonly network: Network
@@ -103,4 +99,17 @@ async function tellStatus({ network, book, group, emit, isChecked = false }: Mat
     before = changes
     await sleep(network.discovery.endpoint.clock, STATUS_MS, { signal })
   }
+}
+
+/** Of the whole state: equal on members that have the same. O(state). */
+export function digestOf(book: OrderBook): string {
+  const hash = createHash('sha256')
+  const length = Buffer.alloc(4)
+  for (const item of book.source().items()) {
+    for (const part of item) {
+      length.writeUInt32BE(part.length)
+      hash.update(length).update(part)
+    }
+  }
+  return hash.digest('hex').slice(0, 32)
 }

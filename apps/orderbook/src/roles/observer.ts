@@ -1,12 +1,8 @@
-import { sleep } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
+import { type Clock, sleep } from '@mosaik/core'
 import type { Consumer, Network, Producer } from '@mosaik/node'
-import { createOrderBook } from '../market/order-book.ts'
-import type { OrderBook } from '../market/order-book.ts'
+import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
-import { FillLog } from './fill-log.ts'
-import { Agains, CONSENSUS, Fills, LastPrices, marketKey, Positions } from './protocol.ts'
-import type { Again, Emit, Published } from './protocol.ts'
+import { type Again, Agains, CONSENSUS, type Emit, Fills, LastPrices, marketKey, Positions, type Published } from './protocol.ts'
 import { untilOneEnds } from './until-one-ends.ts'
 
 export interface ObserverOptions {
@@ -97,4 +93,48 @@ function topOf(book: OrderBook, pairs: readonly string[]): Record<string, unknow
     return [pair, { bid: bids[0]?.price, ask: asks[0]?.price }] as const
   })
   return Object.fromEntries(best)
+}
+
+/** What came of a publication. */
+export interface Taken {
+  /** Fills that were not seen before. */
+  readonly fresh: readonly Fill[]
+  /** Fills that nobody keeps any more: they will never be seen. */
+  readonly lost: number
+}
+
+/** Sees each fill once and in order, however often and in whatever pieces it is published. */
+export class FillLog {
+  /** Number of the fill that is seen next. */
+  next = 1
+  seen = 0
+  lost = 0
+  /** Of the fills that were seen: lots, and price times quantity in ticks. */
+  lots = 0n
+  notional = 0n
+  /** Fills that came again. */
+  repeated = 0
+  #published = 1
+
+  /** Fills have been made that are neither seen nor lost. */
+  get isBehind(): boolean {
+    return this.#published > this.next
+  }
+
+  take({ fills, first, next }: Published): Taken {
+    this.#published = Math.max(this.#published, next)
+    const lost = Math.max(0, first - this.next)
+    this.lost += lost
+    this.next += lost
+    const from = fills.findIndex(({ number }) => number === this.next)
+    const fresh = from === -1 ? [] : fills.slice(from)
+    this.repeated += fills.filter(({ number }) => number < this.next).length
+    this.next += fresh.length
+    this.seen += fresh.length
+    for (const { price, quantity } of fresh) {
+      this.lots += BigInt(quantity)
+      this.notional += BigInt(price) * BigInt(quantity)
+    }
+    return { fresh, lost }
+  }
 }

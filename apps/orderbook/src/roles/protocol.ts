@@ -6,7 +6,7 @@ import { checkName } from '../market/check-instruction.ts'
 import * as z from 'zod/mini'
 import { commandCodec } from '../market/command-codec.ts'
 import type { OpenOrder, Standing } from '../market/queries.ts'
-import type { Position } from '../market/sums.ts'
+import type { Position } from '../market/totals.ts'
 import type { Fill, Instruction } from '../market/types.ts'
 
 /** Instructions, or questions, that a trader process sends at once, at most. */

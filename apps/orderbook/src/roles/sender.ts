@@ -1,12 +1,9 @@
-import { abortable, MosaikError, sleep } from '@mosaik/core'
-import type { Clock } from '@mosaik/core'
+import { abortable, type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { Consumer, Producer } from '@mosaik/node'
 import type { Instruction } from '../market/types.ts'
-import { MOST_SENT } from './protocol.ts'
-import type { Report, Sent } from './protocol.ts'
-import { ReadAhead } from './read-ahead.ts'
-import type { Source } from './read-ahead.ts'
-import { Window } from './window.ts'
+import { MOST_SENT, type Report, type Sent } from './protocol.ts'
+import { ReadAhead, type Source } from './read-ahead.ts'
+import { Window } from './send-window.ts'
 
 export interface TraderTotals {
   /** Different instructions that this process has sent, or is about to: those of the source but `takenBefore`. */

@@ -1,0 +1,175 @@
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { addAbortSignal } from 'node:stream'
+import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { MosaikError } from '@mosaik/node'
+import { visit } from '../connect.ts'
+import { type Backup, decodeBackup, encodeBackup, type SavedCollection } from '../data/backup/file.ts'
+import { restoreCollections } from '../data/backup/restore.ts'
+import { saveCollections } from '../data/backup/save.ts'
+import { select, type Selection, titleOf } from '../data/backup/selection.ts'
+import { writeOutput } from '../data/files/output.ts'
+import { createScreen, progressLine } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
+import { bytes, count, plural } from '../terminal/units.ts'
+
+interface Flags extends Selection {
+  readonly file: string
+  readonly collectionSecret: readonly string[]
+}
+type BackupFlags = Flags & { readonly stale?: boolean }
+type RestoreFlags = Flags & { readonly replace?: boolean; readonly check?: boolean }
+
+/** Names and secrets may contain commas, so each needs a flag of its own. */
+const repeatable = (flags: string, description: string): Option =>
+  new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
+
+const sharedFlags = (): readonly Option[] => [
+  repeatable('--only <name>', 'only this collection'),
+  repeatable('--exclude <name>', 'not this collection'),
+  repeatable('--collection-secret <text>', 'a secret that collections are defined with'),
+]
+
+export const backup: ProgramCommand<BackupFlags> = {
+  name: 'backup',
+  description: 'Saves all collections to a file, each from one version. Fails if one of them cannot be saved.',
+  json: 'values',
+  operands: [new Argument('<file>', 'compressed with gzip; - for the standard output')],
+  flags: [...sharedFlags(), new Option('--stale', 'where a collection has no majority, save the best remaining copy')],
+  main: (run) => failIfStopped(run, 'the backup was stopped, and no file was replaced', () => save(run)),
+}
+
+export const restore: ProgramCommand<RestoreFlags> = {
+  name: 'restore',
+  description: 'Makes the collections of running programs equal to a backup.',
+  json: 'values',
+  operands: [new Argument('<file>', 'of mosaik backup; - for the standard input')],
+  flags: [
+    ...sharedFlags(),
+    new Option('--replace', 'also change collections that have entries: overwrite them, and remove those that are not in the file'),
+    new Option('--check', 'only verify the file and list its collections; needs no network'),
+  ],
+  main: (run) => failIfStopped(run, 'the restore was stopped before its first write', () => load(run)),
+}
+
+async function save(run: Run<BackupFlags>): Promise<void> {
+  const { options, output, signal, logger } = run
+  if (options.file === '-' && (output.isJson || process.stdout.isTTY))
+    throw new MosaikError('ERR_INVALID_OPTION', '- writes binary data to the standard output; redirect it, without --json and a terminal')
+  using seen = await visit(run, 'acting')
+  using progress = createProgress(run)
+  const saved = await saveCollections(seen, {
+    ...options,
+    secrets: options.collectionSecret,
+    stale: options.stale === true,
+    signal,
+    onProgress: progress.show,
+    onCopied: (each, staleFrom) => {
+      progress.finish(each, bytes(each.items.length))
+      if (staleFrom !== undefined) logger.warn('%s is the copy of %s, which may lack acknowledged writes', titleOf(each), shown(staleFrom))
+    },
+  })
+  const { collections, missing } = saved
+  const reasons = missing.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
+  if (collections.length === 0)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no backup was written: ${reasons === '' ? 'no collection was found' : `no collection could be saved:${reasons}`}`,
+    )
+  const where = await write(saved, options.file, signal)
+  for (const each of collections) output.value(factsOf(each))
+  const summary = `${plural(collections.length, 'collection')} saved to ${where}`
+  if (missing.length === 0) return createScreen(output, options).note(summary)
+  throw new MosaikError(
+    'ERR_INCOMPLETE',
+    `the backup is incomplete: ${summary}, ${count(missing.length)} not (--exclude NAME skips one):${reasons}`,
+  )
+}
+
+/** Returns where the backup is. An incomplete backup does not replace a file, which may be complete. */
+async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
+  const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
+  const file = given === '-' ? undefined : isKept ? `${given}.incomplete` : given
+  const where = file === undefined ? 'the standard output' : shown(file)
+  try {
+    await writeOutput(encodeBackup(saved), file, { signal, mode: 0o600 })
+  } catch (cause) {
+    throw new MosaikError('ERR_STORAGE', `${where} cannot be written: ${(cause as Error).message}`, { cause })
+  }
+  return where
+}
+
+async function load(run: Run<RestoreFlags>): Promise<void> {
+  const { options, output, signal, logger } = run
+  const { createdAt, collections: all, missing } = await read(options.file, signal)
+  const collections = select(all, options)
+  for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
+  for (const each of collections)
+    if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', titleOf(each))
+  using progress = createProgress(run)
+  const summary = `${plural(collections.length, 'collection')} of ${shown(createdAt)}`
+  if (options.check === true) {
+    for (const each of collections) {
+      progress.finish(each, bytes(each.items.length))
+      output.value(factsOf(each))
+    }
+    return createScreen(output, options).line(`the file is intact: ${summary}`)
+  }
+  using seen = await visit(run, 'acting')
+  await restoreCollections(seen, collections, {
+    replace: options.replace === true,
+    secrets: options.collectionSecret,
+    signal,
+    onProgress: progress.show,
+    onRestored: (each, { written, removed, differing, hasOtherOptions }) => {
+      progress.finish(each, `${count(written)} written, ${count(removed)} removed`)
+      output.value({ ...factsOf(each), written, removed, differing })
+      if (hasOtherOptions) logger.warn('%s is now defined with other options or another secret than in the backup', titleOf(each))
+      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat', titleOf(each), plural(differing, 'entry', 'entries')) // prettier-ignore
+    },
+  })
+  createScreen(output, options).line(`restored ${summary}`)
+}
+
+async function read(file: string, signal: AbortSignal): Promise<Backup> {
+  const name = file === '-' ? 'the standard input' : shown(file)
+  if (file === '-' && process.stdin.isTTY)
+    throw new MosaikError('ERR_INVALID_OPTION', '- reads binary data from the standard input; redirect it, without a terminal')
+  const stream = addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file))
+  const stored = await stream.toArray().then(Buffer.concat, (cause: Error) => {
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} cannot be read: ${cause.message}`, { cause })
+  })
+  return decodeBackup(stored, name)
+}
+
+/** Other verbs end with code 0 when they are asked to, which would make half a backup or restore look complete. */
+async function failIfStopped({ signal }: Run, message: string, work: () => Promise<void>): Promise<void> {
+  try {
+    await work()
+  } catch (cause) {
+    if (!signal.aborted || MosaikError.is(cause, 'ERR_INTERRUPTED')) throw cause
+    throw new MosaikError('ERR_INTERRUPTED', message, { cause })
+  }
+}
+
+interface Progress extends Disposable {
+  readonly show: (title: string, done: number, total: number) => void
+  finish(saved: SavedCollection, detail: string): void
+}
+
+/** On stderr: a line for each finished collection, and on a terminal a count for the current one. */
+function createProgress({ options, output }: Run): Progress {
+  const line = progressLine(process.stderr, !output.isJson && !options.quiet)
+  return {
+    show: (title, done, total) => line.show(`${title}: ${count(done)} of ${count(total)}`),
+    finish: (saved, detail) => {
+      line[Symbol.dispose]()
+      createScreen(output, options).note(`${titleOf(saved)}: ${plural(saved.entries, 'entry', 'entries')}, ${detail}`)
+    },
+    [Symbol.dispose]: () => line[Symbol.dispose](),
+  }
+}
+
+function factsOf({ name, kind, group, entries, version, isStale }: SavedCollection): object {
+  return { name, kind, group, entries, version: version.index, isStale }
+}

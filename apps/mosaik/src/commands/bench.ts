@@ -1,0 +1,90 @@
+import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { type Collection, type Definition, generateSecretKey, MosaikError } from '@mosaik/node'
+import { visit, type Visit } from '../connect.ts'
+import { definitionOf } from '../data/collections/find.ts'
+import type { Kind } from '../data/collections/kinds.ts'
+import { openCollection } from '../data/collections/open.ts'
+import { shortPeer, VISITOR } from '../monitor/index.ts'
+import { createScreen } from '../terminal/screen.ts'
+import { similar } from '../terminal/suggestions.ts'
+import { shown } from '../terminal/text.ts'
+import { bytes, count, latency, plural } from '../terminal/units.ts'
+import { BENCH, measureStream, measureWrites, TOGETHER } from './measure.ts'
+
+const WHAT = ['stream', 'write'] as const
+
+interface BenchFlags {
+  readonly what: (typeof WHAT)[number]
+  readonly name?: string
+  readonly seconds: number
+  readonly size: number
+  readonly collectionSecret?: string
+}
+
+export const bench: ProgramCommand<BenchFlags> = {
+  name: 'bench',
+  description:
+    'Measures this network: `stream` how much gets to each `mosaik beacon`, `write NAME` how fast a collection takes writes (none of which changes it).',
+  json: 'values',
+  operands: [new Argument('<what>', 'what to measure').choices(WHAT), new Argument('[name]', 'of the collection')],
+  flags: [
+    new Option('--seconds <number>', 'how long').argParser(wholeNumber(1)).default(3),
+    new Option('--size <bytes>', 'of an item').argParser(wholeNumber(1)).default(1_024),
+    new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
+  ],
+  async main(run) {
+    using seen = await visit(run, 'acting')
+    await (run.options.what === 'stream' ? benchStream(seen, run) : benchWrite(seen, run))
+  },
+}
+
+async function benchStream({ network }: Visit, run: Run<BenchFlags>): Promise<void> {
+  const { options, output, signal, connect } = run
+  const screen = createScreen(output, options)
+  const beacons = [...network.discovery.catalog.value].filter((entry) => entry.hasTag('beacon') && entry.unreachableSince === undefined)
+  if (beacons.length === 0) {
+    screen.note('no `mosaik beacon` runs in this network: two nodes of this machine are measured')
+    const other = await connect({
+      dataDir: false,
+      secretKey: generateSecretKey(),
+      discovery: { tags: [VISITOR], bootstrap: network.local.addresses },
+    })
+    const sink = other.network.streams.consume(BENCH)
+    void drain(sink)
+  }
+  const speed = await measureStream(network, options.size, options.seconds * 1_000, signal)
+  const rtts = await Promise.all(beacons.map(({ peerId }) => network.discovery.measureRtt(peerId, { signal })))
+  const [items, size] = [speed.items / speed.seconds, speed.bytes / speed.seconds]
+  output.value({ what: 'stream', ...speed, itemsPerSecond: items, bytesPerSecond: size, rtts })
+  screen.line(
+    `${count(items)} items of ${bytes(options.size)} per second, ${bytes(size)}/s, to ${plural(speed.consumers, 'consumer')} each`,
+  )
+  for (const [i, { peerId, about }] of beacons.entries())
+    screen.line(`${latency(rtts[i])} to ${shown(about?.label ?? shortPeer(peerId))} and back`)
+}
+
+async function drain(items: AsyncIterable<unknown>): Promise<void> {
+  try {
+    for await (const _ of items);
+  } catch {
+    // The network has been closed.
+  }
+}
+
+async function benchWrite(seen: Visit, run: Run<BenchFlags>): Promise<void> {
+  const { options, output, signal } = run
+  const overview = await seen.lookout.refresh({ signal })
+  const known = overview.collections.flatMap(({ name }) => name ?? [])
+  const { name = '', collectionSecret: secret } = options
+  if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${similar(name, known)}`)
+  const kind = overview.collections.find((each) => each.name === name)?.kind as Kind | undefined
+  if (kind === undefined)
+    throw new MosaikError('ERR_NOT_FOUND', `no program has a collection ${JSON.stringify(shown(name))} open${similar(name, known)}`)
+  const definition = definitionOf({ name, kind, secret, group: undefined }, overview) as Definition<unknown, Collection<unknown>>
+  const handle = await openCollection(seen, definition, run)
+  const speed = await measureWrites(handle, kind, seen.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
+  output.value({ what: 'write', name, ...speed, together: TOGETHER })
+  const screen = createScreen(output, options)
+  screen.line(`one at a time: half within ${latency(speed.median)}, 99 of 100 within ${latency(speed.p99)}`)
+  screen.line(`${TOGETHER} at a time: ${count(speed.perSecond)} writes per second`)
+}

@@ -1,0 +1,67 @@
+import { Argument, type ProgramCommand } from '@mosaik/cli'
+import { MosaikError } from '@mosaik/node'
+import { contextOf, type Contexts, readContexts, withoutSecrets, writeContexts } from '../contexts.ts'
+import { createScreen, type Screen } from '../terminal/screen.ts'
+import { similar } from '../terminal/suggestions.ts'
+import { shown } from '../terminal/text.ts'
+
+const ACTIONS = ['ls', 'save', 'use', 'delete'] as const
+
+interface ContextFlags {
+  readonly action: (typeof ACTIONS)[number]
+  readonly name?: string
+}
+
+export const context: ProgramCommand<ContextFlags> = {
+  name: 'context',
+  description: 'Saves the flags of a network under a name: save NAME --network-id …, use NAME, ls, delete NAME.',
+  json: 'values',
+  operands: [new Argument('[action]', 'what to do').choices(ACTIONS).default('ls'), new Argument('[name]', 'of the context')],
+  async main({ options, output }) {
+    const { action, name } = options
+    const saved = readContexts()
+    const screen = createScreen(output, options)
+    if (action === 'ls') {
+      for (const [each, variables] of Object.entries(saved.contexts)) {
+        const hasSecret = 'MOSAIK_SECRET' in variables
+        const closed = 'MOSAIK_NETWORK_SECRET' in variables && { hasNetworkSecret: true }
+        output.value({ name: each, isCurrent: each === saved.current, variables: withoutSecrets(variables), hasSecret, ...closed })
+      }
+      return list(saved, screen)
+    }
+    if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${action} needs the name of a context`)
+    const next = action === 'save' ? withSaved(saved, name, contextOf({ ...options })) : without(saved, name, action)
+    const file = writeContexts(next)
+    output.value({ name, isCurrent: next.current === name })
+    screen.line(action === 'delete' ? `deleted ${shown(name)}` : `${shown(name)} is used from now on; it is saved in ${file}`)
+  },
+}
+
+function withSaved({ contexts }: Contexts, name: string, variables: Contexts['contexts'][string]): Contexts {
+  if (variables['MOSAIK_NETWORK_ID'] === undefined) {
+    throw new MosaikError('ERR_INVALID_OPTION', 'a context needs the name of its network; give it with --network-id')
+  }
+  return { current: name, contexts: { ...contexts, [name]: variables } }
+}
+
+function without({ current, contexts }: Contexts, name: string, action: 'use' | 'delete'): Contexts {
+  if (!Object.hasOwn(contexts, name)) {
+    throw new MosaikError('ERR_NOT_FOUND', `no context is called ${JSON.stringify(shown(name))}${similar(name, Object.keys(contexts))}`)
+  }
+  if (action === 'use') return { current: name, contexts }
+  const { [name]: _deleted, ...others } = contexts
+  return { current: current === name ? undefined : current, contexts: others }
+}
+
+function list({ current, contexts }: Contexts, screen: Screen): void {
+  const rows = Object.entries(contexts).map(
+    ([name, { MOSAIK_NETWORK_ID: network = '', MOSAIK_PEERS: peers = '', MOSAIK_ZERO_CONFIG: reach = '' }]) => [
+      { text: `${name === current ? '* ' : '  '}${shown(name)}`, ...(name === current && { colour: 'green' as const }) },
+      shown(network),
+      reach,
+      shown(peers),
+    ],
+  )
+  if (rows.length === 0) return screen.line('no context is saved; mosaik context save NAME --network-id … saves one')
+  screen.table([{ title: '  CONTEXT' }, { title: 'NETWORK', min: 10 }, { title: 'REACH' }, { title: 'PEERS', min: 10 }], rows)
+}

@@ -1,0 +1,174 @@
+import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
+import { abortable, sleep } from '@mosaik/core'
+import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
+import { steerGroup } from '@mosaik/raft'
+import { visit, type Visit } from '../connect.ts'
+import { definitionOf, isCalled } from '../data/collections/find.ts'
+import type { Kind } from '../data/collections/kinds.ts'
+import { joinCollection, openCollection } from '../data/collections/open.ts'
+import { adviceFor, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
+import { createScreen } from '../terminal/screen.ts'
+import { similar } from '../terminal/suggestions.ts'
+import type { Cell, Column } from '../terminal/table.ts'
+import { shown } from '../terminal/text.ts'
+import { count, duration } from '../terminal/units.ts'
+import { HEALTH_COLOURS, nameIn, titleOf } from './tables.ts'
+
+const ACTIONS = ['show', 'transfer', 'recover'] as const
+/** Nodes repeat their last report for a little more than 100 ms: a second look waits this long, or it would show the old leader. */
+const SAME_REPORT_MS = 400
+
+interface GroupFlags {
+  readonly name: string
+  readonly action: (typeof ACTIONS)[number]
+  readonly node?: string
+  readonly collectionSecret?: string
+  readonly groupSecret?: string
+}
+
+const MEMBERS: readonly Column[] = [
+  { title: 'MEMBER', min: 12 },
+  { title: 'ROLE' },
+  { title: 'LAG', align: 'right' },
+  { title: 'LOG' },
+  { title: 'STATE', min: 10 },
+]
+
+export const group: ProgramCommand<GroupFlags> = {
+  name: 'group',
+  description:
+    'Shows who leads a group, who is missing and how many more may fail. transfer hands leadership over, recover continues without lost disks.',
+  json: 'values',
+  operands: [
+    new Argument('<name>', 'of the group or its collection, or the beginning of its id'),
+    new Argument('[action]', 'what to do').choices(ACTIONS).default('show'),
+    new Argument('[node]', 'who is to lead after a transfer; default: the most advanced voter'),
+  ],
+  flags: [
+    new Option('--collection-secret <text>', 'the secret that its collection is defined with'),
+    new Option('--group-secret <text>', 'what its members pass to groupKey(); needed to steer a group that is not a collection'),
+  ],
+  async main(run) {
+    const { options, output, signal } = run
+    using seen = await visit(run, options.action === 'show' ? 'looking' : 'acting')
+    const asked = { signal, only: ({ groups }: { readonly groups: ReadonlySet<unknown> }) => groups.size > 0 }
+    const overview = await seen.lookout.refresh(asked)
+    const found = groupCalled(options.name, overview)
+    if (options.action !== 'show') {
+      await steer(run, seen, found, overview)
+      await sleep(seen.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })
+    }
+    const now = options.action === 'show' ? found : groupCalled(found.id, await seen.lookout.refresh(asked))
+    output.value({ ...now, advice: adviceFor(now, Date.now()) })
+    show(now, overview, run)
+  },
+}
+
+/** By name, or by the beginning of its id. Throws `ERR_NOT_FOUND` and `ERR_INVALID_OPTION`. */
+export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
+  // A collection with a secret withholds its name, which is in its id all the same.
+  const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
+  const named = groups.filter((each) => each.name === name || held.has(each.id))
+  const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
+  const [first, ...others] = found
+  if (first === undefined) {
+    const known = groups.map((each) => each.name ?? each.id.slice(0, 10))
+    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(shown(name))}${similar(name, known)}`)
+  }
+  if (others.length === 0) return first
+  const ids = found.map(({ id, kind }) => `${id.slice(0, 10)} (${kind})`).join(', ')
+  throw new MosaikError(
+    'ERR_INVALID_OPTION',
+    `${found.length} groups are called ${JSON.stringify(shown(name))}; give the id of one: ${ids}`,
+  )
+}
+
+function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<Run, 'output' | 'options'>): void {
+  const screen = createScreen(output, options)
+  const { kind, health, leader, term, committed, voters, mayLose, members } = state
+  const verdict = {
+    ok: `ok, ${mayLose} more may fail`,
+    'at-risk': 'at risk: with the next failure writes stop',
+    stopped: mayLose < 0 ? `stopped: ${-mayLose} must come back` : 'stopped',
+    unknown: 'nobody in it gives a report',
+  }[health]
+  screen.line(`${screen.paint('bold', titleOf(state))}  ${shown(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
+  screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${count(committed)} entries committed`)
+  screen.line(`voters ${voters.up} of ${voters.total} up, ${voters.needed} needed`)
+  screen.line()
+  screen.table(MEMBERS, members.map(memberRow))
+  const advice = adviceFor(state, Date.now())
+  if (advice.length > 0) screen.line()
+  for (const line of advice) screen.line(`→ ${shown(line.replace('NAME', titleOf(state)))}`)
+}
+
+function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, isDurable }: MemberState): readonly (Cell | string)[] {
+  const since = missingSince === undefined ? '' : ` for ${duration(Date.now() - missingSince)}`
+  const state: Cell = !isReachable
+    ? { text: `missing${since}`, colour: 'red' }
+    : standing === 'apart'
+      ? { text: 'not connected to the leader', colour: 'yellow' }
+      : { text: 'up', colour: 'green' }
+  return [
+    shown(name),
+    isLeader ? { text: 'leader', colour: 'bold' } : standing,
+    lag === undefined ? '-' : count(lag),
+    isDurable === undefined ? '-' : isDurable ? 'disk' : 'memory',
+    state,
+  ]
+}
+
+async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overview: Overview): Promise<void> {
+  const { options, signal } = run
+  const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
+  const collection = overview.collections.find((each) => each.group === state.id)
+  if (collection === undefined) return askMember(run, seen, state, to)
+  // A collection is joined by its definition, as an observer: that works with members of every version.
+  const wanted = { name: state.name ?? options.name, kind: collection.kind as Kind, secret: options.collectionSecret, group: state.id }
+  const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
+  const isRecovery = options.action === 'recover'
+  await using handle = await (isRecovery ? joinCollection(seen, definition) : openCollection(seen, definition, run))
+  signal.throwIfAborted()
+  await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
+}
+
+/** Only its programs have the state machine of such a group, so one of them has to act. */
+async function askMember(
+  { options, signal }: Run<GroupFlags>,
+  { network }: Visit,
+  state: GroupState,
+  to: PeerId | undefined,
+): Promise<void> {
+  if (options.groupSecret === undefined) {
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `steering ${titleOf(state)} needs its key; give what its members pass to groupKey() with --group-secret`,
+    )
+  }
+  const present = state.members.filter(({ isReachable }) => isReachable)
+  const member = present.find(({ isLeader }) => isLeader) ?? present.find(({ standing }) => standing === 'voter') ?? present[0]
+  if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${titleOf(state)} can be reached; start one of them`)
+  const action = options.action === 'recover' ? 'recover' : 'transfer'
+  await steerGroup(network.discovery.endpoint, {
+    member: member.peerId,
+    group: state.id,
+    key: groupKey(options.groupSecret),
+    action,
+    to,
+    signal,
+  })
+}
+
+function nodeCalled(name: string, { nodes }: Overview): PeerId {
+  const found = nodes.filter(
+    (node) => node.name === name || node.label === name || (name.length >= 4 && node.peerId.endsWith(name.replace('…', ''))),
+  )
+  const [first, ...others] = found
+  if (first !== undefined && others.length === 0) return first.peerId
+  const known = nodes.map((node) => node.name)
+  const problem =
+    first === undefined
+      ? `there is no node ${JSON.stringify(shown(name))}`
+      : `${found.length} nodes are called ${JSON.stringify(shown(name))}`
+  throw new MosaikError('ERR_NOT_FOUND', problem + similar(name, known))
+}

@@ -1,0 +1,111 @@
+import type { Run } from '@mosaik/cli'
+import { type Collection, MosaikError } from '@mosaik/node'
+import type { Visit } from '../connect.ts'
+import { copyCollection } from '../data/collections/copy.ts'
+import { entryOf, unpack } from '../data/collections/items.ts'
+import { type Entry, type Handling, HANDLING, type Kind } from '../data/collections/kinds.ts'
+import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
+import { type Format, linesOf, writeLines } from '../data/files/export.ts'
+import { importEntries, importReplacing } from '../data/files/import.ts'
+import { readEntries, type ReadEntries } from '../data/files/read.ts'
+import type { CollectionState } from '../monitor/index.ts'
+import { createScreen, progressLine } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
+import { count, plural } from '../terminal/units.ts'
+
+export interface TransferFlags {
+  readonly words: readonly string[]
+  readonly format?: Format
+  readonly key: string
+  readonly text?: boolean
+  readonly skip: number
+  readonly replace?: boolean
+  readonly stale?: boolean
+}
+
+/** Throws `ERR_INVALID_OPTION` for a flag that the action would ignore. */
+export function checkTransferFlags(action: string, { replace, stale, skip }: TransferFlags): void {
+  if (stale === true && action !== 'export') throw new MosaikError('ERR_INVALID_OPTION', `--stale is for export, not for ${action}`)
+  if (replace !== true) return
+  if (action !== 'import') throw new MosaikError('ERR_INVALID_OPTION', `--replace is for import, not for ${action}`)
+  if (skip > 0) throw new MosaikError('ERR_INVALID_OPTION', '--replace skips the entries that are written already; leave out --skip')
+}
+
+/** Exports the current version if a majority confirms one, and otherwise the most advanced replica. */
+export async function exportStale(
+  run: Run<TransferFlags>,
+  seen: Visit,
+  collection: CollectionState,
+  secret: string | undefined,
+): Promise<void> {
+  const kind = collection.kind as Kind
+  const secrets = secret === undefined ? [] : [secret]
+  const { items, staleFrom } = await copyCollection(seen, collection, { secrets, stale: true, signal: run.signal })
+  if (staleFrom !== undefined) run.logger.warn('exporting the copy of %s, which may lack acknowledged writes', shown(staleFrom))
+  await exportTo(run, kind, Array.from(unpack(items), (item) => entryOf(kind, item))) // prettier-ignore
+}
+
+export async function exportTo({ options, output, signal }: Run<TransferFlags>, kind: Kind, entries: readonly Entry[]): Promise<void> {
+  const [file] = options.words
+  const format = options.format ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
+  try {
+    await writeLines(linesOf(entries, HANDLING[kind].fields, format), file === '-' ? undefined : file, signal)
+  } catch (cause) {
+    signal.throwIfAborted()
+    throw new MosaikError('ERR_INVALID_OPTION', `${file ?? 'the output'} cannot be written: ${(cause as Error).message}`, { cause })
+  }
+  const screen = createScreen(output, options)
+  if (file !== undefined && file !== '-') screen.note(`${plural(entries.length, 'entry', 'entries')} written to ${shown(file)}`)
+}
+
+/** Reads and checks the file of an import. This needs no connection, so a mistake is reported at once. */
+export async function readFor({ options, signal }: Run<TransferFlags>, kind: Kind): Promise<ReadEntries> {
+  const [file = '-'] = options.words
+  try {
+    return await readEntries(file, { kind, key: options.key, isText: options.text === true, signal })
+  } catch (cause) {
+    signal.throwIfAborted()
+    if (MosaikError.is(cause)) throw cause
+    throw new MosaikError('ERR_INVALID_OPTION', `${file} cannot be read: ${(cause as Error).message}`, { cause })
+  }
+}
+
+export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, kind: Kind, handle: Collection<unknown>): Promise<void> {
+  const handling = HANDLING[kind] as Handling<Collection<unknown>>
+  const { options, output, signal } = run
+  const { entries, types, repeated, isWindows1252 } = read
+  if (options.skip > entries.length)
+    throw new MosaikError('ERR_INVALID_OPTION', `--skip is ${options.skip}, and the file has ${plural(entries.length, 'entry', 'entries')}`)
+  if (options.replace === true && entries.length === 0)
+    throw new MosaikError(
+      'ERR_INVALID_OPTION',
+      `${shown(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
+    )
+  checkTypes(read, handling.entries(handle), handling.fields)
+  const screen = createScreen(output, options)
+  using line = progressLine(process.stderr, !output.isJson && !options.quiet)
+  const progress = (done: number, total = entries.length): void => line.show(`${count(done)} of ${plural(total, 'entry', 'entries')}`)
+  const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { signal, progress }) : undefined
+  if (replaced === undefined) {
+    checkCapacity(read, handle, options.skip)
+    await importEntries(handle, handling, read, { skip: options.skip, signal, progress })
+  }
+  line[Symbol.dispose]()
+  const written = replaced?.written ?? entries.length - options.skip
+  output.value({
+    written,
+    ...replaced,
+    types: Object.fromEntries(types),
+    ...(repeated > 0 && { repeated }),
+    ...(isWindows1252 && { encoding: 'windows-1252' }),
+  })
+  const readAs = Array.from(types, ([name, type]) => `${shown(name)} as ${type}`)
+  if (isWindows1252) readAs.unshift('the file as Windows-1252')
+  const notes = [
+    `${plural(written, 'entry', 'entries')} written`,
+    ...(replaced === undefined ? [] : [`${count(replaced.removed)} removed`, `${count(entries.length - written)} unchanged`]),
+    ...(repeated > 0 ? [`${plural(repeated, 'repeated value', 'repeated values')} left out`] : []),
+    ...(readAs.length > 0 ? [`read ${readAs.join(', ')}`] : []),
+  ]
+  screen.line(notes.join('; '))
+}

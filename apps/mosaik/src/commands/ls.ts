@@ -1,0 +1,52 @@
+import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
+import { visit } from '../connect.ts'
+import { displacedLines } from '../monitor/collections.ts'
+import type { Overview } from '../monitor/index.ts'
+import { createScreen, type Screen } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
+import { collectionRows, COLLECTIONS, groupRows, GROUPS, headline, nodeRows, NODES, streamRows, STREAMS, titleOf } from './tables.ts'
+
+const KINDS = ['nodes', 'streams', 'groups', 'collections'] as const
+type Kind = (typeof KINDS)[number]
+
+/** Streams are watched for so long, ms, to have rates. */
+const MEASURE_MS = 1_000
+
+export const ls: ProgramCommand<{ readonly what: Kind }> = {
+  name: 'ls',
+  description: 'Lists nodes, or what they offer: streams, groups, collections.',
+  json: 'values',
+  operands: [new Argument('[what]', 'what to list').choices(KINDS).default('nodes')],
+  async main(run: Run<{ readonly what: Kind }>) {
+    const { options, output, signal } = run
+    using seen = await visit(run, 'looking')
+    const overview = await seen.lookout.refresh({ signal, ...(options.what === 'streams' && { measure: MEASURE_MS }) })
+    for (const value of valuesOf(overview, options.what)) output.value(value)
+    show(overview, options.what, createScreen(output, options))
+  },
+}
+
+function valuesOf(overview: Overview, what: Kind): readonly unknown[] {
+  if (what !== 'nodes') return overview[what]
+  return overview.nodes.filter(({ isVisitor }) => !isVisitor).map(({ report, ...node }) => ({ ...node, addresses: report?.node.addresses }))
+}
+
+function show(overview: Overview, what: Kind, screen: Screen): void {
+  screen.line(headline(overview, screen.paint))
+  screen.line()
+  if (what === 'nodes') screen.table(NODES, nodeRows(overview))
+  else if (what === 'streams') screen.table(STREAMS, streamRows(overview))
+  else if (what === 'groups') screen.table(GROUPS, groupRows(overview))
+  else showCollections(overview, screen)
+}
+
+function showCollections(overview: Overview, screen: Screen): void {
+  screen.table(COLLECTIONS, collectionRows(overview))
+  for (const collection of overview.collections) {
+    const lines = displacedLines(collection)
+    if (lines.length === 0) continue
+    screen.line()
+    screen.line(`Latest values that merges displaced in ${titleOf(collection)}:`)
+    for (const line of lines) screen.line(`  ${shown(line)}`)
+  }
+}

@@ -1,0 +1,108 @@
+import { type Clock, deadline } from '@mosaik/core'
+import {
+  type CellWriter,
+  type Collection,
+  type Committed,
+  defineStream,
+  type MapWriter,
+  MosaikError,
+  type Network,
+  type OnceWriter,
+  type PriorityQueueWriter,
+  type SetWriter,
+  type StreamDef,
+  type VecWriter,
+} from '@mosaik/node'
+import type { Kind } from '../data/collections/kinds.ts'
+
+/** What beacons consume and throw away. */
+export const BENCH: StreamDef<Uint8Array> = defineStream<Uint8Array>('mosaik.bench')
+
+const CONNECT_MS = 10_000
+/** Time that the last item may take after the measurement has ended, ms. */
+const STALL_MS = 10_000
+
+export interface StreamSpeed {
+  readonly consumers: number
+  readonly items: number
+  readonly bytes: number
+  readonly seconds: number
+}
+
+/** Sends items for `ms` milliseconds, at the pace of the slowest consumer. Rejects with `ERR_UNREACHABLE` when no beacon connects, or one stops reading. */
+export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
+  const { clock, prng } = discovery.endpoint
+  await using producer = streams.produce(BENCH, { lagging: 'wait' })
+  const late = (): Error =>
+    new MosaikError('ERR_UNREACHABLE', `no beacon has connected within ${CONNECT_MS / 1000} s; look with mosaik doctor`)
+  await deadline(clock, CONNECT_MS, (within) => producer.when.online({ signal: within }), late, { signal })
+  const item = prng.bytes(size)
+  const begun = clock.monotonic()
+  let items = 0
+  const send = async (within: AbortSignal): Promise<void> => {
+    for (; clock.monotonic() - begun < ms; items++) await producer.send(item, { signal: within })
+  }
+  const stalled = (): Error =>
+    new MosaikError('ERR_UNREACHABLE', `a beacon has left or stopped reading after ${items} items; look with mosaik doctor`)
+  await deadline(clock, ms + STALL_MS, send, stalled, { signal })
+  const seconds = (clock.monotonic() - begun) / 1_000
+  return { consumers: producer.consumers.length, items, bytes: items * size, seconds }
+}
+
+export interface WriteSpeed {
+  /** One at a time, ms. */
+  readonly median: number
+  /** Of a hundred, the slowest takes at least this, ms. */
+  readonly p99: number
+  /** With `together` under way. */
+  readonly perSecond: number
+}
+
+/** Writes that are under way at a time in the second half. */
+export const TOGETHER = 64
+/** Nobody has this key. */
+const NOBODYS = 'mosaik.bench 5d0f7b1c'
+
+/** A write that goes through consensus like any other and changes nothing. */
+const IDLE: Readonly<Record<Kind, (handle: never) => Promise<Committed<unknown>>>> = {
+  map: (handle: MapWriter<unknown, unknown>) => handle.removeMany([NOBODYS]),
+  vec: (handle: VecWriter<unknown>) => handle.truncate(Number.MAX_SAFE_INTEGER),
+  set: (handle: SetWriter<unknown>) => handle.removeMany([NOBODYS]),
+  cell: (handle: CellWriter<unknown>) => handle.compareExchange(NOBODYS, NOBODYS),
+  once: (handle: OnceWriter<unknown>) => {
+    if (!handle.isEmpty) return handle.write(NOBODYS)
+    throw new MosaikError('ERR_INVALID_OPTION', 'a once without a value cannot be measured: the first write would decide it')
+  },
+  'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([NOBODYS]),
+}
+
+/** Half of the time one write after the other, then many at once. */
+export async function measureWrites(
+  handle: Collection<unknown>,
+  kind: Kind,
+  clock: Clock,
+  ms: number,
+  signal: AbortSignal,
+): Promise<WriteSpeed> {
+  const write = (): Promise<Committed<unknown>> => IDLE[kind](handle as never)
+  const times: number[] = []
+  for (const end = clock.monotonic() + ms / 2; clock.monotonic() < end || times.length === 0;) {
+    signal.throwIfAborted()
+    const begun = clock.monotonic()
+    await write()
+    times.push(clock.monotonic() - begun)
+  }
+  const begun = clock.monotonic()
+  let written = 0
+  const writeOn = async (): Promise<void> => {
+    for (; clock.monotonic() - begun < ms / 2; written++) {
+      signal.throwIfAborted()
+      await write()
+    }
+  }
+  await Promise.all(Array.from({ length: TOGETHER }, writeOn))
+  const perSecond = (written * 1_000) / (clock.monotonic() - begun)
+  const sorted = times.toSorted((a, b) => a - b)
+  const at = (part: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] as number
+  return { median: at(0.5), p99: at(0.99), perSecond }
+}

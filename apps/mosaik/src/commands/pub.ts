@@ -1,0 +1,126 @@
+import { createInterface } from 'node:readline'
+import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { type Clock, type PeerId, sleep } from '@mosaik/core'
+import { MosaikError, type Producer, type StreamId } from '@mosaik/node'
+import { visit } from '../connect.ts'
+import { streamOf } from '../data/streams.ts'
+import { valueOf } from '../data/values.ts'
+import type { Overview } from '../monitor/index.ts'
+import { reportOutages } from '../terminal/outages.ts'
+import { createScreen } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
+import { count, plural } from '../terminal/units.ts'
+
+interface PubFlags {
+  readonly name: string
+  readonly items: readonly string[]
+  readonly count: number
+  readonly rate?: number
+  readonly wait?: boolean
+  readonly streamVersion?: number
+}
+
+export const pub: ProgramCommand<PubFlags> = {
+  name: 'pub',
+  description: 'Sends items to a stream: those of the command line, or a line of standard input each. Waits for its consumers.',
+  json: 'values',
+  operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it'), new Argument('[items...]', 'JSON, or text')],
+  flags: [
+    new Option('--count <number>', 'how often the items are sent').argParser(wholeNumber(1)).default(1),
+    new Option('--rate <number>', 'most items per second').argParser(wholeNumber(1)),
+    new Option('--wait', 'also where nobody has such a stream yet'),
+    new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
+  ],
+  async main(run) {
+    const { options, signal, output } = run
+    const items = options.items.map((item) => valueOf(item))
+    using seen = await visit(run, 'acting')
+    const { network } = seen
+    const overview = await seen.lookout.refresh({ signal })
+    const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
+    await using producer = network.streams.produce(stream, { lagging: 'wait' })
+    const { clock } = network.discovery.endpoint
+    const absent = await awaitSubscribers(producer, stream.id, overview, { clock, signal })
+    if (absent.length > 0) run.logger.warn('consumers on %s have not subscribed to this node, and may miss items', shown(absent.join(', ')))
+    using _outages = reportOutages(clock, run.logger, {
+      isUp: () => producer.consumers.length > 0,
+      down: `no node receives ${shown(options.name)} from this node`,
+      up: `a node receives ${shown(options.name)} now`,
+    })
+    const begun = clock.monotonic()
+    let [sent, sentAtLastLook, isSending] = [0, 0, false]
+    using _stalls = reportOutages(clock, run.logger, {
+      isUp: () => {
+        const isStalled = isSending && sent === sentAtLastLook && producer.consumers.length > 0
+        sentAtLastLook = sent
+        return !isStalled
+      },
+      down: `a consumer of ${shown(options.name)} takes no more items`,
+      up: `no consumer holds back ${shown(options.name)} any more`,
+    })
+    if (items.length === 0 && process.stdin.isTTY) createScreen(output, options).note('type one item per line; Ctrl+D ends the input')
+    for await (const item of items.length > 0 ? repeated(items, options.count) : typed(run)) {
+      const dueIn = options.rate === undefined ? 0 : begun + (sent * 1_000) / options.rate - clock.monotonic()
+      if (dueIn > 0) await sleep(clock, dueIn, { signal })
+      isSending = true
+      await producer.send(item, { signal })
+      isSending = false
+      sent++
+    }
+    const consumers = producer.consumers.length
+    await producer.close()
+    const seconds = (clock.monotonic() - begun) / 1_000
+    output.value({ sent, consumers, seconds })
+    createScreen(output, options).line(
+      `sent ${plural(sent, 'item')} to ${plural(consumers, 'consumer')}, ${count(sent / Math.max(0.001, seconds))} per second`,
+    )
+  },
+}
+
+function* repeated(items: readonly unknown[], times: number): Generator<unknown> {
+  for (let i = 0; i < times; i++) yield* items
+}
+
+async function* typed({ signal }: Run): AsyncGenerator<unknown> {
+  const lines = createInterface({ input: process.stdin, signal })
+  let number = 0
+  for await (const line of lines) {
+    number++
+    if (line.trim() === '') continue
+    try {
+      yield valueOf(line)
+    } catch (cause) {
+      throw new MosaikError('ERR_INVALID_DATUM', `line ${number}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
+    }
+  }
+}
+
+/** Longest wait for a consumer that a report shows, ms. It may never subscribe: it chooses its producers. */
+const KNOWN_MS = 5_000
+/** Wait for subscriptions that may exist, ms: `mosaik sub` gives no report, and the consumers of a node share one only if their `where` is equal. */
+const UNKNOWN_MS = 1_000
+const POLL_MS = 10
+
+/** Waits until the stream's existing consumers have subscribed to a new producer. Returns the names of the nodes that have not. */
+export async function awaitSubscribers(
+  producer: Pick<Producer<unknown>, 'consumers'>,
+  stream: StreamId,
+  { nodes, streams }: Overview,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<readonly string[]> {
+  const begun = clock.monotonic()
+  const shown = new Set(streams.find(({ id }) => id === stream)?.consumers.map(({ peerId }) => peerId))
+  const reachable = nodes.filter(({ status }) => status !== 'unreachable')
+  const subscriptions = (peer: PeerId): number =>
+    producer.consumers.filter((each) => each.peerId === peer && each.state === 'connected').length
+  for (;;) {
+    const absent = reachable.filter(({ peerId }) => shown.has(peerId) && subscriptions(peerId) === 0)
+    const mayBeMore = reachable.some(({ peerId, report }) => {
+      const consumers = report?.streams.filter(({ id, role }) => id === stream && role === 'consumer').length
+      return subscriptions(peerId) < (consumers ?? 1)
+    })
+    const limit = absent.length > 0 ? KNOWN_MS : mayBeMore ? UNKNOWN_MS : 0
+    if (clock.monotonic() - begun >= limit) return absent.map(({ name }) => name)
+    await sleep(clock, POLL_MS, { signal })
+  }
+}

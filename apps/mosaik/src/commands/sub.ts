@@ -1,0 +1,109 @@
+import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
+import { sleep } from '@mosaik/core'
+import type { Consumer, Criteria } from '@mosaik/node'
+import { visit } from '../connect.ts'
+import { streamOf } from '../data/streams.ts'
+import { toJson, valueOf } from '../data/values.ts'
+import { reportOutages } from '../terminal/outages.ts'
+import { createScreen } from '../terminal/screen.ts'
+import { shown } from '../terminal/text.ts'
+import { bytes, count, plural } from '../terminal/units.ts'
+
+interface SubFlags {
+  readonly name: string
+  readonly where?: Where
+  readonly count?: number
+  readonly rate?: boolean
+  readonly wait?: boolean
+  readonly streamVersion?: number
+}
+
+const RATE_MS = 1_000
+
+export const sub: ProgramCommand<SubFlags> = {
+  name: 'sub',
+  description: 'Prints the items of a stream, a line of JSON each.',
+  json: 'values',
+  operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it')],
+  flags: [
+    new Option('--where <rule>', 'only items like symbol=ETH, symbol=ETH,BTC or price>=100, repeatable').argParser(whereFlag),
+    new Option('--count <number>', 'number of items after which it ends').argParser(wholeNumber(1)),
+    new Option('--rate', 'print how many there are each second, not the items'),
+    new Option('--wait', 'also where nobody has such a stream yet'),
+    new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
+  ],
+  async main(run) {
+    const { options, signal, logger } = run
+    using seen = await visit(run, 'acting')
+    const { network } = seen
+    const overview = await seen.lookout.refresh({ signal })
+    const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
+    const where = options.where === undefined ? {} : { where: options.where as Criteria<unknown> }
+    await using consumer = network.streams.consume(stream, where)
+    const { clock } = network.discovery.endpoint
+    using _outages = reportOutages(clock, logger, {
+      isUp: () => consumer.producers.some(({ state }) => state === 'connected'),
+      down: `no node sends ${shown(options.name)} to this node`,
+      up: `a node sends ${shown(options.name)} now`,
+    })
+    await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))
+  },
+}
+
+async function showItems(consumer: Consumer<unknown>, { options, output, signal }: Run<SubFlags>): Promise<void> {
+  const screen = createScreen(output, options)
+  const begun = performance.now()
+  let received = 0
+  try {
+    while (received < (options.count ?? Number.POSITIVE_INFINITY)) {
+      const item = toJson(await consumer.receive({ signal }))
+      received++
+      output.value(item)
+      screen.line(shown(JSON.stringify(item)))
+    }
+  } finally {
+    const perSecond = received / Math.max(0.001, (performance.now() - begun) / 1_000)
+    screen.note(`${plural(received, 'item')}, ${count(perSecond)} per second, ${count(consumer.stats.dropped)} dropped`)
+  }
+}
+
+async function showRates(
+  consumer: Consumer<unknown>,
+  { options, output, signal }: Run<SubFlags>,
+  pause: (ms: number) => Promise<void>,
+): Promise<void> {
+  const screen = createScreen(output, options)
+  let before = consumer.stats
+  const drained = drain(consumer, options.count, signal)
+  let isOver = false
+  void drained.finally(() => (isOver = true)).catch(() => {})
+  while (!isOver) {
+    await Promise.race([pause(RATE_MS), drained])
+    const { stats } = consumer
+    const [items, size, dropped] = [stats.datums - before.datums, stats.bytes - before.bytes, stats.dropped - before.dropped]
+    before = stats
+    output.value({ items, bytes: size, dropped, total: stats.datums })
+    screen.line(`${count(items).padStart(9)} items  ${bytes(size).padStart(9)}  ${count(dropped)} dropped  ${count(stats.datums)} in all`)
+  }
+  await drained
+}
+
+async function drain(consumer: Consumer<unknown>, max: number = Number.POSITIVE_INFINITY, signal: AbortSignal): Promise<void> {
+  for (let received = 0; received < max; received++) await consumer.receive({ signal })
+}
+
+const BOUNDS = { '>=': 'gte', '<=': 'lte', '>': 'gt', '<': 'lt' } as const
+const RULE = /^([^=<>!]+)(>=|<=|=|>|<)(.*)$/s
+
+export type Where = Readonly<Record<string, unknown>>
+
+/** Adds a rule like `symbol=ETH`, `symbol=ETH,BTC` or `price>=100` to those that were given. */
+export function whereFlag(text: string, others: Where = {}): Where {
+  const [, field = '', operator = '', word = ''] = RULE.exec(text) ?? []
+  if (field === '') throw new InvalidArgumentError('Give a field and its value, like symbol=ETH or price>=100.')
+  const name = field.trim()
+  if (operator !== '=')
+    return { ...others, [name]: { ...(others[name] as object | undefined), [BOUNDS[operator as keyof typeof BOUNDS]]: valueOf(word) } }
+  const isList = word.includes(',') && !/^\s*["[{]/.test(word)
+  return { ...others, [name]: isList ? { in: word.split(',').map((each) => valueOf(each)) } : valueOf(word) }
+}

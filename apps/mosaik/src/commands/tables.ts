@@ -1,0 +1,173 @@
+import type { PeerId } from '@mosaik/node'
+import { type GroupHealth, type GroupState, isDropping, type NodeState, type Overview, shortPeer } from '../monitor/index.ts'
+import type { Cell, Colour, Column, Paint } from '../terminal/table.ts'
+import { shown } from '../terminal/text.ts'
+import { bytes, count, duration, latency, plural } from '../terminal/units.ts'
+
+type Row = readonly (Cell | string)[]
+
+export const HEALTH_COLOURS: Readonly<Record<GroupHealth, Colour>> = { ok: 'green', 'at-risk': 'yellow', stopped: 'red', unknown: 'gray' }
+
+export const NODES: readonly Column[] = [
+  { title: 'NODE', min: 12 },
+  { title: 'STATE', min: 10 },
+  { title: 'UP' },
+  { title: 'RTT', align: 'right' },
+  { title: 'VERSION', min: 5 },
+  { title: 'OFFERS', min: 10 },
+]
+
+export const STREAMS: readonly Column[] = [
+  { title: 'STREAM', min: 12 },
+  { title: 'FROM', min: 8 },
+  { title: 'TO', min: 8 },
+  { title: 'PER SECOND', align: 'right' },
+  { title: 'BYTES/S', align: 'right' },
+  { title: 'QUEUED', align: 'right' },
+  { title: 'DROPPED', align: 'right' },
+]
+
+export const GROUPS: readonly Column[] = [
+  { title: 'GROUP', min: 12 },
+  { title: 'KIND' },
+  { title: 'STATE' },
+  { title: 'LEADER', min: 10 },
+  { title: 'TERM', align: 'right' },
+  { title: 'VOTERS UP', align: 'right' },
+  { title: 'MAY LOSE', align: 'right' },
+]
+
+export const COLLECTIONS: readonly Column[] = [
+  { title: 'COLLECTION', min: 12 },
+  { title: 'KIND' },
+  { title: 'SIZE', align: 'right' },
+  { title: 'VERSION', align: 'right' },
+  { title: 'COPIES', align: 'right' },
+  { title: 'STATE' },
+  { title: 'OPTIONS', min: 8 },
+]
+
+/** The network in one line: who is up, which groups need attention, warnings. */
+export function headline({ nodes, groups, streams, warnings }: Overview, paint: Paint): string {
+  const members = nodes.filter(({ isVisitor }) => !isVisitor)
+  const gone = members.filter(({ status }) => status === 'unreachable').length
+  const [stopped, risky] = [
+    groups.filter(({ health }) => health === 'stopped').length,
+    groups.filter(({ health }) => health === 'at-risk').length,
+  ]
+  const dropping = streams.filter(isDropping).length
+  const parts = [
+    plural(members.length - gone, 'node') + (gone > 0 ? ' up' : ''),
+    gone > 0 && paint('red', `${gone} unreachable`),
+    stopped > 0 && paint('red', `${plural(stopped, 'group')} stopped`),
+    risky > 0 && paint('yellow', `${plural(risky, 'group')} at risk`),
+    dropping > 0 && paint('red', `${plural(dropping, 'stream')} dropping`),
+    warnings.length > 0 && paint('yellow', `${plural(warnings.length, 'warning')} in the last hour`),
+  ]
+  return parts.filter((part) => part !== false).join(' · ')
+}
+
+export function nodeRows(overview: Overview): readonly Row[] {
+  return overview.nodes
+    .filter(({ isVisitor }) => !isVisitor)
+    .map((node) => {
+      const { name, status, startedAt, rtt, version } = node
+      const up = status === 'unreachable' ? '-' : duration(Date.now() - startedAt)
+      return [shown(name), stateOf(node), up, latency(rtt), shown(version ?? '-'), offersOf(node, overview)]
+    })
+}
+
+function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
+  if (status === 'up') return { text: 'up', colour: 'green' }
+  if (unreachableSince !== undefined) return { text: `unreachable for ${duration(Date.now() - unreachableSince)}`, colour: 'red' }
+  return {
+    text: problem?.code === 'ERR_NOT_SERVED' ? 'gives no report' : 'no answer',
+    colour: problem?.code === 'ERR_NOT_SERVED' ? 'gray' : 'yellow',
+  }
+}
+
+/** Names of what it leads, produces and takes part in. */
+function offersOf({ peerId }: NodeState, { groups, streams }: Overview): string {
+  const led = groups.filter(({ leader }) => leader === peerId).map(titleOf)
+  const produced = streams.filter(({ producers }) => producers.some((end) => end.peerId === peerId)).map(titleOf)
+  const joined = groups
+    .filter(({ leader, members }) => leader !== peerId && members.some((member) => member.peerId === peerId && member.standing === 'voter'))
+    .map(titleOf)
+  const parts = Object.entries({ leads: led, 'votes in': joined, sends: produced }).filter(([, names]) => names.length > 0)
+  return parts.map(([does, names]) => `${does} ${names.join(', ')}`).join('; ')
+}
+
+export function streamRows({ streams }: Overview): readonly Row[] {
+  return streams.map((stream) => {
+    const { producers, consumers, rate, total } = stream
+    const queued = Math.max(0, ...producers.map((end) => end.queued), ...consumers.map((end) => end.queued))
+    return [
+      titleOf(stream),
+      endsOf(producers),
+      endsOf(consumers),
+      rate === undefined ? '-' : count(rate.items),
+      rate === undefined ? '-' : bytes(rate.bytes),
+      count(queued),
+      { text: count(total?.dropped ?? 0), ...(isDropping(stream) && { colour: 'red' }) },
+    ]
+  })
+}
+
+export function groupRows({ groups, nodes }: Overview): readonly Row[] {
+  return groups.map((group) => {
+    const { kind, health, leader, term, voters, mayLose } = group
+    const colour = HEALTH_COLOURS[health]
+    const isKnown = health !== 'unknown'
+    return [
+      titleOf(group),
+      shown(kind),
+      { text: health === 'at-risk' ? 'at risk' : health, colour },
+      leader === undefined ? { text: 'none', colour: 'red' } : nameIn(nodes, leader),
+      isKnown ? String(term) : '-',
+      isKnown ? `${voters.up} of ${voters.total}` : '-',
+      isKnown ? { text: mayLose < 0 ? `${-mayLose} missing` : `${mayLose} more`, colour } : '-',
+    ]
+  })
+}
+
+export function collectionRows({ collections, groups }: Overview): readonly Row[] {
+  return collections.map((collection) => {
+    const { kind, size, version, replicas, definition, strangers, group, displaced } = collection
+    const health = groups.find(({ id }) => id === group)?.health ?? 'unknown'
+    const state = health === 'at-risk' ? 'at risk' : health
+    const options = [
+      ...flat(definition.options),
+      ...(definition.hasSecret ? ['secret'] : []),
+      ...(definition.validators > 0 ? ['tickets'] : []),
+      ...(strangers.length > 0 ? ['others have other options'] : []),
+    ]
+    return [
+      titleOf(collection),
+      shown(kind),
+      count(size),
+      String(version),
+      String(replicas.length),
+      { text: displaced === undefined ? state : `${state}, ${count(displaced.count)} displaced`, colour: HEALTH_COLOURS[health] },
+      { text: shown(options.join(', ')), ...(strangers.length > 0 && { colour: 'yellow' }) },
+    ]
+  })
+}
+
+/** Names and values, also of what is within `consensus` and `sync`. */
+function flat(options: object): readonly string[] {
+  return Object.entries(options).flatMap(([name, value]) => (typeof value === 'object' ? flat(value as object) : `${name} ${value}`))
+}
+
+/** Its name, or the beginning of its id. */
+export function titleOf({ name, id }: Pick<GroupState, 'name'> & { readonly id: string }): string {
+  return name === undefined ? id.slice(0, 10) : shown(name)
+}
+
+export function nameIn(nodes: readonly NodeState[], peer: PeerId): string {
+  return shown(nodes.find(({ peerId }) => peerId === peer)?.name ?? shortPeer(peer))
+}
+
+function endsOf(ends: readonly { readonly name: string }[]): string {
+  const [first] = ends
+  return first === undefined ? 'nobody' : ends.length === 1 ? shown(first.name) : `${shown(first.name)} and ${ends.length - 1} more`
+}

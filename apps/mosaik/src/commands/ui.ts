@@ -1,0 +1,75 @@
+import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
+import { type Clock, sleep, type Watch } from '@mosaik/core'
+import { type Collection, type Definition, MosaikError } from '@mosaik/node'
+import { visit } from '../connect.ts'
+import { definitionOf } from '../data/collections/find.ts'
+import type { Kind } from '../data/collections/kinds.ts'
+import { openCollection } from '../data/collections/open.ts'
+import type { Lookout } from '../monitor/index.ts'
+import { createShelf } from '../ui/collection-cache.ts'
+import { firstOf } from '../ui/events.ts'
+import { networkAnswers, overviewAnswers } from '../ui/responses.ts'
+import { pageScript } from '../ui/script.ts'
+import { serveUi } from '../ui/server.ts'
+import { createTrends, type Trends } from '../ui/trends.ts'
+
+interface UiFlags {
+  readonly port: number
+  readonly host: string
+  readonly write: boolean
+}
+
+/** Between two rounds of questions, while somebody looks and while nobody does, ms. */
+const WATCHED_MS = 1_000
+const UNWATCHED_MS = 10_000
+
+export const ui: ProgramCommand<UiFlags> = {
+  name: 'ui',
+  description: 'Serves a live page of the whole network, on this machine only unless told otherwise.',
+  flags: [
+    new Option('--port <number>', 'where the page is; 0 for a free one').argParser(wholeNumber(0)).default(8080),
+    new Option('--host <address>', 'where it listens; beyond this machine it needs a token, which is printed').default('127.0.0.1'),
+    new Option('--write', 'allow the page to change collections').default(false),
+  ],
+  async main(run) {
+    const { options, output, signal, logger } = run
+    using seen = await visit(run, 'acting')
+    const { network, lookout } = seen
+    const { clock } = network.discovery.endpoint
+    const { overview } = lookout
+    await using shelf = createShelf({
+      clock,
+      async open(group) {
+        const found = overview.value.collections.find((collection) => collection.group === group)
+        if (found?.name === undefined)
+          throw new MosaikError('ERR_NOT_FOUND', 'its nodes withhold its name, without which it cannot be opened')
+        const kind = found.kind as Kind
+        const definition = definitionOf({ name: found.name, kind, group, secret: undefined }, overview.value)
+        return { kind, handle: await openCollection(seen, definition as Definition<unknown, Collection<unknown>>, { signal }) }
+      },
+    })
+    const trends = createTrends()
+    const view = { network: options.networkId ?? '', canWrite: options.write, overview, trends, clock }
+    const [shown, done] = [overviewAnswers(view), networkAnswers({ network, overview, shelf })]
+    const answers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
+    await using server = await serveUi({ host: options.host, port: options.port, canWrite: options.write, script: pageScript(), answers })
+    output.event('listening', { url: server.url, canWrite: options.write })
+    output.say(`open ${server.url}`)
+    if (server.needsToken)
+      logger.warn('the page is sent as plain text, its token too; safer is: ssh -L %d:localhost:%d HOST', server.port, server.port)
+    await look(lookout, trends, server.viewers, signal, clock)
+  },
+}
+
+/** Asks all nodes again and again, less often while nobody looks. */
+async function look(lookout: Lookout, trends: Trends, viewers: Watch<number>, signal: AbortSignal, clock: Clock): Promise<void> {
+  for (;;) {
+    trends.add(await lookout.refresh({ signal }))
+    await sleep(clock, WATCHED_MS, { signal })
+    if (viewers.value > 0) continue
+    await firstOf(signal, (within) => [
+      sleep(clock, UNWATCHED_MS, { signal: within }),
+      viewers.until((count) => count > 0, { signal: within }),
+    ])
+  }
+}

@@ -1,0 +1,152 @@
+import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { MosaikError } from '@mosaik/node'
+import { similar } from './terminal/suggestions.ts'
+
+/** Flags of a network by the names of their variables. */
+export type Context = Readonly<Record<string, string>>
+
+export interface Contexts {
+  /** Used where no other one is named. */
+  readonly current: string | undefined
+  readonly contexts: Readonly<Record<string, Context>>
+}
+
+const NONE: Contexts = { current: undefined, contexts: {} }
+
+/** Path of the contexts in the user's configuration directory. Undefined when the user has no such directory. */
+export function contextsFile(env: NodeJS.ProcessEnv = process.env, platform: NodeJS.Platform = process.platform): string | undefined {
+  const below = (base: string | undefined, ...parts: readonly string[]): string | undefined => (base ? join(base, ...parts) : undefined)
+  if (platform === 'darwin') return below(home(), 'Library', 'Preferences', 'mosaik', 'contexts.json')
+  if (platform === 'win32') return below(env['APPDATA'] || below(home(), 'AppData', 'Roaming'), 'mosaik', 'Config', 'contexts.json')
+  return below(env['XDG_CONFIG_HOME'] || below(home(), '.config'), 'mosaik', 'contexts.json')
+}
+
+function home(): string | undefined {
+  try {
+    return homedir()
+  } catch {
+    return undefined // a user id without an account and without HOME, as is common in containers
+  }
+}
+
+/** Returns no contexts when there is no file. Throws `ERR_INVALID_OPTION` for a file that cannot be read. */
+export function readContexts(file: string | undefined = contextsFile()): Contexts {
+  if (file === undefined) return NONE
+  let text: string
+  try {
+    text = readFileSync(file, 'utf8')
+  } catch (cause) {
+    if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return NONE
+    throw new MosaikError('ERR_INVALID_OPTION', `the saved contexts cannot be read: ${(cause as Error).message}`, { cause })
+  }
+  try {
+    const { current, contexts } = JSON.parse(text) as Partial<Contexts>
+    const isContext = (value: unknown): boolean =>
+      typeof value === 'object' && value !== null && Object.values(value).every((each) => typeof each === 'string')
+    if (typeof contexts === 'object' && contexts !== null && Object.values(contexts).every(isContext)) return { current, contexts }
+  } catch {
+    // It says what is wrong below.
+  }
+  throw new MosaikError('ERR_INVALID_OPTION', `${file} does not hold saved contexts; remove it, or mend it`)
+}
+
+/**
+ * Replaces the file atomically and returns its path. Only the user may read it: the name of a network gives access to that network. Throws
+ * `ERR_INVALID_OPTION` when the user has no configuration directory.
+ */
+export function writeContexts(contexts: Contexts, file: string | undefined = contextsFile()): string {
+  if (file === undefined)
+    throw new MosaikError('ERR_INVALID_OPTION', 'contexts cannot be saved, because this user has no home directory; set HOME')
+  mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
+  const next = `${file}.${process.pid}`
+  writeFileSync(next, `${JSON.stringify(contexts, undefined, 2)}\n`, { mode: 0o600 })
+  chmodSync(next, 0o600)
+  renameSync(next, file)
+  return file
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+/** Flags that a context keeps, with the variable of each. */
+const KEPT = {
+  networkId: 'MOSAIK_NETWORK_ID',
+  peers: 'MOSAIK_PEERS',
+  zeroConfig: 'MOSAIK_ZERO_CONFIG',
+  relays: 'MOSAIK_RELAYS',
+  listen: 'MOSAIK_LISTEN',
+  secret: 'MOSAIK_SECRET',
+  networkSecretText: 'MOSAIK_NETWORK_SECRET',
+  previousNetworkSecretText: 'MOSAIK_PREVIOUS_NETWORK_SECRET',
+} as const
+
+/** Variables that may be printed. Every other one is withheld, also one that was added to the file by hand. */
+const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
+
+/** Where `withContext` gets the saved contexts, and reports that the current one is unusable. */
+export interface ContextSource {
+  read(): Contexts
+  warn(message: string): void
+}
+
+/**
+ * Returns the environment with the variables of a saved context. A context named by `--context` or `MOSAIK_CONTEXT` overrides variables. The current
+ * context applies only when nothing else names a network. The contexts are read only in these two cases. Throws `ERR_INVALID_OPTION` when a named
+ * context does not exist or cannot be read.
+ */
+export function withContext(source: ContextSource, argv: readonly string[], env: Environment): Environment {
+  if (!joinsNetwork(argv)) return env
+  const named = contextIn(argv) ?? variableOf(env, 'CONTEXT')
+  if (named === undefined)
+    return namesNetwork(argv, env) ? env : { ...currentOf(source), ...(env['MOSAIK_BOOTSTRAP'] && { [KEPT.peers]: '' }), ...env }
+  const { contexts } = source.read()
+  if (Object.hasOwn(contexts, named)) return { ...env, ...contexts[named] }
+  throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${similar(named, Object.keys(contexts))}`)
+}
+
+export function withoutSecrets(context: Context): Context {
+  return Object.fromEntries(Object.entries(context).filter(([variable]) => PRINTABLE.has(variable)))
+}
+
+/** What the flags of a command line say of a network. */
+export function contextOf(options: Readonly<Record<string, unknown>>): Context {
+  const given = Object.entries(KEPT).flatMap(([name, variable]) => {
+    const value = options[name]
+    const text = Array.isArray(value) ? value.join(',') : value
+    return typeof text === 'string' && text !== '' ? [[variable, text]] : []
+  })
+  return Object.fromEntries(given) as Context
+}
+
+/** An unreadable file is only a warning here: a verb that needs a network fails afterwards, and `dht NAME` needs none. */
+function currentOf(source: ContextSource): Context | undefined {
+  try {
+    const { current, contexts } = source.read()
+    return current === undefined ? undefined : contexts[current]
+  } catch (error) {
+    source.warn((error as Error).message)
+    return undefined
+  }
+}
+
+function joinsNetwork(argv: readonly string[]): boolean {
+  const [verb = 'help'] = argv
+  const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  return verb !== 'context' && verb !== 'help' && !flags.some((word) => ['--help', '-h', '--version'].includes(word))
+}
+
+function namesNetwork(argv: readonly string[], env: Environment): boolean {
+  const isGiven = argv.some((word) => word.startsWith('--network-id') || /^-n(?!-)/.test(word))
+  return isGiven || variableOf(env, 'NETWORK_ID') !== undefined
+}
+
+/** Returns the value of a shared flag's variable, under any of its names. */
+function variableOf(env: Environment, flag: string): string | undefined {
+  return ['MOSAIK_CLI_', 'MOSAIK_MOSAIK_', 'MOSAIK_'].map((prefix) => env[prefix + flag]).find(Boolean)
+}
+
+function contextIn(argv: readonly string[]): string | undefined {
+  const i = argv.findIndex((word) => word === '--context' || word.startsWith('--context='))
+  return i === -1 ? undefined : (/=(.*)/s.exec(argv[i] ?? '')?.[1] ?? argv[i + 1])
+}

@@ -1,0 +1,140 @@
+import type { Codec } from '@mosaik/core'
+import { type Collection, MosaikError } from '@mosaik/node'
+import type { Visit } from '../../connect.ts'
+import type { CollectionState, Overview } from '../../monitor/index.ts'
+import { count, plural } from '../../terminal/units.ts'
+import { type Copy, copyCollection } from '../collections/copy.ts'
+import { definitionFor } from '../collections/find.ts'
+import { entryOf, pack, unpack } from '../collections/items.ts'
+import { HANDLING } from '../collections/kinds.ts'
+import { openCollection } from '../collections/open.ts'
+import { countDifferences, type Differences, obstacleTo, replaceEntries, type Replacement } from '../collections/replace.ts'
+import type { Failure, SavedCollection } from './file.ts'
+import { lookAtGroups, titleOf } from './selection.ts'
+
+export interface RestoreOptions {
+  /** Whether a collection that has entries may be changed. */
+  readonly replace: boolean
+  readonly secrets: readonly string[]
+  readonly signal: AbortSignal
+  readonly onProgress: (title: string, done: number, total: number) => void
+  readonly onRestored: (saved: SavedCollection, result: Restored) => void
+}
+
+export interface Restored extends Differences {
+  /** Entries that differ from the file afterwards, because others have written meanwhile. */
+  readonly differing: number
+  /** Whether the program defines the collection with other options than the saved one had. */
+  readonly hasOtherOptions: boolean
+}
+
+/** Lets a replica hold priorities that the owner's codec has encoded. Only the owner's replicas order them correctly. */
+const OPAQUE_PRIORITY: Codec<unknown> = {
+  encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
+  decode: (bytes) => Buffer.from(bytes).toString('hex'),
+}
+
+/**
+ * Makes the collections of the network equal to the saved ones. Rejects with `ERR_NOT_ALLOWED`, before the first write, unless all of them
+ * can be restored; with `ERR_INTERRUPTED` after that.
+ */
+export async function restoreCollections(seen: Visit, collections: readonly SavedCollection[], options: RestoreOptions): Promise<void> {
+  const overview = await lookAtGroups(seen, options.signal)
+  const targets: (readonly [SavedCollection, CollectionState])[] = []
+  const failures: Failure[] = []
+  for (const saved of collections) {
+    try {
+      const target = targetOf(saved, collections, overview)
+      await compare(seen, saved, target, options)
+      targets.push([saved, target])
+    } catch (error) {
+      options.signal.throwIfAborted()
+      failures.push({ title: titleOf(saved), reason: (error as Error).message })
+    }
+  }
+  if (failures.length > 0) {
+    const lines = failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
+    const which = `${count(failures.length)} of ${plural(collections.length, 'collection')}`
+    throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
+  }
+  for (const [done, [saved, target]] of targets.entries()) {
+    try {
+      options.onRestored(saved, await restoreOne(seen, saved, target, options))
+    } catch (cause) {
+      const state = `${count(done)} of ${plural(targets.length, 'collection')} restored, and ${titleOf(saved)} perhaps in part`
+      throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
+    }
+  }
+}
+
+/** The open collection with the same definition, or else the only one with the same name, version and kind. */
+function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
+  const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
+  const namesakes = collections.filter(isNamesake)
+  const isUnique = namesakes.length === 1 && all.filter(isNamesake).length === 1
+  const target = namesakes.find(({ group }) => group === saved.group) ?? (isUnique ? namesakes[0] : undefined)
+  if (target === undefined) {
+    const how = namesakes.length === 0 ? '' : ` with the options ${JSON.stringify(saved.definition.options)}`
+    throw new MosaikError('ERR_NOT_FOUND', `no program has it open${how}, so no node would keep its entries; start the program first`)
+  }
+  if (saved.definition.hasSecret && !target.definition.hasSecret)
+    throw new MosaikError('ERR_NOT_ALLOWED', 'it was saved with a secret, and the open collection has none; give its definition a secret')
+  return target
+}
+
+/** Reads the target, and rejects if it cannot or may not be replaced. */
+async function compare(
+  seen: Visit,
+  { kind, items: wanted, entries }: SavedCollection,
+  target: CollectionState,
+  { replace, secrets, signal }: RestoreOptions,
+): Promise<Replacement & Differences & { readonly secret: string | undefined }> {
+  const copy = await copyCollection(seen, target, { secrets, stale: false, signal })
+  const replacement = { kind, current: copy.items, wanted }
+  const obstacle = obstacleTo(replacement, entries, target.definition.options.capacity)
+  if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', obstacle)
+  const { written, removed } = countDifferences(replacement)
+  if (!replace && copy.count > 0 && written + removed > 0) {
+    const has = plural(copy.count, 'entry', 'entries')
+    throw new MosaikError('ERR_NOT_ALLOWED', `it has ${has}; give --replace to write ${count(written)} and remove ${count(removed)}`)
+  }
+  return { ...replacement, written, removed, secret: copy.secret }
+}
+
+/** Compares again, since the first comparison may be minutes old. */
+async function restoreOne(seen: Visit, saved: SavedCollection, target: CollectionState, options: RestoreOptions): Promise<Restored> {
+  const { secrets, signal } = options
+  const { written, removed, secret, ...replacement } = await compare(seen, saved, target, options)
+  const result = { written, removed, differing: 0, hasOtherOptions: target.group !== saved.group }
+  if (written + removed === 0) return result
+  const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
+  await using handle = await openCollection(seen, definitionFor(target, secret, target.name, types), options)
+  const onProgress = (done: number): void => options.onProgress(titleOf(saved), done, written + removed)
+  await replaceEntries(handle, replacement, { signal, onProgress })
+  const copy = await copyCollection(seen, target, { secrets, stale: false, signal })
+  const left = countDifferences({ ...replacement, current: copy.items })
+  const differing = left.written + left.removed
+  if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
+    throw new MosaikError(
+      'ERR_INVALID_DATUM',
+      `its replicas refuse ${plural(left.written, 'entry', 'entries')}; give the program the codecs that wrote them`,
+    )
+  return { ...result, differing }
+}
+
+/** This node has no codecs and accepts every write. If it equals the file at a version at which a replica does not, the replicas have refused. */
+async function isRefused(
+  handle: Collection<unknown>,
+  { lineage, index }: Copy,
+  { kind, wanted }: Replacement,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (lineage !== handle.version.lineage) return false
+  await handle.when.reaches({ lineage, index }, { signal })
+  return handle.version.index === index && Buffer.compare(pack(kind, HANDLING[kind].entries(handle as never)), wanted) === 0
+}
+
+function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
+  const [first] = unpack(wanted.length > 0 ? wanted : current)
+  return first !== undefined && entryOf(kind, first)['priority'] instanceof Uint8Array
+}

@@ -1,0 +1,55 @@
+import type { Visit } from '../../connect.ts'
+import type { CollectionState, Overview } from '../../monitor/index.ts'
+import { copyCollection, type CopyOptions } from '../collections/copy.ts'
+import { HANDLING, type Kind } from '../collections/kinds.ts'
+import type { Backup, Failure, SavedCollection } from './file.ts'
+import { type Candidate, lookAtGroups, select, type Selection, titleOf } from './selection.ts'
+
+export interface SaveOptions extends Selection, Omit<CopyOptions, 'onProgress'> {
+  readonly onProgress: (title: string, done: number, total: number) => void
+  /** `staleFrom` names the replica of a stale copy. */
+  readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
+}
+
+/** Copies the selected collections into memory, one after the other. Those that cannot be read are listed as missing. */
+export async function saveCollections(seen: Visit, options: SaveOptions): Promise<Backup> {
+  const { signal, onProgress, onCopied } = options
+  const createdAt = new Date(seen.network.discovery.endpoint.clock.now()).toISOString()
+  const overview = await lookAtGroups(seen, signal)
+  const collections: SavedCollection[] = []
+  const missing: Failure[] = []
+  for (const candidate of select<CollectionState | Candidate>([...overview.collections, ...unreported(overview)], options)) {
+    const title = titleOf(candidate)
+    if (!('replicas' in candidate)) {
+      missing.push({
+        title,
+        reason: 'no member reports it: its nodes are unreachable, have inspect turned off, or have too many collections',
+      })
+      continue
+    }
+    try {
+      const copy = await copyCollection(seen, candidate, { ...options, onProgress: (done, total) => onProgress(title, done, total) })
+      const { id, name, kind, group, definition } = candidate
+      const { lineage, index, count: entries, items, staleFrom } = copy
+      const version = { lineage, index }
+      const saved = { name, kind: kind as Kind, id, group, definition, version, isStale: staleFrom !== undefined, entries, items }
+      collections.push(saved)
+      onCopied(saved, staleFrom)
+    } catch (error) {
+      signal.throwIfAborted()
+      missing.push({ title, reason: (error as Error).message })
+    }
+  }
+  return { createdAt, collections, missing }
+}
+
+/** Groups that hold a collection, or may hold one, of which no node has given the definition. */
+function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
+  const described = new Set(collections.map(({ group }) => group))
+  const kinds = new Map(nodes.flatMap(({ report }) => report?.groups ?? []).map(({ id, kind }) => [id, kind]))
+  return groups.flatMap(({ id, name, kind: announced }) => {
+    const kind = kinds.get(id) ?? (name === undefined ? undefined : announced)
+    const isCandidate = !described.has(id) && (kind === undefined || Object.hasOwn(HANDLING, kind))
+    return isCandidate ? [{ name, kind: kind ?? 'group', group: id }] : []
+  })
+}

@@ -1,0 +1,98 @@
+import { deriveId, uniqueId } from '@mosaik/core'
+import { groupKey, MosaikError } from '@mosaik/node'
+import { type GroupStateCopy, readGroupState } from '@mosaik/raft'
+import type { Visit } from '../../connect.ts'
+import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
+import { definitionFor } from './find.ts'
+import { pack } from './items.ts'
+import { HANDLING, type Kind } from './kinds.ts'
+import { openCollection } from './open.ts'
+
+/** Replicas that are asked for a copy, one after the other, before the collection counts as unreadable. */
+const TRIES = 3
+
+export interface CopyOptions {
+  /** Secrets to try, if the collection has one. */
+  readonly secrets: readonly string[]
+  /** Whether the most advanced replica may stand in when no majority confirms a version. */
+  readonly stale: boolean
+  readonly signal: AbortSignal
+  readonly onProgress?: (received: number, count: number) => void
+}
+
+/** A collection at one version. */
+export interface Copy extends GroupStateCopy {
+  /** Name of the replica, if no majority has confirmed the version. */
+  readonly staleFrom?: string
+  /** The secret that fitted. */
+  readonly secret: string | undefined
+}
+
+/** Copies the stored bytes of a collection from one replica. Rejects with an error whose message says why it cannot be read. */
+export async function copyCollection(seen: Visit, collection: CollectionState, options: CopyOptions): Promise<Copy> {
+  const { hasSecret, validators } = collection.definition
+  if (validators > 0) throw new MosaikError('ERR_NOT_ALLOWED', 'its members need a ticket, which this program cannot have')
+  for (const secret of hasSecret ? options.secrets : [undefined]) {
+    try {
+      return await copyWith(seen, collection, secret, options)
+    } catch (error) {
+      if (!hasSecret || !MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
+    }
+  }
+  const which = options.secrets.length === 0 ? 'a' : 'another'
+  throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} secret; give it with --collection-secret`)
+}
+
+async function copyWith(seen: Visit, collection: CollectionState, secret: string | undefined, options: CopyOptions): Promise<Copy> {
+  const { signal, onProgress = () => {} } = options
+  const { id, group } = collection
+  const key = groupKey(secret === undefined ? deriveId(id, 'collection') : deriveId(uniqueId(secret), id))
+  const read = ({ peerId: member }: ReplicaState, stale: boolean): Promise<GroupStateCopy> =>
+    readGroupState(seen.network.discovery.endpoint, { member, group, key, stale, signal, onProgress })
+  const replicas = collection.replicas.toSorted((a, b) => b.version - a.version)
+  const state = seen.lookout.overview.value.groups.find((each) => each.id === group)
+  const isSplit = (state?.rivals.length ?? 0) > 1
+  if (!isSplit && state?.health !== 'stopped') {
+    try {
+      const current = replicas.toSorted((a, b) => Number(b.isCurrent) - Number(a.isCurrent))
+      return { ...(await firstOf(current, signal, (replica) => read(replica, false))), secret }
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_NOT_SERVED')) return { ...(await observe(seen, collection, secret, signal)), secret }
+      if (!options.stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
+    }
+  }
+  if (!options.stale) {
+    const why = isSplit ? 'it has several leaders that have not merged' : 'it has no majority'
+    throw new MosaikError('ERR_OFFLINE', `${why}; see mosaik group, or save the best remaining copy with --stale`)
+  }
+  return firstOf(replicas, signal, async (replica) => {
+    const copy = await read(replica, true)
+    if (copy.index === 0) throw new MosaikError('ERR_OFFLINE', 'it has no majority, and no replica that can be reached has a copy')
+    return { ...copy, staleFrom: replica.name, secret }
+  })
+}
+
+/** The result of the first replica that gives one, or the error of the first replica. */
+async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal, read: (replica: ReplicaState) => Promise<T>): Promise<T> {
+  const errors: unknown[] = []
+  for (const replica of replicas.slice(0, TRIES)) {
+    try {
+      return await read(replica)
+    } catch (error) {
+      signal.throwIfAborted()
+      errors.push(error)
+    }
+  }
+  throw errors[0]
+}
+
+/** Members of older versions send their state only to other members, so this node joins as an observer. */
+async function observe(seen: Visit, collection: CollectionState, secret: string | undefined, signal: AbortSignal): Promise<GroupStateCopy> {
+  await using handle = await openCollection(seen, definitionFor(collection, secret, collection.name), { signal })
+  const kind = collection.kind as Kind
+  const entries = [...HANDLING[kind].entries(handle as never)]
+  // An observer without the owner's codec cannot order priorities, and drops every entry.
+  if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
+    throw new MosaikError('ERR_NOT_SERVED', 'its priorities may have a codec, and its replicas are too old to send those; upgrade them')
+  return { ...handle.version, count: entries.length, items: pack(kind, entries) }
+}

@@ -1,0 +1,186 @@
+import {
+  type CellWriter,
+  type Committed,
+  type MapWriter,
+  MosaikError,
+  type OnceWriter,
+  type PriorityEntry,
+  type PriorityQueueWriter,
+  type SetWriter,
+  type VecWriter,
+} from '@mosaik/node'
+import { textOf, valueOf } from '../values.ts'
+
+// prettier-ignore
+
+export type Kind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
+
+/** An entry of a collection, its parts by the names of `fields`. */
+export type Entry = Readonly<Record<string, unknown>>
+
+type Written = Promise<Committed<unknown>>
+
+/** How the verbs treat one kind of collection. `Handle` is its writer. Words are those of the command line. */
+export interface Handling<Handle> {
+  readonly fields: readonly string[]
+  /** What `set`, `get` and `delete` take, for people. */
+  readonly usage: { readonly set: string; readonly get: string; readonly delete: string }
+  entries(handle: Handle): Iterable<Entry>
+  /** Undefined when it is not there. */
+  get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
+  set(handle: Handle, words: readonly string[]): Written
+  /** Returns how many there were. */
+  delete(handle: Handle, words: readonly string[]): Promise<number>
+  /** Adds the entries in one write. A single entry may be as deep and as large as with `set`; a list of them takes two more levels. */
+  add(handle: Handle, entries: readonly Entry[]): Written
+}
+
+const map: Handling<MapWriter<unknown, unknown>> = {
+  fields: ['key', 'value'],
+  usage: { set: 'KEY VALUE', get: 'KEY', delete: 'KEY…' },
+  *entries(handle) {
+    for (const [key, value] of handle) yield { key, value }
+  },
+  get: (handle, [word = '']) => found(handle.get(keyIn(handle, word))),
+  set: (handle, [key = '', value = '']) => handle.insert(keyIn(handle, key), valueOf(value, handle.values())),
+  delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
+  add: (handle, entries) =>
+    entries.length === 1
+      ? handle.insert(entries[0]?.['key'], onlyOne(entries))
+      : handle.extend(entries.map(({ key, value }) => [key, value])),
+}
+
+const vec: Handling<VecWriter<unknown>> = {
+  fields: ['index', 'value'],
+  usage: { set: 'INDEX VALUE (the length appends)', get: 'INDEX', delete: 'INDEX' },
+  *entries(handle) {
+    let index = 0
+    for (const value of handle) yield { index: index++, value }
+  },
+  get: (handle, [word = '']) => found(handle.at(indexOf(word))),
+  set: async (handle, [word = '', text = '']) => {
+    const index = indexOf(word)
+    const value = valueOf(text, handle)
+    if (index === handle.length) return handle.pushBack(value)
+    if (handle.at(index) === undefined)
+      throw refused(`there is no ${index}: the list has ${handle.length} items; ${handle.length} appends one`)
+    return handle.set(index < 0 ? handle.length + index : index, value)
+  },
+  delete: async (handle, [word = '', ...others]) => {
+    if (others.length > 0) throw refused('give one index: those behind it change with each that is removed')
+    const index = indexOf(word)
+    if (handle.at(index) === undefined) return 0
+    await handle.remove(index < 0 ? handle.length + index : index)
+    return 1
+  },
+  add: (handle, entries) => (entries.length === 1 ? handle.pushBack(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
+}
+
+const set: Handling<SetWriter<unknown>> = {
+  fields: ['value'],
+  usage: { set: 'VALUE', get: 'VALUE', delete: 'VALUE…' },
+  *entries(handle) {
+    for (const value of handle) yield { value }
+  },
+  get: (handle, [word = '']) => {
+    const value = keyIn(handle, word)
+    return handle.has(value) ? { value } : undefined
+  },
+  set: (handle, [word = '']) => handle.insert(keyIn(handle, word)),
+  delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(handle, word)))),
+  add: (handle, entries) => (entries.length === 1 ? handle.insert(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
+}
+
+const cell: Handling<CellWriter<unknown>> = {
+  fields: ['value'],
+  usage: { set: 'VALUE', get: '', delete: '' },
+  *entries(handle) {
+    if (!handle.isEmpty) yield { value: handle.get() }
+  },
+  get: (handle) => found(handle.get()),
+  set: (handle, [word = '']) => handle.write(valueOf(word, handle.isEmpty ? [] : [handle.get()])),
+  delete: async (handle) => ((await handle.clear()).result === undefined ? 0 : 1),
+  add: (handle, entries) => handle.write(onlyOne(entries)),
+}
+
+const once: Handling<OnceWriter<unknown>> = {
+  fields: ['value'],
+  usage: { set: 'VALUE', get: '', delete: '' },
+  *entries(handle) {
+    if (!handle.isEmpty) yield { value: handle.get() }
+  },
+  get: (handle) => found(handle.get()),
+  set: async (handle, [word = '']) => writeOnce(handle, valueOf(word)),
+  delete: () => Promise.reject(refused('a once keeps its value for ever')),
+  add: async (handle, entries) => writeOnce(handle, onlyOne(entries)),
+}
+
+const queue: Handling<Queue> = {
+  fields: ['priority', 'key', 'value'],
+  usage: { set: 'PRIORITY KEY VALUE', get: 'KEY', delete: 'KEY…' },
+  *entries(handle) {
+    for (const [priority, key, value] of handle) yield { priority, key, value }
+  },
+  get: (handle, [word = '']) => found(handle.get(keyIn(keysOf(handle), word))),
+  set: (handle, [priority = '', key = '', value = '']) =>
+    handle.insert(valueOf(priority, partOf(handle, 0)) as number, keyIn(keysOf(handle), key), valueOf(value, partOf(handle, 2))),
+  delete: async (handle, words) => numberOf(await handle.removeMany(words.map((word) => keyIn(keysOf(handle), word)))),
+  add: (handle, entries) => {
+    const all = entries.map(({ priority, key, value }): PriorityEntry<number, unknown, unknown> => [priority as number, key, value])
+    const [first] = all
+    return first !== undefined && all.length === 1 ? handle.insert(...first) : handle.extend(all)
+  },
+}
+
+/** What the verbs do with a collection, by its kind. */
+export const HANDLING: Readonly<Record<Kind, Handling<never>>> = { map, vec, set, cell, once, 'priority-queue': queue }
+
+interface Keyed {
+  has(key: unknown): boolean
+  keys(): Iterable<unknown>
+}
+
+/** The key that a word names: one that is there, or a new one of the same type as the others. */
+function keyIn(handle: Keyed, word: string): unknown {
+  const value = valueOf(word)
+  return value !== word && !handle.has(value) && handle.has(word) ? word : valueOf(word, handle.keys())
+}
+
+type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
+
+function keysOf(handle: Queue): Keyed {
+  return { has: (key) => handle.has(key), keys: () => partOf(handle, 1) }
+}
+
+function* partOf(handle: Queue, part: 0 | 1 | 2): Generator<unknown> {
+  for (const entry of handle) yield entry[part]
+}
+
+function found(value: unknown): { readonly value: unknown } | undefined {
+  return value === undefined ? undefined : { value }
+}
+
+function numberOf({ result }: Committed<unknown>): number {
+  return result as number
+}
+
+function indexOf(word: string): number {
+  if (!/^-?\d+$/.test(word)) throw refused(`${JSON.stringify(word)} is not an index; give a whole number, -1 for the last`)
+  return Number(word)
+}
+
+function onlyOne(entries: readonly Entry[]): unknown {
+  const [entry, ...others] = entries
+  if (entry === undefined || others.length > 0) throw refused(`it holds one value, and ${entries.length} were given`)
+  return entry['value']
+}
+
+async function writeOnce(handle: OnceWriter<unknown>, value: unknown): Promise<Committed<boolean>> {
+  const written = await handle.write(value)
+  if (!written.result) throw refused(`it has a value already, which stays: ${textOf(handle.get())}`)
+  return written
+}
+
+function refused(message: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', message)
+}

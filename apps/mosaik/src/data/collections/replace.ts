@@ -1,0 +1,114 @@
+/** Makes a collection equal to given items by writing only the differences, so that readers of a map, set or queue keep seeing all other entries. */
+import { type CellWriter, type Collection, type MapWriter, MosaikError, type PriorityQueueReader, type VecWriter } from '@mosaik/node'
+import { decodeKey, entryOf, type Item, type PackedItems, unpack } from './items.ts'
+import { HANDLING, type Kind } from './kinds.ts'
+
+/** Limits of one write when an import or a replacement is split into several. */
+export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
+
+export interface Replacement {
+  readonly kind: Kind
+  readonly current: PackedItems
+  readonly wanted: PackedItems
+}
+
+/** Numbers of entries that a replacement writes and removes. */
+export interface Differences {
+  readonly written: number
+  readonly removed: number
+}
+
+export function countDifferences(replacement: Replacement): Differences {
+  const counts = { written: 0, removed: 0 }
+  for (const [change] of differences(replacement)) counts[change]++
+  return counts
+}
+
+/** Why no write can make this replacement, if that is so. */
+export function obstacleTo({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
+  if (capacity !== undefined && count > capacity) return `it has a capacity of ${capacity}, and the file has ${count} entries`
+  if (kind !== 'once' || current.length === 0 || Buffer.compare(current, wanted) === 0) return undefined
+  return 'it has another value already, and a once keeps its value for ever'
+}
+
+/** Reports the number of entries written or removed so far to `onProgress`. After a failure, a new replacement continues the work. */
+export async function replaceEntries(
+  handle: Collection<unknown>,
+  replacement: Replacement,
+  { signal, onProgress }: { readonly signal: AbortSignal; readonly onProgress: (done: number) => void },
+): Promise<void> {
+  const { kind } = replacement
+  let done = 0
+  const apply = async (change: keyof Differences, send: (items: readonly Item[]) => Promise<unknown>): Promise<void> => {
+    for (const batch of inBatches(itemsTo(change, replacement), change)) {
+      signal.throwIfAborted()
+      await sendOrSplit(batch, send)
+      onProgress((done += batch.length))
+    }
+  }
+  const write = (): Promise<void> => apply('written', (items) => HANDLING[kind].add(handle as never, items.map((item) => entryOf(kind, item)))) // prettier-ignore
+  const remove = (): Promise<void> => apply('removed', (items) => removeItems(handle, kind, items))
+  if (kind === 'vec') {
+    const [, first] = differences(replacement).next().value ?? []
+    if (first !== undefined) await (handle as VecWriter<unknown>).truncate(entryOf(kind, first)['index'] as number)
+    return write()
+  }
+  // A full queue evicts its lowest entry, which may be one that must stay.
+  const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
+  for (const step of isBounded ? [remove, write] : [write, remove]) await step()
+}
+
+/** In the order of the keys. A vec is written again from its first difference on. */
+function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, Item], undefined> {
+  const [olds, news] = [unpack(current), unpack(wanted)]
+  let [old, next] = [olds.next().value, news.next().value]
+  let isRewriting = false
+  while (old !== undefined || next !== undefined) {
+    const order = old === undefined ? 1 : next === undefined ? -1 : Buffer.compare(old[0], next[0])
+    if (order < 0) yield ['removed', old as Item]
+    else if (order > 0 || isRewriting || !(old as Item)[1].equals((next as Item)[1])) {
+      isRewriting = kind === 'vec'
+      yield ['written', next as Item]
+    }
+    if (order <= 0) old = olds.next().value
+    if (order >= 0) next = news.next().value
+  }
+}
+
+function* itemsTo(wanted: keyof Differences, replacement: Replacement): Generator<Item> {
+  for (const [change, item] of differences(replacement)) if (change === wanted) yield item
+}
+
+function* inBatches(items: Iterable<Item>, change: keyof Differences): Generator<readonly Item[]> {
+  let batch: Item[] = []
+  let bytes = 0
+  for (const item of items) {
+    const size = item[0].length + (change === 'written' ? item[1].length : 0)
+    if (batch.length > 0 && (bytes + size > BATCH.bytes || batch.length >= BATCH.entries)) {
+      yield batch
+      batch = []
+      bytes = 0
+    }
+    batch.push(item)
+    bytes += size
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** A list of entries takes two more levels than one entry, so a very deep value is refused unless it is sent alone. */
+async function sendOrSplit(items: readonly Item[], send: (items: readonly Item[]) => Promise<unknown>): Promise<void> {
+  try {
+    await send(items)
+  } catch (error) {
+    if (items.length === 1 || !MosaikError.is(error, 'ERR_INVALID_DATUM')) throw error
+    await sendOrSplit(items.slice(0, items.length >> 1), send)
+    await sendOrSplit(items.slice(items.length >> 1), send)
+  }
+}
+
+function removeItems(handle: Collection<unknown>, kind: Kind, items: readonly Item[]): Promise<unknown> {
+  if (kind === 'cell') return (handle as CellWriter<unknown>).clear()
+  const keyed = handle as MapWriter<unknown, unknown>
+  const keys = items.map(([key]) => decodeKey(key))
+  return keys.length === 1 ? keyed.remove(keys[0]) : keyed.removeMany(keys)
+}

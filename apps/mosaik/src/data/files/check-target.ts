@@ -1,0 +1,40 @@
+import type { Collection, PriorityQueueReader } from '@mosaik/node'
+import type { Entry } from '../collections/kinds.ts'
+import { quoted } from './check.ts'
+import type { ReadEntries } from './read.ts'
+import { Refusal } from './line-error.ts'
+
+/** Number of stored entries whose types are compared with those of the file. */
+const SAMPLE = 100
+
+/** A table does not say whether 7 is a number or text. Where the stored entries have one type, this refuses another. Throws `ERR_BAD_LINE`. */
+export function checkTypes({ file, entries, lines, types }: ReadEntries, stored: Iterable<Entry>, fields: readonly string[]): void {
+  if (types.size === 0) return
+  const sample = Iterator.from(stored).take(SAMPLE).toArray()
+  for (const field of fields) {
+    const [type, ...others] = new Set(sample.map((entry) => typeof entry[field]))
+    if (type === undefined || others.length > 0 || field === 'index') continue
+    const other = entries.findIndex((entry) => typeof entry[field] !== type)
+    if (other === -1) continue
+    const found = entries[other]?.[field]
+    const help = type === 'string' ? '--text reads all cells as text' : 'correct the column, or import JSON, which is not compared'
+    const message = `${field} is ${quoted(found)}, ${nameOf(typeof found)}, and each stored ${field} is ${nameOf(type)}; ${help}`
+    throw new Refusal({ line: lines[other] as number }, message).in(file)
+  }
+}
+
+/** A full queue drops its lowest entry without an error, so this refuses a file that would overfill one. Throws `ERR_BAD_LINE`. */
+export function checkCapacity({ file, entries, lines }: ReadEntries, handle: Collection<unknown>, skip: number): void {
+  const queue = handle as PriorityQueueReader<number, unknown, unknown>
+  if (queue.capacity === undefined) return
+  let room = queue.capacity - queue.size
+  const over = entries.findIndex(({ key }, i) => i >= skip && !queue.has(key) && --room < 0)
+  if (over === -1) return
+  const message = `the queue has ${queue.size} entries and a capacity of ${queue.capacity}, so this entry does not fit; remove some entries`
+  throw new Refusal({ line: lines[over] as number }, message).in(file)
+}
+
+function nameOf(type: string): string {
+  if (type === 'object') return 'an object'
+  return type === 'string' ? 'text' : `a ${type}`
+}

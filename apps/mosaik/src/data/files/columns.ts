@@ -1,0 +1,91 @@
+import { BOOLEAN, isPlainText, JSON_START, NUMBER } from './cells.ts'
+import { checkJson, isExact, valueAt } from './exact-json.ts'
+import { type Place, Refusal } from './line-error.ts'
+
+/** What the cells of a column are read as. */
+export type ColumnType = 'number' | 'number with a comma' | 'boolean' | 'JSON' | 'text'
+
+export interface Row extends Place {
+  readonly cells: readonly string[]
+}
+
+export interface Column {
+  readonly name: string
+  /** Position in the row. */
+  readonly place: number
+  /** Keys identify entries, so 1.10 must not become 1.1. */
+  readonly isKey: boolean
+  /** Whether the table has only the columns of an export, whose text columns have JSON for whatever is not plain text. */
+  readonly isExport: boolean
+  readonly separator: string
+}
+
+/** The type that all filled cells of the column have, so that 007 and 1E5 stay text. Throws a `Refusal` for an ambiguous number. */
+export function typeOf(column: Column, rows: readonly Row[]): ColumnType {
+  const textOf = ({ cells }: Row): string => (cells[column.place] as string).trim()
+  const filled = rows.filter((row) => row.cells[column.place] !== '')
+  const all = (test: (text: string) => boolean): boolean => filled.every((row) => test(textOf(row)))
+  const refuseAmbiguous = (mark: string): void => {
+    const marked = filled.filter((row) => textOf(row).includes(mark))
+    const [first] = marked
+    if (first === undefined || !marked.every((row) => /^-?[1-9]\d{0,2}[.,]\d{3}$/.test(textOf(row)))) return
+    const [whole, fraction] = [textOf(first).replace(mark, ''), textOf(first).replace(mark, '.')]
+    const help = `write ${whole} or ${fraction}0, or keep the cells as text with --text`
+    throw new Refusal(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${Number(fraction)}; ${help}`)
+  }
+  if (filled.length === 0) return 'text'
+  if (all((text) => isNumber(text, column))) {
+    // Spreadsheets that separate cells with semicolons separate thousands with dots.
+    if (column.separator === ';') refuseAmbiguous('.')
+    return 'number'
+  }
+  if (all((text) => BOOLEAN.test(text))) return 'boolean'
+  if (all((text) => !text.includes('.') && isNumber(text.replace(',', '.'), column))) {
+    refuseAmbiguous(',')
+    return 'number with a comma'
+  }
+  const isJson = all((text) => text === 'null' || BOOLEAN.test(text) || isNumber(text, column) || jsonOf(text) !== undefined)
+  return isJson && !all((text) => text.startsWith('"')) ? 'JSON' : 'text'
+}
+
+/** The value of a cell, or undefined for an empty one. Throws a `Refusal` for JSON that cannot be read exactly. */
+export function cellValue(row: Row, column: Column, type: ColumnType): unknown {
+  const cell = row.cells[column.place] as string
+  if (cell === '') return undefined
+  const text = cell.trim()
+  if (type === 'text') return column.isExport ? exportedValue(row, cell) : cell
+  if (BOOLEAN.test(text)) return text.toLowerCase() === 'true'
+  if (type !== 'JSON') return Number(text.replace(',', '.'))
+  checkJson(text, row.line)
+  return valueAt(row, JSON.parse(text))
+}
+
+function isNumber(text: string, { isKey, isExport }: Column): boolean {
+  if (!NUMBER.test(text) || !isExact(text)) return false
+  const number = Number(text)
+  // Whether a long id is exact is chance, so ids are text. Version 0.1 exported ids of 16 digits in quotes, and only numbers without.
+  if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
+  return !isKey || text === String(number) || text === number.toExponential()
+}
+
+/** Quotes around text that an export would have written without them are part of the text. */
+function exportedValue(row: Row, cell: string): unknown {
+  const json = jsonOf(cell)
+  if (json === undefined || (typeof json === 'string' && isPlainText(json))) return cell
+  try {
+    checkJson(cell, row.line)
+    return valueAt(row, json)
+  } catch {
+    return cell // no export writes a value this way
+  }
+}
+
+/** The object, array or string that this text is as JSON, or undefined. */
+function jsonOf(text: string): unknown {
+  if (!JSON_START.test(text) || !/[\]}"]$/.test(text)) return undefined
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,56 @@
+import type { Entry } from '../collections/kinds.ts'
+import { toJson } from '../values.ts'
+import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
+import { writeOutput } from './output.ts'
+
+export const FORMATS = ['csv', 'jsonl'] as const
+export type Format = (typeof FORMATS)[number]
+
+/** Characters from which on lines are written. */
+const CHUNK = 65_536
+
+/** Yields the lines of a file from which `readEntries` reads the same entries. */
+export function* linesOf(entries: readonly Entry[], fields: readonly string[], format: Format): Generator<string> {
+  if (format === 'jsonl') {
+    for (const entry of entries)
+      yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
+    return
+  }
+  // Beside plain text, 7 and true are read as text. A column with such values therefore has all its text as JSON.
+  const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
+  yield `${fields.join(',')}\n`
+  for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`
+}
+
+/** Writes to a file, which is replaced as a whole or not at all, or to the standard output, as fast as that is read. */
+export async function writeLines(lines: Iterable<string>, file: string | undefined, signal: AbortSignal): Promise<void> {
+  await writeOutput(inChunks(lines), file, { signal }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error // the reader has enough, as with `head`
+  })
+}
+
+function* inChunks(lines: Iterable<string>): Generator<string> {
+  let chunk = ''
+  for (const line of lines) {
+    chunk += line
+    if (chunk.length < CHUNK) continue
+    yield chunk
+    chunk = ''
+  }
+  yield chunk
+}
+
+function isLiteral(value: unknown): boolean {
+  return value === null || typeof value === 'boolean' || typeof value === 'number'
+}
+
+function cellText(value: unknown, hasLiterals: boolean): string {
+  if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
+  // An import reads a longer row of digits as an id, which is text.
+  if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential()
+  return safeJsonCell(JSON.stringify(toJson(value)))
+}
+
+function quoted(text: string): string {
+  return /[",;|]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}

@@ -1,0 +1,77 @@
+import { type Collection, MosaikError } from '@mosaik/node'
+import { pack } from '../collections/items.ts'
+import { type Entry, type Handling, HANDLING, type Kind } from '../collections/kinds.ts'
+import { BATCH, countDifferences, type Differences, obstacleTo, replaceEntries } from '../collections/replace.ts'
+import type { Checked } from './check.ts'
+
+/** Encoded bytes up to which all entries are one write, and so are stored together or not at all. */
+const ONE_WRITE = 4 * 1024 * 1024
+
+/** Divides entries of these sizes into writes, each as the range [from, to). */
+export function batchesOf(sizes: readonly number[]): readonly (readonly [from: number, to: number])[] {
+  if (sizes.reduce((a, b) => a + b, 0) <= ONE_WRITE) return sizes.length === 0 ? [] : [[0, sizes.length]]
+  const batches: [number, number][] = []
+  let size = 0
+  for (const [i, bytes] of sizes.entries()) {
+    const last = batches.at(-1)
+    if (last === undefined || size + bytes > BATCH.bytes || i - last[0] >= BATCH.entries) {
+      batches.push([i, i + 1])
+      size = bytes
+    } else {
+      last[1] = i + 1
+      size += bytes
+    }
+  }
+  return batches
+}
+
+/**
+ * Writes the entries after the first `skip`, in order, and reports the number written to `progress`. After a failure or an abort, the error says
+ * which entries are stored and how to continue.
+ */
+export async function importEntries<Handle extends Collection<unknown>>(
+  handle: Handle,
+  { add, fields }: Handling<Handle>,
+  { entries, sizes }: Pick<Checked, 'entries' | 'sizes'>,
+  { skip, signal, progress }: { readonly skip: number; readonly signal: AbortSignal; readonly progress: (written: number) => void },
+): Promise<void> {
+  for (const [from, to] of batchesOf(sizes.slice(skip))) {
+    try {
+      signal.throwIfAborted()
+      await add(handle, entries.slice(skip + from, skip + to))
+    } catch (cause) {
+      if (from === 0 && skip === 0 && !MosaikError.is(cause, 'ERR_UNKNOWN')) throw cause
+      throw interrupted(skip + from, skip + to, fields.includes('index'), cause)
+    }
+    progress(skip + to)
+  }
+}
+
+function interrupted(written: number, under: number, isList: boolean, cause: unknown): MosaikError {
+  const why = cause instanceof Error ? cause.message : String(cause)
+  const isUnknown = MosaikError.is(cause, 'ERR_UNKNOWN')
+  const state = `${written} entries are written${isUnknown ? `, those up to ${under} may be` : ''}, the others are not`
+  const next = isUnknown && isList ? 'see how long the list is, then go on with --skip' : `go on with --skip ${written}`
+  return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
+}
+
+/** Makes the collection equal to the entries. Rejects with `ERR_NOT_ALLOWED` before the first write, and with `ERR_INTERRUPTED` after it. */
+export async function importReplacing(
+  handle: Collection<unknown> & { readonly capacity?: number | undefined },
+  kind: Kind,
+  entries: readonly Entry[],
+  { signal, progress }: { readonly signal: AbortSignal; readonly progress: (done: number, total: number) => void },
+): Promise<Differences> {
+  const replacement = { kind, current: pack(kind, HANDLING[kind].entries(handle as never)), wanted: pack(kind, entries) }
+  const obstacle = obstacleTo(replacement, entries.length, handle.capacity)
+  if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
+  const { written, removed } = countDifferences(replacement)
+  try {
+    await replaceEntries(handle, replacement, { signal, onProgress: (done) => progress(done, written + removed) })
+  } catch (cause) {
+    throw new MosaikError('ERR_INTERRUPTED', `the collection may be replaced in part; repeat the import. ${(cause as Error).message}`, {
+      cause,
+    })
+  }
+  return { written, removed }
+}

@@ -1,0 +1,90 @@
+import { type FileRecord, readRecords, type RecordRules } from '@mosaik/cli/files'
+import { HANDLING, type Kind } from '../collections/kinds.ts'
+import { type Checked, checkEntries, checkRoom } from './check.ts'
+import type { ColumnType, Row } from './columns.ts'
+import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
+import { checkHeader, fromTable } from './from-table.ts'
+import { Refusal } from './line-error.ts'
+import type { Shape } from './shape.ts'
+
+export interface ReadEntries extends Checked {
+  readonly file: string
+  /** The types of a table's columns. Empty for JSON. */
+  readonly types: ReadonlyMap<string, ColumnType>
+  /** True if the file is not Unicode, so that its encoding is a guess. */
+  readonly isWindows1252: boolean
+}
+
+export interface ReadRules {
+  readonly kind: Kind
+  /** Name of the column or JSON field with the keys. */
+  readonly key: string
+  /** Whether all cells of a table are text, whatever they look like. */
+  readonly isText: boolean
+  readonly signal: AbortSignal
+}
+
+const MAX_BYTES = 512 * 1024 * 1024
+/** Characters of a row or a JSON value. JSON needs up to six for each byte of the largest entry. */
+const MAX_LINE = 128 * 1024 * 1024
+
+/** A file as it was read. A table has `rows`, and JSON has `records`. */
+interface Contents {
+  format?: Parameters<NonNullable<RecordRules['onFormat']>>[0]
+  isWindows1252: boolean
+  names: readonly string[]
+  separator: string
+  readonly rows: Row[]
+  readonly records: FileRecord[]
+}
+
+/**
+ * Reads and checks all entries of a file; `-` is the standard input. Throws `ERR_BAD_LINE` with the line of a mistake, `ERR_TOO_LARGE` above
+ * 512 MiB, file system errors, and `AbortError`.
+ */
+export async function readEntries(file: string, rules: ReadRules): Promise<ReadEntries> {
+  const { kind, key, isText } = rules
+  const shape = { fields: HANDLING[kind].fields, key }
+  try {
+    const contents = await contentsOf(file, shape, rules)
+    const { format, records, isWindows1252 } = contents
+    if (format === 'table') {
+      const { types, found } = fromTable(contents, shape, isText)
+      return { file, types, isWindows1252, ...checkEntries(found, kind) }
+    }
+    const only = format === 'json' && records.length === 1 && !/\.(?:jsonl|ndjson)$/i.test(file) ? records[0] : undefined
+    const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
+    return { file, types: new Map(), isWindows1252, ...checkEntries(found, kind) }
+  } catch (error) {
+    throw error instanceof Refusal ? error.in(file) : error
+  }
+}
+
+async function contentsOf(file: string, { fields, key }: Shape, { kind, signal }: ReadRules): Promise<Contents> {
+  const contents: Contents = { isWindows1252: false, names: [], separator: ',', rows: [], records: [] }
+  const { rows, records } = contents
+  const rules: RecordRules = {
+    required: fields.includes('key') ? [key] : [],
+    maxLine: MAX_LINE,
+    maxBytes: MAX_BYTES,
+    keepArrays: kind === 'cell' || kind === 'once',
+    signal,
+    // Cells are read by position, so that those of a column without a name are seen, too.
+    columns: (cells) => {
+      contents.names = cells.map((cell) => cell.trim())
+      checkHeader(contents.names)
+      return new Map(cells.map((_, place) => [String(place), place]))
+    },
+    check: (_, separator) => void (contents.separator = separator),
+    onFormat: (format) => void (contents.format = format),
+    onEncoding: (encoding) => void (contents.isWindows1252 = encoding === 'windows-1252'),
+  }
+  for await (const record of readRecords(file, rules)) {
+    const { line, text, value } = record
+    if (value instanceof Error) throw new Refusal(record, value.message)
+    checkRoom(record, rows.length + records.length)
+    if (contents.format === 'table') rows.push({ line, text, cells: Object.values(value as Record<string, string>) })
+    else records.push(record)
+  }
+  return contents
+}

@@ -1,0 +1,158 @@
+import { MosaikError } from '@mosaik/node'
+
+/** Typed arrays beside bytes that a value may hold. */
+const ARRAYS = {
+  Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, Float64Array, BigInt64Array, BigUint64Array,
+} // prettier-ignore
+type ArrayName = keyof typeof ARRAYS
+
+const INTEGER = /^-?\d+$/
+const ISO_DAY = /^(?:\d{4}|[+-]\d{6})-\d\d-(\d\d)(?=$|[T ])/
+
+/**
+ * Any value of a stream or collection as JSON that says the same. What JSON does not have is an object with one field: `{"$bigint": "7"}`,
+ * `{"$bytes": "base64"}`, `{"$date": "2026-01-31T12:00:00.000Z"}`, `{"$map": [[key, value]]}`, `{"$set": []}`, `{"$number": "NaN"}`,
+ * `{"$undefined": true}`, `{"$Float64Array": []}`. An object that only looks like one of these is in `{"$object": …}`.
+ */
+export function toJson(value: unknown): unknown {
+  switch (typeof value) {
+    case 'bigint':
+      return { $bigint: String(value) }
+    case 'undefined':
+      return { $undefined: true }
+    case 'number':
+      return Number.isFinite(value) && !Object.is(value, -0) ? value : { $number: Object.is(value, -0) ? '-0' : String(value) }
+    case 'object':
+      return value === null ? null : objectToJson(value)
+    default:
+      return value
+  }
+}
+
+/** The value that `toJson` was given. */
+export function fromJson(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json
+  if (Array.isArray(json)) return json.map(fromJson)
+  const [[name, inner] = ['', undefined], ...others] = Object.entries(json)
+  const special = others.length === 0 && name.startsWith('$') ? specialFrom(name.slice(1), inner) : undefined
+  return special === undefined ? fieldsFrom(json) : special.value
+}
+
+/** Reads JSON of people. Throws `ERR_INVALID_DATUM` for what is none, and for a number that would lose digits. */
+export function parseJson(text: string): unknown {
+  try {
+    return fromJson(JSON.parse(text, exactNumbers))
+  } catch (cause) {
+    if (MosaikError.is(cause)) throw cause
+    throw new MosaikError('ERR_INVALID_DATUM', cause instanceof Error ? cause.message : String(cause), { cause })
+  }
+}
+
+/** As people see it, and as it can be given back: text as it is, everything else as JSON. */
+export function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : JSON.stringify(toJson(value))
+}
+
+function exactNumbers(this: unknown, _name: string, value: unknown, context?: { readonly source?: string }): unknown {
+  const source = context?.source ?? ''
+  if (typeof value !== 'number' || !INTEGER.test(source) || Number.isSafeInteger(value) || String(value) === source) return value
+  throw new MosaikError('ERR_INVALID_DATUM', `${source} has more digits than a number keeps; write {"$bigint":"${source}"} or "${source}"`)
+}
+
+function objectToJson(value: object): unknown {
+  if (Array.isArray(value)) return value.map(toJson)
+  if (value instanceof Date) return { $date: Number.isNaN(value.getTime()) ? null : value.toISOString() }
+  if (value instanceof Map) return { $map: Array.from(value, ([key, item]) => [toJson(key), toJson(item)]) }
+  if (value instanceof Set) return { $set: Array.from(value, toJson) }
+  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') }
+  if (ArrayBuffer.isView(value)) return { [`$${value.constructor.name}`]: Array.from(value as unknown as Iterable<unknown>, toJson) }
+  const fields = Object.fromEntries(Object.entries(value).map(([name, item]) => [name, toJson(item)]))
+  const [name = '', ...others] = Object.keys(value)
+  return others.length === 0 && name.startsWith('$') ? { $object: fields } : fields
+}
+
+function fieldsFrom(json: object): object {
+  return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, fromJson(item)]))
+}
+
+/** Undefined for an object that only begins like one of ours. */
+function specialFrom(name: string, inner: unknown): { readonly value: unknown } | undefined {
+  if (name === 'undefined' && inner === true) return { value: undefined }
+  if (name === 'object' && typeof inner === 'object' && inner !== null) return { value: fieldsFrom(inner) }
+  if (name === 'date' && (typeof inner === 'string' || inner === null)) return { value: dateFrom(inner) }
+  if (typeof inner === 'string') return specialText(name, inner)
+  if (!Array.isArray(inner)) return undefined
+  const items: unknown[] = inner.map(fromJson)
+  if (name === 'set') return { value: distinct(new Set(items), items) }
+  if (name === 'map' && items.every((item) => Array.isArray(item) && item.length === 2))
+    return { value: distinct(new Map(items as [unknown, unknown][]), items) }
+  if (!Object.hasOwn(ARRAYS, name)) return undefined
+  const TypedArray = ARRAYS[name as ArrayName] as new (from: readonly unknown[]) => ArrayLike<unknown>
+  const value = new TypedArray(items)
+  const fits = (item: unknown, i: number): boolean => (name.startsWith('Float') ? typeof item === 'number' : item === value[i])
+  const misfit = items.findIndex((item, i) => !fits(item, i))
+  if (misfit !== -1) throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(inner[misfit])} does not fit into $${name}`)
+  return { value }
+}
+
+function distinct<T extends { readonly size: number }>(made: T, items: readonly unknown[]): T {
+  if (made.size === items.length) return made
+  throw new MosaikError('ERR_INVALID_DATUM', 'a $set or $map has the same key twice; remove one')
+}
+
+function specialText(name: string, text: string): { readonly value: unknown } | undefined {
+  if (name === 'bigint' && INTEGER.test(text)) return { value: BigInt(text) }
+  if (name === 'number') return { value: numberFrom(text) }
+  return name === 'bytes' ? { value: bytesFrom(text) } : undefined
+}
+
+function numberFrom(text: string): number {
+  if (text === 'NaN' || (text.trim() !== '' && !Number.isNaN(Number(text)))) return Number(text)
+  throw new MosaikError('ERR_INVALID_DATUM', `$number is ${JSON.stringify(text)}; it must be a number, NaN, Infinity or -Infinity`)
+}
+
+function bytesFrom(text: string): Uint8Array {
+  const bytes = Buffer.from(text, 'base64')
+  const digits = text.replaceAll(/[\s=]/g, '').length
+  // Node skips what is not base64, and stops at the first padding.
+  if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
+  throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
+}
+
+function dateFrom(text: string | null): Date {
+  const date = new Date(text ?? Number.NaN)
+  // `Date` also takes 30 February, and guesses the month of 01/02/2026.
+  const [day = '', dayOfMonth] = ISO_DAY.exec(text ?? '') ?? []
+  if (text !== null && (Number.isNaN(date.getTime()) || new Date(day).getUTCDate() !== Number(dayOfMonth)))
+    throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(text)} is not a time like 2026-01-31T12:00:00Z`)
+  return date
+}
+
+/** So many of the values that are there decide what a word means. */
+const SAMPLE = 100
+
+/**
+ * A word of the command line as a value: JSON where it is some, text otherwise. Where all values that are there are text, a word such as `7` is
+ * text, too. Throws `ERR_INVALID_DATUM`.
+ */
+export function valueOf(word: string, others: Iterable<unknown> = []): unknown {
+  const value = jsonOr(word)
+  if (typeof value === 'string') return value
+  let count = 0
+  for (const other of others) {
+    if (typeof other !== 'string') return value
+    if (++count === SAMPLE) break
+  }
+  return count > 0 ? word : value
+}
+
+function jsonOr(word: string): unknown {
+  if (!/^\s*(?:[[{"\d-]|true\b|false\b|null\b)/.test(word)) return word
+  try {
+    return parseJson(word)
+  } catch (error) {
+    // Whoever begins an object means one; 12:30 and 10.0.0.1 are text.
+    if (/^\s*[[{"]/.test(word) || (error as MosaikError).message.includes('digits')) throw error
+    return word
+  }
+}

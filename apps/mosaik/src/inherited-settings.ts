@@ -1,0 +1,75 @@
+/** Lets short-lived verbs run in a service's container, whose variables give the service's own ports, addresses and identity. */
+import { networkOptionsOf } from '@mosaik/cli'
+import type { ProgramCommand, Run } from '@mosaik/cli'
+import { deadline } from '@mosaik/core'
+import { createNetwork, generateSecretKey, MosaikError, peerIdOf, secretKey } from '@mosaik/node'
+import { meet } from './connect.ts'
+
+/** Time for finding out whether a running node has the inherited identity, ms. */
+const PROBE_MS = 5_000
+
+type Environment = Readonly<Record<string, string | undefined>>
+type Setting = 'listen' | 'announce' | 'secret'
+
+const FLAGS: Readonly<Record<Setting, RegExp>> = {
+  listen: /^--listen(=|$)/,
+  announce: /^--announce(=|$)/,
+  secret: /^(--secret(=|$)|-[qv]*s)/,
+}
+
+/** The settings that come from a variable that all programs share: not from a flag, a context, or a variable of `mosaik` itself. */
+export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
+  const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
+  const isInherited = (setting: Setting): boolean => {
+    const name = setting.toUpperCase()
+    const isOwn = ['CLI', 'MOSAIK'].some((program) => (withContext[`MOSAIK_${program}_${name}`] ?? '') !== '')
+    const shared = given[`MOSAIK_${name}`] ?? ''
+    return shared !== '' && shared === withContext[`MOSAIK_${name}`] && !isOwn && !flags.some((word) => FLAGS[setting].test(word))
+  }
+  return new Set((Object.keys(FLAGS) as Setting[]).filter(isInherited))
+}
+
+/** The verb, with a node that gives up inherited settings where another node uses them. */
+export function besideService(verb: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
+  return { ...verb, main: (run) => verb.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
+}
+
+async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Parameters<Run['connect']>[0]): ReturnType<Run['connect']> {
+  const { options, logger } = run
+  const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
+  if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a fresh one')
+  // An announced address leads to a fixed port.
+  const unannounced = inherited.has('announce') && { announce: [] }
+  try {
+    return await run.connect({ ...identity, ...(options.listen.length === 0 && unannounced), ...overrides })
+  } catch (error) {
+    if (!inherited.has('listen') || !MosaikError.is(error, 'ERR_LISTEN')) throw error
+    logger.info('MOSAIK_LISTEN is in use; listening on free ports')
+    return run.connect({ ...identity, ...unannounced, listen: onFreePorts(options.listen), ...overrides })
+  }
+}
+
+/** Two nodes with one identity take each other's connections, so a hidden node with a fresh identity looks first. */
+async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
+  const { networkId, secret } = options
+  if (networkId === undefined || secret === undefined) return true
+  const flags = networkOptionsOf({ ...options, secret: undefined, announce: [], relays: [], listen: onFreePorts(options.listen) })
+  await using probe = await createNetwork(networkId, { ...flags, logger: false, signal, discovery: { ...flags.discovery, hidden: true } })
+  const { catalog, endpoint } = probe.discovery
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `no node was found within ${PROBE_MS} ms`)
+  try {
+    await deadline(endpoint.clock, PROBE_MS, (within) => meet(probe, { options, signal: within }), late, { signal })
+  } catch {
+    signal.throwIfAborted()
+    return false
+  }
+  return !catalog.value.has(peerIdOf(secretKey(secret)))
+}
+
+/** The same interfaces and transports. A Unix socket has no free port, so loopback stands in for it. */
+function onFreePorts(listen: readonly string[]): string[] {
+  const free = listen.map((address) =>
+    address.startsWith('/unix/') ? '/ip4/127.0.0.1/tcp/0' : address.replace(/\/(tcp|udp)\/\d+/, '/$1/0'),
+  )
+  return [...new Set(free)]
+}

@@ -1,0 +1,174 @@
+import type { PeerId } from '@mosaik/node'
+import { bytes, count, duration, listed, plural } from '../terminal/units.ts'
+import { adviceFor, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
+
+/** One thing that was looked at. */
+export interface Finding {
+  readonly check: string
+  readonly verdict: 'ok' | 'warning' | 'problem'
+  /** What was found, with texts of users in it. */
+  readonly text: string
+  /** The next step. */
+  readonly help?: string
+}
+
+/** Entries dated further in the future are refused. */
+const MAX_DRIFT_MS = 10_000
+const NOTABLE_DRIFT_MS = 2_000
+/** Of a disk, or bytes, left. */
+const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
+const WARNINGS = 3
+
+/** Everything that the reports of a network tell of what is wrong, or may become so. @param now ms since the epoch */
+export function diagnose(overview: Overview, now: number): readonly Finding[] {
+  const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
+  return [
+    reach(nodes, overview.replaced, now),
+    clocks(nodes),
+    versions(nodes),
+    ...options(overview),
+    ways(nodes),
+    ...disks(nodes),
+    ...groups(overview.groups, now),
+    streams(overview),
+    ...overview.warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
+      check: 'log',
+      verdict: 'warning',
+      text: `${name}: ${text}${times > 1 ? ` (${count(times)} times)` : ''}, ${duration(Math.max(0, now - lastAt))} ago`,
+    })),
+  ]
+}
+
+function reach(nodes: readonly NodeState[], replaced: Overview['replaced'], now: number): Finding {
+  const check = 'nodes'
+  const gone = nodes.filter(({ status }) => status === 'unreachable')
+  const silent = nodes.filter(({ status, problem }) => status === 'silent' && problem?.code !== 'ERR_NOT_SERVED')
+  if (gone.length > 0) {
+    const items = gone.map(({ name, unreachableSince }) => `${name} for ${duration(now - (unreachableSince ?? now))}`)
+    return {
+      check,
+      verdict: 'problem',
+      text: `unreachable: ${listed(items)}`,
+      help: 'start it again or replace it; if its process runs, look at its machine and its network',
+    }
+  }
+  if (silent.length > 0) {
+    const help = 'their event loop may be blocked, or a firewall lets others through and not this machine'
+    return { check, verdict: 'warning', text: `no answer to this node: ${listed(silent.map(({ name }) => name))}`, help }
+  }
+  const replacements = replaced.length === 0 ? '' : `; ${listed(replaced.map(({ name, by }) => `${by} has replaced ${name}`))}`
+  return { check, verdict: 'ok', text: `${plural(nodes.length, 'node')}, all reachable${replacements}` }
+}
+
+function clocks(nodes: readonly NodeState[]): Finding {
+  const check = 'clocks'
+  const [worst] = nodes.flatMap(({ name, drift = 0 }) => ({ name, drift })).toSorted((a, b) => Math.abs(b.drift) - Math.abs(a.drift))
+  if (worst === undefined || Math.abs(worst.drift) < NOTABLE_DRIFT_MS)
+    return { check, verdict: 'ok', text: 'all agree with this machine to within seconds' }
+  const { name, drift } = worst
+  return {
+    check,
+    verdict: Math.abs(drift) >= MAX_DRIFT_MS ? 'problem' : 'warning',
+    text: `${name} is ${duration(Math.abs(drift))} ${drift > 0 ? 'ahead of' : 'behind'} this machine`,
+    help: `set the clocks by NTP: nodes that are more than ${MAX_DRIFT_MS / 1000} s ahead are not seen by others`,
+  }
+}
+
+function versions(nodes: readonly NodeState[]): Finding {
+  const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'older')
+  const text = Array.from(
+    found,
+    ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : listed(those.map(({ name }) => name))}`,
+  )
+  if (found.size <= 1) return { check: 'versions', verdict: 'ok', text: `Mosaik ${text.join(', ') || 'unknown'}` }
+  return {
+    check: 'versions',
+    verdict: 'warning',
+    text: `Mosaik ${text.join('; ')}`,
+    help: 'they work together; finish the update all the same',
+  }
+}
+
+/** Members whose options differ are in different groups, and wait for each other in vain. */
+function options({ collections, groups: all }: Overview): readonly Finding[] {
+  const split = Map.groupBy(
+    collections.filter(({ strangers }) => strangers.length > 0),
+    ({ id }) => id,
+  )
+  const findings = Array.from(split.values(), (variants): Finding => {
+    const items = variants.map(
+      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${listed(replicas.map(({ name }) => name))}`,
+    )
+    const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${items.join('; ')}`
+    return { check: 'options', verdict: 'problem', text, help: 'give all programs the same options: those that differ never meet' }
+  })
+  const held = new Set(collections.map(({ group }) => group))
+  const plain = Map.groupBy(all.filter(({ id, name }) => name !== undefined && !held.has(id)), ({ name }) => name) // prettier-ignore
+  for (const [name, those] of plain) {
+    if (those.length < 2) continue
+    const help = 'if they are meant to be one: key, machine, version and consensus options must be the same'
+    findings.push({ check: 'options', verdict: 'warning', text: `${those.length} different groups are called ${name}`, help })
+  }
+  return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: 'every collection is defined in one way' }]
+}
+
+/** How nodes are connected: relays cost time, and libp2p's own TCP is slower under load than TLS and QUIC. */
+function ways(nodes: readonly NodeState[]): Finding {
+  const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
+  const ends = nodes.flatMap(({ peerId: from, name, report }) => (report?.links ?? []).map((link) => ({ ...link, from, name })))
+  // Both ends report a link. Links to visitors, such as this program, are not part of the network.
+  const byPair = new Map(ends.filter(({ peerId }) => names.has(peerId)).map((end) => [[end.from, end.peerId].toSorted().join(), end]))
+  const links = [...byPair.values()]
+  const relayed = links.filter(({ relay }) => relay !== undefined)
+  if (relayed.length > 0) {
+    const pairs = relayed.map(({ name, peerId }) => `${name} to ${names.get(peerId)}`)
+    const help = 'a direct way needs outbound UDP at both ends, or one of them with an open port'
+    return { check: 'links', verdict: 'warning', text: `through a relay: ${listed(pairs)}`, help }
+  }
+  const tcp = links.filter(({ transport, address }) => transport === 'tcp' && address?.includes('/tls') !== true).length
+  if (tcp > 0)
+    return {
+      check: 'links',
+      verdict: 'warning',
+      text: `${plural(tcp, 'link')} over libp2p's own TCP`,
+      help: 'upgrade the older node, or let UDP through: TLS and QUIC are faster under load',
+    }
+  return { check: 'links', verdict: 'ok', text: `${plural(links.length, 'link')}, all direct` }
+}
+
+function disks(nodes: readonly NodeState[]): readonly Finding[] {
+  const all = nodes.flatMap(({ name, report }) => (report?.disks ?? []).map((disk) => ({ ...disk, name })))
+  if (all.length === 0) return []
+  const findings = all.flatMap(({ name, path, free, size }): readonly Finding[] => {
+    const part = free / Math.max(1, size)
+    if (part >= FULL.warning && free >= FULL.bytes) return []
+    const verdict = part < FULL.problem || free < FULL.bytes ? 'problem' : 'warning'
+    const text = `${name} has ${bytes(free)} of ${bytes(size)} left${path === undefined ? '' : ` at ${path}`}`
+    return [{ check: 'disks', verdict, text, help: 'make room: a member whose disk is full leaves its group' }]
+  })
+  return findings.length > 0 ? findings : [{ check: 'disks', verdict: 'ok', text: `${plural(all.length, 'disk')} with room` }]
+}
+
+function groups(all: readonly GroupState[], now: number): readonly Finding[] {
+  const ailing = all.filter((group) => group.health === 'stopped' || group.health === 'at-risk' || group.rivals.length > 0)
+  if (ailing.length === 0)
+    return all.length === 0 ? [] : [{ check: 'groups', verdict: 'ok', text: `${plural(all.length, 'group')}, each may lose a voter` }]
+  return ailing.map((group): Finding => {
+    const { name, id, health, voters } = group
+    const [help] = adviceFor(group, now)
+    const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'may lose no voter' : 'has two histories'
+    return {
+      check: 'groups',
+      verdict: health === 'stopped' ? 'problem' : 'warning',
+      text: `${name ?? id.slice(0, 10)} ${state}: ${voters.up} of ${voters.total} voters up`,
+      ...(help !== undefined && { help }),
+    }
+  })
+}
+
+function streams({ streams: all }: Overview): Finding {
+  const dropping = all.filter(isDropping)
+  if (dropping.length === 0) return { check: 'streams', verdict: 'ok', text: `${plural(all.length, 'stream')}, none drops items` }
+  const text = `consumers miss items of ${listed(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
+  return { check: 'streams', verdict: 'problem', text, help: 'a consumer is too slow: mosaik ls streams shows where items wait' }
+}

@@ -1,0 +1,126 @@
+import type { GroupId, PeerId } from '@mosaik/core'
+import type { GroupReport, MemberReport } from '@mosaik/inspect'
+import { byName, type NameOf, type Sighting } from './observed-node.ts'
+import type { GroupHealth, GroupState, MemberState, Standing } from './types.ts'
+
+/** What one member says of the group. */
+interface Statement {
+  readonly by: Sighting
+  readonly at: number
+  readonly report: GroupReport
+}
+
+const ATTENTION: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok']
+const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
+const STANDINGS: readonly Standing[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
+
+/** Every group that a node is in, or says it is. `visitors` observe a group only while they read it, and are not listed as members. */
+export function groupStates(sightings: readonly Sighting[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
+  const statements = new Map<GroupId, Statement[]>()
+  const claimed = new Map<GroupId, Sighting[]>()
+  for (const by of sightings) {
+    for (const id of by.groups) listOf(claimed, id).push(by)
+    for (const report of by.report?.groups ?? []) listOf(statements, report.id).push({ by, at: by.report?.at ?? 0, report })
+  }
+  return [...new Set([...statements.keys(), ...claimed.keys()])]
+    .map((id) => groupState(id, statements.get(id) ?? [], claimed.get(id) ?? [], nameOf))
+    .map((group) => ({
+      ...group,
+      members: group.members.filter(({ peerId, standing }) => standing !== 'observer' || !visitors.has(peerId)),
+    }))
+    .toSorted((a, b) => ATTENTION.indexOf(a.health) - ATTENTION.indexOf(b.health) || byName(a, b))
+}
+
+function groupState(id: GroupId, statements: readonly Statement[], claimed: readonly Sighting[], nameOf: NameOf): GroupState {
+  const [authority] = statements.toSorted(byAuthority)
+  const named = [...statements.map(({ report }) => report), ...claimed.flatMap(({ names }) => names.get(id) ?? [])]
+  const shown = named.find(({ name }) => name !== undefined)
+  const report = authority?.report
+  const voters = report?.voters ?? { total: 0, up: 0, needed: 1 }
+  return {
+    id,
+    name: shown?.name,
+    kind: shown?.kind ?? 'group',
+    health: healthOf(report),
+    leader: report?.leader,
+    term: report?.term ?? 0,
+    committed: Math.max(0, ...statements.map(({ report: { committed } }) => committed)),
+    voters,
+    mayLose: report?.mayLose ?? 0,
+    members: membersOf(authority, statements, claimed, nameOf),
+    missing: report?.leader === undefined ? report?.missing : undefined,
+    rivals: rivalsAmong(statements),
+  }
+}
+
+/** Who knows a leader before who knows none, then the higher term, then the leader itself, then who reaches most. */
+function byAuthority({ report: a }: Statement, { report: b }: Statement): number {
+  return (
+    Number(b.leader !== undefined) - Number(a.leader !== undefined) ||
+    b.term - a.term ||
+    Number(b.role === 'leader') - Number(a.role === 'leader') ||
+    b.voters.up - a.voters.up ||
+    b.applied - a.applied
+  )
+}
+
+function healthOf(report: GroupReport | undefined): GroupHealth {
+  if (report === undefined) return 'unknown'
+  if (report.leader === undefined || report.mayLose < 0) return 'stopped'
+  return report.mayLose === 0 ? 'at-risk' : 'ok'
+}
+
+/** Leaders of different histories. In one history there is one, whatever an earlier one believes. */
+function rivalsAmong(statements: readonly Statement[]): readonly PeerId[] {
+  const led = new Map<string | undefined, Statement>()
+  for (const statement of statements) {
+    const { role, lineage, term } = statement.report
+    if (role === 'leader' && (led.get(lineage)?.report.term ?? -1) < term) led.set(lineage, statement)
+  }
+  return led.size > 1 ? [...led.values()].map(({ by }) => by.peerId) : []
+}
+
+function membersOf(
+  authority: Statement | undefined,
+  statements: readonly Statement[],
+  claimed: readonly Sighting[],
+  nameOf: NameOf,
+): readonly MemberState[] {
+  const seen = new Map(claimed.map((sighting) => [sighting.peerId, sighting]))
+  const durable = new Map(statements.map(({ by, report }) => [by.peerId, report.isDurable]))
+  const members = (authority?.report.members ?? []).map((member): MemberState => {
+    const { peerId, standing, isReachable, lag } = member
+    const isLeader = peerId === authority?.report.leader
+    const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
+    return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
+  })
+  // A long list is cut: who is not in it may be a member all the same.
+  const isWhole = authority === undefined || authority.report.omittedMembers === 0
+  const listed = new Set(members.map(({ peerId }) => peerId))
+  const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
+  for (const { peerId, unreachableSince, problem } of others) {
+    // The catalog can take seconds to show a loss. A node that answers neither the group nor this node is not merely apart.
+    const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
+    members.push({
+      peerId,
+      name: nameOf(peerId),
+      standing: isGone ? 'gone' : authority === undefined ? 'unknown' : 'apart',
+      isLeader: false,
+      isReachable: !isGone,
+      missingSince: unreachableSince ?? (isGone ? authority?.at : undefined),
+      lag: undefined,
+      isDurable: durable.get(peerId),
+    })
+  }
+  return members.toSorted((a, b) => STANDINGS.indexOf(a.standing) - STANDINGS.indexOf(b.standing) || byName(a, b))
+}
+
+function silentSince({ silence }: MemberReport, authority: Statement | undefined): number | undefined {
+  return silence === undefined || authority === undefined ? undefined : authority.at - silence
+}
+
+export function listOf<K, V>(map: Map<K, V[]>, key: K): V[] {
+  const list = map.get(key) ?? []
+  map.set(key, list)
+  return list
+}

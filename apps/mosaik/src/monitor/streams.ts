@@ -1,0 +1,92 @@
+import type { PeerId, StreamId } from '@mosaik/core'
+import type { ChannelReport, StreamReport, Traffic } from '@mosaik/inspect'
+import { byName, type NameOf, type Sighting } from './observed-node.ts'
+import type { StreamEdge, StreamEnd, StreamState } from './types.ts'
+
+type Role = StreamReport['role']
+
+/** Every stream that a node offers or consumes. */
+export function streamStates(sightings: readonly Sighting[], nameOf: NameOf): readonly StreamState[] {
+  const ids = new Set(sightings.flatMap(({ streams, report }) => [...streams, ...(report?.streams ?? []).map(({ id }) => id)]))
+  return [...ids]
+    .map((id) => streamState(id, sightings, nameOf))
+    .toSorted((a, b) => Number(isDropping(b)) - Number(isDropping(a)) || byName(a, b))
+}
+
+/** A consumer misses items now. */
+export function isDropping({ rate, consumers }: StreamState): boolean {
+  return (rate?.dropped ?? 0) > 0 || consumers.some((end) => (end.rate?.dropped ?? 0) > 0)
+}
+
+export function sumOf(parts: readonly (Traffic | undefined)[]): Traffic | undefined {
+  const known = parts.filter((part) => part !== undefined)
+  if (known.length === 0) return undefined
+  return known.reduce((a, b) => ({ items: a.items + b.items, bytes: a.bytes + b.bytes, dropped: a.dropped + b.dropped }))
+}
+
+function streamState(id: StreamId, sightings: readonly Sighting[], nameOf: NameOf): StreamState {
+  const ends = sightings.flatMap((by) => (by.report?.streams ?? []).filter((end) => end.id === id).map((end) => ({ by, end })))
+  const reportsOf = (peer: PeerId, role: Role): readonly StreamReport[] =>
+    ends.filter(({ by, end }) => by.peerId === peer && end.role === role).map(({ end }) => end)
+  const peersIn = (role: Role): readonly PeerId[] => [...new Set(ends.filter(({ end }) => end.role === role).map(({ by }) => by.peerId))]
+  // An entry names the streams that its node offers, also where the node gives no report.
+  const offering = sightings.filter(({ streams }) => streams.has(id)).map(({ peerId }) => peerId)
+  const edges = edgesOf(ends)
+  const consuming = edges.filter(({ isConnected }) => isConnected).map(({ to }) => to)
+  const endsOf = (peers: Iterable<PeerId>, role: Role): readonly StreamEnd[] =>
+    Array.from(new Set(peers), (peer) => endOf(peer, reportsOf(peer, role), nameOf)).toSorted(byName)
+  const producers = endsOf([...peersIn('producer'), ...offering], 'producer')
+  const names = [...ends.map(({ end }) => end.name), ...sightings.map(({ names: given }) => given.get(id)?.name)]
+  return {
+    id,
+    name: names.find((name) => name !== undefined),
+    producers,
+    consumers: endsOf([...peersIn('consumer'), ...consuming], 'consumer'),
+    edges,
+    total: sumOf(producers.map(({ total }) => total)),
+    rate: sumOf(producers.map(({ rate }) => rate)),
+  }
+}
+
+/** A node may have several consumers of one stream. */
+function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf): StreamEnd {
+  const [first] = reports
+  return {
+    peerId,
+    name: nameOf(peerId),
+    isOnline: first === undefined ? undefined : reports.some(({ isOnline }) => isOnline),
+    total: sumOf(reports.map(({ total }) => total)),
+    rate: sumOf(reports.map(({ rate }) => rate)),
+    queued: Math.max(0, ...reports.flatMap(({ peers }) => peers.map(({ queued }) => queued))),
+    bufferSize: first?.bufferSize,
+  }
+}
+
+/** Both ends tell of what flows between them: the producer is believed first. */
+function edgesOf(ends: readonly { readonly by: Sighting; readonly end: StreamReport }[]): readonly StreamEdge[] {
+  const channels = new Map<string, { readonly from: PeerId; readonly to: PeerId; readonly said: Record<Role, ChannelReport[]> }>()
+  for (const { by, end } of ends) {
+    for (const channel of end.peers) {
+      const [from, to] = end.role === 'producer' ? [by.peerId, channel.peerId] : [channel.peerId, by.peerId]
+      const key = `${from} ${to}`
+      const edge = channels.get(key) ?? { from, to, said: { producer: [], consumer: [] } }
+      edge.said[end.role].push(channel)
+      channels.set(key, edge)
+    }
+  }
+  return Array.from(channels.values(), ({ from, to, said: { producer, consumer } }): StreamEdge => {
+    const believed = producer.length > 0 ? producer : consumer
+    return {
+      from,
+      to,
+      isConnected: believed.some(({ isConnected }) => isConnected),
+      total: sumOf(believed.map(({ total }) => total)) as Traffic,
+      rate: sumOf(believed.map(({ rate }) => rate)),
+      queued: { producer: longest(producer), consumer: longest(consumer) },
+    }
+  })
+}
+
+function longest(channels: readonly ChannelReport[]): number | undefined {
+  return channels.length === 0 ? undefined : Math.max(...channels.map(({ queued }) => queued))
+}

@@ -1,0 +1,143 @@
+import { type GroupId, type PeerId, shortId } from '@mosaik/core'
+import type { GroupEventReport, HistoryEvent, NodeEventReport } from '@mosaik/inspect'
+import { listed } from '../terminal/units.ts'
+import { byName, type NameOf, namesOf } from './observed-node.ts'
+import type { TimelineEvent } from './types.ts'
+
+/** The history of one node. */
+export interface Account {
+  readonly peerId: PeerId
+  readonly label: string | undefined
+  /** When its report arrived, ms since the epoch by this machine's clock. The ages of its events count back from here. */
+  readonly receivedAt: number
+  readonly history: readonly HistoryEvent[]
+}
+
+/** One event, with all nodes that reported it and the earliest of their times. */
+interface Fact<Event extends HistoryEvent = HistoryEvent> {
+  readonly at: number
+  readonly event: Event
+  readonly witnesses: Set<PeerId>
+}
+
+/** The timeline keeps the latest events. */
+const MAX_EVENTS = 200
+/** Nodes notice the same loss or return within this time, ms. */
+const SAME_EVENT_MS = 30_000
+/** Similar events within this time are shown as one, ms: a node often leads many groups, and a partition hides many nodes. */
+const TOGETHER_MS = 5_000
+
+/** Merges the histories of nodes into one, the latest event first. */
+export function timelineOf(accounts: readonly Account[]): readonly TimelineEvent[] {
+  const reported = accounts
+    .flatMap(({ peerId, receivedAt, history }) =>
+      history.map((event) => ({ at: receivedAt - event.age, event, witnesses: new Set([peerId]) })),
+    )
+    .toSorted((a, b) => a.at - b.at)
+  const nameOf = namesIn(accounts, reported)
+  const facts = [...nodeFacts(reported.filter(isAboutNode)), ...groupFacts(reported.filter(isAboutGroup))]
+  const events = facts.toSorted((a, b) => a.at - b.at).map((fact) => eventOf(fact, nameOf))
+  return combined(events)
+    .slice(-MAX_EVENTS)
+    .map((event) => ({ ...event, text: textOf(event) }))
+    .toReversed()
+}
+
+function isAboutNode(fact: Fact): fact is Fact<NodeEventReport> {
+  return 'peerId' in fact.event
+}
+
+function isAboutGroup(fact: Fact): fact is Fact<GroupEventReport> {
+  return 'group' in fact.event
+}
+
+/** Events carry labels, since their nodes may have left the catalog. */
+function namesIn(accounts: readonly Account[], reported: readonly Fact[]): NameOf {
+  const labels = new Map<PeerId, string | undefined>()
+  for (const { event } of reported) {
+    const peer = 'peerId' in event ? event.peerId : event.leader
+    if (peer !== undefined && event.label !== undefined) labels.set(peer, event.label)
+  }
+  for (const { peerId, label } of accounts) labels.set(peerId, label)
+  return namesOf(Array.from(labels, ([peerId, label]) => ({ peerId, label })))
+}
+
+function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] {
+  const runs = Map.groupBy(reported, ({ event }) => `${event.peerId} ${event.startedAt}`)
+  return [...runs.values()].flatMap((reports) => {
+    const facts: Fact<NodeEventReport>[] = []
+    for (const report of reports) {
+      const { type } = report.event
+      const last = facts.at(-1)
+      const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
+      if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
+      // A run joins once, and a node that missed its goodbye reports a loss.
+      else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
+    }
+    return facts
+  })
+}
+
+function groupFacts(reported: readonly Fact<GroupEventReport>[]): readonly Fact[] {
+  const facts = new Map<string, Fact<GroupEventReport>>()
+  const begun = new Set<GroupId>()
+  for (const report of reported) {
+    const { type, group, name, lineage, term } = report.event
+    // The first lineage of a group is not a fork.
+    const isFirst = type === 'founded' && !begun.has(group)
+    begun.add(group)
+    if (isFirst) continue
+    const key = `${type} ${group} ${lineage} ${term}`
+    const { at, event, witnesses } = facts.get(key) ?? report
+    facts.set(key, { at, event: { ...event, name: event.name ?? name }, witnesses: witnesses.union(report.witnesses) })
+  }
+  return [...facts.values()]
+}
+
+type Unworded = Omit<TimelineEvent, 'text'>
+
+function eventOf({ at: exact, event, witnesses }: Fact, nameOf: NameOf): Unworded {
+  const named = (peers: Iterable<PeerId>): Unworded['nodes'] =>
+    Array.from(peers, (peerId) => ({ peerId, name: nameOf(peerId) })).toSorted(byName)
+  const [at, seenBy] = [Math.round(exact), named(witnesses)]
+  if ('peerId' in event) return { at, type: event.type, nodes: named([event.peerId]), groups: [], seenBy }
+  const nodes = event.leader === undefined ? seenBy : named([event.leader])
+  return { at, type: event.type, nodes, groups: [{ id: event.group, name: event.name }], seenBy }
+}
+
+/** Combines events that differ only in their group, and losses or returns that differ only in their node. */
+function combined(events: readonly Unworded[]): readonly Unworded[] {
+  const all: Unworded[] = []
+  const latest = new Map<string, number>()
+  for (const event of events) {
+    const isAboutContact = event.type === 'lost' || event.type === 'returned'
+    const key = [event.type, ...(isAboutContact ? event.seenBy : event.nodes).map(({ peerId }) => peerId)].join()
+    const index = latest.get(key) ?? -1
+    const first = all[index]
+    if (first === undefined || event.at - first.at > TOGETHER_MS || overlap(first, event)) latest.set(key, all.push(event) - 1)
+    else if (isAboutContact) all[index] = { ...first, nodes: [...first.nodes, ...event.nodes].toSorted(byName) }
+    else all[index] = { ...first, groups: [...first.groups, ...event.groups].toSorted(byName) }
+  }
+  return all
+}
+
+/** Whether the same thing has happened twice to one group or node. */
+function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded): boolean {
+  return group === undefined ? first.nodes.some(({ peerId }) => peerId === node?.peerId) : first.groups.some(({ id }) => id === group.id)
+}
+
+function textOf({ type, nodes, groups, seenBy }: Unworded): string {
+  const who = listed(nodes.map(({ name }) => name))
+  const what = listed(groups.map(({ id, name }) => name ?? shortId(id)))
+  const witnesses = listed(seenBy.map(({ name }) => name))
+  return {
+    joined: `${who} joined`,
+    left: `${who} left`,
+    lost: `${who} became unreachable (seen by ${witnesses})`,
+    returned: `${who} became reachable again (seen by ${witnesses})`,
+    elected: `${who} became leader of ${what}`,
+    founded: `${what} forked: ${who} started a separate lineage`,
+    recovered: `${what} forked: ${who} continued without a majority of the voters`,
+    merged: `${what} merged: ${who} moved to the lineage that continues`,
+  }[type]
+}

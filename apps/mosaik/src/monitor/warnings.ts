@@ -1,0 +1,26 @@
+import type { PeerId } from '@mosaik/core'
+import type { NameOf, Sighting } from './observed-node.ts'
+import type { NodeWarning } from './types.ts'
+
+/** Replicas log these when they start one after another, or while one of them is being replaced. */
+const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
+const HAS_NO_LEADER = /^(?:group|collection) .* waits: /
+
+/** The warnings of all nodes, the latest first, without those about a wait that has ended. */
+export function warningsOf(sightings: readonly Sighting[], nameOf: NameOf): readonly NodeWarning[] {
+  const members = new Set(sightings.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
+  const all = sightings.flatMap(({ peerId, report }) => {
+    if (report === undefined) return []
+    const hasPeers = report.links.some((link) => members.has(link.peerId))
+    const hasLeaders = report.groups.every(({ leader }) => leader !== undefined)
+    return report.warnings
+      .filter(({ text }) => !(hasPeers && FINDS_NO_PEER.test(text)) && !(hasLeaders && HAS_NO_LEADER.test(text)))
+      .map((warning) => ({ ...warning, text: readable(warning.text, nameOf), peerId, name: nameOf(peerId) }))
+  })
+  return all.toSorted((a, b) => b.lastAt - a.lastAt)
+}
+
+/** Names in place of peer ids, and the beginning of other ids. */
+function readable(text: string, nameOf: NameOf): string {
+  return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
+}

@@ -1,0 +1,76 @@
+import type { Clock } from '@mosaik/core'
+import { type Collection, MosaikError } from '@mosaik/node'
+import { type Handling, HANDLING, type Kind } from '../data/collections/kinds.ts'
+
+export type Handle = Collection<unknown>
+
+/** A collection that is open, and how its kind is treated. */
+export interface OpenCollection {
+  readonly kind: Kind
+  readonly handle: Handle
+  readonly handling: Handling<Handle>
+}
+
+export interface ShelfOptions {
+  readonly clock: Clock
+  /** By the id of its group. */
+  readonly open: (group: string) => Promise<{ readonly kind: Kind; readonly handle: Handle }>
+}
+
+/** Collections that windows look at, opened once for all of them. */
+export interface Shelf extends AsyncDisposable {
+  /** Until it is disposed of. Rejects as opening it does, and with `ERR_TOO_LARGE` when too many are open. */
+  lend(group: string): Promise<Disposable & { readonly collection: OpenCollection }>
+}
+
+/** Open at a time: each is a copy of the whole state on this machine. */
+const MAX_OPEN = 8
+/** Whoever comes back within this time finds it open, ms. */
+const LINGER_MS = 20_000
+
+interface Lent {
+  readonly opening: Promise<OpenCollection>
+  users: number
+  /** Stops the time until it is closed. */
+  keep: () => void
+}
+
+export function createShelf({ clock, open }: ShelfOptions): Shelf {
+  const lent = new Map<string, Lent>()
+  const close = async (group: string, { opening, keep }: Lent): Promise<void> => {
+    keep()
+    lent.delete(group)
+    await opening.then(({ handle }) => handle.close()).catch(() => {})
+  }
+  const take = (group: string): Lent => {
+    const known = lent.get(group)
+    if (known !== undefined) return known
+    if (lent.size >= MAX_OPEN) {
+      const unused = [...lent].find(([, { users }]) => users === 0)
+      if (unused === undefined) throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open; close one first`)
+      void close(...unused)
+    }
+    const handling = (kind: Kind): Handling<Handle> => HANDLING[kind] as Handling<never> as Handling<Handle>
+    const opening = open(group).then(({ kind, handle }) => ({ kind, handle, handling: handling(kind) }))
+    const taken = { opening, users: 0, keep: () => {} }
+    lent.set(group, taken)
+    return taken
+  }
+  return {
+    async lend(group) {
+      const taken = take(group)
+      taken.users++
+      taken.keep()
+      const giveBack = (): void => {
+        if (--taken.users === 0 && lent.get(group) === taken) taken.keep = clock.after(LINGER_MS, () => void close(group, taken))
+      }
+      try {
+        return { collection: await taken.opening, [Symbol.dispose]: giveBack }
+      } catch (error) {
+        if (lent.get(group) === taken) lent.delete(group)
+        throw error
+      }
+    },
+    [Symbol.asyncDispose]: async () => void (await Promise.all([...lent].map((each) => close(...each)))),
+  }
+}

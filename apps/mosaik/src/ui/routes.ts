@@ -1,0 +1,170 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { WatchSource } from '@mosaik/core'
+import { MosaikError } from '@mosaik/node'
+import { type Exemption, isSame, refusalOf, type Rules } from './access.ts'
+import { type PageEvent, problemOf, sendEvents } from './events.ts'
+
+/** What the page may ask for, by the part of the path behind `/api/`. */
+export interface Answers {
+  /** Each goes on until the browser leaves. */
+  readonly events: Readonly<Record<string, (query: URLSearchParams, signal: AbortSignal) => AsyncIterable<PageEvent>>>
+  /** Undefined: there is no such thing. */
+  readonly values: Readonly<Record<string, (query: URLSearchParams) => unknown>>
+  /** Asked only where the page may write. */
+  readonly writes: Readonly<Record<string, (body: unknown) => Promise<unknown>>>
+}
+
+export interface Desk {
+  readonly rules: Rules
+  readonly script: () => Promise<string>
+  readonly answers: Answers
+  readonly viewers: WatchSource<number>
+}
+
+interface Route {
+  readonly exemption?: Exemption
+  serve(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): Promise<void> | void
+}
+
+/** Events are followed by so many at a time; a window takes two at most. */
+const MAX_VIEWERS = 100
+const MAX_BODY_BYTES = 2 ** 20
+
+/** No script but ours, no connection but to here, no frame around it, and no way from text to markup or code. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "connect-src 'self'",
+  'img-src data:',
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+  "trusted-types 'none'",
+].join('; ')
+
+const HEADERS = {
+  'content-security-policy': POLICY,
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+  'cache-control': 'no-store',
+}
+
+const PAGE = `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width">
+<meta name="color-scheme" content="light dark">
+<link rel="icon" href="data:,">
+<title>mosaik</title>
+<body>
+<noscript>This page needs JavaScript.</noscript>
+<script type="module" src="page.js"></script>
+`
+
+/** The route table, by method and exact path, like `GET /api/overview`. HEAD uses the route of GET. */
+export function routesOf({ rules, script, answers, viewers }: Desk): ReadonlyMap<string, Route> {
+  const routes = new Map<string, Route>()
+  routes.set('GET /', { exemption: 'public', serve: (_, response) => send(response, 200, 'text/html; charset=utf-8', PAGE) })
+  routes.set('GET /page.js', {
+    exemption: 'public',
+    serve: async (_, response) => send(response, 200, 'text/javascript; charset=utf-8', await script()),
+  })
+  routes.set('POST /api/session', { exemption: 'login', serve: withBody((body, response) => beginSession(response, body, rules)) })
+  for (const [name, read] of Object.entries(answers.values)) routes.set(`GET /api/${name}`, valueRoute(read))
+  for (const [name, events] of Object.entries(answers.events)) routes.set(`GET /api/${name}`, eventsRoute(events, viewers))
+  for (const [name, write] of Object.entries(answers.writes))
+    routes.set(`POST /api/${name}`, { serve: withBody(async (body, response) => sendJson(response, 200, (await write(body)) ?? {})) })
+  return routes
+}
+
+/** Returns the request handler, which never rejects. Every request passes the access check, also one for a path without a route. */
+export function handlerOf(desk: Desk): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
+  const routes = routesOf(desk)
+  return async (request, response) => {
+    const { method, headers } = request
+    const url = URL.parse(`http://localhost${request.url}`)
+    const route = routes.get(`${method === 'HEAD' ? 'GET' : method} ${url?.pathname}`)
+    for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
+    const refusal = refusalOf({ method, headers, exemption: route?.exemption }, desk.rules)
+    if (refusal !== undefined) return sendJson(response, refusal.status, { message: refusal.text })
+    if (url === null || route === undefined) return sendNotFound(request, response)
+    try {
+      await route.serve(request, response, url.searchParams)
+    } catch (error) {
+      sendJson(response, MosaikError.is(error) ? 400 : 500, problemOf(error))
+    }
+  }
+}
+
+function valueRoute(read: Answers['values'][string]): Route {
+  return {
+    serve(request, response, query) {
+      const value = read(query)
+      return value === undefined ? sendNotFound(request, response) : sendJson(response, 200, value)
+    },
+  }
+}
+
+function eventsRoute(events: Answers['events'][string], viewers: Desk['viewers']): Route {
+  return {
+    async serve({ method }, response, query) {
+      if (method === 'HEAD') return send(response, 200, 'text/event-stream', '')
+      if (viewers.value >= MAX_VIEWERS) return sendJson(response, 503, { message: `${MAX_VIEWERS} windows follow this network; close one` })
+      viewers.set(viewers.value + 1)
+      try {
+        await sendEvents(response, (signal) => events(query, signal))
+      } finally {
+        viewers.set(viewers.value - 1)
+      }
+    },
+  }
+}
+
+function withBody(serve: (body: unknown, response: ServerResponse) => Promise<void> | void): Route['serve'] {
+  return async (request, response) => {
+    const body = await bodyOf(request)
+    if (body === undefined) return sendJson(response, 413, { message: `send JSON of at most ${MAX_BODY_BYTES} bytes` })
+    await serve(body.value, response)
+  }
+}
+
+/** Changes the token for a cookie, which scripts cannot read and other sites cannot use. */
+function beginSession(response: ServerResponse, body: unknown, { token, cookie }: Rules): void {
+  const given = (body as { readonly token?: unknown } | null)?.token
+  if (token === undefined) return sendJson(response, 200, {})
+  if (typeof given !== 'string' || !isSame(given, token)) return sendJson(response, 401, { message: 'that is not the token' })
+  response.setHeader('set-cookie', `${cookie}=${token}; HttpOnly; SameSite=Strict; Path=/`)
+  sendJson(response, 200, {})
+}
+
+/** Undefined when it is too large, or not JSON. */
+async function bodyOf(request: IncomingMessage): Promise<{ readonly value: unknown } | undefined> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length
+    if (size > MAX_BODY_BYTES) return undefined
+    chunks.push(chunk)
+  }
+  try {
+    return { value: JSON.parse(Buffer.concat(chunks).toString()) }
+  } catch {
+    return undefined
+  }
+}
+
+function sendNotFound({ method, url }: IncomingMessage, response: ServerResponse): void {
+  sendJson(response, 404, { message: `${method} ${url} was not found` })
+}
+
+function sendJson(response: ServerResponse, status: number, value: unknown): void {
+  send(response, status, 'application/json', JSON.stringify(value))
+}
+
+function send(response: ServerResponse, status: number, type: string, body: string): void {
+  if (response.headersSent) return void response.end()
+  response.writeHead(status, { 'content-type': type }).end(body)
+}

@@ -1,0 +1,74 @@
+/** The main case of each verb that needs a socket, or file I/O that virtual time would outrun. */
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { defineMap } from '@mosaik/node'
+import { expect } from 'vitest'
+import { FAST, opened, type Sample, SAMPLES } from './collections.ts'
+import type { Scene } from './scene.ts'
+
+type Case = (scene: Scene, directory: string) => Promise<void>
+
+function transferCases(verb: string, sample: Sample): Readonly<Record<string, Case>> {
+  return {
+    async [`${verb} export`]({ node, mosaik }, directory) {
+      await opened(sample, await node('ann'), 'full')
+      const file = join(directory, 'out.jsonl')
+      await mosaik([verb, 'it', 'export', file])
+      expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(sample.entry)
+    },
+    async [`${verb} import`]({ node, mosaik }, directory) {
+      const { content } = await opened(sample, await node('ann'), 'empty')
+      const file = join(directory, 'in.jsonl')
+      writeFileSync(file, `${JSON.stringify(sample.entry)}\n`)
+      await mosaik([verb, 'it', 'import', file])
+      expect(content()).toEqual(sample.full)
+
+      const replace = () => mosaik([verb, 'it', 'import', file, '--replace'])
+      writeFileSync(file, '')
+      await expect(replace()).rejects.toThrow(/no entries|empty/)
+      writeFileSync(file, `${JSON.stringify(sample.entry).replaceAll('"k"', '"l"').replace('"v"', '"w"')}\n`)
+      if (verb === 'once') return expect(replace()).rejects.toThrow('keeps its value')
+      await replace()
+      expect(JSON.stringify(content())).toBe(JSON.stringify(sample.full).replace('"k"', '"l"').replace('"v"', '"w"'))
+    },
+  }
+}
+
+export const REAL: Readonly<Record<string, Case>> = {
+  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([verb, sample]) => Object.entries(transferCases(verb, sample)))),
+
+  async backup({ node, mosaik }, directory) {
+    const ann = await node('ann')
+    await opened(SAMPLES['map']!, ann, 'full')
+    const file = join(directory, 'shop.gz')
+    writeFileSync(file, 'older', { mode: 0o644 })
+    expect(await mosaik(['backup', file])).toMatchObject([{ name: 'it', kind: 'map', entries: 1, isStale: false }])
+    expect(statSync(file).mode & 0o777).toBe(0o600)
+
+    const complete = readFileSync(file)
+    await ann.collections.writer(defineMap('vault', undefined, { ...FAST, secret: 'sesame' })).insert('k', 'v')
+    await expect(mosaik(['backup', file])).rejects.toMatchObject({ code: 'ERR_INCOMPLETE', message: expect.stringContaining('a secret') })
+    await expect(mosaik(['backup', file], { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'ERR_INTERRUPTED' })
+    expect(readFileSync(file)).toEqual(complete)
+    expect(readdirSync(directory).toSorted()).toEqual(['shop.gz', 'shop.gz.incomplete'])
+    expect(await mosaik(['restore', `${file}.incomplete`, '--check'])).toMatchObject([{ name: 'it' }])
+  },
+  async restore({ node, mosaik }, directory) {
+    const { content } = await opened(SAMPLES['map']!, await node('ann'), 'full')
+    const file = join(directory, 'shop.gz')
+    await mosaik(['backup', file])
+    await mosaik('map it set other 1')
+    await expect(mosaik(['restore', file])).rejects.toThrow('give --replace to write 0 and remove 1')
+    expect(await mosaik(['restore', file, '--replace'])).toMatchObject([{ name: 'it', written: 0, removed: 1, differing: 0 }])
+    expect(content()).toEqual([['k', 'v']])
+  },
+  async ui({ node, background }) {
+    await node('ann')
+    await using ui = background('ui --port 0')
+    const { url } = await ui.next()
+    const { body } = await fetch(new URL('api/overview', String(url)))
+    let events = ''
+    for await (const text of body!.pipeThrough(new TextDecoderStream())) if ((events += text).includes('"name":"ann"')) break
+    expect(events).toContain('"name":"ann"')
+  },
+}

@@ -1,0 +1,208 @@
+/** The main case of each verb that runs in the simulated world. */
+import { sleep } from '@mosaik/core'
+import { defineMap, defineStream, fileLog, type MapWriter, type Network } from '@mosaik/node'
+import { simWorld, type SimWorld } from '@mosaik/node/testing'
+import { expect } from 'vitest'
+import { readContexts } from '../../src/contexts.ts'
+import { FAST, opened, type Sample, SAMPLES } from './collections.ts'
+import { createScene, type Scene } from './scene.ts'
+
+export type Case = (scene: Scene, world: SimWorld) => Promise<void>
+
+export const Ticks = defineStream<number>('ticks')
+const Stock = defineMap<string, number>('stock', undefined, FAST)
+
+/** Runs a case in a world of its own. */
+export async function simulate(test: Case): Promise<void> {
+  await using world = simWorld({ seed: 1, lan: true, bandwidth: 1_000_000 })
+  const scene = createScene((name, discovery) => world.node(name, { discovery }))
+  await world.run(() => test(scene, world), { within: '2m' })
+}
+
+interface Voter {
+  readonly network: Network
+  readonly stock: MapWriter<string, number>
+}
+
+/** Three voters of one collection, each with its log on a disk. */
+export async function voters({ node }: Scene, world: SimWorld): Promise<readonly [Voter, Voter, Voter]> {
+  const voter = async (label: string): Promise<Voter> => {
+    const network = await node(label)
+    const disk = world.disk(label).mount({ clock: network.discovery.endpoint.clock })
+    const stock = network.collections.writer(Stock, { storage: fileLog('/log', { disk }) })
+    await stock.when.online()
+    return { network, stock }
+  }
+  const all = [await voter('ann'), await voter('bob'), await voter('eve')] as const
+  while (all[0].stock.group.status().members.filter(({ standing }) => standing === 'voter').length < 3) await sleep(world.clock, 100)
+  await all[0].stock.insert('bolts', 1)
+  return all
+}
+
+function collectionCases(verb: string, sample: Sample): Readonly<Record<string, Case>> {
+  return {
+    async [`${verb} get`]({ node, mosaik }) {
+      await opened(sample, await node('ann'), 'full')
+      expect(await mosaik([verb, 'it', 'get', ...sample.key])).toEqual(['v'])
+    },
+    async [`${verb} set`]({ node, mosaik }) {
+      const { content } = await opened(sample, await node('ann'), 'empty')
+      await mosaik([verb, 'it', 'set', ...sample.words])
+      expect(content()).toEqual(sample.full)
+    },
+    async [`${verb} delete`]({ node, mosaik }) {
+      const { content } = await opened(sample, await node('ann'), 'full')
+      const deleted = mosaik([verb, 'it', 'delete', ...sample.key])
+      if (verb === 'once') await expect(deleted).rejects.toThrow('keeps its value')
+      else expect(await deleted).toEqual([{ deleted: 1 }])
+      expect(content()).toEqual(verb === 'once' ? sample.full : sample.empty)
+    },
+    ...(verb !== 'once' && {
+      async [`${verb} clear`]({ node, mosaik }: Scene) {
+        const { content } = await opened(sample, await node('ann'), 'full')
+        expect(await mosaik([verb, 'it', 'clear'])).toEqual([{ deleted: 1 }])
+        expect(content()).toEqual(sample.empty)
+      },
+    }),
+    async [`${verb} ls`]({ node, mosaik }) {
+      await opened(sample, await node('ann'), 'full')
+      expect(await mosaik([verb, 'it', 'ls'])).toEqual([sample.entry])
+    },
+    async [`${verb} watch`]({ node, background }, world) {
+      const { fill } = await opened(sample, await node('ann'), 'empty')
+      await using watch = background(`${verb} it watch`)
+      await sleep(world.clock, 2_000)
+      await fill()
+      expect(await watch.next()).toMatchObject({ value: 'v' })
+    },
+  }
+}
+
+export const SIMULATED: Readonly<Record<string, Case>> = {
+  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([verb, sample]) => Object.entries(collectionCases(verb, sample)))),
+
+  async 'ls nodes'({ node, mosaik }) {
+    const [ann, bob] = [await node('ann'), await node('bob')]
+    expect(await mosaik('ls')).toMatchObject([
+      { name: 'ann', peerId: ann.local.id, status: 'up' },
+      { name: 'bob', peerId: bob.local.id, status: 'up' },
+    ])
+  },
+  async 'ls streams'({ node, mosaik }) {
+    const [ann, bob] = [await node('ann'), await node('bob')]
+    bob.streams.consume(Ticks)
+    await ann.streams.produce(Ticks).send(1)
+    const ends = { producers: [{ name: 'ann' }], consumers: [{ name: 'bob' }] }
+    expect(await mosaik('ls streams')).toMatchObject([{ name: 'ticks', ...ends, total: { items: 1 } }])
+  },
+  async 'ls groups'(scene, world) {
+    const [{ stock }] = await voters(scene, world)
+    expect(await scene.mosaik('ls groups')).toMatchObject([{ name: 'stock', leader: stock.group.leader, mayLose: 1 }])
+  },
+  async 'ls collections'({ node, mosaik }) {
+    await (await node('ann')).collections.writer(Stock).insert('bolts', 1)
+    expect(await mosaik('ls collections')).toMatchObject([{ name: 'stock', kind: 'map', size: 1 }])
+  },
+
+  async 'group show'(scene, world) {
+    const [, , eve] = await voters(scene, world)
+    world.crash(eve.network)
+    await sleep(world.clock, 10_000)
+    const advice = expect.arrayContaining([expect.stringContaining('Start eve again')])
+    expect(await scene.mosaik('group stock')).toMatchObject([{ health: 'at-risk', mayLose: 0, voters: { up: 2 }, advice }])
+  },
+  async 'group transfer'(scene, world) {
+    const [ann, , eve] = await voters(scene, world)
+    expect(ann.stock.group.leader).not.toBe(eve.network.local.id)
+    expect(await scene.mosaik('group stock transfer eve')).toMatchObject([{ leader: eve.network.local.id }])
+    expect(eve.stock.group.isLeader).toBe(true)
+  },
+  async 'group recover'(scene, world) {
+    const [ann, bob, eve] = await voters(scene, world)
+    for (const { network } of [ann, bob]) world.crash(network)
+    await expect(eve.stock.insert('nuts', 2, { timeout: '30s' })).rejects.toThrow('no recovery')
+    expect(await scene.mosaik('group stock recover')).toMatchObject([{ leader: eve.network.local.id }])
+    await eve.stock.insert('nuts', 3)
+    expect(Object.fromEntries(eve.stock)).toEqual({ bolts: 1, nuts: 3 })
+  },
+
+  async pub({ node, mosaik }) {
+    const ticks = (await node('ann')).streams.consume(Ticks)
+    expect(await mosaik('pub ticks 1 2')).toMatchObject([{ sent: 2, consumers: 1 }])
+    expect([await ticks.receive(), await ticks.receive()]).toEqual([1, 2])
+  },
+  async sub({ node, mosaik }) {
+    const ticks = (await node('ann')).streams.produce(Ticks)
+    const [received] = await Promise.all([mosaik('sub ticks --count 2'), ticks.send(1).then(() => ticks.send(2))])
+    expect(received).toEqual([1, 2])
+  },
+
+  async doctor(scene, world) {
+    const [ann, bob] = await voters(scene, world)
+    await scene.mosaik('doctor')
+    for (const { network } of [ann, bob]) world.crash(network)
+    await sleep(world.clock, 10_000)
+    const findings: unknown[] = []
+    await expect(scene.mosaik('doctor', { onValue: (each) => void findings.push(each) })).rejects.toMatchObject({ code: 'ERR_UNHEALTHY' })
+    expect(findings).toContainEqual(expect.objectContaining({ verdict: 'problem', text: expect.stringContaining('stock') }))
+  },
+  async top({ node, background }) {
+    await node('ann')
+    await using top = background('top')
+    expect(await top.next()).toMatchObject({ nodes: [{ name: 'ann' }] })
+    await node('bob')
+    let overview = await top.next()
+    while ((overview['nodes'] as unknown[]).length < 2) overview = await top.next()
+    expect(overview).toMatchObject({ nodes: [{ name: 'ann' }, { name: 'bob' }] })
+  },
+
+  async 'bench stream'({ node, mosaik, background }, world) {
+    const ann = await node('ann')
+    await using _beacon = background('beacon')
+    await ann.discovery.catalog.until(({ size }) => size === 1)
+    await sleep(world.clock, 1_000)
+    const [speed] = await mosaik('bench stream --seconds 1')
+    expect(speed).toMatchObject({ consumers: 1, rtts: [expect.any(Number)] })
+    expect(speed?.['items']).toBeGreaterThan(0)
+  },
+  async 'bench write'({ node, mosaik }) {
+    const stock = (await node('ann')).collections.writer(Stock)
+    const { version } = await stock.insert('bolts', 1)
+    const [speed] = await mosaik('bench write stock --seconds 1')
+    expect(speed?.['perSecond']).toBeGreaterThan(0)
+    expect(stock.version.index).toBeGreaterThan(version.index + 2)
+    expect([...stock]).toEqual([['bolts', 1]])
+  },
+  async dht({ mosaik }, world) {
+    const other = await world.node('another network')
+    const values = await mosaik(['dht', 'another network'])
+    expect(values).toContainEqual({ place: 'network', key: other.id })
+    expect(values).toContainEqual({ addresses: other.local.addresses, state: 'answers' })
+  },
+  async beacon({ node, background }, world) {
+    const ann = await node('ann')
+    await using _beacon = background('beacon')
+    const [beacon] = await ann.discovery.catalog.until(({ size }) => size === 1)
+    expect(beacon?.hasTag('beacon')).toBe(true)
+    const bob = await world.node('shop', { discovery: { bootstrap: beacon?.addresses ?? [] } })
+    await bob.discovery.catalog.until((catalog) => catalog.has(ann.local.id))
+  },
+
+  async 'context save'({ mosaik }) {
+    await mosaik('context save prod --secret sesame')
+    expect(readContexts()).toMatchObject({ current: 'prod', contexts: { prod: { MOSAIK_NETWORK_ID: 'shop', MOSAIK_SECRET: 'sesame' } } })
+  },
+  async 'context use'({ mosaik }) {
+    for (const command of ['context save prod', 'context save test', 'context use prod']) await mosaik(command)
+    expect(readContexts().current).toBe('prod')
+  },
+  async 'context delete'({ mosaik }) {
+    for (const command of ['context save prod', 'context save test', 'context delete test']) await mosaik(command)
+    expect(readContexts()).toEqual({ current: undefined, contexts: { prod: expect.anything() } })
+  },
+  async 'context ls'({ mosaik }) {
+    await mosaik('context save prod --secret sesame')
+    const variables = { MOSAIK_NETWORK_ID: 'shop', MOSAIK_ZERO_CONFIG: 'machine' }
+    expect(await mosaik('context ls')).toEqual([{ name: 'prod', isCurrent: true, variables, hasSecret: true }])
+  },
+}

@@ -1,0 +1,57 @@
+import { setImmediate } from 'node:timers/promises'
+import type { Clock } from '@mosaik/core'
+import { expect, it } from 'vitest'
+import { createShelf, type Handle } from '../../src/ui/collection-cache.ts'
+
+/** A shelf whose collections count how often they are opened and closed, and timers that go off when asked to. */
+function shelfOf() {
+  const timers = new Set<() => void>()
+  const counts = { opened: 0, closed: 0 }
+  const clock: Clock = {
+    now: () => 0,
+    monotonic: () => 0,
+    turn: (task) => task(),
+    after: (_, task) => {
+      timers.add(task)
+      return () => void timers.delete(task)
+    },
+  }
+  const open = async () => {
+    counts.opened++
+    return { kind: 'map', handle: { close: async () => void counts.closed++ } as unknown as Handle } as const
+  }
+  const goOff = (): void => {
+    for (const task of [...timers]) {
+      timers.delete(task)
+      task()
+    }
+  }
+  return { shelf: createShelf({ clock, open }), counts, timers, goOff }
+}
+
+it('opens a collection once for all who look, and closes it some time after the last has left', async () => {
+  const { shelf, counts, timers, goOff } = shelfOf()
+  const [one, two] = [await shelf.lend('a'), await shelf.lend('a')]
+  one[Symbol.dispose]()
+  expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
+  two[Symbol.dispose]()
+  const again = await shelf.lend('a')
+  expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
+  again[Symbol.dispose]()
+  goOff()
+  await setImmediate()
+  expect(counts).toEqual({ opened: 1, closed: 1 })
+})
+
+it('has a limit, makes room by closing what nobody looks at, and leaves no timer behind', async () => {
+  const { shelf, counts, timers } = shelfOf()
+  const [first, second] = await Promise.all(Array.from({ length: 8 }, (_, i) => shelf.lend(`${i}`)))
+  await expect(shelf.lend('one more')).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
+  first?.[Symbol.dispose]()
+  await shelf.lend('one more')
+  await setImmediate()
+  expect(counts).toEqual({ opened: 9, closed: 1 })
+  await shelf[Symbol.asyncDispose]()
+  second?.[Symbol.dispose]()
+  expect([counts.closed, timers.size]).toEqual([9, 0])
+})
