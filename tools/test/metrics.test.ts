@@ -21,7 +21,7 @@ it('every metric in the sources has a help text', () => {
   const used = namesInSources()
   expect(used).toEqual(expect.arrayContaining(['mosaik.tee.refusals', '.raft.diverged', '.connections.lost', '.displaced']))
   const missing = used.filter((part) => !names.some((name) => name.endsWith(part)))
-  expect(missing, 'add them to packages/core/src/observe/built-in-metrics.ts').toEqual([])
+  expect(missing, 'add them to packages/core/src/metrics/built-in.ts').toEqual([])
 })
 
 it('every metric of a real node is in a README', () => {

@@ -1,9 +1,35 @@
-import { createNetwork, randomId } from '@mosaik/node'
-import type { Logger, Network, NetworkOptions } from '@mosaik/node'
+import { secretOfTexts } from '@mosaik/core'
+import { createNetwork, type Logger, type Network, type NetworkOptions, randomId, secretKey } from '@mosaik/node'
 import type { ConnectionOptions } from './flags.ts'
-import { serveHealth } from './health.ts'
-import type { HealthServer } from './health.ts'
-import { networkOptionsOf } from './network-options.ts'
+import { type HealthServer, serveHealth } from './health.ts'
+
+/**
+ * What `createNetwork` takes for these flags: identity, the network's secret, where to listen, what to announce, whom to dial, how far to look for others, through
+ * whom to be dialled, tags, label. The name is `networkId`.
+ */
+export function networkOptionsOf({
+  secret,
+  networkSecretText,
+  previousNetworkSecretText,
+  listen,
+  announce = [],
+  peers,
+  zeroConfig,
+  relays,
+  tags,
+  nodeLabel,
+}: ConnectionOptions): NetworkOptions {
+  const networkSecret = secretOfTexts(networkSecretText, previousNetworkSecretText)
+  return {
+    ...(networkSecret !== undefined && { secret: networkSecret }),
+    ...(secret !== undefined && { secretKey: secretKey(secret) }),
+    ...(listen.length > 0 && { listen }),
+    ...(announce.length > 0 && { announce }),
+    ...(zeroConfig !== undefined && { zeroConfig }),
+    ...(relays.length > 0 && { relay: { servers: relays } }),
+    discovery: { bootstrap: [...peers], tags: [...tags], ...(nodeLabel !== undefined && { about: { label: nodeLabel } }) },
+  }
+}
 
 /** A node as the flags ask for it, with its server of metrics. */
 export interface Connection {

@@ -23,14 +23,14 @@
  *
  * @module
  */
-export type { EndingReason } from './ending.ts'
+export type { EndingReason } from './shutdown.ts'
 export { connectionFlags } from './flags.ts'
 export type { ConnectionDefaults, ConnectionOptions } from './flags.ts'
 export { serveHealth } from './health.ts'
 export type { HealthServer } from './health.ts'
 export { createLog } from './log.ts'
 export { nearest } from './nearest.ts'
-export { networkOptionsOf } from './network-options.ts'
+export { networkOptionsOf } from './connection.ts'
 export { createOutput } from './output.ts'
 export type { EventFields, Output } from './output.ts'
 export { parseProgram } from './parse.ts'

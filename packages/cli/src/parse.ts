@@ -1,12 +1,11 @@
+import { readFileSync, realpathSync } from 'node:fs'
+import { findPackageJSON } from 'node:module'
+import { pathToFileURL } from 'node:url'
 import { secretOfTexts } from '@mosaik/core'
-import { Command, Option } from 'commander'
-import type { Argument } from 'commander'
-import { fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
-import type { Environment } from './environment.ts'
-import { connectionFlags, outputFlags } from './flags.ts'
-import type { ConnectionDefaults, ConnectionOptions } from './flags.ts'
+import { type Argument, Command, Option } from 'commander'
+import { type Environment, fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
+import { type ConnectionDefaults, connectionFlags, type ConnectionOptions, outputFlags } from './flags.ts'
 import { printable } from './printable.ts'
-import { programVersion } from './version.ts'
 
 /** What one command line is made of. */
 export interface CommandLine {
@@ -153,5 +152,15 @@ class FlagCommand extends Command {
     const [flag = ''] = (parsed.unknown[0] ?? '').split('=', 1) // The value may be a secret.
     if (flag.startsWith('-')) (this as unknown as { unknownOption(flag: string): void }).unknownOption(flag)
     return parsed
+  }
+}
+
+/** Version of the package that the running program belongs to. Undefined where it belongs to none. */
+function programVersion(): string | undefined {
+  try {
+    const manifest = findPackageJSON(pathToFileURL(realpathSync(process.argv[1] ?? '')))
+    return manifest === undefined ? undefined : (JSON.parse(readFileSync(manifest, 'utf8')) as { version?: string }).version
+  } catch {
+    return undefined // the program is not a file
   }
 }

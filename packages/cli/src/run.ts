@@ -1,18 +1,14 @@
 import { systemHostName } from '@mosaik/core/system'
-import { MosaikError } from '@mosaik/node'
-import type { Logger, Network, NetworkOptions } from '@mosaik/node'
+import { type Logger, MosaikError, type Network, type NetworkOptions } from '@mosaik/node'
 import { CommanderError } from 'commander'
-import { openConnection } from './connection.ts'
-import type { Connection } from './connection.ts'
-import { FAILED, untilAskedToEnd } from './ending.ts'
+import { type Connection, openConnection } from './connection.ts'
 import type { Environment } from './environment.ts'
 import type { ConnectionOptions } from './flags.ts'
 import { createLog } from './log.ts'
-import { createOutput } from './output.ts'
-import type { EventFields, Output } from './output.ts'
-import { parseProgram } from './parse.ts'
-import type { CommandLine, Parsed } from './parse.ts'
+import { createOutput, type EventFields, type Output } from './output.ts'
+import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
 import { printableLines } from './printable.ts'
+import { FAILED, untilAskedToEnd } from './shutdown.ts'
 
 /** All in ms, the first two from the moment at which it is asked to end. */
 const MAIN_ENDS_WITHIN = 1_000

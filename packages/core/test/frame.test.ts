@@ -1,10 +1,9 @@
 import fc from 'fast-check'
+import { CHUNK_BYTES, type CloseReason, CloseReasons } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { CHUNK_BYTES, CloseReasons, type CloseReason } from '@mosaik/core'
-import { boundedReason, decodeClose, encodeClose } from '../src/net/close-frame.ts'
-import { FrameReader } from '../src/net/frame-reader.ts'
-import { FrameWriter } from '../src/net/frame-writer.ts'
-import type { Batch } from '../src/net/frame-writer.ts'
+import { FrameReader } from '../src/link/frame-reader.ts'
+import { type Batch, FrameWriter } from '../src/link/frame-writer.ts'
+import { boundedReason, decodeClose, encodeClose } from '../src/link/frame.ts'
 import { bytes, concat, frame, hex, messageFrame, pattern } from './link-kit.ts'
 
 const MEBIBYTE = 1024 * 1024

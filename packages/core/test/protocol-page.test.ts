@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { CHUNK_BYTES, CloseReasons, networkProof, uniqueId, type PeerId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { boundedReason } from '../src/net/close-frame.ts'
-import { FrameWriter } from '../src/net/frame-writer.ts'
+import { boundedReason } from '../src/link/frame.ts'
+import { FrameWriter } from '../src/link/frame-writer.ts'
 import { concat, hex } from './link-kit.ts'
 
 const page = readFileSync(new URL('../../../docs/protocol/links.md', import.meta.url), 'utf8')

@@ -1,5 +1,5 @@
 import { MosaikError, otherCopyError } from '../check/error.ts'
-import { callUser } from '../observe/thrown.ts'
+import { callUser } from '../log/logger.ts'
 
 export interface WaitOptions {
   signal?: AbortSignal

@@ -80,3 +80,8 @@ export function otherCopyError(what: string): MosaikError {
     `${what} comes from another copy of mosaik; list the installed copies with \`npm ls mosaik\`, and keep one (\`npm dedupe\`, or make mosaik a peer dependency of your library)`,
   )
 }
+
+/** States what must hold by construction. When it does not, Mosaik is wrong and says so: `ERR_ASSERTION`. Never for what others send. */
+export function assert(condition: unknown, message: string): asserts condition {
+  if (!condition) throw new MosaikError('ERR_ASSERTION', `broken invariant: ${message}; please report this`)
+}

@@ -1,7 +1,6 @@
-import { editDistance } from './edit-distance.ts'
 import type { WaitOptions } from '../async/watch.ts'
-import type { Logger } from '../observe/logger.ts'
-import { warnOnce } from '../observe/logger.ts'
+import { type Logger, warnOnce } from '../log/logger.ts'
+import { editDistance } from './edit-distance.ts'
 
 /** The names of one kind of options object. */
 export interface OptionNames {

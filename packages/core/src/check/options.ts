@@ -1,9 +1,7 @@
 import type { PeerId } from '../id/types.ts'
 import { isPeerId } from '../identity/peer-id.ts'
-import { splitAddress } from '../net/address.ts'
-import { readAddress, readTarget } from '../net/written-address.ts'
-import { parseMs, toMs } from '../time/duration.ts'
-import type { Duration } from '../time/duration.ts'
+import { readAddress, readTarget, splitAddress } from '../net/address.ts'
+import { type Duration, parseMs, toMs } from '../time/duration.ts'
 import { MosaikError } from './error.ts'
 
 /** With `default` an option may be left out; `default: undefined` makes it optional. */

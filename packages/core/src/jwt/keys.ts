@@ -1,12 +1,8 @@
-import { createHmac, createPrivateKey, createPublicKey, sign, timingSafeEqual, verify } from 'node:crypto'
-import type { KeyObject } from 'node:crypto'
-import { deriveId, isBytes, MosaikError, uniqueId } from '../index.ts'
-import type { UniqueId } from '../index.ts'
+import { createHmac, createPrivateKey, createPublicKey, type KeyObject, sign, timingSafeEqual, verify } from 'node:crypto'
+import { deriveId, isBytes, MosaikError, uniqueId, type UniqueId } from '../index.ts'
 import { systemPrng } from '../system/index.ts'
-import { algorithms } from './algorithms.ts'
-import type { Algorithm, EcAlgorithm, EdAlgorithm, HmacAlgorithm } from './algorithms.ts'
-import { compressPoint, ecPrivateJwk, ecPublicJwk, isScalar } from './curves.ts'
-import { isPublicPoint } from './ed25519.ts'
+import { type Algorithm, algorithms, type EcAlgorithm, type EdAlgorithm, type HmacAlgorithm } from './algorithms.ts'
+import { compressPoint, ecPrivateJwk, ecPublicJwk, isPublicPoint, isScalar } from './curves.ts'
 import type { GivenJwtKey, JwtAlgorithm, JwtKey } from './types.ts'
 
 const MAX_SECRET_BYTES = 1024

@@ -1,3 +1,6 @@
+import { base36 } from 'multiformats/bases/base36'
+import { base58btc } from 'multiformats/bases/base58'
+import { CID } from 'multiformats/cid'
 import { MosaikError } from '../check/error.ts'
 import type { PeerId } from '../id/types.ts'
 import { isPeerId } from '../identity/peer-id.ts'
@@ -31,3 +34,99 @@ export function joinAddress(address: string, peerId: PeerId): string {
 export function isAddress(text: unknown): text is string {
   return typeof text === 'string' && text.length <= MAX_ADDRESS_LENGTH && SHAPE.test(text)
 }
+
+/** Codec of a CID that is a peer id. */
+const LIBP2P_KEY = 0x72
+const EXAMPLE_PORT = 4001
+/** `host:port`, `[ipv6]:port`, or an IPv6 address with its port and without brackets; perhaps with `/p2p/<peer id>`. */
+const HOST_PORT = /^(?:\[([^\]]+)\]|([^:/\s]+|[0-9a-f:]+)):(\d{1,5})((?:\/.*)?)$/i
+const MAX_PORT = 65_535
+/** `host:port` or `[ipv6]:port`, perhaps with `/p2p/<peer id>`. */
+const DIAL_SHORTHAND = /^(?:\[([0-9a-f.]*:[0-9a-f:.]+)\]|([\w.-]+)):([1-9]\d{0,4})(\/p2p\/[^/]+)?$/i
+/** `port`, `:port`, `ipv4:port` or `[ipv6]:port`. */
+const LISTEN_SHORTHAND = /^(?:(?:(\d+\.\d+\.\d+\.\d+)|\[([\da-f:]+)\])?:)?(\d{1,5})$/i
+const IP4 = /^\d+\.\d+\.\d+\.\d+$/
+const LINK_LOCAL = /^fe[89ab][0-9a-f]:/i
+const NOT_LINK_LOCAL =
+  'an address that is not link-local, since neither QUIC nor TCP can dial those; `mdns: true` finds peers on the same link'
+
+/** A multiaddr, or the end of the sentence "it must be …" where the text is ambiguous or not an address. */
+export type ReadAddress = { readonly address: string } | { readonly wanted: string }
+
+/**
+ * Reads a multiaddr as people and other programs write it: UDP without `/quic-v1` is QUIC, a peer id may be a CID. `host:port` does not
+ * say whether it means QUIC or TCP. Whether a transport can use the address is not judged.
+ */
+export function readAddress(text: string): ReadAddress {
+  if (text.startsWith('/')) return mended(text)
+  const [, ip6, host = '', port, rest] = HOST_PORT.exec(text) ?? []
+  if (port !== undefined) {
+    const place = hostPart(ip6 ?? host)
+    const quic = mended(`${place}/udp/${port}${rest}`)
+    return 'wanted' in quic ? quic : { wanted: `${quic.address} for QUIC, or ${place}/tcp/${port}${rest} for TCP` }
+  }
+  if (/^[\w.:%-]+$/.test(text) && !isPeerId(text) && /[.:]|^localhost$/.test(text)) return withoutPort(hostPart(text))
+  return { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
+}
+
+/** Reads what a caller wants to dial: a peer id, `host:port`, or a multiaddr as `readAddress` takes it. */
+export function readTarget(text: string): ReadAddress {
+  const peer = readPeerId(text)
+  if (peer !== undefined) return { address: peer }
+  const [, ip6 = '', , port, suffix = ''] = DIAL_SHORTHAND.exec(text) ?? []
+  if (port === undefined) return readAddress(text)
+  if (Number(port) > MAX_PORT) return { wanted: `an address with a port from 1 to ${MAX_PORT}` }
+  if (LINK_LOCAL.test(ip6)) return { wanted: NOT_LINK_LOCAL }
+  if (suffix === '') return { address: text }
+  const id = readPeerId(suffix.slice('/p2p/'.length))
+  return id === undefined ? { wanted: 'an address with a peer id after /p2p/' } : { address: text.replace(suffix, `/p2p/${id}`) }
+}
+
+/** Returns the multiaddrs that `host:port` stands for, TLS and QUIC. Any other text stands for itself. */
+export function dialAddresses(target: string): readonly [string, ...string[]] {
+  const [, ip6, host = '', port, suffix = ''] = DIAL_SHORTHAND.exec(target) ?? []
+  if (port === undefined) return [target]
+  const prefix = hostPart(ip6 ?? host)
+  return [`${prefix}/tcp/${port}/tls${suffix}`, `${prefix}/udp/${port}/quic-v1${suffix}`]
+}
+
+/**
+ * Returns the multiaddrs that a listening port stands for: QUIC, and TCP, which also accepts TLS. `ip:port` names the interface; a port alone
+ * means each of `wildcards`, like `0.0.0.0` and `::`. Any other text stands for itself.
+ */
+export function listenAddresses(text: string, wildcards: readonly string[]): readonly string[] {
+  const [, ip4, ip6, port] = LISTEN_SHORTHAND.exec(text) ?? []
+  if (port === undefined || Number(port) > MAX_PORT) return [text]
+  const host = ip4 ?? ip6
+  const prefixes = (host === undefined ? wildcards : [host]).map(hostPart)
+  return prefixes.flatMap((prefix) => [`${prefix}/udp/${Number(port)}/quic-v1`, `${prefix}/tcp/${Number(port)}`])
+}
+
+/** The peer id that a text is, in base58 or as a CID. Undefined where it is none. */
+export function readPeerId(text: string): PeerId | undefined {
+  if (isPeerId(text)) return text
+  if (!/^[bkz][0-9a-zA-Z]{40,}$/.test(text)) return undefined
+  try {
+    const cid = text.startsWith('k') ? CID.parse(text, base36) : CID.parse(text)
+    const id = base58btc.baseEncode(cid.multihash.bytes)
+    return cid.code === LIBP2P_KEY && isPeerId(id) ? id : undefined
+  } catch {
+    return undefined // a character outside the alphabet
+  }
+}
+
+function mended(text: string): ReadAddress {
+  const [, zone, ip6, tail = ''] = /^(?:\/ip6zone\/([^/]+))?\/ip6\/([^/]+)(.*)$/.exec(text) ?? []
+  const [bare = '', scope = zone] = ip6?.split('%') ?? []
+  if (scope !== undefined && LINK_LOCAL.test(bare)) return { wanted: NOT_LINK_LOCAL }
+  const address = (scope === undefined ? text : `/ip6/${bare}${tail}`)
+    .replace(/^(\/[^/]+\/[^/]+\/udp\/\d+)(?:\/quic)?(?=\/p2p\/|$)/, '$1/quic-v1')
+    .replaceAll(/\/p2p\/([^/]+)/g, (_part, id: string) => `/p2p/${readPeerId(id) ?? id}`)
+  const [host] = /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+(?=\/p2p\/|$)/.exec(address) ?? []
+  if (host !== undefined) return withoutPort(host)
+  return isAddress(address) ? { address } : { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
+}
+
+const withoutPort = (host: string): ReadAddress => ({ wanted: `an address with a port, like ${host}/udp/${EXAMPLE_PORT}/quic-v1` })
+
+const hostPart = (host: string): string => `/${IP4.test(host) ? 'ip4' : host.includes(':') ? 'ip6' : 'dns'}/${host}`

@@ -2,7 +2,7 @@ import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
 import type { PeerId } from '../id/types.ts'
-import type { Logger } from '../observe/logger.ts'
+import type { Logger } from '../log/logger.ts'
 import type { Clock } from '../time/clock.ts'
 
 /**

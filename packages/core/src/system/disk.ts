@@ -2,7 +2,7 @@ import { constants, write } from 'node:fs'
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { dirname, isAbsolute, resolve } from 'node:path'
-import type { Disk, DiskFile } from '../disk/disk.ts'
+import type { Disk, DiskFile } from '../io/disk.ts'
 import { lock } from './lock.ts'
 
 const FLAGS = {

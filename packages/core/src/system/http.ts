@@ -1,7 +1,7 @@
-import { deadline } from '../async/sleep.ts'
+import { deadline } from '../async/wait.ts'
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
-import type { Http, HttpOptions } from '../http/http.ts'
+import type { Http, HttpOptions } from '../io/http.ts'
 import { systemClock } from './clock.ts'
 
 const MAX_BYTES = 2 ** 20

@@ -1,7 +1,7 @@
 import { format } from 'node:util'
 import weald from 'weald'
-import { singleLine } from '../net/single-line.ts'
-import type { Logger } from '../observe/logger.ts'
+import { singleLine } from '../log/single-line.ts'
+import type { Logger } from '../log/logger.ts'
 
 /**
  * Writes warnings and errors to stderr, each in one line, and what the `DEBUG` variable selects, by namespace, as libp2p does. A part has four

@@ -4,7 +4,7 @@ import { hostname } from 'node:os'
 import { basename, dirname, extname } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ProgramInfo } from '../net/endpoint.ts'
-import { singleLine } from '../net/single-line.ts'
+import { singleLine } from '../log/single-line.ts'
 import { VERSION } from '../version.ts'
 
 /** File names that say nothing about a program; its package or folder does. */

@@ -1,5 +1,5 @@
 import { createFifo } from '../async/fifo.ts'
-import { webFaces, type WebFaces } from '../net/web-faces.ts'
+import { webFaces, type WebFaces } from '../net/web-streams.ts'
 import type { ByteSink, ByteStream } from '../net/endpoint.ts'
 import type { PeerId } from '../id/types.ts'
 import type { Clock } from '../time/clock.ts'

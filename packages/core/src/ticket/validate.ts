@@ -1,5 +1,5 @@
 import { MosaikError } from '../check/error.ts'
-import type { Expiration, Ticket, TicketHolder, TicketValidator } from './types.ts'
+import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket.ts'
 
 /** What was found valid before. Owned by whoever validates; see `createTicketCache`. */
 export interface TicketCache {

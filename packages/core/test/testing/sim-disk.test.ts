@@ -1,6 +1,6 @@
 import { simDisk, simWorld, type SimDisk } from '@mosaik/core/testing'
 import { describe, expect, it } from 'vitest'
-import type { Disk } from '../../src/disk/disk.ts'
+import type { Disk } from '../../src/io/disk.ts'
 
 const PATH = '/data/file'
 const bytes = (fill: number, length = 2000): Uint8Array => new Uint8Array(length).fill(fill)

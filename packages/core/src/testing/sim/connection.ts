@@ -1,6 +1,6 @@
 import { MosaikError } from '../../check/error.ts'
 import type { PeerId } from '../../id/types.ts'
-import type { Logger } from '../../observe/logger.ts'
+import type { Logger } from '../../log/logger.ts'
 import type { SimEvent } from './event-queue.ts'
 import type { Host } from './host.ts'
 import type { Medium } from './medium.ts'

@@ -1,25 +1,20 @@
-import { createWatch } from '../../async/watch.ts'
-import type { WaitOptions, WatchSource } from '../../async/watch.ts'
+import { createWatch, type WaitOptions, type WatchSource } from '../../async/watch.ts'
 import { MosaikError } from '../../check/error.ts'
 import type { NetworkId, PeerId, SecretKey } from '../../id/types.ts'
 import { shortId } from '../../id/unique-id.ts'
 import { peerIdOf, signWith } from '../../identity/secret-key.ts'
+import type { Logger } from '../../log/logger.ts'
+import { type LoggedWarning, rememberWarnings } from '../../log/recent-warnings.ts'
+import type { Metrics } from '../../metrics/metrics.ts'
 import { isAddress, joinAddress, splitAddress } from '../../net/address.ts'
 import type { ByteStream, ConnectionInfo, Endpoint } from '../../net/endpoint.ts'
-import { createNetworkSecrets } from '../../net/network-secret.ts'
-import type { NetworkSecret, NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
-import type { Logger } from '../../observe/logger.ts'
-import { rememberWarnings } from '../../observe/warnings.ts'
-import type { LoggedWarning } from '../../observe/warnings.ts'
-import type { Metrics } from '../../observe/metrics.ts'
+import { createNetworkSecrets, type NetworkSecret, type NetworkSecrets, type SecretMismatch } from '../../net/network-secret.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
-import { AddressBook } from './address-book.ts'
 import type { End, Rumour } from './connection.ts'
 import { Attempt, type Party } from './dial.ts'
 import type { Host } from './host.ts'
 import type { Medium } from './medium.ts'
-import { PendingCalls } from './pending-calls.ts'
 import { SimGossip } from './sim-gossip.ts'
 import type { SimRendezvous } from './sim-rendezvous.ts'
 import { SimStream } from './sim-stream.ts'
@@ -317,4 +312,74 @@ function allFailed(to: string, errors: readonly Error[]): Error {
   if (foreign !== undefined || errors.length === 1) return foreign ?? (errors[0] as Error)
   const reasons = errors.map((error) => error.message).join('; ')
   return new MosaikError('ERR_UNREACHABLE', `none of ${errors.length} addresses led to ${to}: ${reasons}`, { cause: errors[0] })
+}
+
+const MAX_PEERS = 16_384
+const MAX_ADDRESSES = 16
+
+/** Where peers may be found. The peers and addresses learnt last are kept. */
+class AddressBook {
+  /** As they were learnt: everybody learns of everybody, and looks few of them up. */
+  readonly #peers = new Map<PeerId, readonly string[]>()
+
+  /** The newest first. */
+  learn(peer: PeerId, addresses: readonly string[]): void {
+    const known = this.#peers.get(peer)
+    this.#peers.delete(peer)
+    this.#peers.set(peer, known === undefined ? addresses.slice() : usable(peer, [...addresses, ...known]))
+    if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value as PeerId)
+  }
+
+  /** Addresses without a peer id. */
+  of(peer: PeerId): readonly string[] {
+    return usable(peer, this.#peers.get(peer) ?? [])
+  }
+}
+
+function usable(peer: PeerId, addresses: readonly string[]): readonly string[] {
+  const own = addresses.filter((address) => isAddress(address) && (splitAddress(address).peerId ?? peer) === peer)
+  return [...new Set(own.map((address) => splitAddress(address).address))].slice(0, MAX_ADDRESSES)
+}
+
+/** Calls that wait for the network: each ends by its deadline, its signal, or the close of the endpoint. */
+class PendingCalls {
+  readonly #host: Host
+  readonly #cuts = new Set<(reason: unknown) => void>()
+  #closed: Error | undefined
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  /** Runs `work`, which can ask whether somebody still waits for it. */
+  run<T>(what: string, ms: number, signal: AbortSignal | undefined, work: (isLive: () => boolean) => Promise<T>): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      signal?.throwIfAborted()
+      if (this.#closed !== undefined) throw this.#closed
+      let live = true
+      const done = (): void => {
+        live = false
+        this.#cuts.delete(cut)
+        this.#host.cancel(timer)
+        signal?.removeEventListener('abort', onAbort)
+      }
+      const cut = (reason: unknown): void => {
+        done()
+        reject(reason)
+      }
+      const onAbort = (): void => cut(signal?.reason)
+      const timer = this.#host.after(ms, 'timer', () => cut(new MosaikError('ERR_TIMEOUT', `${what}: no answer within ${ms} ms`)))
+      this.#cuts.add(cut)
+      signal?.addEventListener('abort', onAbort, { once: true })
+      work(() => live).then(
+        (value) => (done(), resolve(value)),
+        (error: unknown) => (done(), reject(error)),
+      )
+    })
+  }
+
+  close(reason: Error): void {
+    this.#closed = reason
+    for (const cut of [...this.#cuts]) cut(reason)
+  }
 }

@@ -1,9 +1,8 @@
 import { MosaikError } from '../../check/error.ts'
 import type { PeerId } from '../../id/types.ts'
+import type { Logger } from '../../log/logger.ts'
 import type { ByteSink, ByteStream } from '../../net/endpoint.ts'
-import { webFaces } from '../../net/web-faces.ts'
-import type { WebFaces } from '../../net/web-faces.ts'
-import type { Logger } from '../../observe/logger.ts'
+import { webFaces, type WebFaces } from '../../net/web-streams.ts'
 import type { Host } from './host.ts'
 
 /** What arrives in the order it was sent. */

@@ -1,12 +1,12 @@
 import type { SecretKey } from '../../id/types.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
 import type { NetworkSecret } from '../../net/network-secret.ts'
-import type { Logger } from '../../observe/logger.ts'
-import type { Metrics } from '../../observe/metrics.ts'
+import type { Logger } from '../../log/logger.ts'
+import type { Metrics } from '../../metrics/metrics.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import type { Duration } from '../../time/duration.ts'
-import type { SimDisk } from './disk.ts'
+import type { SimDisk } from '../disk/sim-disk.ts'
 import type { Trace } from './trace.ts'
 
 export interface SimWorldOptions {

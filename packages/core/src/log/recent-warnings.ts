@@ -1,7 +1,6 @@
 import { format } from 'node:util'
 import type { Clock } from '../time/clock.ts'
-import { silentLogger, standsFor } from './logger.ts'
-import type { Logger } from './logger.ts'
+import { type Logger, silentLogger, standsFor } from './logger.ts'
 
 /** Lines of one kind that a logger wrote as warnings or errors: all with the same text before their values were filled in. */
 export interface LoggedWarning {

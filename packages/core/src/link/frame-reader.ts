@@ -1,6 +1,6 @@
 import type { CloseReason } from './close-reason.ts'
-import { decodeClose } from './close-frame.ts'
 import {
+  decodeClose,
   FRAME_HEADER_BYTES,
   FrameKind,
   INITIAL_WINDOW_BYTES,

@@ -1,6 +1,5 @@
 import type { CloseReason } from './close-reason.ts'
-import { encodeClose } from './close-frame.ts'
-import { FRAME_HEADER_BYTES, FrameKind } from './frame.ts'
+import { encodeClose, FRAME_HEADER_BYTES, FrameKind } from './frame.ts'
 
 /** Frames are gathered into batches of about this size. */
 export const BATCH_BYTES: number = 64 * 1024

@@ -1,3 +1,5 @@
+import type { Clock } from '../time/clock.ts'
+
 /** What Mosaik writes to. libp2p's component loggers and pino fit through a few lines. Arguments: a format text with `%s %d %o`, then values. */
 export interface Logger {
   debug(...args: unknown[]): void
@@ -37,7 +39,7 @@ export function warnOnce(logger: Logger, text: string): void {
 let newest: Logger | undefined
 
 /** Of those that parts have been made loggers from, the last one that writes. Most processes have one. */
-export function newestLogger(): Logger | undefined {
+function newestLogger(): Logger | undefined {
   return newest
 }
 
@@ -45,4 +47,45 @@ export function newestLogger(): Logger | undefined {
 export function componentLogger(logger: Logger, name: string): Logger {
   if (logger !== silentLogger) newest = logger
   return logger.forComponent?.(name) ?? logger
+}
+
+/**
+ * Runs a function of the user's that the library calls on its way, where no caller could make sense of its failure. What it throws, or
+ * rejects with, is logged: by the newest logger in use, since there is none at hand, or on stderr if none is in use.
+ */
+export function callUser(what: string, run: () => unknown): void {
+  const report = (error: unknown): void => {
+    const logger = newestLogger()
+    // oxlint-disable-next-line no-console -- nobody has given a logger, and an error must not vanish
+    if (logger === undefined) console.error(`mosaik: ${what} threw:`, error)
+    else componentLogger(logger, 'mosaik:callbacks').error('%s threw: %o', what, error)
+  }
+  try {
+    const result = run()
+    if (result instanceof Promise) result.catch(report)
+  } catch (error) {
+    report(error)
+  }
+}
+
+/** After so long people wonder why nothing happens. */
+const LATE_MS = 10_000
+const ALONE =
+  'no other node of this network has been found for 10 s; others need the same network name, and a way to here: the address of any node (discovery.bootstrap), or zeroConfig on all of them'
+
+export interface Waiting {
+  readonly clock: Pick<Clock, 'after'>
+  /** The node's, which tells once for everything that waits that the node is alone. */
+  readonly logger: Logger
+  readonly isAlone: () => boolean
+  /** What is waited for, and what to do; undefined: nothing any more. */
+  readonly what: () => string | undefined
+}
+
+/** Warns once when something is waited for in vain. Returns what ends that. */
+export function warnWhenLate({ clock, logger, isAlone, what }: Waiting): () => void {
+  return clock.after(LATE_MS, () => {
+    const text = what()
+    if (text !== undefined) warnOnce(logger, isAlone() ? ALONE : text)
+  })
 }

@@ -1,6 +1,6 @@
 import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
-import { builtInMetrics } from './built-in-metrics.ts'
+import { builtInMetrics } from './built-in.ts'
 import { escape, openMetricsText, prometheusText } from './exposition.ts'
 import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope, MetricsTextOptions } from './metrics.ts'
 import type { Family, Kind, Series } from './series.ts'

@@ -1,5 +1,5 @@
 import type { Prng } from '../../random/prng.ts'
-import { FileContent } from './disk-file.ts'
+import { FileContent } from './file-content.ts'
 
 /** A name that was given to a file, or taken away. */
 interface NameChange {

@@ -1,6 +1,6 @@
 import type { PeerId } from '../id/types.ts'
 import type { WaitOptions } from '../async/watch.ts'
-import type { Metrics } from '../observe/metrics.ts'
+import type { Metrics } from '../metrics/metrics.ts'
 import type { Clock } from '../time/clock.ts'
 import type { CloseReason } from './close-reason.ts'
 

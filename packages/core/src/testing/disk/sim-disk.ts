@@ -1,11 +1,11 @@
 import { MosaikError } from '../../check/error.ts'
 import { check } from '../../check/options.ts'
-import type { Disk, DiskFile, DiskLock } from '../../disk/disk.ts'
+import type { Disk, DiskFile, DiskLock } from '../../io/disk.ts'
 import { seededPrng } from '../../random/seeded.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import { toMs, type Duration } from '../../time/duration.ts'
-import { DiskNames } from './disk-names.ts'
+import { DiskNames } from './directory-tree.ts'
 
 export interface SimDiskOptions {
   /** Decides what is left after a power cut, and how long calls take. */

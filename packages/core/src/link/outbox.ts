@@ -1,10 +1,9 @@
+import { createFifo } from '../async/fifo.ts'
+import type { ByteStream } from '../net/endpoint.ts'
 import type { Clock } from '../time/clock.ts'
 import type { CloseReason } from './close-reason.ts'
-import type { ByteStream } from './endpoint.ts'
-import { createFifo } from '../async/fifo.ts'
+import { type Batch, BATCH_BYTES, FrameWriter } from './frame-writer.ts'
 import { FRAME_HEADER_BYTES, INITIAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
-import { BATCH_BYTES, FrameWriter } from './frame-writer.ts'
-import type { Batch } from './frame-writer.ts'
 import { CHUNK_BYTES } from './link.ts'
 
 /** So much is turned into frames while the stream takes nothing; the rest waits as it is, behind frames that may overtake it. */
