@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander'
 import type { Command, Option } from 'commander'
 import { nearest } from './nearest.ts'
 
-export type Environment = Readonly<Record<string, string | undefined>>
+export type EnvironmentVariables = Readonly<Record<string, string | undefined>>
 
 /** Flags that programs share are also read from `MOSAIK_<NAME>`; a program's own variable wins. */
 const SHARED: ReadonlySet<string> = new Set([
@@ -45,7 +45,7 @@ export function variablesOf(program: string, option: Option): readonly string[] 
 }
 
 /** Reads the environment for what the command line left open. */
-export function fillFromEnvironment(program: string, command: Command, env: Environment): void {
+export function fillFromEnvironment(program: string, command: Command, env: EnvironmentVariables): void {
   for (const option of command.options) {
     if (option.long === '--version' && command.version() !== undefined) continue
     const attribute = option.attributeName()
@@ -70,7 +70,7 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
  *
  * @param known all that it reads, in any of its roles
  */
-export function strayVariables(program: string, known: ReadonlySet<string>, env: Environment): readonly string[] {
+export function strayVariables(program: string, known: ReadonlySet<string>, env: EnvironmentVariables): readonly string[] {
   const own = prefixOf(program)
   const read = new Set([...known].flatMap(spellingsOf))
   return Object.entries(env).flatMap(([name, value = '']) => {

@@ -3,8 +3,8 @@ import { Option } from 'commander'
 import { addresses, hostAndPort, level, list, listening, peers } from './values.ts'
 import type { HostAndPort } from './values.ts'
 
-type Reach = Extract<NetworkOptions['zeroConfig'], string>
-const REACHES: readonly Reach[] = ['off', 'machine', 'lan', 'internet']
+type ZeroConfigScope = Extract<NetworkOptions['zeroConfig'], string>
+const ZERO_CONFIG_SCOPES: readonly ZeroConfigScope[] = ['off', 'machine', 'lan', 'internet']
 
 /** What the flags ask for that every program has. */
 export interface OutputOptions {
@@ -28,7 +28,7 @@ export interface ConnectionOptions extends OutputOptions {
   /** Addresses or peer ids of nodes to dial first. */
   readonly peers: readonly string[]
   /** How far to look for others by the network's name alone. Undefined: not at all. */
-  readonly zeroConfig?: Reach
+  readonly zeroConfig?: ZeroConfigScope
   /** Addresses of relays through which others may dial this node, each ending in `/p2p/<peer id>`. */
   readonly relays: readonly string[]
   /** Addresses that others reach this node at and that it cannot know itself. */
@@ -48,7 +48,7 @@ export interface ConnectionDefaults {
   readonly networkId?: string
   readonly tags?: readonly string[]
   /** Default: `'machine'`. */
-  readonly zeroConfig?: Reach
+  readonly zeroConfig?: ZeroConfigScope
   /** In words, for `--help`; the program itself knows which addresses that means. */
   readonly listen?: string
 }
@@ -66,7 +66,7 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     ),
     new Option('-p, --peers <address>', 'address or peer id of another node, repeatable').argParser(peers).default([], 'none'),
     new Option('--zero-config <reach>', 'how far to look for others without an address')
-      .choices(REACHES)
+      .choices(ZERO_CONFIG_SCOPES)
       .default(defaults.zeroConfig ?? 'machine'),
     new Option('--relays <address>', 'be dialled through this node, too, repeatable').argParser(addresses).default([], 'none'),
     new Option('--announce <address>', 'where others reach this node, if it cannot know, repeatable')

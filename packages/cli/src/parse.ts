@@ -3,7 +3,7 @@ import { findPackageJSON } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { secretOfTexts } from '@mosaik/core'
 import { type Argument, Command, Option } from 'commander'
-import { type Environment, fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
+import { type EnvironmentVariables, fillFromEnvironment, LIBRARY_VARIABLES, strayVariables, variablesOf } from './environment.ts'
 import { type ConnectionDefaults, connectionFlags, type ConnectionOptions, outputFlags } from './flags.ts'
 import { printable } from './printable.ts'
 
@@ -47,7 +47,7 @@ export interface Parsed<Line extends CommandLine> {
 export function parseProgram<Line extends CommandLine>(
   program: ProgramLine<Line>,
   argv: readonly string[],
-  env: Environment,
+  env: EnvironmentVariables,
   configure?: (command: Command) => void,
 ): Parsed<Line> {
   let chosen: Parsed<Line> | undefined
@@ -129,9 +129,9 @@ function optionsOf(command: Command, line: CommandLine): ConnectionOptions & Rec
 class FlagCommand extends Command {
   readonly #program: string
   readonly #known: ReadonlySet<string>
-  readonly #env: Environment
+  readonly #env: EnvironmentVariables
 
-  constructor(name: string, program: string, known: ReadonlySet<string>, env: Environment) {
+  constructor(name: string, program: string, known: ReadonlySet<string>, env: EnvironmentVariables) {
     super(name)
     this.#program = program
     this.#known = known

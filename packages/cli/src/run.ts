@@ -2,18 +2,18 @@ import { systemHostName } from '@mosaik/core/system'
 import { type Logger, MosaikError, type Network, type NetworkOptions } from '@mosaik/node'
 import { CommanderError } from 'commander'
 import { type Connection, openConnection } from './connection.ts'
-import type { Environment } from './environment.ts'
+import type { EnvironmentVariables } from './environment.ts'
 import type { ConnectionOptions } from './flags.ts'
 import { createLog } from './log.ts'
 import { createOutput, type EventFields, type Output } from './output.ts'
 import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
 import { printableLines } from './printable.ts'
-import { FAILED, untilAskedToEnd } from './shutdown.ts'
+import { FAILED, watchForShutdown } from './shutdown.ts'
 
 /** All in ms, the first two from the moment at which it is asked to end. */
-const MAIN_ENDS_WITHIN = 1_000
-const LEAVES_WITHIN = 4_000
-const MAIN_ENDS_AFTER_LEAVING = 500
+const MAIN_GRACE_MS = 1_000
+const LEAVE_TIMEOUT_MS = 4_000
+const MAIN_GRACE_AFTER_CLOSE_MS = 500
 
 const DONE = 0
 const BAD_ARGUMENTS = 2
@@ -58,7 +58,7 @@ export interface Run<Own extends object = object> {
 export async function runProgram<Own extends object = object>(
   program: Program<Own>,
   argv: readonly string[] = process.argv.slice(2),
-  env: Environment = process.env,
+  env: EnvironmentVariables = process.env,
 ): Promise<void> {
   let parsed: Parsed<ProgramCommand<never>>
   try {
@@ -68,37 +68,37 @@ export async function runProgram<Own extends object = object>(
     process.exitCode = error.exitCode === 0 ? DONE : BAD_ARGUMENTS
     return
   }
-  await play(program.name, parsed, env['MOSAIK_DATA_DIR'] || false)
+  await runCommand(program.name, parsed, env['MOSAIK_DATA_DIR'] || false)
 }
 
-async function play(name: string, { line, options }: Parsed<ProgramCommand<never>>, dataDir: string | false): Promise<void> {
-  const ending = untilAskedToEnd()
-  const { signal } = ending
-  const [output, logger] = [createOutput(options, ending.write), createLog(options)]
-  const tell: Output['event'] = line.json === 'values' ? () => {} : output.event
+async function runCommand(name: string, { line, options }: Parsed<ProgramCommand<never>>, dataDir: string | false): Promise<void> {
+  const shutdown = watchForShutdown()
+  const { signal } = shutdown
+  const [output, logger] = [createOutput(options, shutdown.write), createLog(options)]
+  const emit: Output['event'] = line.json === 'values' ? () => {} : output.event
   const connections: Connection[] = []
   let leaveBy: number | undefined
   signal.addEventListener('abort', () => {
-    leaveBy = performance.now() + LEAVES_WITHIN
-    tell('leaving', { reason: ending.reason })
-    if (ending.reason === 'output-stalled') logger.warn('stopping: too much unread output')
+    leaveBy = performance.now() + LEAVE_TIMEOUT_MS
+    emit('leaving', { reason: shutdown.reason })
+    if (shutdown.reason === 'output-stalled') logger.warn('stopping: too much unread output')
   })
 
   const connect: Run['connect'] = async ({ networkId = options.networkId, ...overrides } = {}) => {
     const connection = await openConnection({ ...roleLabel(name, line), ...options, networkId }, logger, signal, { dataDir, ...overrides })
     connections.push(connection)
-    tell('started', { program: name, role: line.name, ...factsOf(connection) })
+    emit('started', { program: name, role: line.name, ...startedFields(connection) })
     return connection
   }
-  const ended = codeOf(name, tell, signal, () => line.main({ options: options as never, signal, output, logger, connect }))
+  const ended = exitCodeOf(name, emit, signal, () => line.main({ options: options as never, signal, output, logger, connect }))
   await untilEndedOrLate(ended, signal)
-  const left = leaveBy === undefined ? LEAVES_WITHIN : Math.max(0, leaveBy - performance.now())
+  const left = leaveBy === undefined ? LEAVE_TIMEOUT_MS : Math.max(0, leaveBy - performance.now())
   await Promise.all(connections.map((connection) => connection.close(left)))
-  const code = await within(MAIN_ENDS_AFTER_LEAVING, ended, () => {
+  const code = await within(MAIN_GRACE_AFTER_CLOSE_MS, ended, () => {
     process.stderr.write(`${name}: it did not end in time\n`)
     process.exit(FAILED)
   })
-  ending.over(code)
+  shutdown.finish(code)
 }
 
 /** The library names a node after its program, which does not tell roles apart. */
@@ -106,26 +106,26 @@ function roleLabel(program: string, { name }: CommandLine): Pick<ConnectionOptio
   return name === program ? {} : { nodeLabel: `${name}@${systemHostName().split('.', 1)[0]}` }
 }
 
-function factsOf({ network, metricsUrl }: Connection): EventFields {
+function startedFields({ network, metricsUrl }: Connection): EventFields {
   const { id, addresses } = network.local
   return { network: network.id, peer: id, addresses, ...(metricsUrl !== undefined && { metrics: metricsUrl }) }
 }
 
 /** Exit code of the body, which is told of when it fails. */
-async function codeOf(name: string, tell: Output['event'], signal: AbortSignal, main: () => Promise<void>): Promise<number> {
+async function exitCodeOf(name: string, emit: Output['event'], signal: AbortSignal, main: () => Promise<void>): Promise<number> {
   try {
     await main()
     return DONE
   } catch (error) {
-    if (signal.aborted && isAnEnding(error)) return DONE
+    if (signal.aborted && isShutdownError(error)) return DONE
     const message = error instanceof Error ? error.message : String(error)
     process.stderr.write(`${name}: ${printableLines(message)}\n`)
-    tell('failed', { message, ...(error instanceof MosaikError && { code: error.code }) })
+    emit('failed', { message, ...(error instanceof MosaikError && { code: error.code }) })
     return MosaikError.is(error, 'ERR_INVALID_OPTION') ? BAD_ARGUMENTS : FAILED
   }
 }
 
-function isAnEnding(error: unknown): boolean {
+function isShutdownError(error: unknown): boolean {
   return MosaikError.is(error, 'ERR_CLOSED') || (error instanceof Error && error.name === 'AbortError')
 }
 
@@ -133,11 +133,11 @@ function isAnEnding(error: unknown): boolean {
 function untilEndedOrLate(ended: Promise<number>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     let timer: NodeJS.Timeout | undefined
-    const ask = (): void => void (timer = setTimeout(resolve, MAIN_ENDS_WITHIN))
-    signal.addEventListener('abort', ask)
+    const startTimer = (): void => void (timer = setTimeout(resolve, MAIN_GRACE_MS))
+    signal.addEventListener('abort', startTimer)
     void ended.then(() => {
       clearTimeout(timer)
-      signal.removeEventListener('abort', ask)
+      signal.removeEventListener('abort', startTimer)
       resolve()
     })
   })

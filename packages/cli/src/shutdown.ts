@@ -5,7 +5,7 @@ import type { StopRequest } from '@mosaik/core/system'
 export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | 'output-stalled'
 
 /** The first request to end. */
-export interface Ending {
+export interface Shutdown {
   /** Aborts with an `AbortError`. */
   readonly signal: AbortSignal
   /** Undefined until then. */
@@ -13,7 +13,7 @@ export interface Ending {
   /** To stdout, as long as somebody reads that. */
   write(text: string): void
   /** The program has ended, with this code. Nothing is asked of it any more; what still keeps the process up ends with the next signal. */
-  over(code: number): void
+  finish(code: number): void
 }
 
 /** Exit code of a program that did not do what it was started for, or was not given the time to end well. */
@@ -27,31 +27,31 @@ const MAX_WAITING_BYTES = 2 ** 24
  * ends it at once. Nor does a program go on when nobody reads what it says. The handlers stay for the rest of the process's life, which
  * they do not prolong: without them a signal that comes late would take the exit code away.
  */
-export function untilAskedToEnd(): Ending {
+export function watchForShutdown(): Shutdown {
   const controller = new AbortController()
   let reason: EndingReason | undefined
-  let isOver = false
+  let isFinished = false
   let first: StopRequest | undefined
-  const ask = (why: EndingReason): void => {
-    if (isOver) return
+  const requestStop = (why: EndingReason): void => {
+    if (isFinished) return
     reason ??= why
     controller.abort(new DOMException(`the program was asked to end (${reason})`, 'AbortError'))
   }
   const stop = (signal: 'SIGINT' | 'SIGTERM'): void => {
-    if (isOver) process.exit()
+    if (isFinished) process.exit()
     const request = { signal, at: performance.now() }
     if (first !== undefined && !isRepeatedSignal(first, request)) process.exit(FAILED)
     first ??= request
-    ask(signal)
+    requestStop(signal)
   }
   // A terminal that closes says so more than once, by its shell and by the kernel: that is no impatience.
   const hangUp = (): void => {
-    if (isOver) process.exit()
-    ask('SIGHUP')
+    if (isFinished) process.exit()
+    requestStop('SIGHUP')
   }
   process.on('SIGINT', () => stop('SIGINT')).on('SIGTERM', () => stop('SIGTERM'))
   process.on('SIGHUP', hangUp)
-  process.stdout.on('error', () => ask('output-closed'))
+  process.stdout.on('error', () => requestStop('output-closed'))
   // A program without its log goes on. Unheard, the error would end it without a goodbye.
   process.stderr.on('error', () => {})
   return {
@@ -61,10 +61,10 @@ export function untilAskedToEnd(): Ending {
     },
     write: (text) => {
       process.stdout.write(text)
-      if (process.stdout.writableLength > MAX_WAITING_BYTES) ask('output-stalled')
+      if (process.stdout.writableLength > MAX_WAITING_BYTES) requestStop('output-stalled')
     },
-    over: (code) => {
-      isOver = true
+    finish: (code) => {
+      isFinished = true
       process.exitCode = code
       // What nobody reads would keep the process up.
       if (reason === 'output-stalled') process.exit()

@@ -6,7 +6,7 @@ import { parse } from 'csv-parse/sync'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { CsvParser } from '../src/files/csv.ts'
-import type { Dialect, Row } from '../src/files/csv.ts'
+import type { Dialect, CsvRow } from '../src/files/csv.ts'
 import { decoded } from '../src/files/decode.ts'
 import { readRecords } from '../src/files/index.ts'
 import type { RecordRules } from '../src/files/index.ts'
@@ -21,9 +21,9 @@ async function read(content: string | Uint8Array, name = 'file', rules: RecordRu
   return records.map(({ line, value }) => [line, value instanceof Error ? value.message : value])
 }
 
-function rowsOf(text: string, size: number, dialect: Dialect): Row[] {
+function rowsOf(text: string, size: number, dialect: Dialect): CsvRow[] {
   const parser = new CsvParser(dialect)
-  const rows: Row[] = []
+  const rows: CsvRow[] = []
   for (let i = 0; i < text.length; i += size) rows.push(...parser.take(text.slice(i, i + size)))
   return [...rows, ...parser.take(undefined)]
 }

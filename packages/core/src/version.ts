@@ -1,2 +1,2 @@
 /** Of all packages; a test compares it with theirs. */
-export const VERSION = '0.1.0'
+export const MOSAIK_VERSION = '0.1.0'

@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { CHUNK_BYTES, type CloseReason, CloseReasons } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { FrameReader } from '../src/link/frame-reader.ts'
-import { type Batch, FrameWriter } from '../src/link/frame-writer.ts'
+import { LinkFrameReader } from '../src/link/frame-reader.ts'
+import { type FrameBatch, LinkFrameWriter } from '../src/link/frame-writer.ts'
 import { boundedReason, decodeClose, encodeClose } from '../src/link/frame.ts'
 import { bytes, concat, frame, hex, messageFrame, pattern } from './link-kit.ts'
 
 const MEBIBYTE = 1024 * 1024
 
-function written(write: (writer: FrameWriter) => void): Uint8Array {
-  const writer = new FrameWriter()
+function written(write: (writer: LinkFrameWriter) => void): Uint8Array {
+  const writer = new LinkFrameWriter()
   write(writer)
   const batches: Uint8Array[] = []
   for (let batch = writer.take(); batch !== undefined; batch = writer.take()) batches.push(batch.bytes)
@@ -25,7 +25,7 @@ function read(chunks: readonly Uint8Array[], maxMessageBytes = MEBIBYTE) {
     reasons: [],
     violation: undefined,
   }
-  const reader = new FrameReader(
+  const reader = new LinkFrameReader(
     {
       onMessage: (payload) => void found.messages.push(payload),
       onCredit: (n) => void found.credits.push(n),
@@ -55,7 +55,7 @@ function cut(all: Uint8Array, sizes: readonly number[]): Uint8Array[] {
 describe('golden vectors', () => {
   const close = boundedReason(CloseReasons.GracefulShutdown)
   const closeWithDetail = boundedReason({ code: 10413, name: 'TooSlow', detail: 'zu langsam – 1,024 waiting' })
-  const vectors: [string, (writer: FrameWriter) => void, string][] = [
+  const vectors: [string, (writer: LinkFrameWriter) => void, string][] = [
     ['message', (w) => w.message(new TextEncoder().encode('hi')), '00000003 00 6869'],
     ['empty message', (w) => w.message(new Uint8Array(0)), '00000001 00'],
     ['credit of 1 MiB', (w) => w.credit(MEBIBYTE), '00000005 02 00100000'],
@@ -88,7 +88,7 @@ describe('golden vectors', () => {
 
 describe('writer', () => {
   it('never writes into what was taken, and hands out whole frames', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     const taken: { batch: Uint8Array; copy: Uint8Array }[] = []
     let expected = 0
     for (let i = 0; i < 3000; i++) {
@@ -96,7 +96,7 @@ describe('writer', () => {
       writer.message(payload)
       expected += payload.length + 5
       if (i % 7 !== 0) continue
-      const { bytes: batch } = writer.take() as Batch
+      const { bytes: batch } = writer.take() as FrameBatch
       taken.push({ batch, copy: batch.slice() })
       expect(read([batch]).violation).toBeUndefined()
     }
@@ -106,7 +106,7 @@ describe('writer', () => {
   })
 
   it('gathers small messages into batches of about 64 KiB', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     for (let i = 0; i < 4000; i++) writer.message(new Uint8Array(256))
     const sizes: number[] = []
     for (let batch = writer.take(); batch !== undefined; batch = writer.take()) sizes.push(batch.bytes.length)
@@ -115,7 +115,7 @@ describe('writer', () => {
   })
 
   it('forgets on clear', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     for (let i = 0; i < 1000; i++) writer.message(new Uint8Array(256))
     writer.clear()
     expect(writer.bytes).toBe(0)
@@ -149,7 +149,7 @@ describe('reader', () => {
   it('lends split messages in one buffer, which parts do not share', () => {
     const seen: { readonly copy: Uint8Array; readonly buffer: ArrayBufferLike }[] = []
     const onMessage = (payload: Uint8Array): void => void seen.push({ copy: payload.slice(), buffer: payload.buffer })
-    const reader = new FrameReader({ onMessage, onCredit: () => {}, onClose: () => {} }, 4 * MEBIBYTE)
+    const reader = new LinkFrameReader({ onMessage, onCredit: () => {}, onClose: () => {} }, 4 * MEBIBYTE)
     reader.grant(2 ** 40)
     reader.lends = true
     const long = concat([pattern(MEBIBYTE, 3), pattern(5000, 4)])
@@ -218,9 +218,9 @@ describe('reader', () => {
 
   it('does not allocate what a header promises', () => {
     const before = process.memoryUsage().arrayBuffers
-    const readers: FrameReader[] = []
+    const readers: LinkFrameReader[] = []
     for (let i = 0; i < 500; i++) {
-      const reader = new FrameReader({ onMessage: () => {}, onCredit: () => {}, onClose: () => {} }, 16 * MEBIBYTE)
+      const reader = new LinkFrameReader({ onMessage: () => {}, onCredit: () => {}, onClose: () => {} }, 16 * MEBIBYTE)
       expect(reader.push(bytes('00100001 00 aabbcc'))).toBeUndefined()
       readers.push(reader)
     }
@@ -230,7 +230,7 @@ describe('reader', () => {
 
   it('says nothing after stop, not even of the chunk it is reading', () => {
     const seen: number[] = []
-    const reader: FrameReader = new FrameReader(
+    const reader: LinkFrameReader = new LinkFrameReader(
       {
         onMessage: (payload) => {
           seen.push(payload.length)
@@ -280,8 +280,8 @@ describe('close reasons on the wire', () => {
 describe('memory of batches', () => {
   const payload = (n: number): Uint8Array => new Uint8Array(1000).fill(n)
   /** Takes batches that fill slabs, and gives back those of `from`. */
-  const fill = (writer: FrameWriter, rounds: number): Batch[] => {
-    const batches: Batch[] = []
+  const fill = (writer: LinkFrameWriter, rounds: number): FrameBatch[] => {
+    const batches: FrameBatch[] = []
     for (let n = 0; n < rounds; n += 1) {
       writer.message(payload(n & 255))
       for (let batch = writer.takeFull(); batch !== undefined; batch = writer.takeFull()) batches.push(batch)
@@ -290,7 +290,7 @@ describe('memory of batches', () => {
   }
 
   it('is written again once its batch is done, and only then', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     const kept = fill(writer, 1000)
     const copies = kept.map(({ bytes }) => bytes.slice())
     const lent = new Set(kept.map(({ bytes }) => bytes.buffer))
@@ -305,7 +305,7 @@ describe('memory of batches', () => {
   })
 
   it('is written again for payloads of 64 KiB with a header, between small ones', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     const buffers = new Set<ArrayBufferLike>()
     for (let n = 0; n < 100; n += 1) {
       writer.message(new Uint8Array(64 * 1024 + 5))
@@ -319,12 +319,12 @@ describe('memory of batches', () => {
   })
 
   it('of a slab that served several batches is written again when all of them are done', () => {
-    const writer = new FrameWriter()
+    const writer = new LinkFrameWriter()
     fill(writer, 1000)
-    const parts: Batch[] = []
+    const parts: FrameBatch[] = []
     for (let n = 0; n < 200; n += 1) {
       writer.message(payload(n))
-      parts.push(writer.take() as Batch)
+      parts.push(writer.take() as FrameBatch)
     }
     const first = parts.at(-150)?.bytes.buffer
     const served = parts.filter(({ bytes }) => bytes.buffer === first)

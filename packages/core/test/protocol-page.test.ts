@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 import { CHUNK_BYTES, CloseReasons, networkProof, uniqueId, type PeerId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { boundedReason } from '../src/link/frame.ts'
-import { FrameWriter } from '../src/link/frame-writer.ts'
+import { LinkFrameWriter } from '../src/link/frame-writer.ts'
 import { concat, hex } from './link-kit.ts'
 
 const page = readFileSync(new URL('../../../docs/protocol/links.md', import.meta.url), 'utf8')
 const vectors = page.slice(page.indexOf('## Vectors'))
 
-function written(write: (writer: FrameWriter) => void): Uint8Array {
-  const writer = new FrameWriter()
+function written(write: (writer: LinkFrameWriter) => void): Uint8Array {
+  const writer = new LinkFrameWriter()
   write(writer)
   const batches: Uint8Array[] = []
   for (let batch = writer.take(); batch !== undefined; batch = writer.take()) batches.push(batch.bytes)
@@ -25,7 +25,7 @@ function shown(name: string): string {
 }
 
 describe('what the page of links shows', () => {
-  it.each<[string, (writer: FrameWriter) => void]>([
+  it.each<[string, (writer: LinkFrameWriter) => void]>([
     ['message "hi"', (writer) => writer.message(new TextEncoder().encode('hi'))],
     ['empty message', (writer) => writer.message(new Uint8Array(0))],
     ['credit of 1 MiB', (writer) => writer.credit(CHUNK_BYTES)],

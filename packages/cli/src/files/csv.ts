@@ -1,7 +1,7 @@
-import { invalid } from './record.ts'
+import { invalidRecord } from './record.ts'
 
 /** A row of a table. It spans several lines where a quoted cell contains line breaks. */
-export interface Row {
+export interface CsvRow {
   /** First line, from 1. */
   readonly line: number
   readonly text: string
@@ -50,7 +50,7 @@ export class CsvParser {
   }
 
   /** Yields the rows that this piece completes, except blank ones. `undefined` is the end of the file. */
-  *take(piece: string | undefined): Generator<Row, void, undefined> {
+  *take(piece: string | undefined): Generator<CsvRow, void, undefined> {
     if (piece !== undefined) this.#pending.push(piece)
     for (;;) {
       const next = this.#pending.pop()
@@ -61,7 +61,7 @@ export class CsvParser {
   }
 
   /** Reads up to the end of a row or an error, and leaves the rest of the piece pending. */
-  #scan(piece: string): Row | undefined {
+  #scan(piece: string): CsvRow | undefined {
     const { maxLine, width = Infinity } = this.#dialect
     for (let i = 0; i < piece.length; i++) {
       const code = piece.charCodeAt(i)
@@ -98,7 +98,7 @@ export class CsvParser {
     return true
   }
 
-  #endLine(piece: string, at: number, isSecondHalf: boolean): Row | undefined {
+  #endLine(piece: string, at: number, isSecondHalf: boolean): CsvRow | undefined {
     this.#pending.push(piece.slice(at + 1))
     if (isSecondHalf) return undefined
     if (this.#state !== 'skip') this.#text += piece.slice(0, at)
@@ -106,8 +106,8 @@ export class CsvParser {
   }
 
   /** `ending` is the line end that has just been read, and empty at the end of the file. */
-  #finish(ending: string): Row {
-    if (this.#state === 'quoted' || (this.#breaks > 0 && this.#hasSwallowedRows())) return this.#unclosed(ending)
+  #finish(lineEnd: string): CsvRow {
+    if (this.#state === 'quoted' || (this.#breaks > 0 && this.#hasSwallowedRows())) return this.#unclosed(lineEnd)
     const [line, text] = [this.#line, this.#text]
     const cells: string[] = []
     let from = 0
@@ -119,7 +119,7 @@ export class CsvParser {
     this.#reset(this.#breaks + 1)
     // A quote within an unquoted cell is text, as in 12" pipe, unless the row is also of the wrong width.
     const isStray = cells.length !== (this.#dialect.width ?? cells.length) && text.split('"').length % 2 === 0
-    return { line, text, cells: isStray ? invalid(UNCLOSED) : cells, isEnded: ending !== '' }
+    return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }
 
   /** Whether the current row has the wrong width while one of its later lines looks like a row. */
@@ -129,21 +129,26 @@ export class CsvParser {
     return this.#text.split(LINE_END).some((line, i) => i > 0 && line.split(separator).length >= width)
   }
 
-  #fail(piece: string, at: number, message: string): Row {
+  #fail(piece: string, at: number, message: string): CsvRow {
     this.#pending.push(piece.slice(at + 1))
     this.#text += piece.slice(0, at + 1)
     if (this.#breaks > 0) return this.#unclosed('')
-    const row = { line: this.#line, text: this.#text, cells: invalid(message), isEnded: true }
+    const row = { line: this.#line, text: this.#text, cells: invalidRecord(message), isEnded: true }
     this.#reset(0)
     this.#state = 'skip'
     return row
   }
 
   /** Reports the first line of the current row, and parses the others again. */
-  #unclosed(ending: string): Row {
+  #unclosed(lineEnd: string): CsvRow {
     const end = this.#text.search(LINE_END)
-    const row = { line: this.#line, text: end === -1 ? this.#text : this.#text.slice(0, end), cells: invalid(UNCLOSED), isEnded: true }
-    if (end !== -1) this.#pending.push(this.#text.slice(end) + ending)
+    const row = {
+      line: this.#line,
+      text: end === -1 ? this.#text : this.#text.slice(0, end),
+      cells: invalidRecord(UNCLOSED),
+      isEnded: true,
+    }
+    if (end !== -1) this.#pending.push(this.#text.slice(end) + lineEnd)
     this.#reset(0)
     this.#state = 'skip'
     this.#isAfterReturn = false

@@ -1,6 +1,6 @@
 import { CsvParser } from './csv.ts'
-import type { Row } from './csv.ts'
-import { invalid, MAX_LINE } from './record.ts'
+import type { CsvRow } from './csv.ts'
+import { invalidRecord, MAX_LINE } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import type { TextStream } from './text.ts'
 
@@ -52,7 +52,7 @@ export async function findHeader(text: TextStream, rules: RecordRules): Promise<
   const found = await (required.length > 0 ? namingHeader(peek, required) : firstHeader(peek, declared))
   text.unread(pieces)
   if (first !== undefined || length <= MAX_LOOKAHEAD + maxLine) return found
-  return { line: 1, text: '', value: invalid(`the first ${MAX_LOOKAHEAD} characters are blank; remove them`), isFatal: true }
+  return { line: 1, text: '', value: invalidRecord(`the first ${MAX_LOOKAHEAD} characters are blank; remove them`), isFatal: true }
 }
 
 function readerOf(
@@ -60,7 +60,7 @@ function readerOf(
   separator: string,
   maxLine: number,
 ): (index: number) => Promise<Reading | undefined> {
-  async function* all(): AsyncGenerator<Row, void, undefined> {
+  async function* all(): AsyncGenerator<CsvRow, void, undefined> {
     const parser = new CsvParser({ separator, maxLine })
     for (let i = 0, piece: string | undefined = ''; piece !== undefined; i++) yield* parser.take((piece = await pieceAt(i)))
   }
@@ -91,11 +91,11 @@ async function namingHeader(peek: Peek, required: readonly string[]): Promise<He
     if (best === undefined) break
     const missing = missingIn(best)
     if (missing.length === 0) return best
-    if (required.length - missing.length >= ENOUGH) return fatal(best, headless(missing))
-    if (readings.some((reading) => filledIn(reading) >= ENOUGH)) return fatal(best, headless(required))
+    if (required.length - missing.length >= ENOUGH) return fatal(best, missingColumnsError(missing))
+    if (readings.some((reading) => filledIn(reading) >= ENOUGH)) return fatal(best, missingColumnsError(required))
   }
   const [first] = await peek(0)
-  return first && fatal(first, first.error ?? headless(required))
+  return first && fatal(first, first.error ?? missingColumnsError(required))
 }
 
 /** The first row, or the one below the titles. The separator is the one that splits the header and the row below it alike. */
@@ -131,8 +131,8 @@ function fatal({ line, text }: Reading, error: Error): FileRecord {
   return { line, text, value: error, isFatal: true }
 }
 
-function headless(missing: readonly string[]): Error {
-  return invalid(
+function missingColumnsError(missing: readonly string[]): Error {
+  return invalidRecord(
     `the first row must name the columns, with commas, semicolons or tabs between them; ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
   )
 }

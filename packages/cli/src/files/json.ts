@@ -1,4 +1,4 @@
-import { invalid, undecodable } from './record.ts'
+import { invalidRecord, undecodable } from './record.ts'
 import type { FileRecord } from './record.ts'
 import type { TextStream } from './text.ts'
 
@@ -74,7 +74,7 @@ class Scanner {
 
   *end(): Generator<FileRecord, void, undefined> {
     if (this.#depth > 0 || this.#isInArray) {
-      const value = invalid('a bracket is not closed; the file may have been cut off')
+      const value = invalidRecord('a bracket is not closed; the file may have been cut off')
       yield { line: this.#first === '' ? this.#line : this.#firstLine, text: this.#text, value, isFatal: true }
     } else if (this.#first !== '') yield this.#value('')
   }
@@ -113,12 +113,12 @@ class Scanner {
 }
 
 function valueOf(text: string, max: number): unknown {
-  if (text.length > max) return invalid(`a value has at most ${max} characters`)
+  if (text.length > max) return invalidRecord(`a value has at most ${max} characters`)
   if (!text.isWellFormed()) return undecodable()
   try {
     return JSON.parse(text) as unknown
   } catch (error) {
-    return invalid(`not valid JSON: ${reasonOf(error as Error, text)}`)
+    return invalidRecord(`not valid JSON: ${reasonOf(error as Error, text)}`)
   }
 }
 

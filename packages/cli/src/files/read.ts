@@ -1,5 +1,5 @@
 import { jsonLines, jsonValues } from './json.ts'
-import { invalid, MAX_LINE } from './record.ts'
+import { invalidRecord, MAX_LINE } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import { tableRecords } from './table.ts'
 import { TextStream } from './text.ts'
@@ -24,7 +24,12 @@ export async function* readRecords(file: string, rules: RecordRules = {}): Async
   await using stream = new TextStream(file, rules)
   const [first = ''] = await peekLines(stream, 1)
   if (BINARY.test(first)) {
-    yield { line: 1, text: '', value: invalid('this is not text; save a workbook as CSV, and unpack a compressed file'), isFatal: true }
+    yield {
+      line: 1,
+      text: '',
+      value: invalidRecord('this is not text; save a workbook as CSV, and unpack a compressed file'),
+      isFatal: true,
+    }
   } else if (!ARRAY.test(first) && !OBJECT.test(first) && !JSON_NAME.test(file) && !JSON_LINES_NAME.test(file)) {
     onFormat?.('table')
     yield* tableRecords(stream, rules)

@@ -34,11 +34,11 @@ export interface RecordRules {
 
 export const MAX_LINE = 4_096
 
-export function invalid(message: string): MosaikError {
+export function invalidRecord(message: string): MosaikError {
   return new MosaikError('ERR_INVALID_RECORD', message)
 }
 
 /** The error for text with a lone surrogate, which is how the decoder marks bytes that it cannot decode. */
 export function undecodable(): MosaikError {
-  return invalid('the line has bytes that do not fit the encoding of the file; save the file as UTF-8')
+  return invalidRecord('the line has bytes that do not fit the encoding of the file; save the file as UTF-8')
 }

@@ -1,7 +1,7 @@
 import { CsvParser } from './csv.ts'
 import { findHeader } from './header.ts'
 import type { Header } from './header.ts'
-import { invalid, MAX_LINE, undecodable } from './record.ts'
+import { invalidRecord, MAX_LINE, undecodable } from './record.ts'
 import type { FileRecord, RecordRules } from './record.ts'
 import type { TextStream } from './text.ts'
 
@@ -9,7 +9,7 @@ interface Columns {
   readonly separator: string
   readonly width: number
   /** Position of each column that the caller reads, by name. */
-  readonly places: ReadonlyMap<string, number>
+  readonly positions: ReadonlyMap<string, number>
 }
 
 /** Yields the rows below a table's header, except blank ones. */
@@ -30,9 +30,9 @@ export async function* tableRecords(stream: TextStream, rules: RecordRules): Asy
 
 function columnsOf({ separator, cells }: Header, { columns = asWritten }: RecordRules): Columns | Error {
   try {
-    const places = columns(cells)
-    return [...places.values()].every((place) => cells[place]?.isWellFormed() !== false)
-      ? { separator, width: cells.length, places }
+    const positions = columns(cells)
+    return [...positions.values()].every((position) => cells[position]?.isWellFormed() !== false)
+      ? { separator, width: cells.length, positions }
       : undecodable()
   } catch (error) {
     return error as Error
@@ -41,24 +41,24 @@ function columnsOf({ separator, cells }: Header, { columns = asWritten }: Record
 
 /** Columns without a name are omitted. */
 function asWritten(names: readonly string[]): ReadonlyMap<string, number> {
-  const places = new Map<string, number>()
-  for (const [place, cell] of names.entries()) {
+  const positions = new Map<string, number>()
+  for (const [position, cell] of names.entries()) {
     const name = cell.trim()
-    if (places.has(name)) throw invalid(`the column ${name} is there twice; rename or remove one`)
-    if (name !== '') places.set(name, place)
+    if (positions.has(name)) throw invalidRecord(`the column ${name} is there twice; rename or remove one`)
+    if (name !== '') positions.set(name, position)
   }
-  return places
+  return positions
 }
 
 function valuesOf(
-  { separator, width, places }: Columns,
+  { separator, width, positions }: Columns,
   cells: readonly string[],
   isEnded: boolean,
   { check }: RecordRules,
 ): Readonly<Record<string, string>> | Error {
   const values: Record<string, string> = {}
-  for (const [column, place] of places) {
-    const value = cells[place] ?? ''
+  for (const [column, position] of positions) {
+    const value = cells[position] ?? ''
     if (!value.isWellFormed()) return undecodable()
     if (column === '__proto__') Object.defineProperty(values, column, { value, enumerable: true })
     else values[column] = value
@@ -69,9 +69,9 @@ function valuesOf(
   const counts = `the row has ${cells.length} cells and the header ${width}`
   if (cells.length > width) {
     const isFilled = separator === ',' || cells.slice(width).some((cell) => cell.trim() !== '')
-    return isFilled ? invalid(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
+    return isFilled ? invalidRecord(`${counts}; a cell that contains ${JSON.stringify(separator)} must be in quotes`) : values
   }
-  if (!isEnded) return invalid(`${counts}, and the file ends within this line; it may have been cut off`)
+  if (!isEnded) return invalidRecord(`${counts}, and the file ends within this line; it may have been cut off`)
   // Spreadsheets omit empty cells at the end of a row. But if the last cell is in an ignored column, an earlier cell may be missing.
-  return [...places.values()].includes(cells.length - 1) ? values : invalid(`${counts}; add the missing cells, empty or not`)
+  return [...positions.values()].includes(cells.length - 1) ? values : invalidRecord(`${counts}; add the missing cells, empty or not`)
 }

@@ -2,14 +2,14 @@ import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
 /** Calls between two turns of the microtask queue that are looked at: each takes some microseconds. */
-const PER_TURN = 8
+const MAX_CAPTURES_PER_TICK = 8
 
 /** Where the program made a call. */
 export interface CallSite {
   readonly stack?: string
 }
 
-let left = PER_TURN
+let left = MAX_CAPTURES_PER_TICK
 
 /**
  * Where the program has called `entry`, for `located`. V8 tells that by itself only of calls that are awaited. Undefined for all but the first
@@ -17,7 +17,7 @@ let left = PER_TURN
  */
 export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
   if (left === 0) return undefined
-  if (left === PER_TURN) queueMicrotask(() => void (left = PER_TURN))
+  if (left === MAX_CAPTURES_PER_TICK) queueMicrotask(() => void (left = MAX_CAPTURES_PER_TICK))
   left--
   const site: CallSite = {}
   Error.captureStackTrace(site, entry)

@@ -1,4 +1,4 @@
-const FEW = 64
+const MIN_COMPACT_ITEMS = 64
 
 /** First in, first out, without moving what waits: an array's own `shift` copies all of a long one. Not bounded: its owner counts. */
 export interface Fifo<T> {
@@ -36,7 +36,7 @@ class ArrayFifo<T> implements Fifo<T> {
     if (this.#head === this.#items.length) return undefined
     const item = this.#items[this.#head]
     this.#items[this.#head++] = undefined
-    if (this.#head >= FEW && this.#head * 2 >= this.#items.length) {
+    if (this.#head >= MIN_COMPACT_ITEMS && this.#head * 2 >= this.#items.length) {
       this.#items = this.#items.slice(this.#head)
       this.#head = 0
     }

@@ -53,7 +53,7 @@ export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSourc
 }
 
 /** Someone who follows a watch. `end` comes once, last, and never after the follower has left. */
-interface Follower<T> {
+interface Subscriber<T> {
   next(value: T): void
   end(reason: Error): void
 }
@@ -62,7 +62,7 @@ class ValueWatch<T> implements WatchSource<T> {
   #value: T
   #version = 0
   #ended: Error | undefined
-  readonly #followers = new Set<Follower<T>>()
+  readonly #subscribers = new Set<Subscriber<T>>()
   readonly #onClose: (() => void) | undefined
 
   constructor(initial: T, onClose?: () => void) {
@@ -78,9 +78,9 @@ class ValueWatch<T> implements WatchSource<T> {
     if (this.#ended !== undefined || Object.is(this.#value, value)) return
     this.#value = value
     const version = ++this.#version
-    for (const follower of [...this.#followers]) {
+    for (const subscriber of [...this.#subscribers]) {
       if (this.#version !== version) return // a follower has set a newer value, and everyone has seen that one
-      if (this.#followers.has(follower)) follower.next(value)
+      if (this.#subscribers.has(subscriber)) subscriber.next(value)
     }
   }
 
@@ -91,10 +91,10 @@ class ValueWatch<T> implements WatchSource<T> {
   close(reason: Error = new MosaikError('ERR_CLOSED', 'the watch was closed by its owner')): void {
     if (this.#ended !== undefined) return
     this.#ended = reason
-    const followers = [...this.#followers]
-    this.#followers.clear()
+    const subscribers = [...this.#subscribers]
+    this.#subscribers.clear()
     this.#onClose?.()
-    for (const follower of followers) follower.end(reason)
+    for (const subscriber of subscribers) subscriber.end(reason)
   }
 
   changed(options: WaitOptions = {}): Promise<T> {
@@ -126,13 +126,13 @@ class ValueWatch<T> implements WatchSource<T> {
   }
 
   /** Internal to this file: follows changes and the end. */
-  subscribe(follower: Follower<T>): () => void {
+  subscribe(subscriber: Subscriber<T>): () => void {
     if (this.#ended !== undefined) {
-      follower.end(this.#ended)
+      subscriber.end(this.#ended)
       return () => {}
     }
-    this.#followers.add(follower)
-    return () => void this.#followers.delete(follower)
+    this.#subscribers.add(subscriber)
+    return () => void this.#subscribers.delete(subscriber)
   }
 
   #next(predicate: (value: T) => boolean, signal: AbortSignal | undefined): Promise<T> {

@@ -53,8 +53,8 @@ function advice(kind: OptionNames, name: string): string {
   const known = [...kind.names.keys()]
   const similar = known.find((other) => isSimilar(name, other))
   if (similar !== undefined) return `did you mean ${similar}?`
-  const homes = kinds.filter(({ names }) => names.has(name)).map(({ of }) => of)
-  if (homes.length > 0) return `${name} is an option of ${homes.toReversed().join(', ')}`
+  const owners = kinds.filter(({ names }) => names.has(name)).map(({ of }) => of)
+  if (owners.length > 0) return `${name} is an option of ${owners.toReversed().join(', ')}`
   for (const { of, names } of kinds) for (const other of names.keys()) if (isSimilar(name, other)) return `did you mean ${other} of ${of}?`
   return `it has ${known.length === 0 ? 'none' : known.join(', ')}`
 }

@@ -66,20 +66,20 @@ export function secretKey(hexOrSeedText: string): SecretKey {
 
 /** The peer that holds this key. */
 export function peerIdOf(key: SecretKey): PeerId {
-  return Ed25519Key.peerId(own(key))
+  return Ed25519Key.peerId(asEd25519Key(key))
 }
 
 /** Ed25519 signature (64 bytes) of `bytes`; `verify` checks it. */
 export function signWith(key: SecretKey, bytes: Uint8Array): Uint8Array {
-  return Ed25519Key.sign(own(key), bytes)
+  return Ed25519Key.sign(asEd25519Key(key), bytes)
 }
 
 /** The 32-byte seed, fresh. For a transport that keeps its own key object and for writing a key down; secret. */
 export function seedOf(key: SecretKey): Uint8Array {
-  return Ed25519Key.seed(own(key))
+  return Ed25519Key.seed(asEd25519Key(key))
 }
 
-function own(key: SecretKey): Ed25519Key {
+function asEd25519Key(key: SecretKey): Ed25519Key {
   if (Ed25519Key.is(key)) return key
   // The keys of every release print the same text.
   if ((key as { toJSON?: () => unknown } | null | undefined)?.toJSON?.() === PRINTED) throw otherCopyError('the secret key')

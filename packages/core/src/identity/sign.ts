@@ -17,18 +17,18 @@ const keys = new Map<string, KeyObject>()
 /**
  * What was found genuine lately, the oldest first. One statement reaches a node in several ways, and every node of a process: checking it is what costs most.
  */
-const genuine = new Set<string>()
+const verified = new Set<string>()
 
 /** True when `signature` is this peer's Ed25519 signature of `bytes`. False for anything else, also for text that is not a peer id. */
 export function verify(peerId: PeerId, bytes: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== SIGNATURE_BYTES) return false
   const name = bytes.length > CACHED_BYTES ? undefined : `${peerId}${latin1(signature)}${latin1(bytes)}`
-  if (name !== undefined && genuine.has(name)) return true
+  if (name !== undefined && verified.has(name)) return true
   const key = keyOf(peerId)
   if (key === undefined || !verifySignature(null, bytes, key, signature)) return false
   if (name === undefined) return true
-  if (genuine.size >= CACHED_SIGNATURES) genuine.delete(genuine.values().next().value as string)
-  genuine.add(name)
+  if (verified.size >= CACHED_SIGNATURES) verified.delete(verified.values().next().value as string)
+  verified.add(name)
   return true
 }
 

@@ -1,4 +1,4 @@
-import { refusal } from './refusal.ts'
+import { jwtRefusal } from './refusal.ts'
 import { member } from './json.ts'
 
 /** The registered claims of RFC 7519 section 4.1 that Mosaik looks at, times in milliseconds since the epoch. */
@@ -29,7 +29,7 @@ export function readClaims(payload: Readonly<Record<string, unknown>>): Claims {
 function readText(payload: object, name: string): string | undefined {
   const value = member(payload, name)
   if (value === undefined || typeof value === 'string') return value
-  throw refusal('malformed-claims', `${name} is not a string`, name)
+  throw jwtRefusal('malformed-claims', `${name} is not a string`, name)
 }
 
 function readAudiences(payload: object): readonly string[] {
@@ -37,7 +37,7 @@ function readAudiences(payload: object): readonly string[] {
   if (value === undefined) return []
   if (typeof value === 'string') return [value]
   if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value
-  throw refusal('malformed-claims', 'aud is neither a string nor an array of strings', 'aud')
+  throw jwtRefusal('malformed-claims', 'aud is neither a string nor an array of strings', 'aud')
 }
 
 /** NumericDate: seconds, fractions allowed. */
@@ -45,7 +45,7 @@ function readTime(payload: object, name: string): number | undefined {
   const value = member(payload, name)
   if (value === undefined) return undefined
   if (typeof value !== 'number' || !(value >= 0 && value * 1000 <= LAST_MS)) {
-    throw refusal('malformed-claims', `${name} is not a number of seconds that a date can hold`, name)
+    throw jwtRefusal('malformed-claims', `${name} is not a number of seconds that a date can hold`, name)
   }
   return Math.round(value * 1000)
 }

@@ -3,7 +3,7 @@ import type { Duration, Ticket } from '../index.ts'
 import { systemClock } from '../system/index.ts'
 import { LAST_MS, readClaims } from './claims.ts'
 import type { Claims } from './claims.ts'
-import { checkClaims, member } from './json.ts'
+import { copyJsonClaims, member } from './json.ts'
 import { signingKey } from './keys.ts'
 import { MAX_TOKEN_BYTES, signingInput, toBase64url } from './token.ts'
 import type { GivenJwtKey, JwtIssueOptions } from './types.ts'
@@ -42,7 +42,7 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
     aud: check.text('audience', options.audience, { default: undefined }),
     jti: check.text('tokenId', options.tokenId, { default: undefined }),
   }
-  const claims = checkClaims(options.claims)
+  const claims = copyJsonClaims(options.claims)
   const given = { iss: texts.iss, aud: texts.aud, jti: texts.jti, iat: issuedAt, nbf: notBefore, exp: expiresAt ?? expiresIn }
   for (const [name, value] of Object.entries(given)) {
     if (value !== undefined && Object.hasOwn(claims, name))

@@ -25,37 +25,37 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 /** Copied, and in the one form that JSON gives (no -0, no undefined). */
-export function checkClaims(claims: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
-  const fault = isObject(claims) ? jsonFault(claims, 'claims') : 'claims is not an object'
-  if (fault !== undefined) throw new MosaikError('ERR_INVALID_OPTION', `claims must be JSON: ${fault}`)
+export function copyJsonClaims(claims: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
+  const problem = isObject(claims) ? jsonProblem(claims, 'claims') : 'claims is not an object'
+  if (problem !== undefined) throw new MosaikError('ERR_INVALID_OPTION', `claims must be JSON: ${problem}`)
   return JSON.parse(JSON.stringify(claims)) as Record<string, unknown>
 }
 
 /** Undefined when `value` survives a trip through JSON unchanged, else what stands in the way, in words. */
-function jsonFault(value: unknown, path: string, depth = 0): string | undefined {
+function jsonProblem(value: unknown, path: string, depth = 0): string | undefined {
   if (depth > MAX_DEPTH) return `${path} is nested deeper than ${MAX_DEPTH} levels`
   if (value === null || typeof value === 'boolean') return undefined
   if (typeof value === 'string') return value.isWellFormed() ? undefined : `${path} is not well-formed Unicode`
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : `${path} is ${value}`
   if (typeof value !== 'object') return `${path} is ${value === undefined ? 'undefined' : `a ${typeof value}`}`
   if (Array.isArray(value))
-    return firstFault(
+    return firstProblem(
       Array.from(value, (item: unknown, i) => [`${path}[${i}]`, item]),
       depth,
     )
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return `${path} is not a plain object`
   if (!Object.keys(value).every((name) => name.isWellFormed())) return `${path} has a name that is not well-formed Unicode`
-  return firstFault(
+  return firstProblem(
     Object.entries(value).map(([name, item]) => [`${path}.${name}`, item]),
     depth,
   )
 }
 
-function firstFault(items: readonly (readonly [string, unknown])[], depth: number): string | undefined {
+function firstProblem(items: readonly (readonly [string, unknown])[], depth: number): string | undefined {
   for (const [path, item] of items) {
-    const fault = jsonFault(item, path, depth + 1)
-    if (fault !== undefined) return fault
+    const problem = jsonProblem(item, path, depth + 1)
+    if (problem !== undefined) return problem
   }
   return undefined
 }

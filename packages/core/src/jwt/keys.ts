@@ -147,6 +147,6 @@ function wrongLength(algorithm: Algorithm, name: string, bytes: Uint8Array, expe
   return invalid(`${name}.key`, `has ${bytes.length} bytes; ${algorithm.alg} needs ${expected}`)
 }
 
-function invalid(name: string, fault: string): MosaikError {
-  return new MosaikError('ERR_INVALID_OPTION', `${name} ${fault}`)
+function invalid(name: string, problem: string): MosaikError {
+  return new MosaikError('ERR_INVALID_OPTION', `${name} ${problem}`)
 }

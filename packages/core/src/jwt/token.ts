@@ -1,4 +1,4 @@
-import { refusal } from './refusal.ts'
+import { jwtRefusal } from './refusal.ts'
 import { isObject } from './json.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -7,7 +7,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 export const MAX_TOKEN_BYTES: number = 16 * 1024
 
 /** A token taken apart, nothing in it believed yet. `signed` is what the signature covers. */
-export interface Parsed {
+export interface ParsedToken {
   readonly header: Readonly<Record<string, unknown>>
   readonly payload: string
   readonly signed: Uint8Array
@@ -15,10 +15,10 @@ export interface Parsed {
 }
 
 /** The compact serialisation of RFC 7515 section 3.1, strictly: three parts, canonical base64url without padding. */
-export function parseToken(data: Uint8Array): Parsed {
-  if (data.length > MAX_TOKEN_BYTES) throw refusal('too-large', `${data.length} bytes, at most ${MAX_TOKEN_BYTES} are read`)
+export function parseToken(data: Uint8Array): ParsedToken {
+  if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `${data.length} bytes, at most ${MAX_TOKEN_BYTES} are read`)
   const parts = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1').split('.', 4)
-  if (parts.length !== 3) throw refusal('malformed', 'a token is three parts with two dots between them')
+  if (parts.length !== 3) throw jwtRefusal('malformed', 'a token is three parts with two dots between them')
   const [head, payload, tail] = parts as [string, string, string]
   const header = parseObject(head, 'header')
   return { header, payload, signed: data.subarray(0, head.length + 1 + payload.length), signature: fromBase64url(tail, 'signature') }
@@ -42,9 +42,9 @@ function parseObject(part: string, name: string): Readonly<Record<string, unknow
   try {
     value = JSON.parse(utf8.decode(fromBase64url(part, name)))
   } catch (error) {
-    throw refusal('malformed', `the ${name} is not JSON in UTF-8 and base64url (${error instanceof Error ? error.name : 'error'})`)
+    throw jwtRefusal('malformed', `the ${name} is not JSON in UTF-8 and base64url (${error instanceof Error ? error.name : 'error'})`)
   }
-  if (!isObject(value)) throw refusal('malformed', `the ${name} is not a JSON object`)
+  if (!isObject(value)) throw jwtRefusal('malformed', `the ${name} is not a JSON object`)
   return value
 }
 
@@ -52,6 +52,6 @@ function parseObject(part: string, name: string): Readonly<Record<string, unknow
 function fromBase64url(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64url')
   if (text === '' || bytes.toString('base64url') !== text)
-    throw refusal('malformed', `the ${name} is not canonical base64url without padding`)
+    throw jwtRefusal('malformed', `the ${name} is not canonical base64url without padding`)
   return bytes
 }

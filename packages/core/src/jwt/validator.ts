@@ -2,12 +2,12 @@ import { canonical, check, deriveId, MosaikError, uniqueId } from '../index.ts'
 import type { CanonicalValue, TicketHolder, TicketValidator, UniqueId } from '../index.ts'
 import { algorithms } from './algorithms.ts'
 import { readClaims } from './claims.ts'
-import { checkClaims, isObject } from './json.ts'
+import { copyJsonClaims, isObject } from './json.ts'
 import { verifyingKey } from './keys.ts'
 import type { VerifyingKey } from './keys.ts'
-import { judge } from './policy.ts'
+import { enforcePolicy } from './policy.ts'
 import type { Policy } from './policy.ts'
-import { quoted, refusal } from './refusal.ts'
+import { quoteForLog, jwtRefusal } from './refusal.ts'
 import { parsePayload, parseToken } from './token.ts'
 import type { GivenJwtKey, JwtValidatorOptions } from './types.ts'
 
@@ -45,16 +45,16 @@ export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { read
   checkNames(options)
   const keys = check.list('keys', options.keys, (name, key) => verifyingKey(key as GivenJwtKey, name), { min: 1, max: MAX_KEYS })
   const policy = checkPolicy(options)
-  let isTold = false
+  let hasWarned = false
   /** Another service's token is as good here, which few people mean. */
-  const tellAudience = (payload: Readonly<Record<string, unknown>>, { logger }: TicketHolder): void => {
-    if (policy.audiences !== undefined || isTold || logger === undefined) return
+  const warnOfAudience = (payload: Readonly<Record<string, unknown>>, { logger }: TicketHolder): void => {
+    if (policy.audiences !== undefined || hasWarned || logger === undefined) return
     const { audiences } = readClaims(payload)
     if (audiences.length === 0) return
-    isTold = true
+    hasWarned = true
     logger.warn(
       'accepted a token that was made for %s; give jwtValidator `audiences`, or it accepts tokens for any service',
-      quoted(audiences),
+      quoteForLog(audiences),
     )
   }
   return {
@@ -63,8 +63,8 @@ export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { read
     secret: keys.some((key) => key.secret),
     validate: (data: Uint8Array, holder: TicketHolder) => {
       const payload = verifiedPayload(keys, data)
-      const expiration = judge(policy, payload, holder)
-      tellAudience(payload, holder)
+      const expiration = enforcePolicy(policy, payload, holder)
+      warnOfAudience(payload, holder)
       return expiration
     },
   }
@@ -74,10 +74,11 @@ function verifiedPayload(keys: readonly VerifyingKey[], data: Uint8Array): Reado
   const { header, payload, signed, signature } = parseToken(data)
   const alg = algorithms.get(header['alg'] as string)?.alg
   const candidates = keys.filter((key) => key.alg === alg)
-  if (candidates.length === 0) throw refusal('unknown-algorithm', `alg is ${quoted(header['alg'])}, and no key is for that`)
-  if (Object.hasOwn(header, 'crit')) throw refusal('unknown-critical', `crit is ${quoted(header['crit'])}, and no extension is known here`)
+  if (candidates.length === 0) throw jwtRefusal('unknown-algorithm', `alg is ${quoteForLog(header['alg'])}, and no key is for that`)
+  if (Object.hasOwn(header, 'crit'))
+    throw jwtRefusal('unknown-critical', `crit is ${quoteForLog(header['crit'])}, and no extension is known here`)
   if (!candidates.some((key) => key.verify(signed, signature)))
-    throw refusal('bad-signature', `made by none of the ${candidates.length} keys`)
+    throw jwtRefusal('bad-signature', `made by none of the ${candidates.length} keys`)
   return parsePayload(payload)
 }
 
@@ -104,7 +105,7 @@ function checkNames(options: object): void {
   if (!isObject(options)) throw new MosaikError('ERR_INVALID_OPTION', 'jwtValidator takes an object of options')
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
   if (unknown === undefined) return
-  throw new MosaikError('ERR_INVALID_OPTION', `${quoted(unknown)} is not an option of jwtValidator; it takes ${OPTIONS.join(', ')}`)
+  throw new MosaikError('ERR_INVALID_OPTION', `${quoteForLog(unknown)} is not an option of jwtValidator; it takes ${OPTIONS.join(', ')}`)
 }
 
 function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
@@ -112,7 +113,7 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
     issuers: checkTexts('issuers', options.issuers),
     audiences: checkTexts('audiences', options.audiences),
     subject: check.text('subject', options.subject, { default: undefined }),
-    claims: checkClaims(options.claims),
+    claims: copyJsonClaims(options.claims),
     allowNonExpiring: check.boolean('allowNonExpiring', options.allowNonExpiring, { default: false }),
     maxLifetime: check.duration('maxLifetime', options.maxLifetime, { default: undefined }),
     maxAge: check.duration('maxAge', options.maxAge, { default: undefined }),

@@ -6,11 +6,11 @@ import type { Metrics } from '../metrics/metrics.ts'
 import type { ByteStream } from '../net/endpoint.ts'
 import type { Clock } from '../time/clock.ts'
 import { type CloseReason, CloseReasons } from './close-reason.ts'
-import { FrameReader } from './frame-reader.ts'
-import { boundedReason, INITIAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
-import { Inbox } from './inbox.ts'
+import { LinkFrameReader } from './frame-reader.ts'
+import { boundedReason, INITIAL_CREDIT_BYTES, MAX_CREDIT_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
+import { LinkInbox } from './inbox.ts'
 import { type Link, type LinkOptions, MAX_MESSAGE_BYTES } from './link.ts'
-import { Outbox } from './outbox.ts'
+import { LinkOutbox } from './outbox.ts'
 
 const DEFAULT_MESSAGE_BYTES = 1024 * 1024
 const DEFAULT_WINDOW_BYTES = 1024 * 1024
@@ -34,12 +34,12 @@ class StreamLink implements Link {
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #metrics: Metrics | undefined
-  readonly #outbox: Outbox
-  readonly #reader: FrameReader
-  readonly #inbox: Inbox
+  readonly #outbox: LinkOutbox
+  readonly #reader: LinkFrameReader
+  readonly #inbox: LinkInbox
   readonly #windowBytes: number
   /** What has been granted at the beginning: the window once the other side has made use of less. */
-  #grantedWindow = INITIAL_WINDOW_BYTES
+  #grantedWindow = INITIAL_CREDIT_BYTES
   /** Cost of messages taken and not yet granted again. */
   #taken = 0
   #handler: ((message: Uint8Array) => void) | undefined
@@ -57,8 +57,8 @@ class StreamLink implements Link {
       default: DEFAULT_MESSAGE_BYTES,
     })
     this.#windowBytes = check.integer('windowBytes', options.windowBytes, {
-      min: INITIAL_WINDOW_BYTES,
-      max: MAX_WINDOW_BYTES,
+      min: INITIAL_CREDIT_BYTES,
+      max: MAX_CREDIT_BYTES,
       default: DEFAULT_WINDOW_BYTES,
     })
     const highWaterBytes = check.integer('highWaterBytes', options.highWaterBytes, { min: 1, default: DEFAULT_HIGH_WATER_BYTES })
@@ -71,11 +71,11 @@ class StreamLink implements Link {
     this.closed = new Promise((resolve) => {
       this.#settle = resolve
     })
-    this.#outbox = new Outbox(stream, options.clock, highWaterBytes, () => this.#guard(() => this.onReady?.()))
-    this.#inbox = new Inbox((message) => {
+    this.#outbox = new LinkOutbox(stream, options.clock, highWaterBytes, () => this.#guard(() => this.onReady?.()))
+    this.#inbox = new LinkInbox((message) => {
       this.#taken += message.length + MESSAGE_COST_BYTES
     })
-    this.#reader = new FrameReader(
+    this.#reader = new LinkFrameReader(
       {
         onMessage: (payload) => this.#onMessage(payload),
         onCredit: (bytes) => {
@@ -85,7 +85,7 @@ class StreamLink implements Link {
       },
       maxMessageBytes,
     )
-    if (firstMs > 0) this.#cancelFirst = this.#clock.after(firstMs, () => this.#onSilence(firstMs))
+    if (firstMs > 0) this.#cancelFirst = this.#clock.after(firstMs, () => this.#onFirstMessageTimeout(firstMs))
     stream.attach({
       onData: (chunk) => this.#onData(chunk),
       onDrain: () => {
@@ -213,13 +213,13 @@ class StreamLink implements Link {
 
   #onStreamClose(error: Error | undefined): void {
     if (this.#ended === undefined) {
-      const told = this.#outbox.finished ? this.#closing : undefined
-      this.#end(told ?? unexpected(error === undefined ? 'the stream ended without a close frame' : `the stream broke: ${error.message}`))
+      const sent = this.#outbox.finished ? this.#closing : undefined
+      this.#end(sent ?? unexpected(error === undefined ? 'the stream ended without a close frame' : `the stream broke: ${error.message}`))
     }
     this.#cancelTimer?.()
   }
 
-  #onSilence(ms: number): void {
+  #onFirstMessageTimeout(ms: number): void {
     this.abort({ ...CloseReasons.Timeout, detail: `no message within ${ms} ms` })
   }
 

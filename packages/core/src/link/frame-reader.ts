@@ -3,7 +3,7 @@ import {
   decodeClose,
   FRAME_HEADER_BYTES,
   FrameKind,
-  INITIAL_WINDOW_BYTES,
+  INITIAL_CREDIT_BYTES,
   MAX_CLOSE_DETAIL_BYTES,
   MAX_CLOSE_NAME_BYTES,
   MESSAGE_COST_BYTES,
@@ -19,7 +19,7 @@ const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
 const FIRST_ALLOCATION_BYTES = 4096
 
 /** What a frame reader has found. */
-export interface FrameHandler {
+export interface LinkFrameHandler {
   onMessage(payload: Uint8Array): void
   onCredit(bytes: number): void
   onClose(reason: CloseReason): void
@@ -29,15 +29,15 @@ export interface FrameHandler {
  * Cuts a byte stream into frames, whatever the sizes of its chunks. Payloads are views on the chunk where possible;
  * only a frame that was split between chunks is copied, into memory that never exceeds twice what has arrived.
  */
-export class FrameReader {
+export class LinkFrameReader {
   /** Whether the handler is done with a message when it returns, so that the memory of a split one can be reused. */
   lends = false
-  readonly #handler: FrameHandler
+  readonly #handler: LinkFrameHandler
   readonly #maxMessageBytes: number
   /** Largest length of a message frame. */
   readonly #longestFrame: number
   /** What the other side may still send. */
-  #credit = INITIAL_WINDOW_BYTES
+  #credit = INITIAL_CREDIT_BYTES
   #stopped = false
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   #headerBytes = 0
@@ -50,7 +50,7 @@ export class FrameReader {
   #parts: Uint8Array[] = []
   #partsBytes = 0
 
-  constructor(handler: FrameHandler, maxMessageBytes: number) {
+  constructor(handler: LinkFrameHandler, maxMessageBytes: number) {
     this.#handler = handler
     this.#maxMessageBytes = maxMessageBytes
     this.#longestFrame = Math.min(maxMessageBytes, CHUNK_BYTES) + 1

@@ -28,7 +28,7 @@ class Slab {
     this.#onFree = onFree
   }
 
-  lend(from: number, to: number): Batch {
+  lend(from: number, to: number): FrameBatch {
     this.#lent++
     return { bytes: this.memory.subarray(from, to), done: this.#done }
   }
@@ -51,7 +51,7 @@ class Slab {
 }
 
 /** Whole frames, to be sent as they are. `done` gives the memory back; without it the collector does. */
-export interface Batch {
+export interface FrameBatch {
   readonly bytes: Uint8Array
   readonly done: () => void
 }
@@ -61,7 +61,7 @@ export interface Batch {
  * handed out is not written again before it is done; the rest of its slab is used for the next batch. Slabs follow the
  * size of the batches, so a quiet link holds little and a busy one goes round a few.
  */
-export class FrameWriter {
+export class LinkFrameWriter {
   readonly #spare: Slab[] = []
   #slab: Slab = new Slab(new Uint8Array(0), () => {})
   /** The batch being written is `#slab[#start, #end)`. */
@@ -71,7 +71,7 @@ export class FrameWriter {
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
   /** Full batches, the oldest first. */
-  #full: Batch[] = []
+  #full: FrameBatch[] = []
   /** Written and not yet taken. Only read it. */
   bytes = 0
 
@@ -94,13 +94,13 @@ export class FrameWriter {
   }
 
   /** The oldest batch that is full, or else what there is. */
-  take(): Batch | undefined {
+  take(): FrameBatch | undefined {
     if (this.#full.length === 0) this.#cut()
     return this.takeFull()
   }
 
   /** The oldest batch that is full. */
-  takeFull(): Batch | undefined {
+  takeFull(): FrameBatch | undefined {
     const batch = this.#full.shift()
     if (batch !== undefined) this.bytes -= batch.bytes.length
     return batch

@@ -16,7 +16,7 @@ import { type CloseReason, CloseReasons } from './close-reason.ts'
  * A message of up to 1 MiB is one `message` frame. A longer one is as many `part` frames as leave 1 byte to 1 MiB
  * over, then a `message` frame with the rest; `credit` and `close` may come between them, other messages may not.
  *
- * Credit: each side begins with `INITIAL_WINDOW_BYTES`. A message costs its payload and `MESSAGE_COST_BYTES`; it may
+ * Credit: each side begins with `INITIAL_CREDIT_BYTES`. A message costs its payload and `MESSAGE_COST_BYTES`; it may
  * begin while the balance is positive and may take it below zero, so no message waits for ever for room of its own size.
  *
  * docs/protocol/links.md says the same at length, with vectors.
@@ -32,9 +32,9 @@ export const FrameKind: Readonly<Record<'Message' | 'Part' | 'Credit' | 'Close',
 export const FRAME_HEADER_BYTES = 5
 
 /** What each side may send before it has been granted anything. No link has a smaller window. */
-export const INITIAL_WINDOW_BYTES: number = 64 * 1024
+export const INITIAL_CREDIT_BYTES: number = 64 * 1024
 /** No balance may exceed this, so that grants cannot grow without bound. */
-export const MAX_WINDOW_BYTES: number = 64 * 1024 * 1024
+export const MAX_CREDIT_BYTES: number = 64 * 1024 * 1024
 /** Smaller grants are refused: they would cost more than they give. */
 export const MIN_CREDIT_BYTES = 1024
 /** What a message costs besides its payload: it bounds how many empty ones can wait. */

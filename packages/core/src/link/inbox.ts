@@ -10,7 +10,7 @@ interface Taker {
 }
 
 /** Messages that arrived before anyone asked, and those who asked before any arrived. Bounded by the link's window. */
-export class Inbox {
+export class LinkInbox {
   readonly #messages = createFifo<Uint8Array>()
   readonly #takers = new Set<Taker>()
   readonly #onTaken: (message: Uint8Array) => void

@@ -2,8 +2,8 @@ import { createFifo } from '../async/fifo.ts'
 import type { ByteStream } from '../net/endpoint.ts'
 import type { Clock } from '../time/clock.ts'
 import type { CloseReason } from './close-reason.ts'
-import { type Batch, BATCH_BYTES, FrameWriter } from './frame-writer.ts'
-import { FRAME_HEADER_BYTES, INITIAL_WINDOW_BYTES, MAX_WINDOW_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
+import { type FrameBatch, BATCH_BYTES, LinkFrameWriter } from './frame-writer.ts'
+import { FRAME_HEADER_BYTES, INITIAL_CREDIT_BYTES, MAX_CREDIT_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
 import { CHUNK_BYTES } from './link.ts'
 
 /** So much is turned into frames while the stream takes nothing; the rest waits as it is, behind frames that may overtake it. */
@@ -13,18 +13,18 @@ const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
  * The sending half of a link. A message is written into the batch at once when there is credit for it, and waits
  * otherwise; batches go to the stream when they are full and at the end of the turn.
  */
-export class Outbox {
+export class LinkOutbox {
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #highWaterBytes: number
   readonly #onReady: () => void
-  readonly #writer = new FrameWriter()
+  readonly #writer = new LinkFrameWriter()
   readonly #waiting = createFifo<Uint8Array>()
   #waitingBytes = 0
   /** How much of the first waiting message has been written, as parts. */
   #partsBytes = 0
   /** What the other side lets us send. */
-  #credit = INITIAL_WINDOW_BYTES
+  #credit = INITIAL_CREDIT_BYTES
   /** The stream has asked to wait. */
   #blocked = false
   #scheduled = false
@@ -81,7 +81,7 @@ export class Outbox {
   /** The other side lets us send more. False when that is more than anyone may be granted. */
   grant(bytes: number): boolean {
     this.#credit += bytes
-    if (this.#credit > MAX_WINDOW_BYTES) return false
+    if (this.#credit > MAX_CREDIT_BYTES) return false
     if (this.#waiting.length > 0) this.#schedule()
     return true
   }
@@ -104,7 +104,7 @@ export class Outbox {
     this.drop()
     this.#finished = true
     this.#writer.close(reason)
-    const { bytes, done } = this.#writer.take() as Batch
+    const { bytes, done } = this.#writer.take() as FrameBatch
     this.#stream.send(bytes, done)
     this.#stream.end()
   }

@@ -14,13 +14,13 @@ export interface Logger {
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {}, forComponent: () => silentLogger }
 
 /** Texts of which each logger remembers that it has written them. */
-const MAX_TOLD = 1_000
-const told = new WeakMap<Logger, Set<string>>()
+const MAX_REMEMBERED_WARNINGS = 1_000
+const warned = new WeakMap<Logger, Set<string>>()
 /** Loggers that add something to another one, and that one. */
 const origins = new WeakMap<Logger, Logger>()
 
 /** `logger` writes to `origin`: what was told to one is not told again by the other. */
-export function standsFor(origin: Logger, logger: Logger): Logger {
+export function aliasLogger(origin: Logger, logger: Logger): Logger {
   origins.set(logger, origins.get(origin) ?? origin)
   return logger
 }
@@ -28,10 +28,10 @@ export function standsFor(origin: Logger, logger: Logger): Logger {
 /** Writes a warning, unless this logger has had the same one. */
 export function warnOnce(logger: Logger, text: string): void {
   const origin = origins.get(logger) ?? logger
-  const texts = told.get(origin) ?? new Set<string>()
-  told.set(origin, texts)
+  const texts = warned.get(origin) ?? new Set<string>()
+  warned.set(origin, texts)
   if (texts.has(text)) return
-  if (texts.size >= MAX_TOLD) texts.delete(texts.values().next().value as string)
+  if (texts.size >= MAX_REMEMBERED_WARNINGS) texts.delete(texts.values().next().value as string)
   texts.add(text)
   logger.warn('%s', text)
 }
@@ -70,10 +70,10 @@ export function callUser(what: string, run: () => unknown): void {
 
 /** After so long people wonder why nothing happens. */
 const LATE_MS = 10_000
-const ALONE =
+const NO_PEERS_WARNING =
   'no other node of this network has been found for 10 s; others need the same network name, and a way to here: the address of any node (discovery.bootstrap), or zeroConfig on all of them'
 
-export interface Waiting {
+export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
   /** The node's, which tells once for everything that waits that the node is alone. */
   readonly logger: Logger
@@ -83,9 +83,9 @@ export interface Waiting {
 }
 
 /** Warns once when something is waited for in vain. Returns what ends that. */
-export function warnWhenLate({ clock, logger, isAlone, what }: Waiting): () => void {
+export function warnWhenLate({ clock, logger, isAlone, what }: LateWarningOptions): () => void {
   return clock.after(LATE_MS, () => {
     const text = what()
-    if (text !== undefined) warnOnce(logger, isAlone() ? ALONE : text)
+    if (text !== undefined) warnOnce(logger, isAlone() ? NO_PEERS_WARNING : text)
   })
 }

@@ -1,6 +1,6 @@
 import { format } from 'node:util'
 import type { Clock } from '../time/clock.ts'
-import { type Logger, silentLogger, standsFor } from './logger.ts'
+import { type Logger, silentLogger, aliasLogger } from './logger.ts'
 
 /** Lines of one kind that a logger wrote as warnings or errors: all with the same text before their values were filled in. */
 export interface LoggedWarning {
@@ -68,7 +68,7 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
       count: counts.values().reduce((sum, count) => sum + count, 0),
     }))
   }
-  return { logger: logger === silentLogger ? logger : standsFor(logger, remembering(logger, undefined)), warnings }
+  return { logger: logger === silentLogger ? logger : aliasLogger(logger, remembering(logger, undefined)), warnings }
 }
 
 /** Returns how many periods are left. Periods in the future were dated by a clock that has been set back since. */

@@ -1,7 +1,7 @@
-import type { Kind } from './series.ts'
+import type { MetricKind } from './series.ts'
 
 export interface MetricDescription {
-  readonly kind: Kind
+  readonly kind: MetricKind
   /** One sentence, for the `HELP` line. */
   readonly help: string
 }
@@ -151,6 +151,6 @@ export const builtInMetrics: ReadonlyMap<string, MetricDescription> = new Map([
   ...described('histogram', HISTOGRAMS),
 ])
 
-function described(kind: Kind, helps: Readonly<Record<string, string>>): [string, MetricDescription][] {
+function described(kind: MetricKind, helps: Readonly<Record<string, string>>): [string, MetricDescription][] {
   return Object.entries(helps).map(([name, help]) => [`mosaik.${name}`, { kind, help }])
 }

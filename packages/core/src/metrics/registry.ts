@@ -3,7 +3,7 @@ import { check } from '../check/options.ts'
 import { builtInMetrics } from './built-in.ts'
 import { escape, openMetricsText, prometheusText } from './exposition.ts'
 import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope, MetricsTextOptions } from './metrics.ts'
-import type { Family, Kind, Series } from './series.ts'
+import type { Family, MetricKind, Series } from './series.ts'
 
 export interface MetricsOptions {
   /** Time series that may exist, default 15 000. Beyond, updates go to one series per name without labels of its own. */
@@ -54,13 +54,13 @@ class Registry implements Metrics {
   }
 
   counter(name: string, labels?: Labels): Counter {
-    return this.#lasting(this.#series(name, 'counter', labels, [])).handle as Counter
+    return this.#permanent(this.#series(name, 'counter', labels, [])).handle as Counter
   }
   gauge(name: string, labels?: Labels): Gauge {
-    return this.#lasting(this.#series(name, 'gauge', labels, [])).handle as Gauge
+    return this.#permanent(this.#series(name, 'gauge', labels, [])).handle as Gauge
   }
   histogram(name: string, labels?: Labels, buckets: readonly number[] = DEFAULT_BUCKETS): Histogram {
-    return this.#lasting(this.#series(name, 'histogram', labels, buckets)).handle as Histogram
+    return this.#permanent(this.#series(name, 'histogram', labels, buckets)).handle as Histogram
   }
   text(options?: MetricsTextOptions): string {
     for (const task of this.#batches) task()
@@ -102,12 +102,12 @@ class Registry implements Metrics {
     if (family.series.size === 0) this.#families.delete(family.name)
   }
 
-  #lasting(series: Series): Series {
+  #permanent(series: Series): Series {
     series.holders = Number.POSITIVE_INFINITY
     return series
   }
 
-  #series(name: string, kind: Kind, labels: Labels | undefined, buckets: readonly number[]): Series {
+  #series(name: string, kind: MetricKind, labels: Labels | undefined, buckets: readonly number[]): Series {
     const family = this.#family(name, kind, buckets)
     const key = labelText(name, { ...this.#labels, ...labels })
     const existing = family.series.get(key)
@@ -118,7 +118,7 @@ class Registry implements Metrics {
     return family.series.get(shared) ?? this.#create(family, shared)
   }
 
-  #family(name: string, kind: Kind, buckets: readonly number[]): Family {
+  #family(name: string, kind: MetricKind, buckets: readonly number[]): Family {
     const text = exposedName(name)
     const existing = this.#families.get(text)
     if (existing !== undefined) {

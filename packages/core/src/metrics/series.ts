@@ -1,11 +1,11 @@
 import type { Counter, Gauge, Histogram } from './metrics.ts'
 
-export type Kind = 'counter' | 'gauge' | 'histogram'
+export type MetricKind = 'counter' | 'gauge' | 'histogram'
 
 /** Everything of one name. `key` of a series: its label text as the exposition writes it. */
 export interface Family {
   readonly name: string
-  readonly kind: Kind
+  readonly kind: MetricKind
   readonly help: string | undefined
   readonly buckets: readonly number[]
   readonly series: Map<string, Series>

@@ -58,12 +58,12 @@ export type ReadAddress = { readonly address: string } | { readonly wanted: stri
  * say whether it means QUIC or TCP. Whether a transport can use the address is not judged.
  */
 export function readAddress(text: string): ReadAddress {
-  if (text.startsWith('/')) return mended(text)
+  if (text.startsWith('/')) return normalize(text)
   const [, ip6, host = '', port, rest] = HOST_PORT.exec(text) ?? []
   if (port !== undefined) {
-    const place = hostPart(ip6 ?? host)
-    const quic = mended(`${place}/udp/${port}${rest}`)
-    return 'wanted' in quic ? quic : { wanted: `${quic.address} for QUIC, or ${place}/tcp/${port}${rest} for TCP` }
+    const prefix = hostPart(ip6 ?? host)
+    const quic = normalize(`${prefix}/udp/${port}${rest}`)
+    return 'wanted' in quic ? quic : { wanted: `${quic.address} for QUIC, or ${prefix}/tcp/${port}${rest} for TCP` }
   }
   if (/^[\w.:%-]+$/.test(text) && !isPeerId(text) && /[.:]|^localhost$/.test(text)) return withoutPort(hostPart(text))
   return { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
@@ -115,7 +115,7 @@ export function readPeerId(text: string): PeerId | undefined {
   }
 }
 
-function mended(text: string): ReadAddress {
+function normalize(text: string): ReadAddress {
   const [, zone, ip6, tail = ''] = /^(?:\/ip6zone\/([^/]+))?\/ip6\/([^/]+)(.*)$/.exec(text) ?? []
   const [bare = '', scope = zone] = ip6?.split('%') ?? []
   if (scope !== undefined && LINK_LOCAL.test(bare)) return { wanted: NOT_LINK_LOCAL }

@@ -17,8 +17,8 @@ export interface WebFaces {
  * reset is an error on both.
  */
 export function webFaces(stream: ByteStreamCalls): WebFaces {
-  let faces: WebFaces | undefined
-  const make = (): WebFaces => (faces ??= attachFaces(stream))
+  let streams: WebFaces | undefined
+  const make = (): WebFaces => (streams ??= attachStreams(stream))
   return {
     get readable() {
       return make().readable
@@ -29,7 +29,7 @@ export function webFaces(stream: ByteStreamCalls): WebFaces {
   }
 }
 
-function attachFaces(stream: ByteStreamCalls): WebFaces {
+function attachStreams(stream: ByteStreamCalls): WebFaces {
   let reader: ReadableStreamDefaultController<Uint8Array> | undefined
   let writer: WritableStreamDefaultController | undefined
   let drained = Promise.withResolvers<void>()

@@ -14,7 +14,7 @@ export const systemHttp: Http = {
     const timeout = check.duration('timeout', options.timeout, { default: TIMEOUT })
     const redirect = check.boolean('followRedirects', options.followRedirects, { default: false }) ? 'follow' : 'manual'
     const late = (): Error => new MosaikError('ERR_UNREACHABLE', `${url} did not answer within ${timeout} ms`)
-    return deadline(systemClock, timeout, (signal) => ask(url, maxBytes, { redirect, signal }), late, waitOf(options))
+    return deadline(systemClock, timeout, (signal) => fetchBounded(url, maxBytes, { redirect, signal }), late, waitOf(options))
   },
 }
 
@@ -22,7 +22,7 @@ function waitOf({ signal }: HttpOptions): { signal?: AbortSignal } {
   return signal === undefined ? {} : { signal }
 }
 
-async function ask(
+async function fetchBounded(
   url: string,
   maxBytes: number,
   request: { redirect: 'follow' | 'manual'; signal: AbortSignal },

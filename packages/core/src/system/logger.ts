@@ -29,8 +29,8 @@ function namespaceLogger(namespace: string): Logger {
   return {
     debug: traceLine(`${namespace}:trace`),
     info: line(namespace),
-    warn: loudLine(`${namespace}:warn`),
-    error: loudLine(`${namespace}:error`),
+    warn: warningLine(`${namespace}:warn`),
+    error: warningLine(`${namespace}:error`),
     forComponent: namespaceLogger,
   }
 }
@@ -43,7 +43,7 @@ function line(namespace: string): Line {
 }
 
 /** For people who have selected nothing: without a time, a colour or a stack, since most of it is what they can mend. */
-function loudLine(namespace: string): Line {
+function warningLine(namespace: string): Line {
   const write = debugLine(namespace)
   return (...args) => {
     if (write.enabled) return write(args[0], ...args.slice(1))

@@ -5,7 +5,7 @@ import { basename, dirname, extname } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ProgramInfo } from '../net/endpoint.ts'
 import { singleLine } from '../log/single-line.ts'
-import { VERSION } from '../version.ts'
+import { MOSAIK_VERSION } from '../version.ts'
 
 /** File names that say nothing about a program; its package or folder does. */
 const GENERIC = new Set(['app', 'bin', 'cli', 'index', 'main', 'run', 'server', 'start'])
@@ -27,7 +27,7 @@ function describe(): ProgramInfo {
   return Object.freeze({
     label: `${part(nameOf(file, manifest?.name))}@${part(host)}`,
     version: manifest?.version,
-    mosaik: VERSION,
+    mosaik: MOSAIK_VERSION,
     platform: `${process.platform} ${process.arch}, node ${process.versions.node}`,
   })
 }

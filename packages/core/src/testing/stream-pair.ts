@@ -50,7 +50,7 @@ export function streamPair(options: StreamPairOptions): StreamPair {
 }
 
 /** What is on the way: bytes, or the end, and when it arrives. */
-interface Parcel {
+interface InFlightChunk {
   readonly bytes: Uint8Array | undefined
   readonly at: number
 }
@@ -66,8 +66,8 @@ class StreamEnd implements ByteStream {
   #other!: StreamEnd
   #sink: ByteSink | undefined
   /** On the way to this end. */
-  readonly #parcels = createFifo<Parcel>()
-  #parcelBytes = 0
+  readonly #inFlight = createFifo<InFlightChunk>()
+  #inFlightBytes = 0
   /** What is left of the first parcel that was delivered in part. */
   #rest: Uint8Array | undefined
   #lastAt = 0
@@ -109,7 +109,7 @@ class StreamEnd implements ByteStream {
     if (this.#ended || this.#closed) return false
     const other = this.#other
     if (chunk.length > 0) other.#arrive(done === undefined ? new Uint8Array(chunk) : chunk)
-    this.#blocked = other.#parcelBytes >= this.#windowBytes
+    this.#blocked = other.#inFlightBytes >= this.#windowBytes
     return !this.#blocked
   }
 
@@ -147,8 +147,8 @@ class StreamEnd implements ByteStream {
   }
 
   #drop(): void {
-    this.#parcels.clear()
-    this.#parcelBytes = 0
+    this.#inFlight.clear()
+    this.#inFlightBytes = 0
     this.#rest = undefined
   }
 
@@ -162,13 +162,13 @@ class StreamEnd implements ByteStream {
       at = Math.max(this.#lastAt, now + delayMs) + onWire
       this.#lastAt = at
     }
-    this.#parcels.push({ bytes, at })
-    this.#parcelBytes += bytes?.length ?? 0
+    this.#inFlight.push({ bytes, at })
+    this.#inFlightBytes += bytes?.length ?? 0
     this.#schedule()
   }
 
   #schedule(): void {
-    const next = this.#parcels.first
+    const next = this.#inFlight.first
     if (next === undefined || this.#scheduled || this.#sink === undefined || this.#paused || this.#closed) return
     this.#scheduled = true
     const wait = next.at === 0 ? 0 : next.at - this.#clock.monotonic()
@@ -186,10 +186,10 @@ class StreamEnd implements ByteStream {
   #deliver(): void {
     const now = this.#clock.monotonic()
     while (!this.#paused && !this.#closed) {
-      const next = this.#parcels.first
+      const next = this.#inFlight.first
       if (next === undefined || next.at > now) break
       if (next.bytes === undefined) {
-        this.#parcels.shift()
+        this.#inFlight.shift()
         this.#endSeen = true
         this.#sink?.onEnd()
         this.#closeWhenDone()
@@ -198,18 +198,18 @@ class StreamEnd implements ByteStream {
       const available = this.#rest ?? next.bytes
       const size = Math.min(Math.max(1, this.#options.chunk?.(available.length) ?? available.length), available.length)
       if (size === available.length) {
-        this.#parcels.shift()
+        this.#inFlight.shift()
         this.#rest = undefined
       } else this.#rest = available.subarray(size)
-      this.#parcelBytes -= size
+      this.#inFlightBytes -= size
       this.#sink?.onData(size === available.length ? available : available.subarray(0, size))
     }
-    this.#other.#drain(this.#parcelBytes)
+    this.#other.#drain(this.#inFlightBytes)
   }
 
   /** The other side has read; so much is still on the way. */
-  #drain(onTheWay: number): void {
-    if (!this.#blocked || this.#closed || onTheWay > this.#windowBytes / 2) return
+  #drain(inFlightBytes: number): void {
+    if (!this.#blocked || this.#closed || inFlightBytes > this.#windowBytes / 2) return
     this.#blocked = false
     this.#clock.turn(() => {
       if (!this.#closed) this.#sink?.onDrain()

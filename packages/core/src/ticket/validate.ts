@@ -75,7 +75,7 @@ function validateOne(
   for (const ticket of tickets) {
     if (ticket.class !== validator.class) continue
     try {
-      const expiration = judge(validator, ticket, holder, cache)
+      const expiration = validateCached(validator, ticket, holder, cache)
       if (latest === undefined || isLater(expiration, latest)) latest = expiration
     } catch (error) {
       refusals.push(error)
@@ -85,7 +85,7 @@ function validateOne(
   throw refused(validator, refusals, holder)
 }
 
-function judge(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, cache: TicketCache | undefined): Expiration {
+function validateCached(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, cache: TicketCache | undefined): Expiration {
   const known = cache?.get(validator, ticket, holder)
   if (known !== undefined) return known
   const expiration = validator.validate(ticket.data, holder)

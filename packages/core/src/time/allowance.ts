@@ -8,9 +8,9 @@ export interface Allowance {
 /** `burst` at once, and then one every `everyMs`. */
 export function createAllowance(burst: number, everyMs: number): Allowance {
   /** When all that has been spent is earned back. */
-  let evenAt = Number.NEGATIVE_INFINITY
+  let fullAt = Number.NEGATIVE_INFINITY
   return {
-    spend: (now) => void (evenAt = Math.max(evenAt, now) + everyMs),
-    nextAt: () => evenAt - (burst - 1) * everyMs,
+    spend: (now) => void (fullAt = Math.max(fullAt, now) + everyMs),
+    nextAt: () => fullAt - (burst - 1) * everyMs,
   }
 }

@@ -21,7 +21,7 @@ interface Directory {
 }
 
 /** Directories, their names, and the contents behind them. Directories themselves are durable at once. */
-export class DiskNames {
+export class DirectoryTree {
   #directories = new Map<string, Directory>()
 
   makeDirectory(path: string): void {
@@ -56,10 +56,10 @@ export class DiskNames {
       { name, content },
     ]
     if (source === target) return void this.#change(this.#directory(source), [come, gone])
-    const here = this.#change(this.#directory(target), [come])
-    const there = this.#change(this.#directory(source), [gone])
-    here.twin = { directory: source, step: there }
-    there.twin = { directory: target, step: here }
+    const addition = this.#change(this.#directory(target), [come])
+    const removal = this.#change(this.#directory(source), [gone])
+    addition.twin = { directory: source, step: removal }
+    removal.twin = { directory: target, step: addition }
   }
 
   remove(path: string): void {
@@ -105,7 +105,7 @@ export class DiskNames {
     }
   }
 
-  copy(): DiskNames {
+  copy(): DirectoryTree {
     const copies = new Map<FileContent, FileContent>()
     const copyOf = (content: FileContent): FileContent => {
       const copy = copies.get(content) ?? content.copy()
@@ -114,7 +114,7 @@ export class DiskNames {
     }
     const mapOf = (names: Map<string, FileContent>): Map<string, FileContent> =>
       new Map([...names].map(([name, content]) => [name, copyOf(content)]))
-    const copy = new DiskNames()
+    const copy = new DirectoryTree()
     const steps = new Map<Step, Step>()
     for (const [path, { live, synced, unsynced }] of this.#directories) {
       const copied = unsynced.map((step) => {

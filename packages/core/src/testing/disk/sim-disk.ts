@@ -5,7 +5,7 @@ import { seededPrng } from '../../random/seeded.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
 import { toMs, type Duration } from '../../time/duration.ts'
-import { DiskNames } from './directory-tree.ts'
+import { DirectoryTree } from './directory-tree.ts'
 
 export interface SimDiskOptions {
   /** Decides what is left after a power cut, and how long calls take. */
@@ -52,37 +52,37 @@ export interface SimDisk {
 
 /** Throws `ERR_INVALID_OPTION`. */
 export function simDisk({ seed }: SimDiskOptions): SimDisk {
-  return new MemoryDisk(check.text('seed', String(seed)), new DiskNames())
+  return new MemoryDisk(check.text('seed', String(seed)), new DirectoryTree())
 }
 
 class MemoryDisk implements SimDisk {
   calls = 0
   /** Views of earlier lives do nothing any more. */
-  #life = 0
+  #incarnation = 0
   #fault: DiskFault | undefined
   #faultAt = 0
   #locks = new Set<string>()
-  readonly #names: DiskNames
+  readonly #names: DirectoryTree
   readonly #prng: Prng
   readonly #seed: string
 
-  constructor(seed: string, names: DiskNames) {
+  constructor(seed: string, names: DirectoryTree) {
     this.#seed = seed
     this.#names = names
     this.#prng = seededPrng(`${seed} disk`)
   }
 
   mount({ clock, latency = { min: 0, max: 1 } }: MountOptions = {}): Disk {
-    const life = this.#life
+    const incarnation = this.#incarnation
     const [min, max] = [toMs(latency.min), toMs(latency.max)]
     const wait = (): Promise<void> =>
       clock === undefined ? Promise.resolve() : new Promise((resolve) => void clock.after(min + this.#prng.float() * (max - min), resolve))
     return this.#view(async (work, half) => {
-      this.#needLife(life)
+      this.#checkIncarnation(incarnation)
       this.calls += 1
       const fault = this.#faultAt === this.calls ? this.#fault : undefined
       await wait()
-      this.#needLife(life)
+      this.#checkIncarnation(incarnation)
       if (fault === undefined) return work()
       if ('error' in fault) {
         half?.()
@@ -100,7 +100,7 @@ class MemoryDisk implements SimDisk {
   }
 
   killAll(): void {
-    this.#life += 1
+    this.#incarnation += 1
     this.#locks = new Set()
   }
 
@@ -126,8 +126,8 @@ class MemoryDisk implements SimDisk {
     return new MemoryDisk(String(seed), this.#names.copy())
   }
 
-  #needLife(life: number): void {
-    if (life !== this.#life) throw gone()
+  #checkIncarnation(incarnation: number): void {
+    if (incarnation !== this.#incarnation) throw gone()
   }
 
   #view(call: Call): Disk {
@@ -143,7 +143,7 @@ class MemoryDisk implements SimDisk {
     }
   }
 
-  #file(content: ReturnType<DiskNames['find']>, call: Call): DiskFile {
+  #file(content: ReturnType<DirectoryTree['find']>, call: Call): DiskFile {
     const write = (offset: number, bytes: Uint8Array): Promise<void> => {
       const half = (): void => content.write(offset, bytes.subarray(0, Math.floor(this.#prng.float() * bytes.length)))
       return call(() => content.write(offset, bytes), half)

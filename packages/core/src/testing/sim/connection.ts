@@ -2,42 +2,42 @@ import { MosaikError } from '../../check/error.ts'
 import type { PeerId } from '../../id/types.ts'
 import type { Logger } from '../../log/logger.ts'
 import type { SimEvent } from './event-queue.ts'
-import type { Host } from './host.ts'
+import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
-import type { Lane, SimStream, StreamCarrier, StreamMessage } from './sim-stream.ts'
+import type { PacketOrder, SimStream, StreamConnection, StreamMessage } from './sim-stream.ts'
 import { digestBytes } from './trace.ts'
 
 /** A gossip message, and what it is told by: made once for all who hear it. */
-export interface Rumour {
+export interface GossipMessage {
   readonly data: Uint8Array
   readonly digest: number
   readonly key: string
 }
 
 /** The part of an endpoint that its connections see. */
-export interface EndOwner {
+export interface ConnectionOwner {
   readonly id: PeerId
   readonly logger: Logger
   /** The other side asks for a stream. */
-  onRequest(end: End, id: number, protocol: string): void
+  onRequest(end: ConnectionEnd, id: number, protocol: string): void
   /** The other side has joined or left a gossip topic. */
-  onTopic(end: End, topic: string, joined: boolean): void
-  onGossip(end: End, topic: string, rumour: Rumour): void
+  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void
+  onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void
   /** It would drop this message. */
-  hasHeard(topic: string, rumour: Rumour): boolean
+  hasSeen(topic: string, message: GossipMessage): boolean
   /** The end has died: forget it. */
-  onEndDead(end: End): void
+  onEndDead(end: ConnectionEnd): void
 }
 
-export interface Message {
+export interface Packet {
   /** In the trace. */
   readonly kind: string
   /** Keeps its messages in order. */
-  readonly lane: Lane
+  readonly order: PacketOrder
   readonly bytes?: Uint8Array | undefined
   /** Of `bytes`, where it is known. */
   readonly digest?: number
-  readonly deliver: (far: End) => void
+  readonly deliver: (far: ConnectionEnd) => void
 }
 
 /** Messages that one end keeps for a way that is cut. More than a full window for every stream means a bug above. */
@@ -45,28 +45,28 @@ const MAX_WAITING = 100_000
 const HEADER_BYTES = 16
 
 /** One end of a connection. Each end lives and dies by what it can notice itself. */
-export class End implements StreamCarrier {
-  readonly endpoint: EndOwner
-  readonly host: Host
+export class ConnectionEnd implements StreamConnection {
+  readonly endpoint: ConnectionOwner
+  readonly host: SimHost
   /** This side has opened the connection. */
   readonly dialled: boolean
   readonly streams: Map<number, SimStream> = new Map()
   /** For gossip, in order. */
-  readonly gossipLane: Lane = { last: 0 }
+  readonly gossipOrder: PacketOrder = { last: 0 }
   state: 'pending' | 'alive' | 'dead' = 'pending'
   /** One side has said goodbye. */
-  isParting = false
-  other!: End
+  isClosingGracefully = false
+  other!: ConnectionEnd
   /** Nothing that this end sends may arrive before. */
-  floor = 0
+  earliestArrival = 0
   /** Bytes of gossip under way. */
   gossipBytes = 0
-  #farewell = false
+  #sentGoodbye = false
   #lastArrival = 0
-  #waiting: Message[] = []
-  #noticing: { readonly event: SimEvent; readonly answered: boolean } | undefined
+  #waiting: Packet[] = []
+  #lossTimer: { readonly event: SimEvent; readonly answered: boolean } | undefined
   readonly #medium: Medium
-  constructor(medium: Medium, endpoint: EndOwner, host: Host, dialled: boolean) {
+  constructor(medium: Medium, endpoint: ConnectionOwner, host: SimHost, dialled: boolean) {
     this.#medium = medium
     this.endpoint = endpoint
     this.host = host
@@ -101,7 +101,7 @@ export class End implements StreamCarrier {
   }
 
   /** Brings a message to the other end, after all earlier ones of its lane; when the way is cut it waits here. */
-  send(message: Message): void {
+  send(message: Packet): void {
     if (this.state === 'dead' || this.host.state === 'dead') return
     if (this.#waiting.length === 0 && !this.#isCut()) return this.#transmit(message)
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(message)
@@ -110,20 +110,20 @@ export class End implements StreamCarrier {
 
   /** Sends what waited, as far as the way is open again. */
   flush(): void {
-    while (this.#waiting.length > 0 && this.state !== 'dead' && !this.#isCut()) this.#transmit(this.#waiting.shift() as Message)
+    while (this.#waiting.length > 0 && this.state !== 'dead' && !this.#isCut()) this.#transmit(this.#waiting.shift() as Packet)
   }
 
   /** Ends in an orderly way: what was sent arrives first, then the other end learns that it is over. */
   goodbye(error: MosaikError): void {
     if (this.state === 'dead') return
     const farewell = new MosaikError('ERR_CLOSED', `${this.endpoint.id} hung up`)
-    this.isParting = true
-    this.#farewell = this.#waiting.length === 0 && !this.#isCut()
+    this.isClosingGracefully = true
+    this.#sentGoodbye = this.#waiting.length === 0 && !this.#isCut()
     this.send({
       kind: 'goodbye',
-      lane: { last: this.#lastArrival },
+      order: { last: this.#lastArrival },
       deliver: (far) => {
-        far.isParting = true
+        far.isClosingGracefully = true
         far.die(farewell)
       },
     })
@@ -135,7 +135,7 @@ export class End implements StreamCarrier {
     if (this.state === 'dead') return
     this.state = 'dead'
     this.#waiting = []
-    this.#stopNoticing()
+    this.#cancelLossTimer()
     for (const stream of [...this.streams.values()]) stream.finish(error)
     this.endpoint.onEndDead(this)
     this.other.reassess()
@@ -145,35 +145,35 @@ export class End implements StreamCarrier {
   reassess(): void {
     const { other, host } = this
     const { network } = this.#medium
-    const deaf = other.host.state !== 'running' || network.isBlocked(other.host, host)
-    if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !deaf) || other.#farewell) {
-      return this.#stopNoticing()
+    const isSilent = other.host.state !== 'running' || network.isBlocked(other.host, host)
+    if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
+      return this.#cancelLossTimer()
     }
     // A living process answers a keep-alive of a connection that it has forgotten; the others are only silent.
-    const answered = other.state === 'dead' && !deaf && !this.#isCut()
-    if (this.#noticing !== undefined && (this.#noticing.answered || !answered)) return
-    this.#stopNoticing()
+    const answered = other.state === 'dead' && !isSilent && !this.#isCut()
+    if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
+    this.#cancelLossTimer()
     const detail = answered ? 'the other side has forgotten it' : 'nothing was heard for too long'
     const delayMs = answered ? this.#medium.refusedMs(host, other.host) : this.#medium.idleMs(host)
     const error = (): MosaikError => new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: ${detail}`)
-    this.#noticing = { answered, event: host.after(delayMs, 'idle', () => this.die(error())) }
+    this.#lossTimer = { answered, event: host.after(delayMs, 'idle', () => this.die(error())) }
   }
 
   #isCut(): boolean {
     return this.host.state !== 'running' || this.#medium.network.isBlocked(this.host, this.other.host)
   }
 
-  #stopNoticing(): void {
-    if (this.#noticing !== undefined) this.host.cancel(this.#noticing.event)
-    this.#noticing = undefined
+  #cancelLossTimer(): void {
+    if (this.#lossTimer !== undefined) this.host.cancel(this.#lossTimer.event)
+    this.#lossTimer = undefined
   }
 
-  #transmit({ kind, lane, bytes, digest = bytes === undefined ? 0 : digestBytes(bytes), deliver }: Message): void {
+  #transmit({ kind, order, bytes, digest = bytes === undefined ? 0 : digestBytes(bytes), deliver }: Packet): void {
     const { other, host } = this
     const { network, timeline, trace } = this.#medium
     const size = (bytes?.length ?? 0) + HEADER_BYTES
-    const at = Math.max(network.arrival(host, other.host, size, timeline.now), lane.last, this.floor)
-    lane.last = at
+    const at = Math.max(network.arrival(host, other.host, size, timeline.now), order.last, this.earliestArrival)
+    order.last = at
     this.#lastArrival = Math.max(this.#lastArrival, at)
     timeline.at(at, other.host, kind, () => {
       if (other.state !== 'alive') return
@@ -184,9 +184,13 @@ export class End implements StreamCarrier {
 }
 
 /** Both ends of a new connection, pending. */
-export function connectEnds(medium: Medium, dialer: [EndOwner, Host], acceptor: [EndOwner, Host]): [End, End] {
-  const near = new End(medium, ...dialer, true)
-  const far = new End(medium, ...acceptor, false)
+export function connectEnds(
+  medium: Medium,
+  dialer: [ConnectionOwner, SimHost],
+  acceptor: [ConnectionOwner, SimHost],
+): [ConnectionEnd, ConnectionEnd] {
+  const near = new ConnectionEnd(medium, ...dialer, true)
+  const far = new ConnectionEnd(medium, ...acceptor, false)
   near.other = far
   far.other = near
   return [near, far]

@@ -1,26 +1,26 @@
 import { MosaikError } from '../../check/error.ts'
 import type { NetworkId, PeerId } from '../../id/types.ts'
 import type { NetworkSecrets, SecretMismatch } from '../../net/network-secret.ts'
-import { connectEnds, type End, type EndOwner } from './connection.ts'
-import type { Host } from './host.ts'
+import { connectEnds, type ConnectionEnd, type ConnectionOwner } from './connection.ts'
+import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { secretMismatch } from './secrets.ts'
 
 /** An endpoint, as dials see it. */
-export interface Party extends EndOwner {
-  readonly host: Host
+export interface DialEndpoint extends ConnectionOwner {
+  readonly host: SimHost
   readonly networkId: NetworkId
   readonly secrets: NetworkSecrets
   /** False once it closes: it answers nobody. */
   readonly isOpen: boolean
   /** The end of a connection to `peer` that it believes to be alive. */
-  liveEnd(peer: PeerId): End | undefined
+  liveEnd(peer: PeerId): ConnectionEnd | undefined
   /** True while it waits for `peer` itself, who has answered, to let it in. */
   isAnsweredBy(peer: PeerId): boolean
   /** Takes a verified connection, in place of an older one to the same peer. */
-  adopt(end: End): void
+  adopt(end: ConnectionEnd): void
   /** Somebody of another network was turned away. */
-  onForeigner(peer: PeerId): void
+  onDifferentNetwork(peer: PeerId): void
   /** Counts and reports a peer that has no secret in common with this endpoint. Returns the error for a caller that dialled it. */
   onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
@@ -34,18 +34,18 @@ const HANDSHAKE_BYTES = 1200
  * One dial of one address: hello → answer (who is there) → proof (which network) → welcome, two round trips. What is
  * lost is sent again every second. Of two dials in opposite directions the one by the smaller id survives.
  */
-export class Attempt {
+export class DialAttempt {
   readonly #medium: Medium
-  readonly #from: Party
+  readonly #from: DialEndpoint
   readonly #address: string
   readonly #expected: PeerId | undefined
-  readonly #find: () => Party | undefined
-  readonly #outcome = Promise.withResolvers<End>()
+  readonly #find: () => DialEndpoint | undefined
+  readonly #outcome = Promise.withResolvers<ConnectionEnd>()
   readonly #stopTimers: (() => void)[] = []
   #answeredBy: PeerId | undefined
   #settled = false
 
-  constructor(medium: Medium, from: Party, address: string, expected: PeerId | undefined, find: () => Party | undefined) {
+  constructor(medium: Medium, from: DialEndpoint, address: string, expected: PeerId | undefined, find: () => DialEndpoint | undefined) {
     this.#medium = medium
     this.#from = from
     this.#address = address
@@ -56,7 +56,7 @@ export class Attempt {
     this.#hello()
   }
 
-  get outcome(): Promise<End> {
+  get outcome(): Promise<ConnectionEnd> {
     return this.#outcome.promise
   }
 
@@ -69,7 +69,7 @@ export class Attempt {
     return (this.#expected ?? this.#answeredBy) === peer
   }
 
-  succeed(end: End): void {
+  succeed(end: ConnectionEnd): void {
     this.#settle()
     this.#outcome.resolve(end)
   }
@@ -91,55 +91,55 @@ export class Attempt {
   }
 
   #hello(): void {
-    const there = this.#find()
-    if (there !== undefined) {
+    const acceptor = this.#find()
+    if (acceptor !== undefined) {
       this.#message(
         'hello',
         this.#from,
-        there,
-        () => there.isOpen && this.#message('answer', there, this.#from, () => this.#onAnswer(there)),
+        acceptor,
+        () => acceptor.isOpen && this.#message('answer', acceptor, this.#from, () => this.#onAnswer(acceptor)),
       )
     }
     this.#later(RETRY_MS, () => this.#hello())
   }
 
-  #onAnswer(there: Party): void {
+  #onAnswer(acceptor: DialEndpoint): void {
     if (this.#settled) return
     const { id } = this.#from
-    if (there.id === id) return this.fail('ERR_UNREACHABLE', `${this.#address} is this node itself`)
-    if (this.#expected !== undefined && there.id !== this.#expected) {
-      return this.fail('ERR_UNREACHABLE', `${this.#address} is ${there.id}, not ${this.#expected}`)
+    if (acceptor.id === id) return this.fail('ERR_UNREACHABLE', `${this.#address} is this node itself`)
+    if (this.#expected !== undefined && acceptor.id !== this.#expected) {
+      return this.fail('ERR_UNREACHABLE', `${this.#address} is ${acceptor.id}, not ${this.#expected}`)
     }
-    const live = this.#from.liveEnd(there.id)
+    const live = this.#from.liveEnd(acceptor.id)
     if (live !== undefined) return this.succeed(live)
-    this.#answeredBy = there.id
-    this.#message('proof', this.#from, there, () => this.#judge(there))
+    this.#answeredBy = acceptor.id
+    this.#message('proof', this.#from, acceptor, () => this.#verifyDialer(acceptor))
   }
 
   /** At the other side: lets the dialer in, or not. */
-  #judge(there: Party): void {
+  #verifyDialer(acceptor: DialEndpoint): void {
     const from = this.#from
-    if (!there.isOpen) return
-    if (there.networkId !== from.networkId) {
-      there.onForeigner(from.id)
-      this.#message('refusal', there, from, () => {
-        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', `${there.id} at ${this.#address} is in a different network`)
+    if (!acceptor.isOpen) return
+    if (acceptor.networkId !== from.networkId) {
+      acceptor.onDifferentNetwork(from.id)
+      this.#message('refusal', acceptor, from, () => {
+        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', `${acceptor.id} at ${this.#address} is in a different network`)
       })
       return
     }
-    const [theirs, ours] = [secretMismatch(there.secrets, from.secrets), secretMismatch(from.secrets, there.secrets)]
+    const [theirs, ours] = [secretMismatch(acceptor.secrets, from.secrets), secretMismatch(from.secrets, acceptor.secrets)]
     if (theirs !== undefined && ours !== undefined) {
-      there.onSecretMismatch(from.id, theirs)
-      this.#message('refusal', there, from, () => {
-        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', from.onSecretMismatch(there.id, ours).message)
+      acceptor.onSecretMismatch(from.id, theirs)
+      this.#message('refusal', acceptor, from, () => {
+        if (!this.#settled) this.fail('ERR_DIFFERENT_NETWORK', from.onSecretMismatch(acceptor.id, ours).message)
       })
       return
     }
-    const existing = there.liveEnd(from.id)
+    const existing = acceptor.liveEnd(from.id)
     if (existing?.other.state === 'alive' && existing.other.host === from.host) {
-      this.#message('known', there, from, () => this.#useExisting(there.id))
-    } else if (there.id > from.id || !there.isAnsweredBy(from.id)) {
-      this.#letIn(there)
+      this.#message('known', acceptor, from, () => this.#useExisting(acceptor.id))
+    } else if (acceptor.id > from.id || !acceptor.isAnsweredBy(from.id)) {
+      this.#accept(acceptor)
     }
   }
 
@@ -148,11 +148,11 @@ export class Attempt {
     if (!this.#settled && live !== undefined) this.succeed(live)
   }
 
-  #letIn(there: Party): void {
+  #accept(acceptor: DialEndpoint): void {
     const from = this.#from
-    const [near, far] = connectEnds(this.#medium, [from, from.host], [there, there.host])
+    const [near, far] = connectEnds(this.#medium, [from, from.host], [acceptor, acceptor.host])
     far.state = 'alive'
-    const arrival = this.#message('welcome', there, from, () => {
+    const arrival = this.#message('welcome', acceptor, from, () => {
       if (from.isOpen && !this.#settled && far.state === 'alive') {
         near.state = 'alive'
         from.adopt(near)
@@ -163,12 +163,12 @@ export class Attempt {
       }
       far.reassess()
     })
-    far.floor = arrival ?? 0
-    there.adopt(far)
+    far.earliestArrival = arrival ?? 0
+    acceptor.adopt(far)
     far.reassess()
   }
 
-  #message(kind: string, from: Party, to: Party, task: () => void): number | undefined {
+  #message(kind: string, from: DialEndpoint, to: DialEndpoint, task: () => void): number | undefined {
     return this.#medium.datagram(from.host, to.host, kind, HANDSHAKE_BYTES, task)
   }
 }

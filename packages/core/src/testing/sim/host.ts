@@ -18,7 +18,7 @@ export interface HostParts {
 }
 
 /** One run of one simulated process: what can be paused and killed, with its own idea of the time. */
-export class Host implements EventOwner {
+export class SimHost implements EventOwner {
   state: EventOwner['state'] = 'running'
   readonly backlog: SimEvent[] = []
   readonly index: number

@@ -1,6 +1,6 @@
 import { seededPrng } from '../../random/seeded.ts'
 import type { Prng } from '../../random/prng.ts'
-import type { Host } from './host.ts'
+import type { SimHost } from './host.ts'
 
 /** How one way between two machines behaves. */
 export interface PathShape {
@@ -22,10 +22,10 @@ interface Path {
 }
 
 export interface Block {
-  stops(from: Host, to: Host): boolean
+  stops(from: SimHost, to: SimHost): boolean
 }
 
-export interface NetworkOptions {
+export interface SimNetworkOptions {
   readonly seed: string
   readonly latency: { readonly min: number; readonly max: number }
   readonly jitter: number
@@ -34,17 +34,17 @@ export interface NetworkOptions {
 }
 
 /** The wires: who can reach whom, and how long it takes. Machines are told apart by address. */
-export class Network {
+export class SimNetwork {
   /** By the address that they leave from, then by that where they lead. */
   readonly #paths = new Map<string, Map<string, Path>>()
   readonly #blocks = new Set<Block>()
-  readonly #options: NetworkOptions
+  readonly #options: SimNetworkOptions
 
-  constructor(options: NetworkOptions) {
+  constructor(options: SimNetworkOptions) {
     this.#options = options
   }
 
-  isBlocked(from: Host, to: Host): boolean {
+  isBlocked(from: SimHost, to: SimHost): boolean {
     for (const block of this.#blocks) if (block.stops(from, to)) return true
     return false
   }
@@ -59,12 +59,12 @@ export class Network {
   }
 
   /** Changes both ways between two machines; undefined values keep what is drawn from the seed. */
-  reshape(a: Host, b: Host, change: Partial<PathShape>): void {
+  reshape(a: SimHost, b: SimHost, change: Partial<PathShape>): void {
     for (const path of [this.#path(a, b), this.#path(b, a)]) path.shape = { ...path.shape, ...change }
   }
 
   /** When `size` bytes that leave `from` at `now` are at `to`. */
-  arrival(from: Host, to: Host, size: number, now: number): number {
+  arrival(from: SimHost, to: SimHost, size: number, now: number): number {
     const path = this.#path(from, to)
     const { latency, jitter, bandwidth, loss } = path.shape
     path.busyUntil = Math.max(path.busyUntil, now) + (size / bandwidth) * 1e6
@@ -73,11 +73,11 @@ export class Network {
   }
 
   /** Microseconds there and back, without jitter. */
-  roundTrip(a: Host, b: Host): number {
+  roundTrip(a: SimHost, b: SimHost): number {
     return this.#path(a, b).shape.latency + this.#path(b, a).shape.latency
   }
 
-  #path({ address: from }: Host, { address: to }: Host): Path {
+  #path({ address: from }: SimHost, { address: to }: SimHost): Path {
     let paths = this.#paths.get(from)
     if (paths === undefined) this.#paths.set(from, (paths = new Map()))
     let path = paths.get(to)

@@ -11,9 +11,9 @@ import type { ByteStream, ConnectionInfo, Endpoint } from '../../net/endpoint.ts
 import { createNetworkSecrets, type NetworkSecret, type NetworkSecrets, type SecretMismatch } from '../../net/network-secret.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { Clock } from '../../time/clock.ts'
-import type { End, Rumour } from './connection.ts'
-import { Attempt, type Party } from './dial.ts'
-import type { Host } from './host.ts'
+import type { ConnectionEnd, GossipMessage } from './connection.ts'
+import { DialAttempt, type DialEndpoint } from './dial.ts'
+import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { SimGossip } from './sim-gossip.ts'
 import type { SimRendezvous } from './sim-rendezvous.ts'
@@ -29,7 +29,7 @@ const MAX_STREAMS = 2048
 
 export interface SimEndpointParts {
   readonly medium: Medium
-  readonly host: Host
+  readonly host: SimHost
   readonly networkId: NetworkId
   readonly secretKey: SecretKey
   readonly secret?: NetworkSecret
@@ -42,10 +42,10 @@ export interface SimEndpointParts {
 }
 
 /** A simulated endpoint: what `Endpoint` promises, over the wires of a world. */
-export class SimEndpoint implements Endpoint, Party {
+export class SimEndpoint implements Endpoint, DialEndpoint {
   readonly id: PeerId
   readonly networkId: NetworkId
-  readonly host: Host
+  readonly host: SimHost
   readonly secretKey: SecretKey
   readonly secrets: NetworkSecrets
   readonly addressesWatch: WatchSource<readonly string[]>
@@ -60,8 +60,8 @@ export class SimEndpoint implements Endpoint, Party {
   readonly warnings: () => readonly LoggedWarning[]
   isOpen = true
   readonly #parts: SimEndpointParts
-  readonly #ends = new Map<PeerId, End>()
-  readonly #attempts = new Map<string, Attempt>()
+  readonly #ends = new Map<PeerId, ConnectionEnd>()
+  readonly #attempts = new Map<string, DialAttempt>()
   readonly #handlers = new Map<string, (stream: ByteStream) => void>()
   readonly #book = new AddressBook()
   readonly #onBroken = new Set<(peer: PeerId) => void>()
@@ -104,7 +104,7 @@ export class SimEndpoint implements Endpoint, Party {
     return () => void this.#onBroken.delete(listener)
   }
 
-  get ends(): Iterable<End> {
+  get ends(): Iterable<ConnectionEnd> {
     return this.#ends.values()
   }
 
@@ -165,7 +165,7 @@ export class SimEndpoint implements Endpoint, Party {
     this.#calls.close(new MosaikError('ERR_CLOSED', 'the endpoint was killed'))
   }
 
-  liveEnd(peer: PeerId): End | undefined {
+  liveEnd(peer: PeerId): ConnectionEnd | undefined {
     const end = this.#ends.get(peer)
     return end?.state === 'alive' ? end : undefined
   }
@@ -175,7 +175,7 @@ export class SimEndpoint implements Endpoint, Party {
     return false
   }
 
-  adopt(end: End): void {
+  adopt(end: ConnectionEnd): void {
     const peer = end.remotePeer
     this.#ends.get(peer)?.die(new MosaikError('ERR_CLOSED', `a newer connection to ${peer} took the place of this one`))
     this.#ends.set(peer, end)
@@ -184,7 +184,7 @@ export class SimEndpoint implements Endpoint, Party {
     for (const attempt of [...this.#attempts.values()]) if (attempt.wants(peer)) attempt.succeed(end)
   }
 
-  onForeigner(peer: PeerId): void {
+  onDifferentNetwork(peer: PeerId): void {
     this.metrics.counter('mosaik.endpoint.refused', { reason: 'different-network' }).add()
     this.logger.info('turned away %s of a different network', peer)
   }
@@ -194,11 +194,11 @@ export class SimEndpoint implements Endpoint, Party {
     return this.secrets.report(peer, mismatch)
   }
 
-  onRequest(end: End, id: number, protocol: string): void {
+  onRequest(end: ConnectionEnd, id: number, protocol: string): void {
     const accept = this.#handlers.get(protocol)
     if (!this.isOpen || accept === undefined || end.streams.size >= MAX_STREAMS) {
       const reason = accept === undefined ? `it does not speak ${protocol}` : 'it takes no more streams'
-      end.toStream(id, { kind: 'refusal', lane: { last: 0 }, deliver: (near) => near.finish(new Error(reason)) })
+      end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(new Error(reason)) })
       return
     }
     const stream = new SimStream(end, id, protocol, 'inbound')
@@ -212,28 +212,28 @@ export class SimEndpoint implements Endpoint, Party {
     }
   }
 
-  onTopic(end: End, topic: string, joined: boolean): void {
+  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
     this.gossip.onTopic(end, topic, joined)
   }
 
-  onGossip(end: End, topic: string, rumour: Rumour): void {
-    this.gossip.onGossip(end, topic, rumour)
+  onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void {
+    this.gossip.onGossip(end, topic, message)
   }
 
-  hasHeard(topic: string, rumour: Rumour): boolean {
-    return this.gossip.hasHeard(topic, rumour)
+  hasSeen(topic: string, message: GossipMessage): boolean {
+    return this.gossip.hasSeen(topic, message)
   }
 
-  onEndDead(end: End): void {
+  onEndDead(end: ConnectionEnd): void {
     this.gossip.onGone(end)
     if (this.#ends.get(end.remotePeer) !== end) return
     this.#ends.delete(end.remotePeer)
     this.connections.set(new Set(this.#ends.keys()))
-    if (!end.isParting) for (const listener of this.#onBroken) listener(end.remotePeer)
+    if (!end.isClosingGracefully) for (const listener of this.#onBroken) listener(end.remotePeer)
   }
 
   /** A living connection to whoever `to` names. */
-  async #reach(to: string): Promise<End> {
+  async #reach(to: string): Promise<ConnectionEnd> {
     const { address, peerId } = splitAddress(to)
     if (address === '' ? peerId === undefined : !isAddress(address)) {
       throw new MosaikError('ERR_INVALID_OPTION', `not an address or a peer id: ${JSON.stringify(to)}`)
@@ -250,24 +250,24 @@ export class SimEndpoint implements Endpoint, Party {
   }
 
   /** The dial of an address; those who dial it at the same time share it. */
-  #attempt(address: string, expected: PeerId | undefined): Promise<End> {
+  #attempt(address: string, expected: PeerId | undefined): Promise<ConnectionEnd> {
     const key = `${address} ${expected ?? ''}`
     const running = this.#attempts.get(key)
     if (running !== undefined) return running.outcome
-    const attempt = new Attempt(this.#parts.medium, this, address, expected, () => this.#parts.find(address))
+    const attempt = new DialAttempt(this.#parts.medium, this, address, expected, () => this.#parts.find(address))
     this.#attempts.set(key, attempt)
     const forget = (): unknown => this.#attempts.delete(key)
     attempt.outcome.then((end) => (forget(), this.#book.learn(end.remotePeer, [address])), forget)
     return attempt.outcome
   }
 
-  async #request(end: End, protocol: string, isLive: () => boolean): Promise<ByteStream> {
+  async #request(end: ConnectionEnd, protocol: string, isLive: () => boolean): Promise<ByteStream> {
     const id = end.streamId(this.#streams++)
     const stream = new SimStream(end, id, protocol, 'outbound')
     end.streams.set(id, stream)
     const answer = stream.answered()
     const bytes = new TextEncoder().encode(protocol)
-    end.send({ kind: 'open', lane: stream.lane, bytes, deliver: (far) => far.endpoint.onRequest(far, id, protocol) })
+    end.send({ kind: 'open', order: stream.order, bytes, deliver: (far) => far.endpoint.onRequest(far, id, protocol) })
     if (end.state === 'dead') stream.finish(new Error('the connection is gone'))
     await answer
     if (!isLive()) stream.abort()
@@ -308,8 +308,8 @@ export class SimEndpoint implements Endpoint, Party {
 
 /** Several failed dials as one error: a different network is told before anything else. */
 function allFailed(to: string, errors: readonly Error[]): Error {
-  const foreign = errors.find((error) => MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
-  if (foreign !== undefined || errors.length === 1) return foreign ?? (errors[0] as Error)
+  const differentNetwork = errors.find((error) => MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
+  if (differentNetwork !== undefined || errors.length === 1) return differentNetwork ?? (errors[0] as Error)
   const reasons = errors.map((error) => error.message).join('; ')
   return new MosaikError('ERR_UNREACHABLE', `none of ${errors.length} addresses led to ${to}: ${reasons}`, { cause: errors[0] })
 }
@@ -343,11 +343,11 @@ function usable(peer: PeerId, addresses: readonly string[]): readonly string[] {
 
 /** Calls that wait for the network: each ends by its deadline, its signal, or the close of the endpoint. */
 class PendingCalls {
-  readonly #host: Host
+  readonly #host: SimHost
   readonly #cuts = new Set<(reason: unknown) => void>()
   #closed: Error | undefined
 
-  constructor(host: Host) {
+  constructor(host: SimHost) {
     this.#host = host
   }
 

@@ -5,25 +5,25 @@ import type { Logger } from '../../log/logger.ts'
 import type { Counter, Metrics } from '../../metrics/metrics.ts'
 import { type Gossip, type GossipTopic, type GossipVerdict, MAX_GOSSIP_BYTES } from '../../net/gossip.ts'
 import type { Clock } from '../../time/clock.ts'
-import type { End, Rumour } from './connection.ts'
+import type { ConnectionEnd, GossipMessage } from './connection.ts'
 import { digestBytes } from './trace.ts'
 
 const SEEN_MS = 120_000
-const TIDY_MS = 1000
+const PRUNE_MS = 1000
 const MAX_SEEN = 10_000
 const SECOND_OFFSET = 0x9747b28c
 /** Topics remembered per connected peer; more are not noticed. */
 const MAX_TOPICS = 1000
 /** Gossip under way to one peer; above it messages are dropped and counted. */
-const MAX_UNDER_WAY_BYTES = 4 * 1024 * 1024
+const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 
-interface Membership {
+interface Subscription {
   readonly receive: (data: Uint8Array, from: PeerId) => GossipVerdict
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
   /** Content seen, and when; oldest first. */
   readonly seen: Map<string, number>
   /** When what had been seen long before was forgotten last. */
-  tidiedAt: number
+  prunedAt: number
 }
 
 export interface GossipContext {
@@ -35,9 +35,9 @@ export interface GossipContext {
 /** Flooding over connections: every message goes once to every connected member of its topic. */
 export class SimGossip implements Gossip {
   readonly #context: GossipContext
-  readonly #joined = new Map<string, Membership>()
+  readonly #joined = new Map<string, Subscription>()
   /** Topics of connected peers. */
-  readonly #ends = new Map<End, Set<string>>()
+  readonly #ends = new Map<ConnectionEnd, Set<string>>()
   readonly #received: Readonly<Record<GossipVerdict, Counter>>
 
   constructor(context: GossipContext) {
@@ -46,31 +46,31 @@ export class SimGossip implements Gossip {
     this.#received = { accept: received('accept'), ignore: received('ignore'), reject: received('reject') }
   }
 
-  join(topic: string, receive: Membership['receive']): GossipTopic {
+  join(topic: string, receive: Subscription['receive']): GossipTopic {
     if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} is joined already`)
-    const membership: Membership = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), tidiedAt: 0 }
-    this.#joined.set(topic, membership)
+    const subscription: Subscription = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), prunedAt: 0 }
+    this.#joined.set(topic, subscription)
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, true)
     this.#updateNeighbours(topic)
     return {
-      neighbours: membership.neighbours,
-      publish: (data) => this.#publish(topic, membership, data),
-      leave: () => this.#leave(topic, membership),
+      neighbours: subscription.neighbours,
+      publish: (data) => this.#publish(topic, subscription, data),
+      leave: () => this.#leave(topic, subscription),
     }
   }
 
-  onConnected(end: End): void {
+  onConnected(end: ConnectionEnd): void {
     this.#ends.set(end, new Set())
     for (const topic of this.#joined.keys()) this.#sendTopic(end, topic, true)
   }
 
-  onGone(end: End): void {
+  onGone(end: ConnectionEnd): void {
     const topics = this.#ends.get(end)
     this.#ends.delete(end)
     for (const topic of topics ?? []) this.#updateNeighbours(topic)
   }
 
-  onTopic(end: End, topic: string, joined: boolean): void {
+  onTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
     const topics = this.#ends.get(end)
     if (topics === undefined) return
     if (!joined) topics.delete(topic)
@@ -78,75 +78,75 @@ export class SimGossip implements Gossip {
     this.#updateNeighbours(topic)
   }
 
-  hasHeard(topic: string, { key }: Rumour): boolean {
+  hasSeen(topic: string, { key }: GossipMessage): boolean {
     return this.#joined.get(topic)?.seen.has(key) === true
   }
 
-  onGossip(end: End, topic: string, rumour: Rumour): void {
-    const membership = this.#joined.get(topic)
-    if (membership === undefined || !this.#isNew(membership, rumour.key)) return
+  onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void {
+    const subscription = this.#joined.get(topic)
+    if (subscription === undefined || !this.#isNew(subscription, message.key)) return
     let verdict: GossipVerdict = 'ignore'
     try {
-      verdict = membership.receive(rumour.data.slice(), end.remotePeer)
+      verdict = subscription.receive(message.data.slice(), end.remotePeer)
     } catch (error) {
       this.#context.logger.error('the receiver of the gossip topic %s threw: %o', topic, error)
     }
     this.#received[verdict].add()
-    if (verdict === 'accept') this.#spread(topic, rumour, end)
+    if (verdict === 'accept') this.#spread(topic, message, end)
   }
 
   close(): void {
-    for (const [topic, membership] of [...this.#joined]) this.#leave(topic, membership)
+    for (const [topic, subscription] of [...this.#joined]) this.#leave(topic, subscription)
   }
 
-  #publish(topic: string, membership: Membership, data: Uint8Array): void {
+  #publish(topic: string, subscription: Subscription, data: Uint8Array): void {
     if (data.length > MAX_GOSSIP_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `a gossip message has at most ${MAX_GOSSIP_BYTES} bytes, not ${data.length}`)
     }
-    const rumour = rumourOf(data)
-    if (this.#joined.get(topic) === membership && this.#isNew(membership, rumour.key)) this.#spread(topic, rumour, undefined)
+    const message = gossipMessageOf(data)
+    if (this.#joined.get(topic) === subscription && this.#isNew(subscription, message.key)) this.#spread(topic, message, undefined)
   }
 
-  #leave(topic: string, membership: Membership): void {
-    if (this.#joined.get(topic) !== membership) return
+  #leave(topic: string, subscription: Subscription): void {
+    if (this.#joined.get(topic) !== subscription) return
     this.#joined.delete(topic)
-    membership.neighbours.close(new MosaikError('ERR_CLOSED', `the gossip topic ${topic} was left`))
+    subscription.neighbours.close(new MosaikError('ERR_CLOSED', `the gossip topic ${topic} was left`))
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, false)
   }
 
-  #spread(topic: string, rumour: Rumour, origin: End | undefined): void {
-    const { data, digest } = rumour
+  #spread(topic: string, message: GossipMessage, origin: ConnectionEnd | undefined): void {
+    const { data, digest } = message
     for (const [end, topics] of this.#ends) {
       // A copy that would be dropped on arrival is not sent: in large networks they are most of all events.
-      if (end === origin || !topics.has(topic) || end.other.endpoint.hasHeard(topic, rumour)) continue
-      if (end.gossipBytes + data.length > MAX_UNDER_WAY_BYTES) {
+      if (end === origin || !topics.has(topic) || end.other.endpoint.hasSeen(topic, message)) continue
+      if (end.gossipBytes + data.length > MAX_IN_FLIGHT_BYTES) {
         this.#context.metrics.counter('mosaik.gossip.dropped').add()
         continue
       }
       end.gossipBytes += data.length
       end.send({
         kind: 'gossip',
-        lane: end.gossipLane,
+        order: end.gossipOrder,
         bytes: data,
         digest,
         deliver: (far) => {
           end.gossipBytes -= data.length
-          far.endpoint.onGossip(far, topic, rumour)
+          far.endpoint.onGossip(far, topic, message)
         },
       })
     }
   }
 
-  #sendTopic(end: End, topic: string, joined: boolean): void {
-    end.send({ kind: joined ? 'join' : 'leave', lane: end.gossipLane, deliver: (far) => far.endpoint.onTopic(far, topic, joined) })
+  #sendTopic(end: ConnectionEnd, topic: string, joined: boolean): void {
+    end.send({ kind: joined ? 'join' : 'leave', order: end.gossipOrder, deliver: (far) => far.endpoint.onTopic(far, topic, joined) })
   }
 
   /** Remembers the content for two minutes. */
-  #isNew(membership: Membership, content: string): boolean {
-    const { seen } = membership
+  #isNew(subscription: Subscription, content: string): boolean {
+    const { seen } = subscription
     const now = this.#context.clock.monotonic()
-    if (seen.size >= MAX_SEEN || now - membership.tidiedAt >= TIDY_MS) {
-      membership.tidiedAt = now
+    if (seen.size >= MAX_SEEN || now - subscription.prunedAt >= PRUNE_MS) {
+      subscription.prunedAt = now
       for (const [key, at] of seen) {
         if (now - at < SEEN_MS && seen.size < MAX_SEEN) break
         seen.delete(key)
@@ -158,16 +158,16 @@ export class SimGossip implements Gossip {
   }
 
   #updateNeighbours(topic: string): void {
-    const membership = this.#joined.get(topic)
-    if (membership === undefined) return
+    const subscription = this.#joined.get(topic)
+    if (subscription === undefined) return
     const peers = new Set<PeerId>()
     for (const [end, topics] of this.#ends) if (topics.has(topic)) peers.add(end.remotePeer)
-    const before = membership.neighbours.value
-    if (peers.size !== before.size || [...peers].some((peer) => !before.has(peer))) membership.neighbours.set(peers)
+    const before = subscription.neighbours.value
+    if (peers.size !== before.size || [...peers].some((peer) => !before.has(peer))) subscription.neighbours.set(peers)
   }
 }
 
-function rumourOf(given: Uint8Array): Rumour {
+function gossipMessageOf(given: Uint8Array): GossipMessage {
   const data = new Uint8Array(given)
   const digest = digestBytes(data)
   return { data, digest, key: `${data.length} ${digest} ${digestBytes(data, SECOND_OFFSET)}` }

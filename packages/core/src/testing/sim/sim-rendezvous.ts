@@ -7,7 +7,7 @@ import { callUser } from '../../log/logger.ts'
 import { splitAddress } from '../../net/address.ts'
 import type { NetworkSecrets } from '../../net/network-secret.ts'
 import type { Rendezvous, RendezvousSession, RendezvousTable } from '../../net/rendezvous.ts'
-import type { Host } from './host.ts'
+import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { secretMismatch } from './secrets.ts'
 
@@ -20,11 +20,11 @@ const MAX_FOUND = 1024
 const MESSAGE_BYTES = 512
 
 /** An endpoint, as meeting places see it. */
-export interface Attendee {
+export interface RendezvousPeer {
   readonly id: PeerId
   readonly networkId: NetworkId
   readonly secrets: NetworkSecrets
-  readonly host: Host
+  readonly host: SimHost
   readonly isOpen: boolean
   readonly addresses: readonly string[]
   readonly online: Watch<boolean>
@@ -33,14 +33,14 @@ export interface Attendee {
 /** The meeting places of one endpoint: tables kept by serving nodes, and the local network. */
 export class SimRendezvous implements Rendezvous {
   readonly #medium: Medium
-  readonly #meeting: Meeting
-  readonly #me: Attendee
-  readonly #sessions = new Map<string, Session>()
+  readonly #hub: RendezvousHub
+  readonly #me: RendezvousPeer
+  readonly #sessions = new Map<string, DhtMembership>()
   readonly #listeners = new Set<(addresses: readonly string[]) => void>()
 
-  constructor(medium: Medium, meeting: Meeting, me: Attendee) {
+  constructor(medium: Medium, hub: RendezvousHub, me: RendezvousPeer) {
     this.#medium = medium
-    this.#meeting = meeting
+    this.#hub = hub
     this.#me = me
   }
 
@@ -49,7 +49,7 @@ export class SimRendezvous implements Rendezvous {
     if (!this.#me.isOpen) throw new MosaikError('ERR_CLOSED', 'the endpoint is closed')
     if (this.#sessions.has(table.kind)) throw new MosaikError('ERR_ALREADY_EXISTS', `a ${table.kind} table is joined already`)
     const onClose = (): unknown => this.#sessions.delete(table.kind)
-    const session = new Session({ medium: this.#medium, meeting: this.#meeting, me: this.#me, table, onClose })
+    const session = new DhtMembership({ medium: this.#medium, hub: this.#hub, me: this.#me, table, onClose })
     this.#sessions.set(table.kind, session)
     return session
   }
@@ -61,7 +61,7 @@ export class SimRendezvous implements Rendezvous {
   }
 
   /** A node of the same network shows itself on the local one. */
-  onShown(addresses: readonly string[]): void {
+  onAnnounced(addresses: readonly string[]): void {
     for (const found of this.#listeners) callUser('a listener for local peers', () => found(addresses))
   }
 
@@ -72,43 +72,43 @@ export class SimRendezvous implements Rendezvous {
 
   /** Asks the local network who is there, now and every 10 s. */
   #query(): void {
-    if (this.#listeners.size === 0 || !this.#meeting.isLocal) return
-    for (const other of this.#meeting.neighboursOf(this.#me)) {
+    if (this.#listeners.size === 0 || !this.#hub.isLocal) return
+    for (const other of this.#hub.neighboursOf(this.#me)) {
       this.#medium.datagram(this.#me.host, other.host, 'mdns-query', MESSAGE_BYTES, () => {
         if (!other.isOpen) return
-        this.#medium.datagram(other.host, this.#me.host, 'mdns', MESSAGE_BYTES, () => this.onShown(other.addresses))
+        this.#medium.datagram(other.host, this.#me.host, 'mdns', MESSAGE_BYTES, () => this.onAnnounced(other.addresses))
       })
     }
     this.#me.host.after(LOCAL_QUERY_MS, 'timer', () => this.#query())
   }
 }
 
-interface SessionParts {
+interface DhtMembershipParts {
   readonly medium: Medium
-  readonly meeting: Meeting
-  readonly me: Attendee
+  readonly hub: RendezvousHub
+  readonly me: RendezvousPeer
   readonly table: RendezvousTable
   readonly onClose: () => void
 }
 
-class Session implements RendezvousSession {
+class DhtMembership implements RendezvousSession {
   readonly #medium: Medium
-  readonly #meeting: Meeting
-  readonly #me: Attendee
+  readonly #hub: RendezvousHub
+  readonly #me: RendezvousPeer
   readonly #isPublic: boolean
   /** Machines that are believed to serve the table. */
   readonly #servers: Set<string>
-  readonly #own: TableServer | undefined
+  readonly #own: DhtServer | undefined
   readonly #onClose: () => void
   readonly #closing = new AbortController()
 
-  constructor({ medium, meeting, me, table, onClose }: SessionParts) {
+  constructor({ medium, hub, me, table, onClose }: DhtMembershipParts) {
     this.#medium = medium
-    this.#meeting = meeting
+    this.#hub = hub
     this.#me = me
     this.#isPublic = table.kind === 'public'
     this.#servers = new Set(table.kind === 'private' ? table.bootstrap.map((address) => splitAddress(address).address) : [])
-    this.#own = table.kind === 'private' && table.serve ? meeting.serve(me) : undefined
+    this.#own = table.kind === 'private' && table.serve ? hub.serve(me) : undefined
     this.#onClose = onClose
   }
 
@@ -118,7 +118,7 @@ class Session implements RendezvousSession {
     return new Promise<void>((resolve, reject) => {
       all.throwIfAborted()
       const addresses = this.#me.addresses
-      const put = (server: TableServer): void => server.put(key, this.#me.id, addresses, this.#medium.timeline.now)
+      const put = (server: DhtServer): void => server.put(key, this.#me.id, addresses, this.#medium.timeline.now)
       if (this.#own !== undefined) put(this.#own)
       const began = this.#medium.timeline.now
       const round = (): void => void this.#ask(put, done)
@@ -143,14 +143,14 @@ class Session implements RendezvousSession {
 
   async *find(key: UniqueId, { signal }: WaitOptions = {}): AsyncGenerator<readonly string[], void, undefined> {
     const found = createMailbox<readonly string[]>({ capacity: MAX_FOUND, full: 'refuse' })
-    const told = new Set<PeerId>([this.#me.id])
-    const collect = (server: TableServer): [PeerId, readonly string[]][] => server.get(key, this.#medium.timeline.now)
-    const tell = (records: [PeerId, readonly string[]][]): void => {
-      for (const [peer, addresses] of records) if (!told.has(peer) && found.push(addresses)) told.add(peer)
+    const reported = new Set<PeerId>([this.#me.id])
+    const collect = (server: DhtServer): [PeerId, readonly string[]][] => server.get(key, this.#medium.timeline.now)
+    const report = (records: [PeerId, readonly string[]][]): void => {
+      for (const [peer, addresses] of records) if (!reported.has(peer) && found.push(addresses)) reported.add(peer)
     }
-    if (this.#own !== undefined) tell(collect(this.#own))
+    if (this.#own !== undefined) report(collect(this.#own))
     let open = this.#ask(collect, (records) => {
-      tell(records)
+      report(records)
       open -= 1
       if (open === 0) found.close()
     })
@@ -171,18 +171,18 @@ class Session implements RendezvousSession {
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort(new MosaikError('ERR_CLOSED', 'the rendezvous session was closed'))
-    if (this.#own !== undefined) this.#meeting.withdraw(this.#me)
+    if (this.#own !== undefined) this.#hub.withdraw(this.#me)
     this.#onClose()
   }
 
   /** Runs `visit` at every server that can be reached and `onAnswer` back here. Answers how many were asked. */
-  #ask<T>(visit: (server: TableServer) => T, onAnswer: (result: T) => void): number {
+  #ask<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (this.#isPublic) return this.#askPublic(visit, onAnswer)
-    const servers = [...this.#servers].map((address) => this.#meeting.serverAt(address, this.#me)).filter((server) => server !== undefined)
+    const servers = [...this.#servers].map((address) => this.#hub.serverAt(address, this.#me)).filter((server) => server !== undefined)
     const others = servers.filter((server) => server !== this.#own)
     for (const server of others) {
       this.#medium.datagram(this.#me.host, server.host, 'table', MESSAGE_BYTES, () => {
-        if (this.#own !== undefined) server.meet(this.#me.host.address)
+        if (this.#own !== undefined) server.addServer(this.#me.host.address)
         const result = visit(server)
         this.#medium.datagram(server.host, this.#me.host, 'table-answer', MESSAGE_BYTES, () => {
           for (const address of server.known) if (this.#servers.size < MAX_SERVERS) this.#servers.add(address)
@@ -194,9 +194,9 @@ class Session implements RendezvousSession {
   }
 
   /** The public table is somewhere on the internet: it answers those who are online. */
-  #askPublic<T>(visit: (server: TableServer) => T, onAnswer: (result: T) => void): number {
+  #askPublic<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (!this.#me.online.value) return 0
-    this.#me.host.after(ANSWER_MS / 4, 'table', () => onAnswer(visit(this.#meeting.publicTable)))
+    this.#me.host.after(ANSWER_MS / 4, 'table', () => onAnswer(visit(this.#hub.publicDht)))
     return 1
   }
 }
@@ -207,17 +207,17 @@ const MAX_KEYS = 10_000
 const MAX_RECORDS = 1000
 
 /** One node's part of a rendezvous table. */
-class TableServer {
-  readonly host: Host
+class DhtServer {
+  readonly host: SimHost
   /** Machines that serve the same table. */
   readonly known: Set<string> = new Set()
   readonly #records = new Map<UniqueId, Map<PeerId, { readonly addresses: readonly string[]; readonly until: number }>>()
 
-  constructor(host: Host) {
+  constructor(host: SimHost) {
     this.host = host
   }
 
-  meet(address: string): void {
+  addServer(address: string): void {
     if (this.known.size < MAX_RECORDS) this.known.add(address)
   }
 
@@ -242,40 +242,40 @@ class TableServer {
 }
 
 /** Where nodes of a world can meet without knowing each other. */
-export class Meeting {
+export class RendezvousHub {
   /** True when all machines are on one local network that shows its nodes. */
   readonly isLocal: boolean
-  readonly publicTable: TableServer
-  readonly #servers = new Map<string, { readonly server: TableServer; readonly attendee: Attendee }>()
-  readonly #attendees: () => Iterable<Attendee>
+  readonly publicDht: DhtServer
+  readonly #servers = new Map<string, { readonly server: DhtServer; readonly node: RendezvousPeer }>()
+  readonly #nodes: () => Iterable<RendezvousPeer>
 
-  constructor(isLocal: boolean, internet: Host, attendees: () => Iterable<Attendee>) {
+  constructor(isLocal: boolean, internet: SimHost, nodes: () => Iterable<RendezvousPeer>) {
     this.isLocal = isLocal
-    this.publicTable = new TableServer(internet)
-    this.#attendees = attendees
+    this.publicDht = new DhtServer(internet)
+    this.#nodes = nodes
   }
 
-  serve(attendee: Attendee): TableServer {
-    const server = new TableServer(attendee.host)
-    this.#servers.set(attendee.host.address, { server, attendee })
+  serve(node: RendezvousPeer): DhtServer {
+    const server = new DhtServer(node.host)
+    this.#servers.set(node.host.address, { server, node })
     return server
   }
 
-  withdraw(attendee: Attendee): void {
-    if (this.#servers.get(attendee.host.address)?.attendee === attendee) this.#servers.delete(attendee.host.address)
+  withdraw(node: RendezvousPeer): void {
+    if (this.#servers.get(node.host.address)?.node === node) this.#servers.delete(node.host.address)
   }
 
   /** The server at an address, if it answers `client`. A node that requires a secret shares a table only with its own network. */
-  serverAt(address: string, client: Attendee): TableServer | undefined {
+  serverAt(address: string, client: RendezvousPeer): DhtServer | undefined {
     const found = this.#servers.get(address)
-    if (found?.attendee.isOpen !== true) return undefined
-    const { networkId, secrets } = found.attendee
+    if (found?.node.isOpen !== true) return undefined
+    const { networkId, secrets } = found.node
     const isMember = networkId === client.networkId && secretMismatch(secrets, client.secrets) === undefined
     return isMember || (secrets.isOpen && client.secrets.isOpen) ? found.server : undefined
   }
 
   /** Open endpoints of the same network on other machines. */
-  *neighboursOf(me: Attendee): Generator<Attendee, void, undefined> {
-    for (const other of this.#attendees()) if (other !== me && other.isOpen && other.networkId === me.networkId) yield other
+  *neighboursOf(me: RendezvousPeer): Generator<RendezvousPeer, void, undefined> {
+    for (const other of this.#nodes()) if (other !== me && other.isOpen && other.networkId === me.networkId) yield other
   }
 }

@@ -3,17 +3,17 @@ import type { PeerId } from '../../id/types.ts'
 import type { Logger } from '../../log/logger.ts'
 import type { ByteSink, ByteStream } from '../../net/endpoint.ts'
 import { webFaces, type WebFaces } from '../../net/web-streams.ts'
-import type { Host } from './host.ts'
+import type { SimHost } from './host.ts'
 
 /** What arrives in the order it was sent. */
-export interface Lane {
+export interface PacketOrder {
   /** Arrival of the newest message, microseconds. */
   last: number
 }
 
 /** The end of a connection, as its streams see it. */
-export interface StreamCarrier {
-  readonly host: Host
+export interface StreamConnection {
+  readonly host: SimHost
   readonly logger: Logger
   readonly remotePeer: PeerId
   /** Brings a message to the stream with this id at the other end, if it is still there, in order within its lane. */
@@ -23,7 +23,7 @@ export interface StreamCarrier {
 
 export interface StreamMessage {
   readonly kind: string
-  readonly lane: Lane
+  readonly order: PacketOrder
   readonly bytes?: Uint8Array
   readonly deliver: (far: SimStream) => void
 }
@@ -41,9 +41,9 @@ export class SimStream implements ByteStream {
   readonly protocol: string
   readonly direction: 'inbound' | 'outbound'
   /** Keeps what this end sends in order. */
-  readonly lane: Lane = { last: 0 }
+  readonly order: PacketOrder = { last: 0 }
   readonly id: number
-  readonly #carrier: StreamCarrier
+  readonly #connection: StreamConnection
   /** Settles `open`, once the other side has answered. */
   #opening: PromiseWithResolvers<ByteStream> | undefined
   #sink: ByteSink | undefined
@@ -52,7 +52,7 @@ export class SimStream implements ByteStream {
   #queue: Uint8Array[] = []
   #queued = 0
   #window = STREAM_WINDOW_BYTES
-  #choked = false
+  #backpressured = false
   #ending = false
   #endSent = false
 
@@ -61,21 +61,21 @@ export class SimStream implements ByteStream {
   #paused = false
   #flushing = false
   #remoteEnded = false
-  #endTold = false
+  #endDelivered = false
 
   #closed: { readonly error: Error | undefined } | undefined
-  #closeTold = false
+  #closeDelivered = false
 
-  constructor(carrier: StreamCarrier, id: number, protocol: string, direction: 'inbound' | 'outbound') {
-    this.#carrier = carrier
+  constructor(connection: StreamConnection, id: number, protocol: string, direction: 'inbound' | 'outbound') {
+    this.#connection = connection
     this.id = id
-    this.peerId = carrier.remotePeer
+    this.peerId = connection.remotePeer
     this.protocol = protocol
     this.direction = direction
   }
 
-  get #host(): Host {
-    return this.#carrier.host
+  get #host(): SimHost {
+    return this.#connection.host
   }
 
   /** True when everything given to `send` has left. */
@@ -95,8 +95,8 @@ export class SimStream implements ByteStream {
     this.#queued += chunk.length
     this.#pump()
     if (this.#queued > MAX_QUEUED_BYTES) this.abort(new MosaikError('ERR_TOO_LARGE', `more than ${MAX_QUEUED_BYTES} bytes wait to be sent`))
-    if (this.#queued > HIGH_WATER_BYTES) this.#choked = true
-    return !this.#choked
+    if (this.#queued > HIGH_WATER_BYTES) this.#backpressured = true
+    return !this.#backpressured
   }
 
   end(): void {
@@ -118,7 +118,7 @@ export class SimStream implements ByteStream {
   abort(reason?: unknown): void {
     if (this.#closed !== undefined) return
     // Not in its lane: a reset overtakes data.
-    this.#carrier.toStream(this.id, { kind: 'reset', lane: { last: 0 }, deliver: (far) => far.#resetByPeer() })
+    this.#connection.toStream(this.id, { kind: 'reset', order: { last: 0 }, deliver: (far) => far.#resetByPeer() })
     this.finish(reason instanceof Error ? reason : new MosaikError('ERR_CLOSED', `the ${this.protocol} stream was aborted here`))
   }
 
@@ -136,7 +136,7 @@ export class SimStream implements ByteStream {
     this.#queue = []
     this.#queued = 0
     if (error !== undefined) this.#inbox = []
-    this.#carrier.forget(this.id)
+    this.#connection.forget(this.id)
     this.#opening?.reject(unreachable(this, error))
     this.#deliverSoon()
   }
@@ -149,7 +149,7 @@ export class SimStream implements ByteStream {
 
   /** Tells the dialer that its stream was taken. */
   accepted(): void {
-    this.#carrier.toStream(this.id, { kind: 'opened', lane: this.lane, deliver: (far) => far.#opened() })
+    this.#connection.toStream(this.id, { kind: 'opened', order: this.order, deliver: (far) => far.#opened() })
   }
 
   #opened(): void {
@@ -175,9 +175,9 @@ export class SimStream implements ByteStream {
   #receiveCredit(bytes: number): void {
     this.#window += bytes
     this.#pump()
-    if (!this.#choked || this.#queued > HIGH_WATER_BYTES / 2) return
-    this.#choked = false
-    this.#tell((sink) => sink.onDrain())
+    if (!this.#backpressured || this.#queued > HIGH_WATER_BYTES / 2) return
+    this.#backpressured = false
+    this.#callSink((sink) => sink.onDrain())
   }
 
   #pump(): void {
@@ -189,11 +189,11 @@ export class SimStream implements ByteStream {
       else this.#queue[0] = chunk.subarray(size)
       this.#window -= size
       this.#queued -= size
-      this.#carrier.toStream(this.id, { kind: 'data', lane: this.lane, bytes: piece, deliver: (far) => far.#receive(piece) })
+      this.#connection.toStream(this.id, { kind: 'data', order: this.order, bytes: piece, deliver: (far) => far.#receive(piece) })
     }
     if (this.#ending && !this.#endSent && this.#queue.length === 0) {
       this.#endSent = true
-      this.#carrier.toStream(this.id, { kind: 'end', lane: this.lane, deliver: (far) => far.#receiveEnd() })
+      this.#connection.toStream(this.id, { kind: 'end', order: this.order, deliver: (far) => far.#receiveEnd() })
       this.#closeWhenEnded()
     }
   }
@@ -213,18 +213,18 @@ export class SimStream implements ByteStream {
     while (this.#inbox.length > 0 && !this.#paused) {
       const chunk = this.#inbox.shift() as Uint8Array
       this.#uncredited += chunk.length
-      this.#tell((sink) => this.#handOver(sink, chunk))
+      this.#callSink((sink) => this.#handOver(sink, chunk))
     }
     this.#returnCredit()
-    if (this.#remoteEnded && !this.#endTold && this.#inbox.length === 0 && this.#closed === undefined) {
-      this.#endTold = true
-      this.#tell((sink) => sink.onEnd())
+    if (this.#remoteEnded && !this.#endDelivered && this.#inbox.length === 0 && this.#closed === undefined) {
+      this.#endDelivered = true
+      this.#callSink((sink) => sink.onEnd())
       this.#closeWhenEnded()
     }
-    if (this.#closed !== undefined && !this.#closeTold) {
-      this.#closeTold = true
+    if (this.#closed !== undefined && !this.#closeDelivered) {
+      this.#closeDelivered = true
       const { error } = this.#closed
-      this.#tell((sink) => sink.onClose(error))
+      this.#callSink((sink) => sink.onClose(error))
     }
   }
 
@@ -241,18 +241,18 @@ export class SimStream implements ByteStream {
     const bytes = this.#uncredited
     if (bytes < STREAM_WINDOW_BYTES / 2 || this.#closed !== undefined) return
     this.#uncredited = 0
-    this.#carrier.toStream(this.id, { kind: 'credit', lane: this.lane, deliver: (far) => far.#receiveCredit(bytes) })
+    this.#connection.toStream(this.id, { kind: 'credit', order: this.order, deliver: (far) => far.#receiveCredit(bytes) })
   }
 
   #closeWhenEnded(): void {
-    if (this.#endSent && this.#endTold) this.finish(undefined)
+    if (this.#endSent && this.#endDelivered) this.finish(undefined)
   }
 
-  #tell(call: (sink: ByteSink) => void): void {
+  #callSink(call: (sink: ByteSink) => void): void {
     try {
       call(this.#sink as ByteSink)
     } catch (error) {
-      this.#carrier.logger.error('the reader of a %s stream threw, the stream is aborted: %o', this.protocol, error)
+      this.#connection.logger.error('the reader of a %s stream threw, the stream is aborted: %o', this.protocol, error)
       this.abort(error)
     }
   }

@@ -10,11 +10,11 @@ import { seededPrng } from '../../random/seeded.ts'
 import type { Clock } from '../../time/clock.ts'
 import type { Duration } from '../../time/duration.ts'
 import { simDisk, type SimDisk } from '../disk/sim-disk.ts'
-import { Host, type HostParts, timelineClock } from './host.ts'
+import { SimHost, type HostParts, timelineClock } from './host.ts'
 import { Medium } from './medium.ts'
-import { Network, type PathShape } from './network.ts'
+import { SimNetwork, type PathShape } from './network.ts'
 import { SimEndpoint } from './sim-endpoint.ts'
-import { Meeting, SimRendezvous } from './sim-rendezvous.ts'
+import { RendezvousHub, SimRendezvous } from './sim-rendezvous.ts'
 import { Timeline } from './timeline.ts'
 import { RunningTrace, type Trace } from './trace.ts'
 import type { Group, PathOptions, SimEndpointOptions, SimWorld, SimWorldOptions } from './world-types.ts'
@@ -45,9 +45,9 @@ class World implements SimWorld {
   readonly prng: Prng
   readonly trace: Trace
   readonly #timeline = new Timeline()
-  readonly #network: Network
+  readonly #network: SimNetwork
   readonly #medium: Medium
-  readonly #meeting: Meeting
+  readonly #hub: RendezvousHub
   readonly #startAt: number
   /** Who was started last on each machine. */
   readonly #machines = new Map<string, SimEndpoint>()
@@ -68,14 +68,14 @@ class World implements SimWorld {
     const trace = new RunningTrace(check.integer('traceLines', options.traceLines, { min: 0, max: 1_000_000, default: 100 }))
     this.trace = trace
     this.#timeline.onEvent = ({ at, kind, owner }) => trace.fold(at, kind, owner?.index ?? 0)
-    this.#network = new Network({ seed, latency: { min, max }, jitter, bandwidth, loss })
+    this.#network = new SimNetwork({ seed, latency: { min, max }, jitter, bandwidth, loss })
     const idleMs = check.duration('idleTimeout', options.idleTimeout, { min: 100, default: '3.2s' })
     this.#medium = new Medium(this.#timeline, this.#network, trace, idleMs)
     this.clock = timelineClock(this.#timeline, undefined, () => this.#startAt)
     this.prng = seededPrng(`${seed} test`)
     const prng = seededPrng(`${seed} internet`)
     const internet = this.#host({ index: 0, label: 'internet', address: '/memory/internet', prng, skewMs: 0, rate: 1 })
-    this.#meeting = new Meeting(check.boolean('lan', options.lan, { default: false }), internet, () => this.#machines.values())
+    this.#hub = new RendezvousHub(check.boolean('lan', options.lan, { default: false }), internet, () => this.#machines.values())
   }
 
   get now(): number {
@@ -103,12 +103,12 @@ class World implements SimWorld {
       logger: options.logger || silentLogger,
       metrics: options.metrics ?? createMetrics(),
       find: (at) => this.#find(at),
-      rendezvous: (me) => new SimRendezvous(this.#medium, this.#meeting, me),
+      rendezvous: (me) => new SimRendezvous(this.#medium, this.#hub, me),
     })
     this.#machines.set(address, endpoint)
     this.#origins.set(endpoint, { name, options: { ...options, secretKey: endpoint.secretKey, address, label } })
     this.#medium.record('start', label, '', endpoint.id)
-    this.#show(endpoint)
+    this.#announce(endpoint)
     return endpoint
   }
 
@@ -131,14 +131,14 @@ class World implements SimWorld {
   }
 
   partition(group: Group, others?: Group, { oneWay = false }: { readonly oneWay?: boolean } = {}): () => void {
-    const here = this.#machinesOf(group)
-    const there = others === undefined ? undefined : this.#machinesOf(others)
-    const crosses = (from: string, to: string): boolean => here.has(from) && (there === undefined ? !here.has(to) : there.has(to))
+    const side = this.#machinesOf(group)
+    const otherSide = others === undefined ? undefined : this.#machinesOf(others)
+    const crosses = (from: string, to: string): boolean => side.has(from) && (otherSide === undefined ? !side.has(to) : otherSide.has(to))
     const block = {
-      stops: (from: Host, to: Host): boolean => crosses(from.address, to.address) || (!oneWay && crosses(to.address, from.address)),
+      stops: (from: SimHost, to: SimHost): boolean => crosses(from.address, to.address) || (!oneWay && crosses(to.address, from.address)),
     }
     this.#network.block(block)
-    this.#medium.record(oneWay ? 'cut-one-way' : 'cut', [...here].join(), [...(there ?? ['the rest'])].join())
+    this.#medium.record(oneWay ? 'cut-one-way' : 'cut', [...side].join(), [...(otherSide ?? ['the rest'])].join())
     this.#reassess()
     return () => {
       this.#network.unblock(block)
@@ -222,8 +222,8 @@ class World implements SimWorld {
     return this.close()
   }
 
-  #host(parts: Omit<HostParts, 'timeline' | 'startAt'>): Host {
-    return new Host({ timeline: this.#timeline, startAt: this.#startAt, ...parts })
+  #host(parts: Omit<HostParts, 'timeline' | 'startAt'>): SimHost {
+    return new SimHost({ timeline: this.#timeline, startAt: this.#startAt, ...parts })
   }
 
   #find(address: string): SimEndpoint | undefined {
@@ -252,11 +252,11 @@ class World implements SimWorld {
   }
 
   /** A local network shows a new node to those who look. */
-  #show(endpoint: SimEndpoint): void {
-    if (!this.#meeting.isLocal) return
+  #announce(endpoint: SimEndpoint): void {
+    if (!this.#hub.isLocal) return
     for (const other of this.#machines.values()) {
       if (other === endpoint || !other.isOpen || other.networkId !== endpoint.networkId) continue
-      this.#medium.datagram(endpoint.host, other.host, 'mdns', 256, () => other.rendezvous.onShown(endpoint.addresses))
+      this.#medium.datagram(endpoint.host, other.host, 'mdns', 256, () => other.rendezvous.onAnnounced(endpoint.addresses))
     }
   }
 }

@@ -6,10 +6,10 @@ import type { ByteStream, Endpoint } from '../../net/endpoint.ts'
 import { patternBytes, record } from './recorder.ts'
 import {
   addressOf,
-  assertCode,
+  assertRejectsWith,
   assertEcho,
   closedOf,
-  converse,
+  openStream,
   ECHO,
   isConnected,
   isGone,
@@ -130,7 +130,7 @@ export const connectionCases: readonly EndpointCase[] = [
   {
     name: 'close delivers what was sent, and tells the others',
     run: async (rig) => {
-      const { a, b, near, far } = await converse(rig)
+      const { a, b, near, far } = await openStream(rig)
       const [writer, reader] = [record(near), record(far)]
       const sent = patternBytes(400_000, 23)
       near.send(sent)
@@ -149,11 +149,11 @@ export const connectionCases: readonly EndpointCase[] = [
       await rig.wait(gone.close(), 'the close')
       // Called in one turn: some transports refuse a dead address at once.
       const calls = [a.open(dead, ECHO), a.connect(addressOf(b)), a.connections.changed()]
-      const cut = Promise.all(calls.map((call) => assertCode(rig, call, 'ERR_CLOSED')))
+      const cut = Promise.all(calls.map((call) => assertRejectsWith(rig, call, 'ERR_CLOSED')))
       await rig.wait(Promise.all([a.close(), a.close(), cut]), 'the close')
       await rig.wait(a.close(), 'the second close')
-      await assertCode(rig, a.open(addressOf(b), ECHO), 'ERR_CLOSED')
-      await assertCode(rig, a.connect(addressOf(b)), 'ERR_CLOSED')
+      await assertRejectsWith(rig, a.open(addressOf(b), ECHO), 'ERR_CLOSED')
+      await assertRejectsWith(rig, a.connect(addressOf(b)), 'ERR_CLOSED')
       assert.equal(a.connections.value.size, 0)
     },
   },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { joinAddress } from '../../net/address.ts'
 import type { Endpoint } from '../../net/endpoint.ts'
-import { addressOf, assertCode, assertEcho, ECHO, isConnected, plainAddressOf, serveEcho } from './rig.ts'
+import { addressOf, assertRejectsWith, assertEcho, ECHO, isConnected, plainAddressOf, serveEcho } from './rig.ts'
 import type { EndpointCase, Rig } from './types.ts'
 
 const UNREACHABLE = ['ERR_UNREACHABLE', 'ERR_TIMEOUT']
@@ -61,14 +61,15 @@ export const openCases: readonly EndpointCase[] = [
     name: 'text that is no address is refused',
     run: async (rig) => {
       const a = await rig.create()
-      for (const bad of ['', 'nonsense', '/ip4', '12D3KooWnotAPeerId']) await assertCode(rig, a.open(bad, ECHO), 'ERR_INVALID_OPTION')
+      for (const bad of ['', 'nonsense', '/ip4', '12D3KooWnotAPeerId'])
+        await assertRejectsWith(rig, a.open(bad, ECHO), 'ERR_INVALID_OPTION')
     },
   },
   {
     name: 'a peer without a known address is unreachable',
     run: async (rig) => {
       const [a, b] = [await rig.create(), await rig.create()]
-      await assertCode(rig, a.open(b.id, ECHO), 'ERR_UNREACHABLE')
+      await assertRejectsWith(rig, a.open(b.id, ECHO), 'ERR_UNREACHABLE')
     },
   },
   {
@@ -76,7 +77,7 @@ export const openCases: readonly EndpointCase[] = [
     run: async (rig) => {
       const [a, b] = await served(rig)
       const other = await rig.create()
-      const error = await assertCode(rig, a.open(joinAddress(plainAddressOf(b), other.id), ECHO), 'ERR_UNREACHABLE', OPEN_MS)
+      const error = await assertRejectsWith(rig, a.open(joinAddress(plainAddressOf(b), other.id), ECHO), 'ERR_UNREACHABLE', OPEN_MS)
       assert.ok(error.message.includes(other.id) || error.message.includes(b.id), `no peer is named: ${error.message}`)
       assert.equal(a.connections.value.has(other.id), false)
     },
@@ -85,15 +86,15 @@ export const openCases: readonly EndpointCase[] = [
     name: 'nobody at the address is a typed error in bounded time',
     run: async (rig) => {
       const a = await rig.create()
-      await assertCode(rig, a.open(await deadAddress(rig), ECHO), UNREACHABLE, OPEN_MS)
-      await assertCode(rig, a.connect(await deadAddress(rig)), UNREACHABLE, OPEN_MS)
+      await assertRejectsWith(rig, a.open(await deadAddress(rig), ECHO), UNREACHABLE, OPEN_MS)
+      await assertRejectsWith(rig, a.connect(await deadAddress(rig)), UNREACHABLE, OPEN_MS)
     },
   },
   {
     name: 'a protocol that is not spoken is unreachable, and harms nothing',
     run: async (rig) => {
       const [a, b] = await served(rig)
-      await assertCode(rig, a.open(addressOf(b), '/mosaik/suite/unknown/1.0'), 'ERR_UNREACHABLE')
+      await assertRejectsWith(rig, a.open(addressOf(b), '/mosaik/suite/unknown/1.0'), 'ERR_UNREACHABLE')
       await assertEcho(rig, a, b.id, 'still here')
     },
   },
@@ -104,8 +105,8 @@ export const openCases: readonly EndpointCase[] = [
       const b = await rig.create({ network: 'another network' })
       let accepted = 0
       for (const endpoint of [a, b]) endpoint.handle(ECHO, () => void (accepted += 1))
-      await assertCode(rig, a.open(addressOf(b), ECHO), 'ERR_DIFFERENT_NETWORK', OPEN_MS)
-      await assertCode(rig, b.connect(addressOf(a)), 'ERR_DIFFERENT_NETWORK', OPEN_MS)
+      await assertRejectsWith(rig, a.open(addressOf(b), ECHO), 'ERR_DIFFERENT_NETWORK', OPEN_MS)
+      await assertRejectsWith(rig, b.connect(addressOf(a)), 'ERR_DIFFERENT_NETWORK', OPEN_MS)
       await rig.quiet(200)
       assert.equal(accepted, 0)
       assert.deepEqual([a.connections.value.size, b.connections.value.size], [0, 0])
@@ -146,7 +147,7 @@ export const openCases: readonly EndpointCase[] = [
       )
       await assertEcho(rig, a, addressOf(b), 'the first handler stays')
       b.unhandle(ECHO)
-      await assertCode(rig, a.open(addressOf(b), ECHO), 'ERR_UNREACHABLE')
+      await assertRejectsWith(rig, a.open(addressOf(b), ECHO), 'ERR_UNREACHABLE')
       serveEcho(b)
       await assertEcho(rig, a, addressOf(b), 'again')
     },

@@ -46,7 +46,7 @@ export function record(stream: ByteStream): Recorder {
     text: () => new TextDecoder().decode(joinBytes(chunks)),
     until: (condition) => (condition(recorder) ? Promise.resolve() : new Promise((resolve) => void waiters.push({ condition, resolve }))),
   }
-  const tell = (): void => {
+  const notify = (): void => {
     waiters = waiters.filter(({ condition, resolve }) => {
       if (!condition(recorder)) return true
       resolve()
@@ -57,20 +57,20 @@ export function record(stream: ByteStream): Recorder {
     onData: (chunk) => {
       chunks.push(chunk)
       received += chunk.length
-      tell()
+      notify()
     },
     onDrain: () => {
       drains += 1
-      tell()
+      notify()
     },
     onEnd: () => {
       ended = true
-      tell()
+      notify()
     },
     onClose: (error) => {
       closed = { error }
       closes += 1
-      tell()
+      notify()
     },
   })
   return recorder

@@ -89,7 +89,7 @@ export async function assertEcho(rig: Rig, from: Endpoint, to: string, text: str
 }
 
 /** A stream from a new `a` to a new `b`, both ends recorded unless `attachB` is false. */
-export interface Conversation {
+export interface OpenStream {
   readonly a: Endpoint
   readonly b: Endpoint
   readonly near: ByteStream
@@ -97,7 +97,7 @@ export interface Conversation {
 }
 
 /** Opens a stream from a new endpoint to another, and hands out both ends, not yet attached. */
-export async function converse(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<Conversation> {
+export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<OpenStream> {
   const [a, b] = [await rig.create(), await rig.create()]
   const [near, far] = await openBoth(rig, a, b, protocol)
   return { a, b, near, far }
@@ -116,7 +116,7 @@ export async function openBoth(rig: Rig, a: Endpoint, b: Endpoint, protocol: str
 export const closedOf = (recorder: Recorder): Promise<void> => recorder.until((seen) => seen.closed !== undefined)
 
 /** Asserts that `promise` rejects with a MosaikError of one of `codes` within `ms`, and answers it. */
-export async function assertCode(
+export async function assertRejectsWith(
   rig: Rig,
   promise: Promise<unknown>,
   codes: string | readonly string[],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { NetworkSecret } from '../../net/network-secret.ts'
-import { addressOf, assertCode, assertEcho, ECHO, serveEcho } from './rig.ts'
+import { addressOf, assertRejectsWith, assertEcho, ECHO, serveEcho } from './rig.ts'
 import type { EndpointCase, Rig } from './types.ts'
 
 const OLD = 'the old secret of the suite'
@@ -49,7 +49,7 @@ async function assertRefused(rig: Rig, first: Side, second: Side): Promise<void>
   const [a, b] = [await rig.create({ secret: first[0] }), await rig.create({ secret: second[0] })]
   let accepted = 0
   for (const endpoint of [a, b]) endpoint.handle(ECHO, () => void (accepted += 1))
-  assert.match((await assertCode(rig, a.open(addressOf(b), ECHO), 'ERR_DIFFERENT_NETWORK')).message, first[1])
-  assert.match((await assertCode(rig, b.open(addressOf(a), ECHO), 'ERR_DIFFERENT_NETWORK')).message, second[1])
+  assert.match((await assertRejectsWith(rig, a.open(addressOf(b), ECHO), 'ERR_DIFFERENT_NETWORK')).message, first[1])
+  assert.match((await assertRejectsWith(rig, b.open(addressOf(a), ECHO), 'ERR_DIFFERENT_NETWORK')).message, second[1])
   assert.deepEqual([accepted, a.connections.value.size, b.connections.value.size], [0, 0, 0])
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { ByteStream } from '../../net/endpoint.ts'
 import { patternBytes, record, sendAll, type Recorder } from './recorder.ts'
-import { addressOf, assertEcho, closedOf, converse, ECHO, openBoth, serveEcho } from './rig.ts'
+import { addressOf, assertEcho, closedOf, openStream, ECHO, openBoth, serveEcho } from './rig.ts'
 import type { EndpointCase, Rig } from './types.ts'
 
 const MIB = 1024 * 1024
@@ -11,7 +11,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'both ends know the peer, the protocol and the direction',
     run: async (rig) => {
-      const { a, b, near, far } = await converse(rig, '/mosaik/suite/names/1.0')
+      const { a, b, near, far } = await openStream(rig, '/mosaik/suite/names/1.0')
       assert.deepEqual([near.peerId, near.protocol, near.direction], [b.id, '/mosaik/suite/names/1.0', 'outbound'])
       assert.deepEqual([far.peerId, far.protocol, far.direction], [a.id, '/mosaik/suite/names/1.0', 'inbound'])
     },
@@ -19,7 +19,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'bytes wait for a reader that attaches late',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const sender = record(near)
       const early = Buffer.from('early')
       near.send(early)
@@ -39,21 +39,21 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'a reset by the dialer is not an end',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       await assertReset(rig, near, far)
     },
   },
   {
     name: 'a reset by the acceptor is not an end',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       await assertReset(rig, far, near)
     },
   },
   {
     name: 'a half close lets the other direction go on',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const [dialer, acceptor] = [record(near), record(far)]
       near.send(new TextEncoder().encode('question'))
       near.end()
@@ -76,7 +76,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'nothing is sent after the end or after an abort',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const [dialer, acceptor] = [record(near), record(far)]
       near.send(new TextEncoder().encode('all'))
       near.end()
@@ -102,7 +102,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'a paused reader stops the writer, and resume delivers all in order',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const [writer, reader] = [record(near), record(far)]
       far.pause()
       const total = patternBytes(24 * MIB, 3)
@@ -126,7 +126,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'a stopped stream does not stop the others of its connection',
     run: async (rig) => {
-      const { a, b, near, far } = await converse(rig)
+      const { a, b, near, far } = await openStream(rig)
       const writer = record(near)
       record(far)
       far.pause()
@@ -141,7 +141,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: '8 MiB both ways at once arrive whole',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const [dialer, acceptor] = [record(near), record(far)]
       const [there, back] = [patternBytes(8 * MIB, 11), patternBytes(8 * MIB, 13)]
       const sending = Promise.all([sendAll(near, dialer, there, 100_003), sendAll(far, acceptor, back, 65_537)])
@@ -156,7 +156,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'the web streams carry bytes and the end',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const sent = patternBytes(MIB, 17)
       const write = async (stream: ByteStream): Promise<void> => {
         const writer = stream.writable.getWriter()
@@ -177,7 +177,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'a reset is an error of the web stream',
     run: async (rig) => {
-      const { near, far } = await converse(rig)
+      const { near, far } = await openStream(rig)
       const reading = far.readable.getReader().read()
       near.abort(new Error('gone'))
       await assert.rejects(rig.wait(reading, 'the error'), Error)
@@ -201,7 +201,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'an accept handler that throws harms only its stream',
     run: async (rig) => {
-      const { a, b, near, far } = await converse(rig)
+      const { a, b, near, far } = await openStream(rig)
       const [dialer, acceptor] = [record(near), record(far)]
       b.handle('/mosaik/suite/throws/1.0', () => {
         throw new Error('a bug in a handler')
@@ -220,7 +220,7 @@ export const streamCases: readonly EndpointCase[] = [
   {
     name: 'a second stream of one protocol is another conversation',
     run: async (rig) => {
-      const { a, b, near, far } = await converse(rig)
+      const { a, b, near, far } = await openStream(rig)
       const first = record(far)
       record(near)
       const [other, otherFar] = await openBoth(rig, a, b, '/mosaik/suite/talk/1.0')
