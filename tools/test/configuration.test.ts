@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { files, read } from './workspace.ts'
 
-const page = read('docs/configuration.md')
+const page = read('docs/reference/configuration.md')
 
 /** The interface whose options a section of the page lists. */
 const SECTIONS: readonly (readonly [heading: string, name: string, source: string])[] = [
