@@ -178,15 +178,19 @@ const SYNC_NAMES = optionNames<SyncOptions>('sync', {
   fetchTimeout: true,
 })
 
-export const GROUPS: OptionNames = optionNames<GroupsOptions>('groups', { handshakeTimeout: true, quorum: true, storage: true })
+export const GROUPS_OPTION_NAMES: OptionNames = optionNames<GroupsOptions>('groups', {
+  handshakeTimeout: true,
+  quorum: true,
+  storage: true,
+})
 
-export const CALL: OptionNames = optionNames<CallOptions & { consistency: unknown }>('a call to a group', {
+export const CALL_OPTION_NAMES: OptionNames = optionNames<CallOptions & { consistency: unknown }>('a call to a group', {
   signal: true,
   timeout: true,
   consistency: true,
 })
 
-export const JOIN: OptionNames = optionNames<JoinOptions & { machine: unknown }>('groups.join', {
+export const JOIN_OPTION_NAMES: OptionNames = optionNames<JoinOptions & { machine: unknown }>('groups.join', {
   key: true,
   machine: true,
   consensus: CONSENSUS,

@@ -26,7 +26,7 @@ const OPEN = { total: 16, perPeer: 4 }
 const SYNC_MS = 5_000
 
 /** Transfers leadership, recovers and sends the state for callers that could be members: they have the group's key and its tickets. */
-export class Steering {
+export class AdminServer {
   readonly #context: PeerContext
   readonly #memberOf: (group: GroupId) => GroupMember | undefined
   readonly #gate = createInboundGate(OPEN)
@@ -105,7 +105,7 @@ const STALL_MS = 30_000
 async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
   const { clock, host } = member.init
   const take = (): readonly [StateHead, SnapshotSource] => {
-    const { lineage, position } = member.outlook
+    const { lineage, position } = member.view
     const source = host.source()
     return [{ lineage, index: position.value.index, count: source.count }, source]
   }

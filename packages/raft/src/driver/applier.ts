@@ -10,10 +10,10 @@ import { StateMerger } from './lineage/state-merger.ts'
 import type { MachineHost } from './machine-host.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
 
-const NOBODY: readonly undefined[] = []
+const NO_SESSIONS: readonly undefined[] = []
 
 /** Who waits for commands. */
-export interface Fates {
+export interface ApplyListener {
   opened(session: string): void
   /** Now or before; the outcome of before may be forgotten. It has no replies if a merge brought the effect of the batch. */
   applied(session: string, number: number, outcome: BatchOutcome | undefined): void
@@ -24,12 +24,12 @@ export interface Fates {
   staged?(piece: PieceData): void
 }
 
-const QUIET: Fates = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
+const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
 export interface ApplierInit {
   readonly host: MachineHost
   /** Is told what becomes of commands. */
-  readonly fates: Fates
+  readonly listener: ApplyListener
   readonly groupId: GroupId
   readonly networkId: NetworkId
 }
@@ -58,20 +58,20 @@ export class Applier {
 
   /** Applies entries of which none is long work. Throws `ERR_GROUP_FAILED`. */
   apply(entries: readonly Span[], options?: ApplyOptions): void {
-    const fates = options?.isQuiet === true ? QUIET : this.#init.fates
+    const listener = options?.isQuiet === true ? QUIET : this.#init.listener
     for (const { index, term, data } of entries) {
-      if (data.kind === 'commands') this.#applyBatch(index, term, data, fates)
-      else if (data.kind === 'run') for (let i = 0; i < countOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), fates)
+      if (data.kind === 'commands') this.#applyBatch(index, term, data, listener)
+      else if (data.kind === 'run') for (let i = 0; i < countOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), listener)
       else if (data.kind === 'session-open') {
         const forgotten = this.#sessions.open(data.session, index)
-        if (forgotten !== undefined) fates.expired(forgotten)
-        fates.opened(data.session)
+        if (forgotten !== undefined) listener.expired(forgotten)
+        listener.opened(data.session)
       } else if (data.kind === 'session-expire') {
         this.#sessions.expire(data.session)
-        fates.expired(data.session)
+        listener.expired(data.session)
       } else if (data.kind === 'piece' && this.merger.hasStamps && this.merger.expects(data)) {
         this.merger.stage(data)
-        fates.staged?.(data)
+        listener.staged?.(data)
       }
     }
   }
@@ -116,7 +116,7 @@ export class Applier {
       commit: () => {
         machine.commit()
         this.merger.restore(annex)
-        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#init.fates)
+        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#init.listener)
         return this.view()
       },
     }
@@ -131,28 +131,28 @@ export class Applier {
     this.#sessions.restore([])
   }
 
-  #restore(stored: readonly StoredSession[], fates: Fates): void {
+  #restore(stored: readonly StoredSession[], listener: ApplyListener): void {
     this.#sessions.restore(stored)
     // What this member waits for may be part of the state that it now has.
     for (const { session, outcomes } of stored) {
-      fates.opened(session)
-      for (const { number, outcome } of outcomes) fates.applied(session, number, outcome)
+      listener.opened(session)
+      for (const { number, outcome } of outcomes) listener.applied(session, number, outcome)
     }
-    fates.restored()
+    listener.restored()
   }
 
-  #applyBatch(index: Index, term: number, data: CommandsData, fates: Fates): void {
+  #applyBatch(index: Index, term: number, data: CommandsData, listener: ApplyListener): void {
     const { session, number, lowWater, caller } = data
     const admission = this.#sessions.admit(session, number)
-    if (admission === 'unknown') return fates.expired(session)
-    if (admission !== 'new') return fates.applied(session, number, admission.outcome)
+    if (admission === 'unknown') return listener.expired(session)
+    if (admission !== 'new') return listener.applied(session, number, admission.outcome)
     const isNew = caller === undefined || !this.#sessions.hasHad(caller)
     const outcome = { index, replies: isNew ? this.#run(index, term, data) : [] }
     const forgotten = this.#sessions.settle(session, number, lowWater, outcome)
-    const others = caller !== undefined && isNew ? this.#sessions.count(caller, index) : NOBODY
-    fates.applied(session, number, outcome)
-    if (forgotten !== undefined) fates.expired(forgotten)
-    for (const each of others) if (each !== undefined) fates.expired(each)
+    const others = caller !== undefined && isNew ? this.#sessions.count(caller, index) : NO_SESSIONS
+    listener.applied(session, number, outcome)
+    if (forgotten !== undefined) listener.expired(forgotten)
+    for (const each of others) if (each !== undefined) listener.expired(each)
   }
 
   /** Runs the commands of a batch, and returns their replies; none if a merge has brought the effect of any of them. */

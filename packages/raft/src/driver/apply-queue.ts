@@ -1,9 +1,9 @@
 import { createFifo } from '@mosaik/core'
 import type { Steps } from '../merging.ts'
-import type { Turns } from './background-queue.ts'
+import type { BackgroundQueue } from './background-queue.ts'
 
 /** Steps of long work that run at once. A small state is merged without a pause. */
-const STEPS_AT_ONCE = 4
+const SYNCHRONOUS_STEPS = 4
 
 /** A task returns the steps that remain of it, if it is long work. */
 type Task = () => Steps<void> | void
@@ -13,13 +13,13 @@ type Task = () => Steps<void> | void
  * while replication and elections continue. The waiting tasks refer to entries that the log holds anyway.
  */
 export class ApplyQueue {
-  readonly #turns: Turns
+  readonly #background: BackgroundQueue
   readonly #onFailed: (error: Error) => void
   readonly #waiting = createFifo<Task>()
   #busy: { readonly stop: AbortController; readonly done: Promise<void> } | undefined
 
-  constructor(turns: Turns, onFailed: (error: Error) => void) {
-    this.#turns = turns
+  constructor(background: BackgroundQueue, onFailed: (error: Error) => void) {
+    this.#background = background
     this.#onFailed = onFailed
   }
 
@@ -28,7 +28,7 @@ export class ApplyQueue {
     if (this.#busy !== undefined) return this.#waiting.push(task)
     const steps = task()
     if (steps === undefined) return
-    for (let i = 0; i < STEPS_AT_ONCE; i++) if (steps.next().done === true) return
+    for (let i = 0; i < SYNCHRONOUS_STEPS; i++) if (steps.next().done === true) return
     const stop = new AbortController()
     const done = this.#drain(steps, stop.signal).catch((error: unknown) => {
       if (!stop.signal.aborted) this.#onFailed(error as Error)
@@ -49,8 +49,8 @@ export class ApplyQueue {
   }
 
   async #drain(first: Steps<void>, signal: AbortSignal): Promise<void> {
-    await this.#turns.next()
-    await this.#turns.run(this.#steps(first), signal)
+    await this.#background.next()
+    await this.#background.run(this.#steps(first), signal)
   }
 
   *#steps(first: Steps<void>): Steps<void> {

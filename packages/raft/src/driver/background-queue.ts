@@ -5,7 +5,7 @@ import type { Steps } from '../merging.ts'
  * Long work in pieces. Each piece gets a turn of the event loop of its own, in the order in which they were asked for, whoever's they
  * are: so several long works of a node together hold up nothing for longer than the longest piece.
  */
-export class Turns {
+export class BackgroundQueue {
   readonly #clock: Clock
   readonly #waiting: (() => void)[] = []
   #isArmed = false

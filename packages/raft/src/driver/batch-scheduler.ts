@@ -6,7 +6,7 @@ type Task = () => void
  * The turns of the event loop that all groups of a node share: first everything that has happened to any of them, then, in the same turn, what their
  * links have been given meanwhile. So a hundred groups cost one turn and one write to each peer, and no answer waits for a turn of its own.
  */
-export class Rounds {
+export class BatchScheduler {
   /** For groups: `turn` handles what has happened. */
   readonly groups: Clock
   /** For links: `turn` sends what they have been given. */

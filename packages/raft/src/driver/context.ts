@@ -5,12 +5,12 @@ import type { GroupKey } from '../group-key.ts'
 import type { LogStore } from '../storage/types.ts'
 import type { GroupTransition } from '../types.ts'
 import type { MachineHost } from './machine-host.ts'
-import type { GroupMeters } from './status/metrics.ts'
+import type { GroupMetrics } from './status/metrics.ts'
 import type { Ticker } from './ticker.ts'
-import type { Turns } from './background-queue.ts'
+import type { BackgroundQueue } from './background-queue.ts'
 
 /** What a member of a group is made of. */
-export interface MemberInit {
+export interface MemberEnvironment {
   readonly me: PeerId
   readonly networkId: NetworkId
   readonly groupId: GroupId
@@ -34,10 +34,10 @@ export interface MemberInit {
   readonly isBootstrapping: () => boolean
   readonly ticker: Ticker
   /** For long work, of all groups of the node. */
-  readonly turns: Turns
+  readonly background: BackgroundQueue
   readonly store: LogStore
   readonly host: MachineHost
-  readonly meters: GroupMeters
+  readonly metrics: GroupMetrics
   /** The member before this one, of the same node, ends. */
   readonly after: Promise<void> | undefined
   readonly onTransition: (transition: GroupTransition) => void

@@ -40,21 +40,21 @@ import { decodeStored, unreadable } from './store.ts'
 const helloShape = record<{ incarnation: string }>({ incarnation: lifeShape })
 const storedSnapshotShape = record<{ incarnation: string; snapshot: SnapshotMeta }>({ incarnation: lifeShape, snapshot: snapshotShape })
 /** Between two ticks of an idle group, in heartbeat intervals, less what timers are early: while bonds are heard on time, and otherwise. */
-const IDLE_PACE = 15.9
-const WARY_PACE = 0.9
+const QUIESCENT_TICK_INTERVALS = 15.9
+const IDLE_TICK_INTERVALS = 0.9
 /** Who has been heard so many heartbeat intervals ago is on time: an answer may come with the next but one. */
-const ON_TIME = 2.5
+const ON_TIME_INTERVALS = 2.5
 /** How long a node waits for news of others that join a group at the same time, before it founds a history without further delay. */
-const NEWS_MS = 200
+const GATHER_MS = 200
 /** Interval at which a member that may found a lineage checks for the end of that wait, ms. Its ticks are too far apart. */
-const FOUNDING_POLL_MS = 10
+const BOOTSTRAP_POLL_MS = 10
 /** Frames up to this size may overtake bulk. */
 const SMALL_BYTES = 32 * 1024
 
 /** Beside writes and sends, which the life does itself. */
 export type Wanted = Exclude<Effect, SendEffect | { type: 'persist' | 'prune' | 'tick-in' | 'store-stalled' }>
 
-export interface LifeInit {
+export interface IncarnationInit {
   readonly me: PeerId
   readonly groupId: GroupId
   readonly key: GroupKey
@@ -66,7 +66,7 @@ export interface LifeInit {
   readonly prng: Prng
   readonly logger: Logger
   readonly bonds: Bonds
-  readonly meters?: Traffic
+  readonly metrics?: Traffic
   /** For proof that a member on this machine has ended. */
   readonly processes: LocalProcesses | undefined
   /** Whether the node's first contact with a bootstrap address is pending. */
@@ -78,7 +78,7 @@ export interface LifeInit {
   /** A peer has announced its `quorum` option. */
   readonly onQuorum: (peer: PeerId, quorum: number) => void
   /** Anything but time has passed. */
-  readonly onNews: () => void
+  readonly onActivity: () => void
   /** What was on its way to the leader may not arrive. */
   readonly onForwardLost: () => void
   readonly onBondDown: (peer: PeerId) => void
@@ -90,13 +90,13 @@ export interface LifeInit {
 }
 
 /** One incarnation of a member: a core with its store, its bonds and its time. Whoever must forget what it acknowledged gets another. */
-export class Life {
+export class Incarnation {
   readonly runner: Runner
   readonly core: Core
   readonly writer: LogWriter
   readonly incarnation: string
   readonly membership: Membership
-  readonly #init: LifeInit
+  readonly #init: IncarnationInit
   readonly #gaps = new Gaps()
   #holdings: Holdings | undefined
   #isObserver: boolean
@@ -107,11 +107,11 @@ export class Life {
   #lastAppend: { readonly message: Message & AppendContent; readonly bytes: Uint8Array } | undefined
   #tickedAt: number
   #cancelElection = (): void => {}
-  readonly #newsAt: number
-  readonly #cancelNews: () => void
+  readonly #gatherUntil: number
+  readonly #cancelGather: () => void
   #cancelPoll = (): void => {}
 
-  constructor(init: LifeInit, incarnation: string, restored: Restored | undefined) {
+  constructor(init: IncarnationInit, incarnation: string, restored: Restored | undefined) {
     const { me, groupId, settings, preference, clock, prng, store } = init
     this.#init = init
     this.incarnation = incarnation
@@ -144,19 +144,19 @@ export class Life {
       clock,
       send: (effect) => this.#send(effect),
       perform: (effect) => this.#perform(effect),
-      onNews: init.onNews,
-      onFault: (error) => init.onFailed(fault(error)),
+      onActivity: init.onActivity,
+      onError: (error) => init.onFailed(fault(error)),
     })
     this.membership = this.#bond()
     this.#tickedAt = clock.monotonic()
-    this.#newsAt = this.#tickedAt + NEWS_MS
-    this.#cancelNews = clock.after(NEWS_MS, () => this.#foundEarly(clock.monotonic()))
+    this.#gatherUntil = this.#tickedAt + GATHER_MS
+    this.#cancelGather = clock.after(GATHER_MS, () => this.#bootstrapEarly(clock.monotonic()))
   }
 
   /** Ends this life at once; what it wrote stays. */
   async stop(reason?: CloseReason): Promise<void> {
     this.#cancelElection()
-    this.#cancelNews()
+    this.#cancelGather()
     this.#cancelPoll()
     this.runner.stop()
     await this.membership.leave(reason)
@@ -204,12 +204,12 @@ export class Life {
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
     if (state.isIdle) {
       const { heartbeatInterval } = this.#init.settings.timing
-      if (elapsed < WARY_PACE * heartbeatInterval) return
-      if (elapsed < IDLE_PACE * heartbeatInterval && this.mayRest(heard)) return
+      if (elapsed < IDLE_TICK_INTERVALS * heartbeatInterval) return
+      if (elapsed < QUIESCENT_TICK_INTERVALS * heartbeatInterval && this.mayRest(heard)) return
     }
     this.#pass(now, heard)
     this.#awaitElection(elapsed)
-    this.#foundEarly(now)
+    this.#bootstrapEarly(now)
   }
 
   #pass(now: number, heard: ReadonlyMap<PeerId, number>): void {
@@ -233,7 +233,7 @@ export class Life {
 
   /** While bonds are heard on time, and nothing happens, time means little to this member. */
   mayRest(heard: ReadonlyMap<PeerId, number>): boolean {
-    return mayRest(this.core.state, heard, ON_TIME * this.#init.settings.timing.heartbeatInterval)
+    return mayRest(this.core.state, heard, ON_TIME_INTERVALS * this.#init.settings.timing.heartbeatInterval)
   }
 
   /** Sends what is no message of the core's. */
@@ -245,23 +245,23 @@ export class Life {
    * In a network that this node knows, and where nobody it has not met is in the group, nothing is waited for. Nor is it where `minMembers` says how many
    * begin together.
    */
-  #foundEarly(now: number): void {
+  #bootstrapEarly(now: number): void {
     const { lineage, options, founding } = this.core.state
-    if (lineage !== undefined || options.preference === 'observer' || now < this.#newsAt || this.#init.isBootstrapping()) return
-    if (!this.membership.hasMetAll(options.minMembers > 1 ? NEWS_MS : options.timing.bootstrapDelay)) return
+    if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#init.isBootstrapping()) return
+    if (!this.membership.hasMetAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
     if (founding.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
     this.runner.submit({ type: 'all-met' })
   }
 
-  /** A new bond may complete `minMembers`. The wait for news then ends within `NEWS_MS`, since it began with the first peer. */
-  #pollFounding(left: number): void {
+  /** A new bond may complete `minMembers`. The wait for news then ends within `GATHER_MS`, since it began with the first peer. */
+  #pollBootstrap(left: number): void {
     const { clock } = this.#init
     const { lineage, options } = this.core.state
     this.#cancelPoll()
     if (lineage !== undefined || options.minMembers === 1 || left < 0) return
-    this.#cancelPoll = clock.after(FOUNDING_POLL_MS, () => {
-      this.#pollFounding(left - FOUNDING_POLL_MS)
-      this.#foundEarly(clock.monotonic())
+    this.#cancelPoll = clock.after(BOOTSTRAP_POLL_MS, () => {
+      this.#pollBootstrap(left - BOOTSTRAP_POLL_MS)
+      this.#bootstrapEarly(clock.monotonic())
     })
   }
 
@@ -282,12 +282,12 @@ export class Life {
   }
 
   #bond(): Membership {
-    const { groupId, key, label, settings, preference, bonds, logger, meters } = this.#init
+    const { groupId, key, label, settings, preference, bonds, logger, metrics } = this.#init
     return bonds.join({
       groupId,
       key,
       label,
-      traffic: meters,
+      traffic: metrics,
       validators: settings.validators,
       timing: settings.heartbeat,
       observer: preference === 'observer',
@@ -296,7 +296,7 @@ export class Life {
         const { incarnation } = helloShape(decodeCanonical(hello), 'hello')
         this.#processes.onBondUp({ peerId, incarnation })
         this.runner.submit({ type: 'bond-up', member: { peerId, incarnation } })
-        this.#pollFounding(NEWS_MS)
+        this.#pollBootstrap(GATHER_MS)
         this.#init.onBonds()
       },
       onDown: (peerId, reason) => {

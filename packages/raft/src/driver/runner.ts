@@ -5,28 +5,28 @@ import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
 /** Proposals of one step; one that has more bytes goes alone. Far below what a frame, and a write of the log, may have. */
-const TOGETHER = 4_096
-const TOGETHER_BYTES = 1024 * 1024
+const MAX_STEP_ENTRIES = 4_096
+const MAX_STEP_BYTES = 1024 * 1024
 /** Once appends have taken this long, the next one waits for an iteration of the event loop. A member that catches up applies each at once. */
 const APPEND_MS = 4
 /** A longer queue of events is handled without a pause, so that it cannot keep growing. */
 const MAX_POSTPONED = 256
 
 /** The part of a core that a runner needs. */
-export interface Steps {
+export interface SteppedCore {
   step(event: Event): readonly Effect[]
 }
 
 export interface RunnerInit {
-  readonly core: Steps
+  readonly core: SteppedCore
   readonly clock: Clock
   readonly send: (effect: SendEffect) => void
   /** Everything but sends and writes that the core wants done. */
   readonly perform: (effect: Exclude<Effect, SendEffect>) => void
-  /** Anything but time has passed, for the first time since `takeNews`. */
-  readonly onNews?: () => void
+  /** Anything but time has passed, for the first time since `takeActivity`. */
+  readonly onActivity?: () => void
   /** A step threw: this is a fault of ours, and the group ends on this node. */
-  readonly onFault: (error: unknown) => void
+  readonly onError: (error: unknown) => void
 }
 
 /**
@@ -44,18 +44,18 @@ export class Runner {
   #stopped = false
   /** A closing member may be stopped after any turn, so it postpones nothing. */
   #isClosing = false
-  #hasNews = true
+  #hasActivity = true
   #durable = 0
   /** Bytes and entries of the newest event with proposals. */
   #proposedBytes = 0
   #proposedEntries = 0
   /** In order of the writes they wait for. */
   #held: SendEffect[] = []
-  readonly #news: CommitNews
+  readonly #notifier: CommitNotifier
 
   constructor(init: RunnerInit) {
     this.#init = init
-    this.#news = new CommitNews(init.clock, (effect) => this.#send(effect))
+    this.#notifier = new CommitNotifier(init.clock, (effect) => this.#send(effect))
   }
 
   /** Something happened; it is handled when this turn is over. */
@@ -74,7 +74,7 @@ export class Runner {
       const gathered = last?.type === 'propose' ? (last.proposals as Proposal[]) : undefined
       this.#proposedBytes += bytes
       this.#proposedEntries += entries
-      if (gathered !== undefined && this.#proposedEntries <= TOGETHER && this.#proposedBytes <= TOGETHER_BYTES) {
+      if (gathered !== undefined && this.#proposedEntries <= MAX_STEP_ENTRIES && this.#proposedBytes <= MAX_STEP_BYTES) {
         gathered.push(proposal)
       } else {
         this.submit({ type: 'propose', proposals: [proposal] })
@@ -100,9 +100,9 @@ export class Runner {
   }
 
   /** Whether anything but time has passed since this was last asked. */
-  takeNews(): boolean {
-    const had = this.#hasNews
-    this.#hasNews = false
+  takeActivity(): boolean {
+    const had = this.#hasActivity
+    this.#hasActivity = false
     return had
   }
 
@@ -111,7 +111,7 @@ export class Runner {
     this.#stopped = true
     this.#events = []
     this.#held = []
-    this.#news.clear()
+    this.#notifier.clear()
   }
 
   #schedule(): void {
@@ -146,25 +146,25 @@ export class Runner {
           }
           if (event.type === 'stored') this.#release()
           const effects = this.#init.core.step(event)
-          if (!this.#hasNews && (event.type !== 'tick' || effects.length > 0)) {
-            this.#hasNews = true
-            this.#init.onNews?.()
+          if (!this.#hasActivity && (event.type !== 'tick' || effects.length > 0)) {
+            this.#hasActivity = true
+            this.#init.onActivity?.()
           }
-          for (const effect of effects) this.#carryOut(effect)
+          for (const effect of effects) this.#dispatch(effect)
         }
       }
     } catch (error) {
-      this.#init.onFault(error)
+      this.#init.onError(error)
     } finally {
       this.#running = false
       this.#stepping = []
     }
   }
 
-  #carryOut(effect: Effect): void {
+  #dispatch(effect: Effect): void {
     if (this.#stopped) return
     if (effect.type !== 'send') this.#init.perform(effect)
-    else if (!this.#news.takes(effect)) this.#send(effect)
+    else if (!this.#notifier.takes(effect)) this.#send(effect)
   }
 
   #send(effect: SendEffect): void {
@@ -192,7 +192,7 @@ export class Runner {
  * What is committed, for followers that are told nothing else: held for two turns of the event loop. A caller that waited for the commit
  * gives its next command within them, and the append says it, too: half as many messages for one caller after another.
  */
-export class CommitNews {
+export class CommitNotifier {
   readonly #clock: Clock
   readonly #send: (effect: SendEffect) => void
   #held = new Map<PeerId, SendEffect>()
@@ -209,7 +209,7 @@ export class CommitNews {
     if (message.type !== 'heartbeat') return false
     this.#held.delete(to)
     if (message.answer || !message.leading) return false
-    if (this.#held.size === 0) this.#clock.turn(() => this.#clock.turn(() => this.#tell()))
+    if (this.#held.size === 0) this.#clock.turn(() => this.#clock.turn(() => this.#flush()))
     this.#held.set(to, effect)
     return true
   }
@@ -218,7 +218,7 @@ export class CommitNews {
     this.#held.clear()
   }
 
-  #tell(): void {
+  #flush(): void {
     const held = this.#held
     this.#held = new Map()
     for (const effect of held.values()) this.#send(effect)

@@ -2,7 +2,7 @@ import { shortId } from '@mosaik/core'
 import type { Clock, Logger } from '@mosaik/core'
 import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
-import type { Life } from './incarnation.ts'
+import type { Incarnation } from './incarnation.ts'
 
 /** Limit of a `close()` that is given no timeout, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
@@ -13,17 +13,17 @@ export interface ClosingInit {
   readonly clock: Clock
   readonly logger: Logger
   /** The current incarnation, if any. */
-  readonly life: () => Life | undefined
+  readonly life: () => Incarnation | undefined
   /** Settles when this member has nothing left to contribute to a merge, or when `signal` aborts. */
   readonly finishMerges: (signal: AbortSignal) => Promise<void>
   /** What `finishMerges` has not finished, as a phrase for the warning. */
   readonly unfinishedMerges: () => string | undefined
   /** Called once, right before the core begins to leave. */
-  readonly onLeaving: (life: Life) => void
+  readonly onLeaving: (life: Incarnation) => void
 }
 
 /** The orderly departure of a member within one deadline: unfinished merges first, then leadership, state and vote. */
-export class Closing {
+export class GracefulShutdown {
   readonly #init: ClosingInit
   readonly #merging = new AbortController()
   readonly #departed = Promise.withResolvers<void>()

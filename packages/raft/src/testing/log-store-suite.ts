@@ -1,13 +1,13 @@
 import type { SuiteRunner } from '@mosaik/core/testing'
 import { entryCases } from './log-store/entry-cases.ts'
-import { lifeCases } from './log-store/lifecycle-cases.ts'
+import { lifecycleCases } from './log-store/lifecycle-cases.ts'
 import { runLogCase } from './log-store/rig.ts'
 import { stateCases } from './log-store/state-cases.ts'
 import { successionCases } from './log-store/succession-cases.ts'
 import type { LogStoreBuilder, LogStoreCase } from './log-store/types.ts'
 
 /** Every promise of `LogStore` that can be seen from outside, as named cases. */
-export const logStoreCases: readonly LogStoreCase[] = [...entryCases, ...stateCases, ...lifeCases, ...successionCases]
+export const logStoreCases: readonly LogStoreCase[] = [...entryCases, ...stateCases, ...lifecycleCases, ...successionCases]
 
 const CASE_LIMIT_MS = 60_000
 

@@ -2,7 +2,7 @@ import { check } from '@mosaik/core'
 import { Cluster } from './sim-group/cluster.ts'
 import type { SimGroup, SimGroupOptions, SimMachine } from './sim-group/types.ts'
 
-const MOST = 1_000
+const MAX_COUNT = 1_000
 
 /**
  * A group in a simulated world, in which a minute of faults takes a few seconds: members on machines of their own, settled. Rejects
@@ -19,8 +19,8 @@ const MOST = 1_000
  * ```
  */
 export async function simGroup<M extends SimMachine>(options: SimGroupOptions<M>): Promise<SimGroup<M>> {
-  const members = check.integer('members', options.members, { min: 0, max: MOST, default: 3 })
-  const observers = check.integer('observers', options.observers, { min: 0, max: MOST, default: 0 })
+  const members = check.integer('members', options.members, { min: 0, max: MAX_COUNT, default: 3 })
+  const observers = check.integer('observers', options.observers, { min: 0, max: MAX_COUNT, default: 0 })
   const cluster = new Cluster(options)
   try {
     for (let i = 0; i < members; i++) await cluster.add()

@@ -5,14 +5,14 @@ import type { SimMachine } from './sim-group/types.ts'
 import { applyCases } from './state-machine/apply-cases.ts'
 import { History } from './state-machine/history.ts'
 import { itemCases } from './state-machine/item-cases.ts'
-import { pathCases } from './state-machine/snapshot-cases.ts'
+import { snapshotCases } from './state-machine/snapshot-cases.ts'
 import type { StateMachineBuilder, StateMachineCase, StateMachineSuiteOptions } from './state-machine/types.ts'
 
 /** Every rule for state machines that can be seen from outside, as named cases. */
-export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...pathCases, ...itemCases]
+export const stateMachineCases: readonly StateMachineCase[] = [...applyCases, ...snapshotCases, ...itemCases]
 
 const CASE_LIMIT_MS = 60_000
-const MOST = 1_000_000
+const MAX_COUNT = 1_000_000
 
 /**
  * Registers the conformance suite for a state machine: commands are drawn by chance, and machines that have to be alike are compared.
@@ -57,8 +57,8 @@ export function runStateMachineCase<M extends SimMachine>(
 
 function resolve({ histories, commands, seed }: StateMachineSuiteOptions): Required<StateMachineSuiteOptions> {
   return {
-    histories: check.integer('histories', histories, { min: 1, max: MOST, default: 10 }),
-    commands: check.integer('commands', commands, { min: 1, max: MOST, default: 100 }),
+    histories: check.integer('histories', histories, { min: 1, max: MAX_COUNT, default: 10 }),
+    commands: check.integer('commands', commands, { min: 1, max: MAX_COUNT, default: 100 }),
     seed: check.integer('seed', seed, { default: 1 }),
   }
 }

@@ -1,11 +1,11 @@
 import type { Clock } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { Rounds } from '../../src/driver/batch-scheduler.ts'
+import { BatchScheduler } from '../../src/driver/batch-scheduler.ts'
 
 function rig() {
   const turns: (() => void)[] = []
   const told: string[] = []
-  const { groups, links, beforeGroups, sendNow } = new Rounds({ turn: (task: () => void) => void turns.push(task) } as Clock)
+  const { groups, links, beforeGroups, sendNow } = new BatchScheduler({ turn: (task: () => void) => void turns.push(task) } as Clock)
   return {
     told,
     sendNow,

@@ -1,7 +1,7 @@
 import { type Clock, type GroupId, MosaikError, type NetworkId, type Prng, seededPrng } from '@mosaik/core'
 import { Applier } from '../../src/driver/applier.ts'
-import type { CallMethod, Outcome } from '../../src/driver/calls/call.ts'
-import { Calls } from '../../src/driver/calls/pending-proposals.ts'
+import type { CallMethod, CallOutcome } from '../../src/driver/calls/call.ts'
+import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
 import { standpointOf } from '../../src/logic/apply-position.ts'
 import type { Effect } from '../../src/logic/effects.ts'
@@ -12,7 +12,7 @@ import { Journal } from '../group/world.ts'
 import { Cluster, LINEAGE, type Node, type NodeOptions } from '../logic/cluster.ts'
 
 const TRY_MS = 300
-const EXECUTE: CallMethod<Outcome> = {
+const EXECUTE: CallMethod<CallOutcome> = {
   kind: 'execute',
   resultOf: (outcome) => outcome,
   failureOf: (error) => Promise.reject(error as Error),
@@ -27,14 +27,14 @@ export interface Called {
 /** What stands on the core of a node: its calls, its sessions and its machine. */
 export class Caller {
   readonly journal = new Journal()
-  readonly calls: Calls
+  readonly calls: PendingProposals
   readonly applier: Applier
   readonly #host = new MachineHost(this.journal)
 
   constructor(cluster: Callers, node: Node) {
     const clock = { monotonic: () => cluster.now } as Clock
     let sessions = 0
-    this.calls = new Calls({
+    this.calls = new PendingProposals({
       clock,
       afterCalls: () => {},
       onGathered: () => {},
@@ -46,13 +46,13 @@ export class Caller {
       missing: () => 'a leader',
       onFailed: () => {},
     })
-    const fates = {
+    const listener = {
       opened: (session: string) => this.calls.opened(session),
-      applied: (...given: Parameters<Calls['applied']>) => this.calls.applied(...given),
+      applied: (...given: Parameters<PendingProposals['applied']>) => this.calls.applied(...given),
       expired: (session: string) => this.calls.expired(session),
       restored: () => this.calls.restored(),
     }
-    this.applier = new Applier({ host: this.#host, fates, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId })
+    this.applier = new Applier({ host: this.#host, listener, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId })
   }
 
   execute(line: string, timeout: number): Called {
@@ -104,11 +104,11 @@ export class Callers extends Cluster {
     }
     super.run(node, effect)
     if (effect.type === 'accepted') calls.accepted(effect.id, effect.index)
-    else if (effect.type === 'refused') calls.heldUp()
+    else if (effect.type === 'refused') calls.markRetry()
     else if (effect.type === 'leader') {
       // As the runner does: another leader gets what waits anew, and in order.
       node.inbox.splice(0, node.inbox.length, ...node.inbox.filter(({ type }) => type !== 'propose'))
-      calls.led(effect.leader !== undefined)
+      calls.leaderChanged(effect.leader !== undefined)
     } else if (effect.type === 'departed') {
       // Its bonds are still there: what it has sent arrives.
       calls.fail(new MosaikError('ERR_CLOSED', 'it has left'))

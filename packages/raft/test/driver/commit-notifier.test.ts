@@ -1,6 +1,6 @@
 import type { Clock, PeerId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { CommitNews } from '../../src/driver/runner.ts'
+import { CommitNotifier } from '../../src/driver/runner.ts'
 import type { SendEffect } from '../../src/logic/effects.ts'
 import type { Content } from '../../src/logic/messages.ts'
 
@@ -20,7 +20,7 @@ function rig() {
   const sent: SendEffect[] = []
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
   return {
-    held: new CommitNews(clock, (effect) => sent.push(effect)),
+    held: new CommitNotifier(clock, (effect) => sent.push(effect)),
     sent,
     turn: () => {
       for (const task of turns.splice(0)) task()

@@ -117,7 +117,7 @@ test.each([
 /** With a goodbye. What it has sent before may still be on its way, and its bonds end later. */
 function leave(cluster: Callers, name: string): void {
   const node = cluster.node(name)
-  const farewell = cluster.of(node).calls.farewell()
-  if (farewell !== undefined) cluster.step(node, { type: 'propose', proposals: [farewell] })
+  const closingProposal = cluster.of(node).calls.closingProposal()
+  if (closingProposal !== undefined) cluster.step(node, { type: 'propose', proposals: [closingProposal] })
   cluster.step(node, { type: 'close' })
 }

@@ -3,7 +3,7 @@ import type { Clock, GroupId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import type { BondingOptions, Bonds, Membership } from '../../src/bond/types.ts'
 import { groupSettings } from '../../src/options.ts'
-import { Life } from '../../src/driver/incarnation.ts'
+import { Incarnation } from '../../src/driver/incarnation.ts'
 import { groupKey } from '../../src/group-key.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
 import { countOf } from '../../src/logic/entry.ts'
@@ -43,7 +43,7 @@ async function follower() {
   const bonds = { join: (given: BondingOptions) => ((options = given), membership), heard: () => new Map() } as unknown as Bonds
   const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => 0, after: () => () => {} } as unknown as Clock
   const key = groupKey('forwards')
-  const life = new Life(
+  const life = new Incarnation(
     {
       me,
       groupId: uniqueId('group') as GroupId,
@@ -60,7 +60,7 @@ async function follower() {
       perform: () => {},
       onBonds: () => {},
       onQuorum: () => {},
-      onNews: () => {},
+      onActivity: () => {},
       onBondDown: () => {},
       onForwardLost: () => void rig.lost++,
       onAppended: () => {},

@@ -24,7 +24,7 @@ function stepsOf(calls: readonly (readonly Proposal[])[]): (readonly Proposal[])
     return []
   }
   const clock = { turn: (task: () => void) => void turns.push(task) } as Clock
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onFault: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
   for (const proposals of calls) runner.propose(proposals)
   expect(steps).toEqual([])
   for (const task of turns) task()
@@ -72,7 +72,7 @@ test('when the leader changes, what waits for its turn goes to the new one behin
     runner.withdraw()
     runner.propose([proposal(1, 1), proposal(2, 1), proposal(3, 1)])
   }
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform, onFault: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, send: () => {}, perform, onError: (error) => expect(error).toBeUndefined() })
   runner.propose([proposal(1, 1)]) // to the leader before
   runner.stored(1) // stands for what the new one has sent
   runner.propose([proposal(2, 1)])
@@ -91,7 +91,7 @@ function iterationsOf(appends: number, isClosing = false): number[][] {
     iterations.at(-1)?.push((event as Event & { id: number }).id)
     return []
   }
-  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onFault: (error) => expect(error).toBeUndefined() })
+  const runner = new Runner({ core: { step }, clock, send: () => {}, perform: () => {}, onError: (error) => expect(error).toBeUndefined() })
   for (let id = 0; id < appends; id++) runner.submit({ type: 'message', message: { type: 'append' }, id } as unknown as Event)
   if (isClosing) runner.submit({ type: 'close', id: appends } as Event)
   for (const task of turns) {

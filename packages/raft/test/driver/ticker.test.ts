@@ -9,7 +9,7 @@ const heard = new Map<PeerId, number>()
 async function ticking(mayRest: () => boolean) {
   const world = simWorld({ seed: 'ticker' })
   const { clock } = await world.run(world.endpoint('ticker'))
-  const ticker = new Ticker({ clock, heard: () => heard, onFault: (error) => expect(error).toBeUndefined() })
+  const ticker = new Ticker({ clock, heard: () => heard, onError: (error) => expect(error).toBeUndefined() })
   const at: number[] = []
   const entry = ticker.every(MS, () => {
     at.push(clock.monotonic())

@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { readFileSync } from 'node:fs'
 import { systemClock } from '@mosaik/core/system'
 import { describe, expect, it } from 'vitest'
-import { holdState } from '../../src/driver/snapshot/chunked-state.ts'
+import { chunkState } from '../../src/driver/snapshot/chunked-state.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
 import { SessionReceiver, sessionSource } from '../../src/driver/applier.ts'
-import { Turns } from '../../src/driver/background-queue.ts'
+import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import type { StoredSession } from '../../src/logic/client-sessions.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
 import { type Chunk, CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
@@ -118,7 +118,7 @@ describe('a state in chunks', () => {
   it('has the bytes that the protocol page shows', async () => {
     const items = listed([[Buffer.of(1), Buffer.of(0x0a)], [Buffer.of(2), Buffer.of(0x0b, 0x0c)]]) // prettier-ignore
     const { signal } = new AbortController()
-    const state = await holdState([listed([]), items], 2_000, { turns: new Turns(systemClock), signal })
+    const state = await chunkState([listed([]), items], 2_000, { background: new BackgroundQueue(systemClock), signal })
     expect(state.count).toBe(1)
     const page = readFileSync(new URL('../../../../docs/protocol/groups.md', import.meta.url), 'utf8').replaceAll(' ', '')
     expect(page).toContain(`\nchunk${hex(state.chunk(0)!)}\npart0${hex(state.hashes)}\nroot${state.root}\n`)

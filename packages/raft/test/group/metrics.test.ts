@@ -1,6 +1,6 @@
 import { type Clock, createMetrics, type GroupId, shortId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { Probes } from '../../src/driver/status/metrics.ts'
+import { LatencySampler } from '../../src/driver/status/metrics.ts'
 import { groupKey } from '../../src/group-key.ts'
 import { GroupWorld, Journal, type Node, outcome } from './world.ts'
 
@@ -133,21 +133,21 @@ describe('probes', () => {
     let now = 0
     const clock = { monotonic: () => now } as Clock
     const metrics = createMetrics()
-    const probes = new Probes(clock, metrics.histogram('took'))
+    const sampler = new LatencySampler(clock, metrics.histogram('took'))
     const told = (): string[] => [...metrics.text().matchAll(/^took_(?:sum|count) (.*)$/gm)].map(([, text]) => text as string)
-    for (let i = 1; i <= 100; i++) probes.begin(i) // 64 are measured
+    for (let i = 1; i <= 100; i++) sampler.begin(i) // 64 are measured
     now += 125
-    probes.begin(3)
-    probes.reached(10)
+    sampler.begin(3)
+    sampler.reached(10)
     expect(told()).toEqual(['1.25', '10'])
-    probes.met(20)
+    sampler.completed(20)
     expect(told()).toEqual(['1.375', '11'])
-    probes.met(15)
-    probes.met(99)
+    sampler.completed(15)
+    sampler.completed(99)
     expect(told()[1]).toBe('11')
-    probes.begin(200)
-    probes.forget()
-    probes.reached(1_000)
+    sampler.begin(200)
+    sampler.forget()
+    sampler.reached(1_000)
     expect(told()[1]).toBe('11')
   })
 })

@@ -2,11 +2,11 @@ import { type PeerId, silentLogger } from '@mosaik/core'
 import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { SyncSettings } from '../../src/options.ts'
-import { type HeldState, holdState } from '../../src/driver/snapshot/chunked-state.ts'
-import { Fetch, type Progress } from '../../src/driver/snapshot/fetcher.ts'
-import { Intake } from '../../src/driver/snapshot/installer.ts'
-import { SnapshotServer } from '../../src/driver/snapshot/sender.ts'
-import { Turns } from '../../src/driver/background-queue.ts'
+import { type ChunkedState, chunkState } from '../../src/driver/snapshot/chunked-state.ts'
+import { SnapshotFetcher, type FetchProgress } from '../../src/driver/snapshot/fetcher.ts'
+import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
+import { SnapshotSender } from '../../src/driver/snapshot/sender.ts'
+import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
 import { decodeSnapshotFrame, type SnapshotFrame } from '../../src/wire/snapshot-frames.ts'
@@ -20,8 +20,8 @@ const OTHER = 'other' as PeerId
 const INDEX = 7
 
 let world: SimWorld
-let turns: Turns
-let state: HeldState
+let background: BackgroundQueue
+let state: ChunkedState
 let pulled = 0
 
 function items(from?: Uint8Array): SnapshotItem[] {
@@ -40,9 +40,9 @@ const sections: readonly SnapshotSource[] = [{ count: CHUNKS * MAX_ITEMS, items:
 
 beforeEach(async () => {
   world = simWorld({ seed: 'exchange' })
-  turns = new Turns(world.clock)
+  background = new BackgroundQueue(world.clock)
   const { signal } = new AbortController()
-  const holding = holdState(sections, MAX_ITEMS, { turns, signal })
+  const holding = chunkState(sections, MAX_ITEMS, { background, signal })
   await world.run(10)
   state = await holding
 })
@@ -60,30 +60,30 @@ describe('a fetch', () => {
   const events: string[] = []
   let peers: PeerId[]
   let refused = 0
-  let isImpatient: boolean
-  let latest: Fetch
+  let isOtherLineage: boolean
+  let latest: SnapshotFetcher
   /** What a peer says to a question, and after how long; undefined: nothing. */
   let answer: (peer: PeerId, part: number) => { readonly after: number; readonly frame: Partial<SnapshotFrame> } | undefined
 
   beforeEach(() => {
     for (const list of [asked, added, events]) list.length = 0
-    ;[peers, refused, isImpatient] = [[LEADER, ONE, OTHER], 0, false]
+    ;[peers, refused, isOtherLineage] = [[LEADER, ONE, OTHER], 0, false]
     answer = (_peer, part) => ({ after: 5, frame: good(part) })
   })
 
   const good = (part: number): Partial<SnapshotFrame> => ({ type: 'part', bytes: part === 0 ? state.hashes : state.chunk(part - 1)! })
   const gone: Partial<SnapshotFrame> = { type: 'gone' }
 
-  function emptyProgress(): Progress {
+  function emptyProgress(): FetchProgress {
     const receiver = { add: (_section: number, more: readonly SnapshotItem[]) => void added.push(...more), commit: () => [] }
-    return { intake: new Intake(receiver, MAX_ITEMS), hashes: undefined }
+    return { installer: new SnapshotInstaller(receiver, MAX_ITEMS), hashes: undefined }
   }
 
-  function begin(progress: Progress = emptyProgress()): Progress {
-    latest = new Fetch({
+  function begin(progress: FetchProgress = emptyProgress()): FetchProgress {
+    latest = new SnapshotFetcher({
       clock: world.clock,
       logger: silentLogger,
-      turns,
+      background,
       sync: SYNC,
       send: (peer, bytes) => {
         const { part, index } = decodeSnapshotFrame(bytes) as Ask
@@ -94,7 +94,7 @@ describe('a fetch', () => {
       },
       lastPieceAt: () => undefined,
       peers: () => peers,
-      isImpatient,
+      isOtherLineage,
       leader: () => LEADER,
       meta: { index: INDEX, root: state.root } as SnapshotMeta,
       progress,
@@ -111,7 +111,7 @@ describe('a fetch', () => {
     let ahead = 0
     const progress = begin()
     answer = (_peer, part) => {
-      ahead = Math.max(ahead, part - progress.intake.count)
+      ahead = Math.max(ahead, part - progress.installer.count)
       return { after: part % 7, frame: good(part) }
     }
     await world.run(1_000)
@@ -120,7 +120,7 @@ describe('a fetch', () => {
     expect(asked.map(({ part }) => part).sort((a, b) => a - b)).toEqual(Array.from({ length: CHUNKS + 1 }, (_, i) => i))
     expect(new Set(asked.map(({ peer }) => peer))).toEqual(new Set([ONE, OTHER]))
     expect(ahead).toBeLessThanOrEqual(16)
-    expect(progress.intake.commit().root).toBe(state.root)
+    expect(progress.installer.commit().root).toBe(state.root)
   })
 
   it('asks the leader while nobody else can answer, and the others again later', async () => {
@@ -141,7 +141,7 @@ describe('a fetch', () => {
   })
 
   it.each([true, false])('when nobody is there any more, it gives up soon if it is impatient: %s', async (soon) => {
-    isImpatient = soon
+    isOtherLineage = soon
     answer = () => ((peers = []), undefined)
     begin()
     await world.run(SYNC.fetchTimeout + 500)
@@ -200,7 +200,7 @@ describe('a fetch', () => {
     const progress = begin()
     await world.run(SYNC.snapshotRequestTimeout + 1_000)
     expect(events).toEqual(['given up'])
-    expect(progress.intake.count).toBe(29)
+    expect(progress.installer.count).toBe(29)
     answer = (_peer, part) => ({ after: 5, frame: good(part) })
     asked.length = 0
     begin(progress)
@@ -222,14 +222,14 @@ describe('a fetch', () => {
 
 describe('a server', () => {
   const sent: SnapshotFrame[] = []
-  let server: SnapshotServer
+  let server: SnapshotSender
 
   beforeEach(() => {
     sent.length = 0
-    server = new SnapshotServer({
+    server = new SnapshotSender({
       clock: world.clock,
       logger: silentLogger,
-      turns,
+      background,
       ttl: SYNC.snapshotTtl,
       send: (_peer, bytes) => sent.push(decodeSnapshotFrame(bytes)) > 0,
       onServed: () => {},
@@ -287,7 +287,7 @@ it('turns: pieces of several works come one in a turn, in their order', async ()
   const done: string[] = []
   const work = async (name: string): Promise<void> => {
     for (let i = 0; i < 3; i++) {
-      await turns.next()
+      await background.next()
       done.push(`${name}${i} ${world.trace.events}`)
     }
   }

@@ -1,15 +1,15 @@
 import { systemClock } from '@mosaik/core/system'
 import { expect, it } from 'vitest'
 import { CHECKS_LATENCY } from '../../../../tools/test/time.ts'
-import { holdState } from '../../src/driver/snapshot/chunked-state.ts'
-import { Intake } from '../../src/driver/snapshot/installer.ts'
-import { Turns } from '../../src/driver/background-queue.ts'
+import { chunkState } from '../../src/driver/snapshot/chunked-state.ts'
+import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
+import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import { Shelf } from './support/shelf.ts'
 
 const ITEMS = 200_000
 
 /** What each turn that long work gets costs this thread, ms: a machine that is busy with something else does not count. */
-class MeteredTurns extends Turns {
+class MeteredTurns extends BackgroundQueue {
   readonly costs: number[] = []
 
   override async next(): Promise<void> {
@@ -44,21 +44,21 @@ function expectSmall({ count, usual, largest }: ReturnType<MeteredTurns['shares'
 it('200 000 items are hashed, made again and installed without blocking the event loop', { timeout: 120_000 }, async () => {
   const shelf = new Shelf()
   for (let from = 0; from < ITEMS; from += 5_000) shelf.apply({ from, count: 5_000, text: 'x'.repeat(90) })
-  const turns = new MeteredTurns(systemClock)
+  const background = new MeteredTurns(systemClock)
   const { signal } = new AbortController()
-  const state = await holdState([shelf.source()], 2_000, { turns, signal })
+  const state = await chunkState([shelf.source()], 2_000, { background, signal })
   expect(state.count).toBe(ITEMS / 2_000)
-  expectSmall(turns.shares())
+  expectSmall(background.shares())
 
   const other = new Shelf()
   const receiver = other.receiver()
-  const intake = new Intake({ add: (_section, items) => receiver.add(items), commit: () => [other.source()] }, 2_000)
-  for await (const chunk of state.chunks(turns)) {
-    await turns.next()
-    intake.add(chunk)
+  const installer = new SnapshotInstaller({ add: (_section, items) => receiver.add(items), commit: () => [other.source()] }, 2_000)
+  for await (const chunk of state.chunks(background)) {
+    await background.next()
+    installer.add(chunk)
   }
   receiver.commit()
-  expectSmall(turns.shares())
-  expect(intake.commit().root).toBe(state.root)
+  expectSmall(background.shares())
+  expect(installer.commit().root).toBe(state.root)
   expect(other.size).toBe(ITEMS)
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { whatIsMissing } from '../../src/driver/status/unavailable.ts'
+import { explainUnavailable } from '../../src/driver/status/unavailable.ts'
 import { groupKey } from '../../src/group-key.ts'
 import { fileLog } from '../../src/storage/file-log.ts'
 import type { JoinOptions } from '../../src/types.ts'
@@ -98,7 +98,7 @@ describe('what is missing', () => {
   it('with a majority there: that it elects, or has not answered', () => {
     const cluster = new Cluster('missing')
     cluster.found(['a', 'b', 'c'])
-    const say = (name: string): string => whatIsMissing(cluster.node(name).core.state, 1_234)
+    const say = (name: string): string => explainUnavailable(cluster.node(name).core.state, 1_234)
     expect(say('a')).toMatch(/^no leader for 1\.2 s: 3 of 3 voters reachable \(2 needed\); an election is under way in /)
     cluster.add('d')
     cluster.stabilize()
@@ -108,7 +108,7 @@ describe('what is missing', () => {
     const follower = ['a', 'b', 'c'].find((name) => name !== leader) as string
     expect(say(follower)).toBe(`the leader ${leader} has not answered`)
     expect(say(leader)).toBe('this node leads, and has not heard a majority: 3 of 3 voters reachable (2 needed)')
-    expect(whatIsMissing(undefined, 0)).toBe('the group has not started on this node')
+    expect(explainUnavailable(undefined, 0)).toBe('the group has not started on this node')
   })
 })
 

@@ -223,7 +223,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'restored-state-without-position',
     file: 'raft/src/driver/member.ts',
-    find: 'this.outlook.position.set({ term, index })',
+    find: 'this.view.position.set({ term, index })',
     replacement: '',
     invariant: 'reads-tell-a-state-that-was',
     seed: 9,

@@ -100,7 +100,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'close-abandons-merge',
     file: 'raft/src/driver/member.ts',
-    find: 'while (this.#passage.unfinished() !== undefined)',
+    find: 'while (this.#migration.unfinished() !== undefined)',
     replacement: 'while (false)',
     invariant: 'nothing-lost',
     seed: 50,

@@ -8,7 +8,7 @@ const POLL_MS = 1
 /** A signal that still has waiters after this many polls gets a listener. */
 const MAX_POLLS = 50
 
-/** The waiters of one signal form a linked list, so that one that has ended leaves no reference behind. Only `Aborts` sets these fields. */
+/** The waiters of one signal form a linked list, so that one that has ended leaves no reference behind. Only `AbortTracker` sets these fields. */
 export interface Waiter<T> {
   earlier: T | undefined
   later: T | undefined
@@ -38,7 +38,7 @@ class Listener<T extends Waiter<T>> {
  * Tells which waiters an `AbortSignal` ends. A signal gets one listener for all of its waiters, since Node scans all listeners to add or remove one.
  * At a high rate of new signals an abort may be told one poll late, so the owner must check a waiter's signal before it ends the waiter otherwise.
  */
-export class Aborts<T extends Waiter<T>> {
+export class AbortTracker<T extends Waiter<T>> {
   readonly #clock: Clock
   readonly #onAbort: (waiter: T, reason: unknown) => void
   readonly #listeners = new YoungMap<AbortSignal, Listener<T>>()

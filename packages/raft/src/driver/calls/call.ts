@@ -2,7 +2,7 @@ import type { CallSite } from '@mosaik/core'
 import type { Index } from '../../logic/types.ts'
 import type { SealedCommands } from '../../wire/run-codec.ts'
 
-export interface Outcome {
+export interface CallOutcome {
   readonly index: Index
   readonly replies: readonly unknown[]
 }
@@ -11,9 +11,9 @@ export interface Outcome {
 export interface CallMethod<Result> {
   readonly kind: 'execute' | 'feed'
   /** What it throws fails only this call. */
-  readonly resultOf: (outcome: Outcome) => Result
+  readonly resultOf: (outcome: CallOutcome) => Result
   /** Rejects with the error that the caller gets for `error`. */
-  readonly failureOf: (error: unknown, call: Call<unknown>) => Promise<never>
+  readonly failureOf: (error: unknown, call: PendingCall<unknown>) => Promise<never>
 }
 
 export interface CallLimits {
@@ -22,7 +22,7 @@ export interface CallLimits {
 }
 
 /** A call whose fate is not known yet. It is a class, since V8 may allocate literals that outlive a few collections in its old generation. */
-export class Call<Result> {
+export class PendingCall<Result> {
   readonly method: CallMethod<Result>
   /** Handed back with an error. */
   readonly commands: readonly unknown[]
@@ -39,8 +39,8 @@ export class Call<Result> {
   /** A leader may have it. */
   sent = false
   isOver = false
-  earlier: Call<unknown> | undefined
-  later: Call<unknown> | undefined
+  earlier: PendingCall<unknown> | undefined
+  later: PendingCall<unknown> | undefined
   readonly #settle: (result: never) => void
 
   constructor(method: CallMethod<Result>, commands: readonly unknown[], deadline: number, signal?: AbortSignal, site?: CallSite) {
@@ -54,7 +54,7 @@ export class Call<Result> {
     this.#settle = resolve
   }
 
-  resolve(outcome: Outcome): void {
+  resolve(outcome: CallOutcome): void {
     this.isOver = true
     try {
       this.#settle(this.method.resultOf(outcome) as never)

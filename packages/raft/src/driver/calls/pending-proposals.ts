@@ -5,8 +5,8 @@ import type { Proposal } from '../../logic/messages.ts'
 import type { Index, Term } from '../../logic/types.ts'
 import { YoungMap } from '../../logic/young-map.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
-import { Aborts } from './abort-tracker.ts'
-import { Call, type CallLimits, type CallMethod, type Outcome } from './call.ts'
+import { AbortTracker } from './abort-tracker.ts'
+import { PendingCall, type CallLimits, type CallMethod, type CallOutcome } from './call.ts'
 
 /** Calls that may wait for their fate on one member; one more is refused. */
 export const MAX_CALLS = 65_536
@@ -41,40 +41,40 @@ export interface CallsInit {
   readonly onFailed: (error: unknown) => void
 }
 
-type AnyCall = Call<unknown>
+type AnyCall = PendingCall<unknown>
 
 /**
  * The commands of this member whose fate is not known yet. They are numbered within a session, proposed in order, and proposed again
  * until they are seen applied (or, for `feed`, appended): the numbers make sure that each counts once. The calls of one turn are
  * proposed together, when the turn is over.
  */
-export class Calls {
+export class PendingProposals {
   readonly #init: CallsInit
   /** By number of the first command: in the order of the calls. */
   readonly #calls = new YoungMap<number, AnyCall>()
   /** Those that the leader has not been given, in order, with some that are over. */
   readonly #waiting = createFifo<AnyCall>()
   readonly #sealer = new CommandSealer()
-  readonly #aborts: Aborts<AnyCall>
+  readonly #aborts: AbortTracker<AnyCall>
   #isFlushDue = false
   /** Bytes of those that it has been given and has not appended. */
-  #underWay = 0
-  #session: OwnSession
+  #inFlightBytes = 0
+  #session: ClientSession
   #next = 1
   /** Nothing below waits. */
   #low = 1
-  #isLed = false
+  #hasLeader = false
   /** A try came to nothing: nothing new goes out before that has gone out again, so that the order stays. */
-  #isHeldUp = false
+  #mustRetry = false
   #error: Error | undefined
 
   constructor(init: CallsInit) {
     this.#init = init
-    this.#aborts = new Aborts(init.clock, (call, reason) => {
+    this.#aborts = new AbortTracker(init.clock, (call, reason) => {
       this.#forget(call.data.number)
       this.#reject(call, reason)
     })
-    this.#session = new OwnSession(init.newSession())
+    this.#session = new ClientSession(init.newSession())
   }
 
   get size(): number {
@@ -88,7 +88,7 @@ export class Calls {
     { timeout, signal }: CallLimits,
     site?: CallSite,
   ): Promise<Result> {
-    const call = new Call(method, commands, this.#init.clock.monotonic() + timeout, signal, site)
+    const call = new PendingCall(method, commands, this.#init.clock.monotonic() + timeout, signal, site)
     const refusal = this.#refusal(signal, commands)
     if (refusal !== undefined) {
       this.#init.onFailed(refusal.error)
@@ -102,7 +102,7 @@ export class Calls {
     if (this.#calls.size === 0) this.#init.onBusy?.()
     this.#calls.set(number, call)
     // Otherwise the call goes out later, with all that waits.
-    if (this.#isLed && !this.#isHeldUp) this.#enqueue(call)
+    if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
     return call.promise
   }
 
@@ -116,10 +116,10 @@ export class Calls {
   /** Proposes the calls of this turn now. */
   readonly flush = (): void => {
     this.#isFlushDue = false
-    if (this.#isLed && !this.#isHeldUp) this.#proposeNext()
+    if (this.#hasLeader && !this.#mustRetry) this.#proposeNext()
   }
 
-  #resolve(call: AnyCall, outcome: Outcome): void {
+  #resolve(call: AnyCall, outcome: CallOutcome): void {
     if (call.signal?.aborted === true) return this.#reject(call, call.signal.reason)
     if (call.signal !== undefined) this.#aborts.release(call.signal, call)
     call.resolve(outcome)
@@ -147,12 +147,12 @@ export class Calls {
   }
 
   /** There is a leader, another one, or none: what is under way goes out again, in order. */
-  led(isLed: boolean): void {
-    this.#isLed = isLed
-    this.#isHeldUp = false
+  leaderChanged(hasLeader: boolean): void {
+    this.#hasLeader = hasLeader
+    this.#mustRetry = false
     for (const call of this.#calls.values()) call.accepted = false
     this.#requeue()
-    if (isLed) this.#proposeNext(true)
+    if (hasLeader) this.#proposeNext(true)
   }
 
   /** The leader has appended it. */
@@ -167,12 +167,12 @@ export class Calls {
       this.#resolve(call, { index, replies: [] })
     }
     // Calls that the machine makes while it applies wait for the next turn, or a lone member would never return to the event loop.
-    if (!this.#isHeldUp && !this.#isFlushDue) this.#proposeNext()
+    if (!this.#mustRetry && !this.#isFlushDue) this.#proposeNext()
   }
 
   /** A try came to nothing, or may have: on the next tick everything that waits goes out again, in order. */
-  heldUp(): void {
-    this.#isHeldUp = true
+  markRetry(): void {
+    this.#mustRetry = true
   }
 
   opened(session: string): void {
@@ -186,7 +186,7 @@ export class Calls {
   }
 
   /** A batch of this member has been applied here. */
-  applied(session: string, number: number, outcome: Outcome | undefined): void {
+  applied(session: string, number: number, outcome: CallOutcome | undefined): void {
     if (session !== this.#session.name) return
     const call = this.#forget(number)
     if (call === undefined) return
@@ -196,7 +196,7 @@ export class Calls {
   }
 
   /** The last proposal of a member that leaves: nothing of its session need be remembered. */
-  farewell(): Proposal | undefined {
+  closingProposal(): Proposal | undefined {
     const { isOpen, name } = this.#session
     return isOpen ? { id: 0, data: { kind: 'session-expire', session: name } } : undefined
   }
@@ -209,7 +209,7 @@ export class Calls {
 
   /** Time has passed: tries again what has had no answer, gives up what is due. */
   tick(): void {
-    if (this.size === 0 && !this.#isHeldUp) return
+    if (this.size === 0 && !this.#mustRetry) return
     const now = this.#init.clock.monotonic()
     const again: AnyCall[] = []
     for (const [number, call] of this.#calls) {
@@ -218,12 +218,12 @@ export class Calls {
         this.#reject(call, call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
       } else if (call.triedAt !== undefined && now - call.triedAt >= this.#init.tryTimeout) again.push(call)
     }
-    if (!this.#isLed || (this.size > 0 && !this.#isAdmitted())) return
-    const wasHeldUp = this.#isHeldUp
-    this.#isHeldUp = false
-    if (wasHeldUp) this.#requeue()
+    if (!this.#hasLeader || (this.size > 0 && !this.#isAdmitted())) return
+    const mustResend = this.#mustRetry
+    this.#mustRetry = false
+    if (mustResend) this.#requeue()
     else this.#propose(again)
-    this.#proposeNext(wasHeldUp)
+    this.#proposeNext(mustResend)
   }
 
   /** Nothing comes of what waits, nor of any later call. */
@@ -246,7 +246,7 @@ export class Calls {
   #reopenSession(): readonly AnyCall[] {
     const sent = [...this.#calls.values()].filter((call) => call.sent)
     for (const { data } of sent) this.#calls.delete(data.number)
-    this.#session = new OwnSession(this.#session.name)
+    this.#session = new ClientSession(this.#session.name)
     this.#requeue()
     return sent
   }
@@ -255,7 +255,7 @@ export class Calls {
   #beginSession(): readonly AnyCall[] {
     const calls = [...this.#calls.values()]
     this.#calls.clear()
-    this.#session = new OwnSession(this.#init.newSession())
+    this.#session = new ClientSession(this.#init.newSession())
     this.#next = 1
     this.#low = 1
     for (const call of calls) {
@@ -279,12 +279,12 @@ export class Calls {
 
   /** It is not on its way to the leader any more. */
   #arrived(call: AnyCall): void {
-    if (call.triedAt !== undefined && !call.accepted) this.#underWay -= bytesOf(call)
+    if (call.triedAt !== undefined && !call.accepted) this.#inFlightBytes -= bytesOf(call)
   }
 
   /** Nothing is on its way: whatever the leader has not appended waits. */
   #requeue(): void {
-    this.#underWay = 0
+    this.#inFlightBytes = 0
     this.#waiting.clear()
     for (const call of this.#calls.values()) {
       if (call.accepted) continue
@@ -299,10 +299,10 @@ export class Calls {
     let calls: AnyCall[] | undefined // mostly one, whose list then takes no more memory than that
     for (let call = this.#waiting.first; call !== undefined; call = this.#waiting.first) {
       const isDue = !call.accepted && !call.isOver
-      if (isDue && this.#underWay > 0 && this.#underWay + bytesOf(call) > WINDOW_BYTES) break
+      if (isDue && this.#inFlightBytes > 0 && this.#inFlightBytes + bytesOf(call) > WINDOW_BYTES) break
       this.#waiting.shift()
       if (!isDue) continue
-      this.#underWay += bytesOf(call)
+      this.#inFlightBytes += bytesOf(call)
       if (calls === undefined) calls = [call]
       else calls.push(call)
     }
@@ -314,7 +314,7 @@ export class Calls {
     const standpoint = this.#init.isHandingOver() ? undefined : this.#init.standpoint()
     const admission = standpoint === undefined ? 'later' : this.#session.admits(standpoint)
     if (admission === 'never') this.expired(this.#session.name)
-    if (admission === 'later') this.#isHeldUp = true
+    if (admission === 'later') this.#mustRetry = true
     return admission === 'now'
   }
 
@@ -360,7 +360,7 @@ function appliedElsewhere({ commands }: AnyCall): MosaikError {
  * for several times. A group forgets sessions: opened once more after that, this one would let commands in that have been applied before.
  * A leader opens none twice in its term. In a later term the member first catches up with the earlier ones, and so knows what became of it.
  */
-class OwnSession {
+class ClientSession {
   readonly name: string
   #isOpen = false
   /** When its opening was first sent to a leader of the newest term in which it was. */

@@ -1,7 +1,7 @@
 import { type Clock, explained, MosaikError } from '@mosaik/core'
 import type { Event } from '../../logic/events.ts'
-import type { Probes } from '../status/metrics.ts'
-import { Aborts, type Waiter } from './abort-tracker.ts'
+import type { LatencySampler } from '../status/metrics.ts'
+import { AbortTracker, type Waiter } from './abort-tracker.ts'
 import type { CallLimits } from './call.ts'
 
 /** Strong queries that may wait on one member; one more is refused. */
@@ -13,7 +13,7 @@ export interface ReadsInit {
   readonly afterCalls: (task: () => void) => void
   readonly submit: (event: Event) => void
   readonly missing: () => string
-  readonly probes: Probes
+  readonly sampler: LatencySampler
   /** Whether writes that succeeded on this member are still on their way from another lineage. Reads wait for them. */
   readonly isHandingOver: () => boolean
   /** Something waits here, and nothing did before. */
@@ -45,20 +45,20 @@ interface Batch {
 }
 
 /** Linearizable reads that wait for their position. Refused ones are asked again until their deadline: a read can be repeated. */
-export class Reads {
+export class PendingReads {
   readonly #init: ReadsInit
   readonly #batches = new Map<number, Batch>()
-  readonly #aborts: Aborts<Read>
+  readonly #aborts: AbortTracker<Read>
   /** The batch that takes new reads. The core has not heard of it yet. */
   #open: Batch | undefined
   #size = 0
   #next = 1
-  #isLed = false
+  #hasLeader = false
   #error: Error | undefined
 
   constructor(init: ReadsInit) {
     this.#init = init
-    this.#aborts = new Aborts(init.clock, (read, reason) => this.#fail(read, reason))
+    this.#aborts = new AbortTracker(init.clock, (read, reason) => this.#fail(read, reason))
   }
 
   get size(): number {
@@ -102,26 +102,26 @@ export class Reads {
   #begin(): Batch {
     const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
     this.#batches.set(batch.id, batch)
-    this.#init.probes.begin(batch.id)
+    this.#init.sampler.begin(batch.id)
     this.#init.afterCalls(() => {
       if (this.#open !== batch) return
       this.#open = undefined
       if (batch.waiting === 0) this.#batches.delete(batch.id)
-      else if (this.#isLed) this.#ask(batch)
+      else if (this.#hasLeader) this.#ask(batch)
     })
     return batch
   }
 
-  led(isLed: boolean): void {
-    this.#isLed = isLed
-    if (isLed) for (const batch of this.#batches.values()) if (!batch.isAsked) this.#ask(batch)
+  leaderChanged(hasLeader: boolean): void {
+    this.#hasLeader = hasLeader
+    if (hasLeader) for (const batch of this.#batches.values()) if (!batch.isAsked) this.#ask(batch)
   }
 
   ready(id: number): void {
     const batch = this.#batches.get(id)
     if (batch === undefined) return
     this.#batches.delete(id)
-    this.#init.probes.met(id)
+    this.#init.sampler.completed(id)
     if (batch.waiting > 1) this.#init.onGathered(batch.waiting)
     // The map's discarded tables may still refer to the batch, which must not keep the reads alive.
     for (const read of batch.reads.splice(0)) {
@@ -150,7 +150,7 @@ export class Reads {
         this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#init.missing()}`))
       }
       if (batch.waiting < batch.reads.length) batch.reads = batch.reads.filter(({ isOver }) => !isOver)
-      if (batch.waiting > 0 && !batch.isAsked && this.#isLed) this.#ask(batch)
+      if (batch.waiting > 0 && !batch.isAsked && this.#hasLeader) this.#ask(batch)
     }
   }
 
@@ -161,7 +161,7 @@ export class Reads {
 
   /** The core is another one, which has been asked nothing yet. */
   restart(): void {
-    this.#isLed = false
+    this.#hasLeader = false
     for (const batch of this.#batches.values()) batch.isAsked = false
   }
 

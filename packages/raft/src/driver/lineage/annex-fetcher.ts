@@ -1,7 +1,7 @@
 import { type PeerId, silentLogger } from '@mosaik/core'
 import { AnnexReceiver, type ReceivedAnnex } from '../../wire/annex.ts'
-import { Fetch, type FetchInit } from '../snapshot/fetcher.ts'
-import { Intake } from '../snapshot/installer.ts'
+import { SnapshotFetcher, type FetchInit } from '../snapshot/fetcher.ts'
+import { SnapshotInstaller } from '../snapshot/installer.ts'
 
 /** Members that are asked for one annex. */
 const MAX_SOURCES = 8
@@ -10,7 +10,7 @@ const ANNOUNCEMENT_MS = 50
 
 export interface AnnexFetcherInit extends Pick<
   FetchInit,
-  'clock' | 'logger' | 'turns' | 'sync' | 'send' | 'lastPieceAt' | 'meta' | 'onVerified'
+  'clock' | 'logger' | 'background' | 'sync' | 'send' | 'lastPieceAt' | 'meta' | 'onVerified'
 > {
   /** Members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
@@ -28,7 +28,7 @@ export class AnnexFetcher {
   readonly #tried = new Set<PeerId>()
   /** Whether a member has the snapshot without an annex that this member can read. */
   #isAbsent = false
-  #fetch: Fetch | undefined
+  #fetch: SnapshotFetcher | undefined
   #cancel: () => void
 
   constructor(init: AnnexFetcherInit) {
@@ -36,7 +36,7 @@ export class AnnexFetcher {
     this.#cancel = init.clock.after(0, () => this.#tryNext())
   }
 
-  answer(...[peer, frame]: Parameters<Fetch['answer']>): void {
+  answer(...[peer, frame]: Parameters<SnapshotFetcher['answer']>): void {
     this.#fetch?.answer(peer, frame)
   }
 
@@ -69,15 +69,15 @@ export class AnnexFetcher {
       this.#isAbsent ||= isAbsent
       this.#cancel = clock.after(0, () => this.#tryNext())
     }
-    this.#fetch = new Fetch({
+    this.#fetch = new SnapshotFetcher({
       ...this.#init,
       logger: silentLogger,
       isAnnex: true,
-      isImpatient: true,
+      isOtherLineage: true,
       peers: () => peers().filter((each) => each === peer),
       leader: () => undefined,
       progress: {
-        intake: new Intake({ add: (section, items) => receiver.add(section, items), commit: () => [] }, sync.fetchBatchSize),
+        installer: new SnapshotInstaller({ add: (section, items) => receiver.add(section, items), commit: () => [] }, sync.fetchBatchSize),
         hashes: undefined,
       },
       onRefused: () => {},

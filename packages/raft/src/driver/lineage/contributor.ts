@@ -7,7 +7,7 @@ import { standpointOf } from '../../logic/apply-position.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { MAX_RECORD_BYTES } from '../../wire/entry-codec.ts'
-import type { MemberInit } from '../context.ts'
+import type { MemberEnvironment } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /** Bytes of pieces that may be proposed and not yet applied. A larger piece goes alone. */
@@ -27,7 +27,7 @@ interface Window {
 }
 
 export interface ContributorInit {
-  readonly member: MemberInit
+  readonly member: MemberEnvironment
   readonly merger: StateMerger
   /** The core of the current incarnation, if there is one. */
   readonly state: () => Readonly<State> | undefined
@@ -45,7 +45,7 @@ export class Contributor {
   readonly #init: ContributorInit
   #pending: readonly Contribution[] = []
   #running = new AbortController()
-  #news = Promise.withResolvers<void>()
+  #wakeUp = Promise.withResolvers<void>()
   /** Whether pieces under way may have been lost. */
   #isLost = false
   /** Term in which the pieces under way were sent. */
@@ -60,7 +60,7 @@ export class Contributor {
   /** When a piece of the pending contribution was last accepted or sent as a probe. */
   #progressAt = 0
   /** The sender of the latest accepted piece, if that is another member. */
-  #rival: PeerId | undefined
+  #otherSender: PeerId | undefined
   /** On the leader: for each contribution that waits, its number of pieces and since when that has not changed. */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
@@ -85,7 +85,7 @@ export class Contributor {
     this.hold()
     const [contribution] = this.#pending
     if (contribution === undefined) return
-    this.#rival = undefined
+    this.#otherSender = undefined
     const { signal } = (this.#running = new AbortController())
     this.#contribute(contribution, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#init.onFailed(error as Error)
@@ -94,7 +94,7 @@ export class Contributor {
 
   /** Something has happened that the contribution may wait for. */
   wake(): void {
-    this.#news.resolve()
+    this.#wakeUp.resolve()
   }
 
   /** Proposals were refused or lost. The first of them goes out again soon. */
@@ -108,7 +108,7 @@ export class Contributor {
     if (session !== this.#pending[0]?.id) return
     this.#progressAt = this.#now
     this.#isProbing = sender !== this.#init.member.me
-    this.#rival = this.#isProbing ? sender : undefined
+    this.#otherSender = this.#isProbing ? sender : undefined
     this.wake()
   }
 
@@ -125,7 +125,7 @@ export class Contributor {
     const { merger, member, state, onMerged } = this.#init
     const isDone = (): boolean => merger.isMerged(contribution.id)
     await this.#catchUp(signal)
-    if (!isDone() && !this.#isInLog(contribution) && (await member.turns.run(merger.isChangedBy(contribution), signal))) {
+    if (!isDone() && !this.#isInLog(contribution) && (await member.background.run(merger.isChangedBy(contribution), signal))) {
       member.logger.info('this member contributes the state of lineage %s', contribution.lineages.join(', '))
       while (!isDone()) await this.#send(contribution, signal)
     }
@@ -171,7 +171,7 @@ export class Contributor {
       else {
         if (piece.number >= staged)
           window.pieces.push(piece.part === 'entries' ? { ...piece, record: merger.abridge(piece.record) } : piece)
-        await member.turns.next()
+        await member.background.next()
         signal.throwIfAborted()
       }
     }
@@ -181,8 +181,10 @@ export class Contributor {
   #maySend(): boolean {
     const state = this.#init.state()
     if (state?.leader === undefined || state.installing !== undefined) return false
-    if (this.#rival === undefined) return true
-    return this.#now - this.#progressAt >= (state.peers.has(this.#rival) ? SILENT_AFTER : 1) * this.#init.member.settings.forwardTimeout
+    if (this.#otherSender === undefined) return true
+    return (
+      this.#now - this.#progressAt >= (state.peers.has(this.#otherSender) ? SILENT_AFTER : 1) * this.#init.member.settings.forwardTimeout
+    )
   }
 
   /** Proposes the pieces of the window that may be under way now. */
@@ -224,9 +226,9 @@ export class Contributor {
     for (const id of ids) {
       const pieces = merger.piecesOf(id)
       const known = before.get(id)
-      const patience = state()?.peers.has(this.#senders.get(id) as PeerId) === true ? STALLED_MS : ABANDONED_MS
+      const timeout = state()?.peers.has(this.#senders.get(id) as PeerId) === true ? STALLED_MS : ABANDONED_MS
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
-      else if (this.#now - known.since < patience) this.#waiting.set(id, known)
+      else if (this.#now - known.since < timeout) this.#waiting.set(id, known)
       else {
         member.logger.warn('%d pieces of a state are dropped, since no member continues them', pieces)
         propose([
@@ -244,8 +246,8 @@ export class Contributor {
   async #next(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     this.wake()
-    this.#news = Promise.withResolvers()
-    await this.#news.promise
+    this.#wakeUp = Promise.withResolvers()
+    await this.#wakeUp.promise
     signal.throwIfAborted()
   }
 }

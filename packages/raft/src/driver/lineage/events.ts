@@ -3,7 +3,7 @@ import type { Restored } from '../../logic/effects.ts'
 import type { Lineage } from '../../logic/lineage/lineage.ts'
 import type { LineageId, Term } from '../../logic/types.ts'
 import type { GroupEvent, GroupTransition } from '../../types.ts'
-import type { MemberInit } from '../context.ts'
+import type { MemberEnvironment } from '../context.ts'
 
 export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
   return { type: 'lineage', lineage: id, ...(parent !== undefined && { parent }), ...(fork !== undefined && { fork: fork.index }) }
@@ -20,27 +20,27 @@ export function storedLineages({ hardState, snapshot, entries }: Restored): read
 }
 
 /** Reports the elections and new lineages that a member witnesses. The leader that it finds when it joins a lineage was elected earlier, and is not reported. */
-export class Transitions {
-  readonly #member: MemberInit
+export class TransitionReporter {
+  readonly #member: MemberEnvironment
   /** Lineage and term of the latest leader that this member has known. */
-  #led: { readonly lineage: LineageId; readonly term: Term } | undefined
+  #leaderChanged: { readonly lineage: LineageId; readonly term: Term } | undefined
 
-  constructor(member: MemberInit) {
+  constructor(member: MemberEnvironment) {
     this.#member = member
   }
 
-  led(leader: PeerId | undefined, lineage: LineageId | undefined, term: Term): void {
+  leaderChanged(leader: PeerId | undefined, lineage: LineageId | undefined, term: Term): void {
     if (leader === undefined || lineage === undefined) return
-    const isWitness = leader === this.#member.me || (this.#led?.lineage === lineage && this.#led.term < term)
-    this.#led = { lineage, term }
-    if (isWitness) this.#report('elected', lineage, { leader, term })
+    const isObserved = leader === this.#member.me || (this.#leaderChanged?.lineage === lineage && this.#leaderChanged.term < term)
+    this.#leaderChanged = { lineage, term }
+    if (isObserved) this.#report('elected', lineage, { leader, term })
   }
 
   /** This member has entered a lineage: as its founder, from its parent, or as a newcomer. */
   entered({ id, parent }: Lineage, previous: LineageId | undefined, isFounder: boolean): void {
     if (parent === undefined && isFounder) this.#report('founded', id)
     if (parent === undefined || parent !== previous) return
-    this.#led = { lineage: id, term: this.#led?.term ?? 0 }
+    this.#leaderChanged = { lineage: id, term: this.#leaderChanged?.term ?? 0 }
     this.#report('recovered', id)
   }
 

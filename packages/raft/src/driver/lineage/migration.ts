@@ -16,34 +16,34 @@ import type { GroupEvent } from '../../types.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { decodeEntryData } from '../../wire/entry-codec.ts'
 import type { Applier } from '../applier.ts'
-import type { Calls } from '../calls/pending-proposals.ts'
+import type { PendingProposals } from '../calls/pending-proposals.ts'
 import { lineageEvent } from './events.ts'
-import type { Life, Wanted } from '../incarnation.ts'
+import type { Incarnation, Wanted } from '../incarnation.ts'
 import type { Contributor } from './contributor.ts'
 import { encodeStoredState } from '../log-writer.ts'
-import type { MemberInit } from '../context.ts'
-import type { Outlook } from '../status/view.ts'
+import type { MemberEnvironment } from '../context.ts'
+import type { MemberView } from '../status/view.ts'
 import type { Resubmission } from './resubmission.ts'
-import type { SnapshotExchange } from '../snapshot/manager.ts'
-import type { Intake } from '../snapshot/installer.ts'
+import type { SnapshotManager } from '../snapshot/manager.ts'
+import type { SnapshotInstaller } from '../snapshot/installer.ts'
 import { unreadable } from '../store.ts'
 
 /** Entries decoded in a turn of the event loop. */
-const AT_ONCE = 4_096
+const DECODE_BATCH = 4_096
 /** Ended lineages that a member has not handed over yet. A store keeps no more than this many. */
 const MAX_NAMED = 16
 /** States that wait to be contributed. A member merges a further one with the latest itself, and only it reports what that displaces. */
 const MAX_PENDING = 3
 
 export interface PassageInit {
-  readonly member: MemberInit
-  readonly outlook: Outlook
-  readonly calls: Calls
+  readonly member: MemberEnvironment
+  readonly view: MemberView
+  readonly calls: PendingProposals
   readonly applier: Applier
   readonly resubmission: Resubmission
   readonly contributor: Contributor
-  readonly exchange: SnapshotExchange
-  readonly life: () => Life | undefined
+  readonly snapshots: SnapshotManager
+  readonly life: () => Incarnation | undefined
   /** Ends the current incarnation, and resolves when everything that it has committed is applied. Calls wait for the next one. */
   readonly leave: (reason: CloseReason) => Promise<void>
   readonly begin: (incarnation: string, restored: Restored) => void
@@ -53,7 +53,7 @@ export interface PassageInit {
 }
 
 /** What a member had in a lineage, until it has caught up with its next one and can tell how to hand that over. */
-interface Remains {
+interface FormerLineage {
   readonly line: readonly Lineage[]
   readonly entries: readonly Entry[]
   readonly coverage: readonly StampRange[]
@@ -69,20 +69,20 @@ type Successor = Extract<Wanted, { type: 'need-successor' }>
  * Takes a member from a lineage that has ended or is stuck to a living one. It stays a member of its lineage, with everything it holds, until
  * the other one's state has arrived. Then it joins as a new incarnation, and contributes its state or proposes the commands that are missing.
  */
-export class Passage {
+export class LineageMigration {
   readonly #init: PassageInit
   #mustResume = true
   /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
-  #hasStoredRemains = false
+  #hasStoredLineages = false
   /** Ended lineages that were handed over before `#resume`. The store lists them until their marks are durable. */
   readonly #handedOver: string[] = []
   #isMoving = false
   /** On a leader: members of other lineages, and when each was last seen there. They leave their bonds for a moment when they join. */
   readonly #expected = new Map<PeerId, number>()
   /** Oldest first. */
-  readonly #remains: Remains[] = []
+  readonly #formerLineages: FormerLineage[] = []
   /** Index that the current incarnation must have applied before it hands over what remains. */
-  #caughtUpAt: { readonly life: Life; readonly index: number } | undefined
+  #caughtUpAt: { readonly life: Incarnation; readonly index: number } | undefined
 
   constructor(init: PassageInit) {
     this.#init = init
@@ -91,13 +91,13 @@ export class Passage {
   /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
   get isHandingOver(): boolean {
     const { resubmission, contributor } = this.#init
-    return this.#hasStoredRemains || this.#remains.length > 0 || resubmission.isBusy || contributor.pending.length > 0
+    return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
   /** Finds out whether a restart has interrupted a handover. To be awaited before the first incarnation begins. */
   async open(): Promise<void> {
     const { store, settings } = this.#init.member
-    this.#hasStoredRemains = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
+    this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 
   /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
@@ -109,7 +109,7 @@ export class Passage {
     const isForked = state?.peers
       .values()
       .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
-    const isUnderWay = this.#isMoving || this.#remains.length > 0 || (isForked === true && state?.lineage !== undefined)
+    const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || (isForked === true && state?.lineage !== undefined)
     if (isUnderWay) return "this member's lineage has not merged with another one"
     this.#noteExpected()
     return this.#expected.size > 0 ? 'members of another lineage have not fetched the state of this one' : undefined
@@ -130,15 +130,15 @@ export class Passage {
   }
 
   begin(successor: Successor): void {
-    const { exchange, onFailed } = this.#init
+    const { snapshots, onFailed } = this.#init
     const life = this.#init.life()
     if (life === undefined) return
     const lineage = successor.by.line.at(-1)?.id
     const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
-    exchange.fetchAside(successor.snapshot, {
+    snapshots.fetchFromOtherLineage(successor.snapshot, {
       peers: () => [...life.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
-      onFetched: (intake) =>
-        this.#move(life, successor, intake)
+      onFetched: (installer) =>
+        this.#move(life, successor, installer)
           .catch((error: unknown) => onFailed(asFailure(error)))
           .finally(() => (this.#isMoving = false)),
       onGivenUp: () => life.runner.submit({ type: 'successor-failed' }),
@@ -147,7 +147,7 @@ export class Passage {
   }
 
   /** Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` says that its state has not diverged. */
-  async remember({ core: { state } }: Life, isSound: boolean): Promise<void> {
+  async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
     const { member, applier } = this.#init
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
@@ -159,8 +159,8 @@ export class Passage {
   }
 
   /** Where the store keeps what is remembered. */
-  isKeptIn(directory: string): void {
-    const unreported = this.#remains.at(-1)?.unreported
+  setArchiveDirectory(directory: string): void {
+    const unreported = this.#formerLineages.at(-1)?.unreported
     if (unreported !== undefined) unreported.directory = directory
   }
 
@@ -168,18 +168,18 @@ export class Passage {
   tick(): void {
     this.#noteExpected()
     const life = this.#init.life()
-    if ((!this.#mustResume && this.#remains.length === 0) || life === undefined) return
+    if ((!this.#mustResume && this.#formerLineages.length === 0) || life === undefined) return
     const { state } = life.core
     const { isCurrent, reached } = standpointOf(state)
     if (state.leader === undefined || !isCurrent) return
     if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
     if (state.applied < this.#caughtUpAt.index) return
     const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
-    if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredRemains &&= this.#mustResume)))
+    if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredLineages &&= this.#mustResume)))
     this.#mustResume = false
-    const remains = this.#init.contributor.pending.length === 0 ? this.#remains.shift() : undefined
-    if (remains !== undefined) this.#handOver(remains, by, state)
-    if (this.#remains.length === 0) this.#caughtUpAt = undefined
+    const formerLineages = this.#init.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
+    if (formerLineages !== undefined) this.#handOver(formerLineages, by, state)
+    if (this.#formerLineages.length === 0) this.#caughtUpAt = undefined
   }
 
   /** Marks ended lineages in the store as handed over. */
@@ -191,15 +191,15 @@ export class Passage {
     this.#done(mark())
   }
 
-  #keep(remains: Remains): void {
+  #keep(formerLineages: FormerLineage): void {
     const { logger } = this.#init.member
-    if (this.#remains.push(remains) <= MAX_NAMED) return
-    const lineage = this.#remains.shift()?.line.at(-1)?.id
+    if (this.#formerLineages.push(formerLineages) <= MAX_NAMED) return
+    const lineage = this.#formerLineages.shift()?.line.at(-1)?.id
     logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
   }
 
-  #handOver({ line, entries, coverage, contribution, unreported }: Remains, by: Descent, state: State): void {
-    const { member, outlook, applier, resubmission, contributor } = this.#init
+  #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: Descent, state: State): void {
+    const { member, view, applier, resubmission, contributor } = this.#init
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = legacyOf(line, by, entries)
@@ -212,19 +212,19 @@ export class Passage {
       contributor.hold([contribution])
       contributor.start()
     } else if (contribution !== 'pending' && member.settings.resubmit) {
-      resubmission.moveOn(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
+      resubmission.enqueue(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return
     const event = supersededEvent(member, { lineage, by: heir, legacy, ...unreported })
-    member.meters.count('raft.superseded', event.entries.length)
-    outlook.events.publish(event)
+    member.metrics.count('raft.superseded', event.entries.length)
+    view.events.publish(event)
   }
 
   /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
   async #resume(by: Descent): Promise<void> {
     const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
-    const skipped = [...this.#remains.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
+    const skipped = [...this.#formerLineages.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
     for (const { name, directory, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
       if (!member.settings.resubmit) await handedOver()
       else if (!skipped.includes(name) && !this.#handedOver.includes(name)) {
@@ -240,13 +240,13 @@ export class Passage {
         // The coverage of the ended lineage is gone, so all earlier numbers of each session count as applied there.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
-        resubmission.moveOn(nativesOf(by), proposals, () => this.#done(handedOver()), earlier)
+        resubmission.enqueue(nativesOf(by), proposals, () => this.#done(handedOver()), earlier)
       }
     }
   }
 
-  async #move(life: Life, { by: descent, snapshot }: Successor, intake: Intake): Promise<void> {
-    const { member, outlook, calls, applier, resubmission, exchange, isOver } = this.#init
+  async #move(life: Incarnation, { by: descent, snapshot }: Successor, installer: SnapshotInstaller): Promise<void> {
+    const { member, view, calls, applier, resubmission, snapshots, isOver } = this.#init
     const { state } = life.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
@@ -262,34 +262,34 @@ export class Passage {
     const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
     const former = all.isComplete ? undefined : member.host.state()
     const coverage = applier.merger.coverage.ranges()
-    await exchange.reset()
+    await snapshots.reset()
     if (isOver()) return
     // State, history and position change together: whoever reads one reads the others.
-    const views = intake.commit()
+    const views = installer.commit()
     const legacy = this.#uncovered(all)
-    resubmission.moveOn(nativesOf(descent), [], () => {})
+    resubmission.enqueue(nativesOf(descent), [], () => {})
     // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
     if (contribution !== 'pending' && (contribution !== undefined || member.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
-    outlook.lineage = by.id
-    outlook.committed.set(snapshot.index)
-    outlook.position.set({ term: snapshot.term, index: snapshot.index })
+    view.lineage = by.id
+    view.committed.set(snapshot.index)
+    view.position.set({ term: snapshot.term, index: snapshot.index })
     const incarnation = this.#init.newIncarnation()
     const hardState = { lineage: by, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const next = { hardState: encodeStoredState({ ...hardState, incarnation }), name: own.id }
-    const directory = await exchange.succeed(snapshot, views, { incarnation, ...next })
+    const directory = await snapshots.succeed(snapshot, views, { incarnation, ...next })
     if (isOver()) return
     const event = supersededEvent(member, { lineage: own.id, by: by.id, legacy, directory, former })
-    member.meters.count('raft.returns')
-    member.meters.count('raft.superseded', event.entries.length)
-    outlook.events.publish(event)
+    member.metrics.count('raft.returns')
+    member.metrics.count('raft.superseded', event.entries.length)
+    view.events.publish(event)
     calls.supersede(
       new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
       whatMayBeIn(state, held),
       contribution === 'pending',
     )
-    outlook.events.publish(lineageEvent(by))
+    view.events.publish(lineageEvent(by))
     member.onTransition({ type: 'merged', group: member.groupId, name: member.label.name, lineage: own.id })
     this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
   }
@@ -302,12 +302,12 @@ export class Passage {
     const { member, applier, contributor } = this.#init
     const { merger } = applier
     const last = ended?.last ?? log.lastIndex
-    await member.turns.run(applier.applyTail(log.slice(commit + 1, last)))
+    await member.background.run(applier.applyTail(log.slice(commit + 1, last)))
     const { hasStamps } = merger
     const earlier = hasStamps && contributor.pending.length >= MAX_PENDING ? contributor.pending[0] : undefined
     const id = deriveId(lineage, `${log.termAt(last)} ${last} ${hasStamps} ${earlier?.id ?? ''}`)
-    if (!hasStamps) await member.turns.run(merger.beginStamps())
-    if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.turns.run(merger.merge(earlier.id, earlier))
+    if (!hasStamps) await member.background.run(merger.beginStamps())
+    if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.background.run(merger.merge(earlier.id, earlier))
     const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
     const contribution = { id, lineages, ...(earlier === undefined && lastWrite !== undefined && { lastWrite }), ...merger.records() }
     if (!hasStamps) return contribution
@@ -332,7 +332,7 @@ export class Passage {
   async #decode(entries: readonly LogEntry[]): Promise<Entry[]> {
     const decoded: Entry[] = []
     for (const { index, term, bytes } of entries) {
-      if (decoded.length % AT_ONCE === 0) await this.#init.member.turns.next()
+      if (decoded.length % DECODE_BATCH === 0) await this.#init.member.background.next()
       decoded.push({ index, term, data: decodeEntryData(bytes) })
     }
     return decoded
@@ -368,7 +368,7 @@ interface Loss {
   readonly former: unknown
 }
 
-function supersededEvent({ host }: MemberInit, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
+function supersededEvent({ host }: MemberEnvironment, loss: Loss): Extract<GroupEvent, { type: 'superseded' }> {
   const { lineage, by, legacy, directory, former } = loss
   const entries = legacy.entries.flatMap(({ index, data }) =>
     data.kind === 'commands' ? data.payloads.map((payload) => ({ index, command: host.decodeCommand(payload) })) : [],

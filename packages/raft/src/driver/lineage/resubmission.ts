@@ -35,7 +35,7 @@ export class Resubmission {
   readonly #awaited = new Map<string, CommandsData>()
   #triedAt: number | undefined
   /** Since when there is a leader. */
-  #ledAt: number | undefined
+  #leaderSince: number | undefined
   #onDone: (() => void)[] = []
   /** Commands before the batches that this member has applied and no longer holds, how many of them were missing since when, and the last look. */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
@@ -58,7 +58,7 @@ export class Resubmission {
    * The member goes on in another history, which has whatever `isNative` holds of. `onDone`: all of `proposals` is known to have been applied, or
    * given up. `covered`: the coverage of the ended lineage, if `proposals` may lack its first commands.
    */
-  moveOn(
+  enqueue(
     isNative: (data: CommandsData) => boolean,
     proposals: readonly CommandsData[],
     onDone: () => void,
@@ -77,8 +77,8 @@ export class Resubmission {
     if (!this.isBusy) this.#finish()
   }
 
-  led(isLed: boolean): void {
-    this.#ledAt = isLed ? this.#init.clock.monotonic() : undefined
+  leaderChanged(hasLeader: boolean): void {
+    this.#leaderSince = hasLeader ? this.#init.clock.monotonic() : undefined
     this.#triedAt = undefined
     this.tick()
   }
@@ -108,12 +108,12 @@ export class Resubmission {
 
   /** Time has passed: what has not been seen applied goes out again. */
   tick(): void {
-    if (this.#ledAt === undefined || !this.isBusy || !this.#init.isCurrent()) return
+    if (this.#leaderSince === undefined || !this.isBusy || !this.#init.isCurrent()) return
     const now = this.#init.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
     // Of what version voters are they tell with their first heartbeat.
-    if (now - this.#ledAt < this.#init.tryTimeout && !this.#init.knowsCallers()) return
+    if (now - this.#leaderSince < this.#init.tryTimeout && !this.#init.knowsCallers()) return
     if (this.#triedAt !== undefined && now - this.#triedAt < this.#init.tryTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
     else this.#propose([...this.#awaited.values()])
@@ -155,7 +155,7 @@ export class Resubmission {
     }
     this.#batches.splice(0, count)
     if (this.#awaited.size === 0) return this.#finish()
-    if (this.#ledAt !== undefined) this.#propose([...this.#awaited.values()])
+    if (this.#leaderSince !== undefined) this.#propose([...this.#awaited.values()])
   }
 
   #propose(batches: readonly CommandsData[]): void {

@@ -1,13 +1,13 @@
 import { isForeign } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Applier } from '../applier.ts'
-import type { MemberInit } from '../context.ts'
-import type { SnapshotExchange } from '../snapshot/manager.ts'
+import type { MemberEnvironment } from '../context.ts'
+import type { SnapshotManager } from '../snapshot/manager.ts'
 
 export interface StampRepairInit {
-  readonly member: MemberInit
+  readonly member: MemberEnvironment
   readonly applier: Applier
-  readonly exchange: SnapshotExchange
+  readonly snapshots: SnapshotManager
   /** The core of the current incarnation, if there is one. */
   readonly state: () => Readonly<State> | undefined
   /** The member's state has stamps now. */
@@ -40,15 +40,15 @@ export class StampRepair {
   }
 
   async #repair(state: Readonly<State>): Promise<void> {
-    const { applier, exchange, member, onRepaired } = this.#init
-    const rebuilt = await exchange.rebuildWithAnnex()
+    const { applier, snapshots, member, onRepaired } = this.#init
+    const rebuilt = await snapshots.rebuildWithAnnex()
     if (rebuilt === undefined || this.#init.state() !== state || applier.merger.hasStamps) return
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
     // A later snapshot was taken without stamps, and would replace this one. The next attempt uses that one.
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
-    const saved = exchange.adopt(rebuilt)
+    const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
     member.logger.info('this member has fetched the stamps of its snapshot at %d', index)
     onRepaired(saved)

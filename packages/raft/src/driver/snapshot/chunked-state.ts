@@ -2,9 +2,9 @@ import { MosaikError } from '@mosaik/core'
 import type { SnapshotSource } from '../../types.ts'
 import { Chunker, type ChunkStart, hashOf } from '../../wire/chunks.ts'
 import { MAX_CHUNKS } from '../../wire/snapshot-frames.ts'
-import type { Turns } from '../background-queue.ts'
+import type { BackgroundQueue } from '../background-queue.ts'
 
-export interface HeldStateInit {
+export interface ChunkedStateInit {
   readonly sections: readonly SnapshotSource[]
   readonly maxItems: number
   readonly starts: readonly ChunkStart[]
@@ -13,14 +13,14 @@ export interface HeldStateInit {
 }
 
 /** A state at a mark, in chunks under one root: it keeps where they begin, and makes them again from views when they are wanted. */
-export class HeldState {
+export class ChunkedState {
   /** The hash of the list of the hashes of the chunks, in hex. */
   readonly root: string
   /** 32 bytes for each chunk: with it every chunk can be verified under the root alone. */
   readonly hashes: Uint8Array
-  readonly #init: Omit<HeldStateInit, 'hashes'>
+  readonly #init: Omit<ChunkedStateInit, 'hashes'>
 
-  constructor({ hashes, ...init }: HeldStateInit) {
+  constructor({ hashes, ...init }: ChunkedStateInit) {
     this.#init = init
     this.hashes = new Uint8Array(hashes) // not a view of the shared pool
     this.root = rootOf(hashes)
@@ -38,11 +38,11 @@ export class HeldState {
   }
 
   /** All of them, each in a turn of its own. */
-  async *chunks(turns: Turns): AsyncGenerator<Uint8Array, void, undefined> {
+  async *chunks(background: BackgroundQueue): AsyncGenerator<Uint8Array, void, undefined> {
     const { sections, maxItems } = this.#init
     const chunker = new Chunker(sections, maxItems)
     for (;;) {
-      await turns.next()
+      await background.next()
       const chunk = chunker.next()
       if (chunk === undefined) return
       yield chunk.bytes
@@ -55,19 +55,19 @@ export function rootOf(hashes: Uint8Array): string {
 }
 
 /** Hashes a state, each chunk in a turn of its own. Throws `ERR_GROUP_FAILED`, or what the signal aborts with. */
-export async function holdState(
+export async function chunkState(
   sections: readonly SnapshotSource[],
   maxItems: number,
-  { turns, signal }: { readonly turns: Turns; readonly signal?: AbortSignal },
-): Promise<HeldState> {
+  { background, signal }: { readonly background: BackgroundQueue; readonly signal?: AbortSignal },
+): Promise<ChunkedState> {
   const starts: ChunkStart[] = []
   const hashes: Uint8Array[] = []
   const chunker = new Chunker(sections, maxItems)
   for (;;) {
-    await turns.next()
+    await background.next()
     signal?.throwIfAborted()
     const chunk = chunker.next()
-    if (chunk === undefined) return new HeldState({ sections, maxItems, starts, hashes: Buffer.concat(hashes) })
+    if (chunk === undefined) return new ChunkedState({ sections, maxItems, starts, hashes: Buffer.concat(hashes) })
     if (starts.length === MAX_CHUNKS) throw tooLarge(maxItems)
     starts.push(chunk.start)
     hashes.push(hashOf(chunk.bytes))

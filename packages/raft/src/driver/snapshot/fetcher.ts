@@ -3,20 +3,20 @@ import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
 import type { SyncSettings } from '../../options.ts'
 import { hashOf } from '../../wire/chunks.ts'
 import { encodeSnapshotFrame, HASH_BYTES, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { Turns } from '../background-queue.ts'
+import type { BackgroundQueue } from '../background-queue.ts'
 import { rootOf } from './chunked-state.ts'
-import type { Intake } from './installer.ts'
+import type { SnapshotInstaller } from './installer.ts'
 
 /** Parts asked for at a time, of all sources; half as many after one that does not come in time, one more after as many that do. */
 const WINDOW = 8
 /** Parts that may wait for one before them. */
 const MAX_AHEAD = 16
 /** How long it waits for somebody to come whom it could ask, ms. */
-const LONELY_MS = 200
+const NO_SOURCE_RETRY_MS = 200
 
 /** How far a fetch has come; another one of the same snapshot can go on from there. */
-export interface Progress {
-  readonly intake: Intake
+export interface FetchProgress {
+  readonly installer: SnapshotInstaller
   /** The hashes of the chunks; undefined until they have come. */
   hashes: Uint8Array | undefined
 }
@@ -24,19 +24,19 @@ export interface Progress {
 export interface FetchInit {
   readonly clock: Clock
   readonly logger: Logger
-  readonly turns: Turns
+  readonly background: BackgroundQueue
   readonly sync: SyncSettings
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
   /** When a piece of a large frame last arrived from the peer, by the monotonic clock. */
   readonly lastPieceAt: (peer: PeerId) => number | undefined
   readonly peers: () => readonly PeerId[]
   /** Whether it is given up when nobody is there whom it could ask. */
-  readonly isImpatient: boolean
+  readonly isOtherLineage: boolean
   readonly leader: () => PeerId | undefined
   readonly meta: SnapshotMeta
   /** Fetches the snapshot's annex, whose list of hashes is taken as it comes. Default false. */
   readonly isAnnex?: boolean
-  readonly progress: Progress
+  readonly progress: FetchProgress
   readonly onVerified: (bytes: number) => void
   /** A part did not verify. */
   readonly onRefused: (peer: PeerId) => void
@@ -53,7 +53,7 @@ interface Asked {
 }
 
 /** One state on its way here: chunks from several members at once, each verified, added in their order, failing sources replaced. */
-export class Fetch {
+export class SnapshotFetcher {
   readonly #init: FetchInit
   readonly #sources: SnapshotSources
   readonly #asked = new Map<number, Asked>()
@@ -65,12 +65,12 @@ export class Fetch {
   #isAdding = false
   #isOver = false
   #cancelWait: () => void = () => {}
-  #cancelPatience: () => void = () => {}
+  #cancelIdleTimeout: () => void = () => {}
 
   constructor(init: FetchInit) {
     this.#init = init
     this.#sources = new SnapshotSources(init.peers, init.leader)
-    this.#bePatient()
+    this.#resetIdleTimeout()
     this.#advance()
   }
 
@@ -108,7 +108,7 @@ export class Fetch {
   stop(): void {
     this.#isOver = true
     this.#cancelWait()
-    this.#cancelPatience()
+    this.#cancelIdleTimeout()
     for (const { cancel } of this.#asked.values()) cancel()
     this.#asked.clear()
     this.#ready.clear()
@@ -125,9 +125,9 @@ export class Fetch {
     }
     this.#late.delete(part)
     if (other === undefined) this.#window = Math.min(WINDOW, this.#window + 1 / this.#window)
-    this.#bePatient()
+    this.#resetIdleTimeout()
     if (part === 0) progress.hashes = bytes
-    else if (part > progress.intake.count) this.#ready.set(part, bytes)
+    else if (part > progress.installer.count) this.#ready.set(part, bytes)
     this.#advance()
   }
 
@@ -148,20 +148,20 @@ export class Fetch {
 
   /** Each chunk in a turn of its own. */
   async #add(): Promise<void> {
-    const { turns, progress, onDone, onError } = this.#init
-    const { intake } = progress
+    const { background, progress, onDone, onError } = this.#init
+    const { installer } = progress
     const total = (progress.hashes as Uint8Array).byteLength / HASH_BYTES
     this.#isAdding = true
     try {
       for (;;) {
-        const next = intake.count + 1
+        const next = installer.count + 1
         if (next > total) break
         const bytes = this.#ready.get(next)
         if (bytes === undefined) return
-        await turns.next()
+        await background.next()
         if (this.#isOver) return
         this.#ready.delete(next)
-        intake.add(bytes, this.#hash(next) as Uint8Array)
+        installer.add(bytes, this.#hash(next) as Uint8Array)
         this.#ask()
       }
       this.stop()
@@ -195,7 +195,7 @@ export class Fetch {
     const since = clock.monotonic()
     const cancel = clock.after(sync.fetchTimeout, () => {
       if ((lastPieceAt(peer) ?? since) > since && this.#ready.size < WINDOW) {
-        this.#bePatient()
+        this.#resetIdleTimeout()
         return this.#expect(part, peer)
       }
       this.#asked.delete(part)
@@ -208,19 +208,19 @@ export class Fetch {
 
   /** The first that is neither here nor on its way, if there is room for it. */
   #nextPart(): number | undefined {
-    const { hashes, intake } = this.#init.progress
+    const { hashes, installer } = this.#init.progress
     if (this.#asked.size + 1 > this.#window) return undefined
     if (hashes === undefined) return this.#asked.has(0) ? undefined : 0
-    const end = Math.min(hashes.byteLength / HASH_BYTES, intake.count + MAX_AHEAD)
-    for (let part = intake.count + 1; part <= end; part++) if (!this.#asked.has(part) && !this.#ready.has(part)) return part
+    const end = Math.min(hashes.byteLength / HASH_BYTES, installer.count + MAX_AHEAD)
+    for (let part = installer.count + 1; part <= end; part++) if (!this.#asked.has(part) && !this.#ready.has(part)) return part
     return undefined
   }
 
   /** Everybody rests, or nobody is there. */
   #wait(): void {
-    const { clock, isImpatient, peers } = this.#init
-    if (isImpatient && peers().length === 0) return this.#giveUp('nobody who has it is here any more')
-    const rest = (this.#sources.nextAt() ?? clock.monotonic() + LONELY_MS) - clock.monotonic()
+    const { clock, isOtherLineage, peers } = this.#init
+    if (isOtherLineage && peers().length === 0) return this.#giveUp('nobody who has it is here any more')
+    const rest = (this.#sources.nextAt() ?? clock.monotonic() + NO_SOURCE_RETRY_MS) - clock.monotonic()
     this.#cancelWait = clock.after(Math.max(1, rest), () => this.#ask())
   }
 
@@ -233,10 +233,10 @@ export class Fetch {
   }
 
   /** Every part that comes begins the time anew. */
-  #bePatient(): void {
+  #resetIdleTimeout(): void {
     const { clock, sync } = this.#init
-    this.#cancelPatience()
-    this.#cancelPatience = clock.after(sync.snapshotRequestTimeout, () =>
+    this.#cancelIdleTimeout()
+    this.#cancelIdleTimeout = clock.after(sync.snapshotRequestTimeout, () =>
       this.#giveUp(`nothing of it has come for ${sync.snapshotRequestTimeout} ms`),
     )
   }
@@ -244,20 +244,20 @@ export class Fetch {
   #giveUp(why: string): void {
     const { logger, meta, progress, onGivenUp } = this.#init
     this.stop()
-    logger.warn('the snapshot at %d was not fetched (%d chunks are here): %s', meta.index, progress.intake.count, why)
+    logger.warn('the snapshot at %d was not fetched (%d chunks are here): %s', meta.index, progress.installer.count, why)
     onGivenUp()
   }
 }
 
-const FIRST_REST_MS = 200
-const LONGEST_REST_MS = 5_000
+const MIN_BACKOFF_MS = 200
+const MAX_BACKOFF_MS = 5_000
 
 interface Source {
   /** Parts that it has been asked for. */
   asked: number
   /** In a row. */
   failures: number
-  restsUntil: number
+  retryAt: number
   /** Its last answer was that it has nothing. */
   isGone: boolean
 }
@@ -276,7 +276,7 @@ class SnapshotSources {
 
   /** Whoever has least to do; in turns among equals. Counts as asked. */
   pick(now: number): PeerId | undefined {
-    const ready = this.#peers().filter((peer) => this.#of(peer).restsUntil <= now)
+    const ready = this.#peers().filter((peer) => this.#of(peer).retryAt <= now)
     const leader = this.#leader()
     const others = ready.filter((peer) => peer !== leader)
     const from = others.length > 0 ? others : ready
@@ -290,7 +290,7 @@ class SnapshotSources {
 
   /** When the first of those who rest may be asked again. */
   nextAt(): number | undefined {
-    const rests = this.#peers().map((peer) => this.#of(peer).restsUntil)
+    const rests = this.#peers().map((peer) => this.#of(peer).retryAt)
     return rests.length === 0 ? undefined : Math.min(...rests)
   }
 
@@ -312,15 +312,15 @@ class SnapshotSources {
     source.asked = Math.max(0, source.asked - 1)
     source.isGone = isGone
     // What was under way when it began to rest is the same failure.
-    if (source.restsUntil > now) return
-    source.restsUntil = now + Math.min(LONGEST_REST_MS, FIRST_REST_MS * 2 ** source.failures)
+    if (source.retryAt > now) return
+    source.retryAt = now + Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** source.failures)
     source.failures++
   }
 
   #of(peer: PeerId): Source {
     const known = this.#sources.get(peer)
     if (known !== undefined) return known
-    const source: Source = { asked: 0, failures: 0, restsUntil: 0, isGone: false }
+    const source: Source = { asked: 0, failures: 0, retryAt: 0, isGone: false }
     this.#sources.set(peer, source)
     return source
   }

@@ -1,6 +1,6 @@
 import type { SnapshotItem, SnapshotSource } from '../../types.ts'
 import { hashOf, Unchunker } from '../../wire/chunks.ts'
-import { HeldState, rootOf } from './chunked-state.ts'
+import { ChunkedState, rootOf } from './chunked-state.ts'
 
 /** Builds a whole state aside: sessions and machine. */
 export interface StateReceiver {
@@ -10,7 +10,7 @@ export interface StateReceiver {
 }
 
 /** Chunks on their way into a state that is built aside. */
-export class Intake {
+export class SnapshotInstaller {
   readonly #receiver: StateReceiver
   readonly #maxItems: number
   readonly #unchunker = new Unchunker()
@@ -39,9 +39,9 @@ export class Intake {
   }
 
   /** All chunks have come: they are the state from now on. */
-  commit(): HeldState {
+  commit(): ChunkedState {
     this.#unchunker.end()
     const sections = this.#receiver.commit()
-    return new HeldState({ sections, maxItems: this.#maxItems, starts: this.#unchunker.starts, hashes: Buffer.concat(this.#hashes) })
+    return new ChunkedState({ sections, maxItems: this.#maxItems, starts: this.#unchunker.starts, hashes: Buffer.concat(this.#hashes) })
   }
 }

@@ -9,22 +9,22 @@ import { Chunker, Unchunker } from '../../wire/chunks.ts'
 import { plain } from '../../wire/shape.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { ApplyOptions } from '../applier.ts'
-import { type HeldState, holdState } from './chunked-state.ts'
+import { type ChunkedState, chunkState } from './chunked-state.ts'
 import { AnnexFetcher, type AnnexFetcherInit } from '../lineage/annex-fetcher.ts'
-import { Fetch, type Progress } from './fetcher.ts'
-import { Intake, type StateReceiver } from './installer.ts'
-import { SnapshotServer } from './sender.ts'
+import { SnapshotFetcher, type FetchProgress } from './fetcher.ts'
+import { SnapshotInstaller, type StateReceiver } from './installer.ts'
+import { SnapshotSender } from './sender.ts'
 import { type StoredChunks, unreadable } from '../store.ts'
-import type { Turns } from '../background-queue.ts'
+import type { BackgroundQueue } from '../background-queue.ts'
 
 /** Own snapshots kept while their root is not settled, and views that wait to be hashed. */
 const MAX_HELD = 4
-const NOBODYS = '0000000000000000'
+const NO_INCARNATION = '0000000000000000'
 
 export interface SnapshotExchangeInit {
   readonly clock: Clock
   readonly logger: Logger
-  readonly turns: Turns
+  readonly background: BackgroundQueue
   readonly sync: SyncSettings
   readonly store: LogStore
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
@@ -48,14 +48,14 @@ export interface SnapshotExchangeInit {
 
 /** A state at a mark. */
 interface Snapshot {
-  readonly state: HeldState
+  readonly state: ChunkedState
   readonly annex: AnnexView | undefined
 }
 
 /** A state that has been built again from the newest snapshot, with stamps. */
-export interface Rebuilt {
+export interface RebuiltState {
   readonly meta: SnapshotMeta
-  readonly intake: Intake
+  readonly installer: SnapshotInstaller
 }
 
 export interface FetchListener {
@@ -69,18 +69,18 @@ export interface FetchListener {
   onError(error: Error): void
 }
 
-export interface AsideListener {
+export interface FetchCallbacks {
   /** Who may have it. */
   readonly peers: () => readonly PeerId[]
   /** All of it has come and has been verified. */
-  onFetched(intake: Intake): Promise<void>
+  onFetched(installer: SnapshotInstaller): Promise<void>
   /** Nobody has it (any more). */
   onGivenUp(): void
   onError(error: Error): void
 }
 
 /** What a member begins with in another history, besides its state. */
-interface NextLife {
+interface NextIncarnation {
   readonly incarnation: string
   readonly hardState: Uint8Array
   /** Of the history that has ended. */
@@ -106,27 +106,27 @@ export interface SnapshotCounts {
 }
 
 /** Takes part in handing states from member to member: hashes and keeps the own ones, serves the settled ones, fetches from others. */
-export class SnapshotExchange {
+export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
   readonly #init: SnapshotExchangeInit
-  readonly #server: SnapshotServer
+  readonly #server: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
   /** The newest snapshot that is served. */
-  #newest: { readonly meta: SnapshotMeta; readonly state: HeldState } | undefined
+  #newest: { readonly meta: SnapshotMeta; readonly state: ChunkedState } | undefined
   #life = new AbortController()
-  #fetch: Fetch | undefined
+  #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /** The latest request for a state. The core tracks requests within and across lineages apart, so it is told when one replaces the other. */
-  #requested: { readonly listener: AsideListener; readonly isImpatient: boolean } | undefined
+  #requested: { readonly listener: FetchCallbacks; readonly isOtherLineage: boolean } | undefined
   /** Of a fetch that was given up. */
-  #left: { readonly meta: SnapshotMeta; readonly progress: Progress } | undefined
+  #left: { readonly meta: SnapshotMeta; readonly progress: FetchProgress } | undefined
   #hashing: Promise<unknown> = Promise.resolve()
   #waiting = 0
   #saves: Promise<void> = Promise.resolve()
 
   constructor(init: SnapshotExchangeInit) {
     this.#init = init
-    this.#server = new SnapshotServer({
+    this.#server = new SnapshotSender({
       ...init,
       ttl: init.sync.snapshotTtl,
       onServed: (bytes) => {
@@ -168,14 +168,14 @@ export class SnapshotExchange {
    * the state is not what it was.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
-    const { store, turns, receiver, sync } = this.#init
+    const { store, background, receiver, sync } = this.#init
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
-    let intake: Intake | undefined
-    const begin = (): Intake => (intake ??= new Intake(receiver(annex.annex()), sync.fetchBatchSize))
+    let installer: SnapshotInstaller | undefined
+    const begin = (): SnapshotInstaller => (installer ??= new SnapshotInstaller(receiver(annex.annex()), sync.fetchBatchSize))
     try {
       for await (const chunk of store.readSnapshot()) {
-        await turns.next()
-        if (intake === undefined && isAnnexChunk(chunk)) {
+        await background.next()
+        if (installer === undefined && isAnnexChunk(chunk)) {
           const { section, items } = unchunker.read(chunk)
           annex.add(section, items)
         } else begin().add(chunk)
@@ -192,12 +192,12 @@ export class SnapshotExchange {
 
   /** Fetches a state that a majority has vouched for. One at a time: another one takes the place of the one before. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void {
-    const onFetched = (intake: Intake): Promise<void> => this.#install(meta, intake, listener)
+    const onFetched = (installer: SnapshotInstaller): Promise<void> => this.#install(meta, installer, listener)
     this.#begin(meta, { ...listener, peers: this.#init.peers, onFetched }, false)
   }
 
   /** Fetches the state of another history. What becomes of it is the listener's business. */
-  fetchAside(meta: SnapshotMeta, listener: AsideListener): void {
+  fetchFromOtherLineage(meta: SnapshotMeta, listener: FetchCallbacks): void {
     this.#begin(meta, listener, true)
   }
 
@@ -205,7 +205,7 @@ export class SnapshotExchange {
    * The member goes on with this state, in another history: it is served from now on, and stored in place of all that the store holds.
    * Resolves with the directory that keeps the ended history, if the store keeps one.
    */
-  async succeed(meta: SnapshotMeta, state: HeldState, { incarnation, ...next }: NextLife): Promise<string | undefined> {
+  async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
     const { store } = this.#init
     const held = { state, annex: this.#init.annex() }
     this.#offer(meta, held)
@@ -236,8 +236,8 @@ export class SnapshotExchange {
   }
 
   /** Builds the state of the newest snapshot again, with the stamps of another member. Returns undefined if none has them now. */
-  async rebuildWithAnnex(): Promise<Rebuilt | undefined> {
-    const { peers, receiver, sync, turns } = this.#init
+  async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
+    const { peers, receiver, sync, background } = this.#init
     if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
     const { meta, state } = this.#newest
     this.#requested = undefined
@@ -246,30 +246,35 @@ export class SnapshotExchange {
     this.#fetchAnnex(meta, { peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
     const annex = await promise
     if (annex?.stamps === undefined) return undefined
-    const intake = new Intake(receiver(annex, { isQuiet: true }), sync.fetchBatchSize)
-    for await (const chunk of state.chunks(turns)) intake.add(chunk)
-    return { meta, intake }
+    const installer = new SnapshotInstaller(receiver(annex, { isQuiet: true }), sync.fetchBatchSize)
+    for await (const chunk of state.chunks(background)) installer.add(chunk)
+    return { meta, installer }
   }
 
   /** Makes a rebuilt state the machine's at once. Resolves when it is stored. */
-  adopt({ meta, intake }: Rebuilt): Promise<void> {
-    const snapshot = { state: intake.commit(), annex: this.#init.annex() }
+  adopt({ meta, installer }: RebuiltState): Promise<void> {
+    const snapshot = { state: installer.commit(), annex: this.#init.annex() }
     this.#offer(meta, snapshot)
     return this.#save(meta, snapshot)
   }
 
   /** Fetches the annex first: a state that has arrived then has its stamps, even if its source ends right afterwards. */
-  #begin(meta: SnapshotMeta, listener: AsideListener, isImpatient: boolean): void {
+  #begin(meta: SnapshotMeta, listener: FetchCallbacks, isOtherLineage: boolean): void {
     const replaced = this.#fetch === undefined && this.#annexFetch === undefined ? undefined : this.#requested
     this.#stopFetching()
-    if (replaced?.isImpatient === !isImpatient) replaced.listener.onGivenUp()
-    this.#requested = { listener, isImpatient }
+    if (replaced?.isOtherLineage === !isOtherLineage) replaced.listener.onGivenUp()
+    this.#requested = { listener, isOtherLineage }
     const { sync, receiver } = this.#init
     const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
-    if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isImpatient)
+    if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
     const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
-        this.#fetchState(meta, { intake: new Intake(receiver(annex), sync.fetchBatchSize), hashes: undefined }, listener, isImpatient)
+        this.#fetchState(
+          meta,
+          { installer: new SnapshotInstaller(receiver(annex), sync.fetchBatchSize), hashes: undefined },
+          listener,
+          isOtherLineage,
+        )
       } catch (error) {
         listener.onError(failure(meta, error))
       }
@@ -303,13 +308,18 @@ export class SnapshotExchange {
     this.#annexFetch = undefined
   }
 
-  #fetchState(meta: SnapshotMeta, progress: Progress, { peers, onFetched, onGivenUp, onError }: AsideListener, isImpatient: boolean): void {
+  #fetchState(
+    meta: SnapshotMeta,
+    progress: FetchProgress,
+    { peers, onFetched, onGivenUp, onError }: FetchCallbacks,
+    isOtherLineage: boolean,
+  ): void {
     this.#left = { meta, progress }
     const { signal } = this.#life
-    this.#fetch = new Fetch({
+    this.#fetch = new SnapshotFetcher({
       ...this.#init,
       peers,
-      isImpatient,
+      isOtherLineage,
       meta,
       progress,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
@@ -320,7 +330,7 @@ export class SnapshotExchange {
       onDone: () => {
         this.#fetch = undefined
         this.#left = undefined
-        onFetched(progress.intake).catch((error: unknown) => {
+        onFetched(progress.installer).catch((error: unknown) => {
           if (!signal.aborted) onError(failure(meta, error))
         })
       },
@@ -368,9 +378,9 @@ export class SnapshotExchange {
     annex: AnnexView | undefined,
     signal: AbortSignal,
   ): Promise<TakenSnapshot | undefined> {
-    const { sync, turns } = this.#init
+    const { sync, background } = this.#init
     try {
-      const state = await holdState(sections, sync.fetchBatchSize, { turns, signal })
+      const state = await chunkState(sections, sync.fetchBatchSize, { background, signal })
       this.#held.set(index, { state, annex })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
@@ -381,8 +391,8 @@ export class SnapshotExchange {
     }
   }
 
-  async #install(meta: SnapshotMeta, intake: Intake, listener: FetchListener): Promise<void> {
-    const snapshot = { state: intake.commit(), annex: this.#init.annex() }
+  async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
+    const snapshot = { state: installer.commit(), annex: this.#init.annex() }
     this.counts.installed++
     listener.onSwapped()
     this.#offer(meta, snapshot)
@@ -391,24 +401,27 @@ export class SnapshotExchange {
   }
 
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
-    const { sync, turns } = this.#init
-    let held: Promise<HeldState> | undefined
+    const { sync, background } = this.#init
+    let held: Promise<ChunkedState> | undefined
     this.#newest = { meta, state }
-    this.#server.offer(meta.index, state, annex && (() => (held ??= holdState(annexSections(annex), sync.fetchBatchSize, { turns }))))
+    this.#server.offer(meta.index, state, annex && (() => (held ??= chunkState(annexSections(annex), sync.fetchBatchSize, { background }))))
   }
 
   /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
-    const { store, turns, sync, contributions } = this.#init
+    const { store, background, sync, contributions } = this.#init
     if (!store.durable) return { chunks: [] }
     const chunker = new Chunker(annexSections(snapshot?.annex, contributions()), sync.fetchBatchSize)
     const leading: Uint8Array[] = []
     for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
       leading.push(chunk.bytes)
-      await turns.next()
+      await background.next()
       signal?.throwIfAborted()
     }
-    return { annexChunks: leading.length, chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(turns)) }
+    return {
+      annexChunks: leading.length,
+      chunks: snapshot === undefined ? leading : until(signal, leading, snapshot.state.chunks(background)),
+    }
   }
 
   /** One after the other, as the store wants it. */
@@ -416,7 +429,7 @@ export class SnapshotExchange {
     const { store, incarnation } = this.#init
     const { signal } = this.#life
     const at = { term: meta.term, index: meta.index }
-    const stored = canonical(plain({ incarnation: incarnation() ?? NOBODYS, snapshot: meta }))
+    const stored = canonical(plain({ incarnation: incarnation() ?? NO_INCARNATION, snapshot: meta }))
     const save = async (): Promise<void> => {
       if (signal.aborted) return
       try {

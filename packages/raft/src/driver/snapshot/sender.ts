@@ -1,8 +1,8 @@
 import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { Index } from '../../logic/types.ts'
 import { encodeSnapshotFrame, type PartName } from '../../wire/snapshot-frames.ts'
-import type { Turns } from '../background-queue.ts'
-import type { HeldState } from './chunked-state.ts'
+import type { BackgroundQueue } from '../background-queue.ts'
+import type { ChunkedState } from './chunked-state.ts'
 
 /** Chunks that have just been made, for others who want the same. */
 const CACHED = 16
@@ -15,7 +15,7 @@ const MAX_OLDER = 3
 export interface SnapshotServerInit {
   readonly clock: Clock
   readonly logger: Logger
-  readonly turns: Turns
+  readonly background: BackgroundQueue
   /** How long an older snapshot stays after it was last asked for, ms. */
   readonly ttl: number
   readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
@@ -23,10 +23,10 @@ export interface SnapshotServerInit {
 }
 
 /** Returns the annex of a snapshot, which is encoded when it is first asked for. */
-export type LazyAnnex = () => Promise<HeldState>
+export type LazyAnnex = () => Promise<ChunkedState>
 
 interface Offered {
-  readonly state: HeldState
+  readonly state: ChunkedState
   readonly annex: LazyAnnex | undefined
   /** Ends its time; undefined for the newest, which stays. */
   cancel: (() => void) | undefined
@@ -34,17 +34,17 @@ interface Offered {
   askedAt: number
 }
 
-interface Question extends PartName {
+interface PartRequest extends PartName {
   readonly peer: PeerId
 }
 
 /** Hands out the parts of settled snapshots, one in a turn of the event loop. */
-export class SnapshotServer {
+export class SnapshotSender {
   readonly #init: SnapshotServerInit
   /** By index, oldest first. */
   readonly #offered = new Map<Index, Offered>()
   readonly #cache = new Map<string, Uint8Array>()
-  readonly #waiting: Question[] = []
+  readonly #waiting: PartRequest[] = []
   #isServing = false
 
   constructor(init: SnapshotServerInit) {
@@ -52,7 +52,7 @@ export class SnapshotServer {
   }
 
   /** From now on the newest; who is fetching an older one may finish. */
-  offer(index: Index, state: HeldState, annex?: LazyAnnex): void {
+  offer(index: Index, state: ChunkedState, annex?: LazyAnnex): void {
     this.#drop(index)
     if (this.#offered.size > MAX_OLDER) this.#drop(this.#leastWanted())
     for (const [older, { cancel }] of this.#offered) if (cancel === undefined) this.#keepOnFor(older)
@@ -60,11 +60,11 @@ export class SnapshotServer {
   }
 
   ask(peer: PeerId, index: Index, part: number, annexOf?: string): void {
-    const question = { peer, index, part, ...(annexOf !== undefined && { annexOf }) }
+    const request = { peer, index, part, ...(annexOf !== undefined && { annexOf }) }
     const isTooMuch = this.#waiting.length >= MAX_WAITING || this.#waitingOf(peer) >= MAX_WAITING_OF_PEER
     const offered = this.#offered.get(index)
-    if (isTooMuch || offered === undefined) return this.#refuse(question)
-    this.#waiting.push(question)
+    if (isTooMuch || offered === undefined) return this.#refuse(request)
+    this.#waiting.push(request)
     offered.askedAt = this.#init.clock.monotonic()
     if (offered.cancel !== undefined) this.#keepOnFor(index)
     if (!this.#isServing) void this.#serve()
@@ -79,23 +79,23 @@ export class SnapshotServer {
   async #serve(): Promise<void> {
     this.#isServing = true
     for (;;) {
-      const question = this.#waiting.shift()
-      if (question === undefined) break
-      await this.#init.turns.next()
+      const request = this.#waiting.shift()
+      if (request === undefined) break
+      await this.#init.background.next()
       try {
-        if (question.annexOf === undefined) this.#answer(question, this.#part(question.index, question.part))
-        else this.#answer(question, await this.#annexPart(question))
+        if (request.annexOf === undefined) this.#answer(request, this.#part(request.index, request.part))
+        else this.#answer(request, await this.#annexPart(request))
       } catch (error) {
-        this.#init.logger.error('part %d of the snapshot at %d could not be made: %o', question.part, question.index, error)
-        this.#refuse(question)
+        this.#init.logger.error('part %d of the snapshot at %d could not be made: %o', request.part, request.index, error)
+        this.#refuse(request)
       }
     }
     this.#isServing = false
   }
 
-  #answer(question: Question, bytes: Uint8Array | undefined): void {
-    const { peer, ...name } = question
-    if (bytes === undefined) return this.#refuse(question)
+  #answer(request: PartRequest, bytes: Uint8Array | undefined): void {
+    const { peer, ...name } = request
+    if (bytes === undefined) return this.#refuse(request)
     // What is lost on the way is noticed by the silence that follows.
     if (this.#init.send(peer, encodeSnapshotFrame({ type: 'part', ...name, bytes }))) this.#init.onServed(bytes.byteLength)
   }
@@ -112,7 +112,7 @@ export class SnapshotServer {
     return bytes
   }
 
-  async #annexPart({ index, part, annexOf }: Question): Promise<Uint8Array | undefined> {
+  async #annexPart({ index, part, annexOf }: PartRequest): Promise<Uint8Array | undefined> {
     const offered = this.#offered.get(index)
     if (offered === undefined || offered.state.root !== annexOf) return undefined
     const annex = await offered.annex?.()
@@ -121,11 +121,11 @@ export class SnapshotServer {
 
   #waitingOf(peer: PeerId): number {
     let count = 0
-    for (const question of this.#waiting) if (question.peer === peer) count++
+    for (const request of this.#waiting) if (request.peer === peer) count++
     return count
   }
 
-  #refuse({ peer, ...name }: Question): void {
+  #refuse({ peer, ...name }: PartRequest): void {
     this.#init.send(peer, encodeSnapshotFrame({ type: 'gone', ...name }))
   }
 

@@ -25,7 +25,7 @@ const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leade
 const MS_PER_SECOND = 1_000
 
 /** As it is at the moment. */
-export interface Facts {
+export interface MetricsSample {
   readonly state: Readonly<State>
   readonly sessions: number
   /** Nodes of the group that this leader cannot reach. */
@@ -43,13 +43,13 @@ const GAUGES = [
 type GaugeName = (typeof GAUGES)[number]
 
 /** What one group of this node counts; the names are those of the README's table. */
-export class GroupMeters implements Traffic {
+export class GroupMetrics implements Traffic {
   /** From a write of the leader's to its commit. */
-  readonly commits: Probes
+  readonly commits: LatencySampler
   /** From handing proposals to the leader to its answer. */
-  readonly forwards: Probes
+  readonly forwards: LatencySampler
   /** From a strong query to its result. */
-  readonly reads: Probes
+  readonly reads: LatencySampler
   readonly #metrics: MetricsScope
   readonly #clock: Clock
   readonly #labels: Labels
@@ -61,7 +61,7 @@ export class GroupMeters implements Traffic {
   readonly #bytesReceived: Counter
   readonly #counters = new Map<string, Counter>()
   /** What has been told of counts that are kept elsewhere. */
-  readonly #told = new Map<string, number>()
+  readonly #reported = new Map<string, number>()
   #leader: PeerId | undefined
   #state: Readonly<State> | undefined
   #cancel: (() => void) | undefined
@@ -73,10 +73,10 @@ export class GroupMeters implements Traffic {
     this.#labels = { network: shortId(network), group: shortId(group) }
     metrics.gauge(`${PREFIX}.info`, { ...this.#labels, name: label.name ?? shortId(group), kind: label.kind }).set(1)
     this.#gauges = new Map(GAUGES.map((name) => [name, metrics.gauge(`${PREFIX}.${name}`, this.#labels)]))
-    const probes = (name: string): Probes => new Probes(clock, metrics.histogram(`${PREFIX}.${name}`, this.#labels))
-    this.commits = probes('raft.commit.seconds')
-    this.forwards = probes('raft.forward.seconds')
-    this.reads = probes('raft.read.seconds')
+    const sampler = (name: string): LatencySampler => new LatencySampler(clock, metrics.histogram(`${PREFIX}.${name}`, this.#labels))
+    this.commits = sampler('raft.commit.seconds')
+    this.forwards = sampler('raft.forward.seconds')
+    this.reads = sampler('raft.read.seconds')
     this.#applied = metrics.histogram(`${PREFIX}.raft.apply.seconds`, this.#labels)
     this.#messagesSent = metrics.counter(`${PREFIX}.bonds.messages.sent`, this.#labels)
     this.#bytesSent = metrics.counter(`${PREFIX}.bonds.bytes.sent`, this.#labels)
@@ -105,7 +105,7 @@ export class GroupMeters implements Traffic {
   }
 
   /** Who leads, or that nobody is known to. */
-  led(leader: PeerId | undefined): void {
+  leaderChanged(leader: PeerId | undefined): void {
     this.forwards.forget()
     if (leader !== undefined && leader !== this.#leader) this.count('raft.leader.changes')
     this.#leader = leader ?? this.#leader
@@ -129,10 +129,10 @@ export class GroupMeters implements Traffic {
   }
 
   /** Updates the gauges. Metrics that say when they are read are updated only then, however often this is called in between. */
-  watch(facts: () => Facts | undefined): void {
+  watch(sample: () => MetricsSample | undefined): void {
     const look = (): void => {
       this.#cancel = undefined
-      const found = facts()
+      const found = sample()
       if (found !== undefined) this.#take(found)
     }
     if (this.#cancel !== undefined) return
@@ -147,7 +147,7 @@ export class GroupMeters implements Traffic {
     this.#metrics.close()
   }
 
-  #take({ state, sessions, apart, calls, reads, snapshots }: Facts): void {
+  #take({ state, sessions, apart, calls, reads, snapshots }: MetricsSample): void {
     const { log } = state
     const members = membersOf(state)
     const voters = members.filter(({ standing }) => standing === 'voter').length
@@ -173,21 +173,21 @@ export class GroupMeters implements Traffic {
     for (const [name, gauge] of this.#gauges) gauge.set(values[name])
     // Each life of the member counts its own.
     if (state !== this.#state) {
-      this.#tell('raft.ignored', this.#state?.ignored ?? 0)
-      this.#told.delete('raft.ignored')
+      this.#addDelta('raft.ignored', this.#state?.ignored ?? 0)
+      this.#reported.delete('raft.ignored')
     }
     this.#state = state
-    this.#tell('raft.ignored', state.ignored)
-    this.#tell('snapshots.taken', snapshots.taken)
-    this.#tell('snapshots.installed', snapshots.installed)
-    this.#tell('snapshots.bytes.served', snapshots.bytesServed)
-    this.#tell('snapshots.bytes.fetched', snapshots.bytesFetched)
-    this.#tell('snapshots.parts.refused', snapshots.partsRefused)
+    this.#addDelta('raft.ignored', state.ignored)
+    this.#addDelta('snapshots.taken', snapshots.taken)
+    this.#addDelta('snapshots.installed', snapshots.installed)
+    this.#addDelta('snapshots.bytes.served', snapshots.bytesServed)
+    this.#addDelta('snapshots.bytes.fetched', snapshots.bytesFetched)
+    this.#addDelta('snapshots.parts.refused', snapshots.partsRefused)
   }
 
-  #tell(name: string, total: number): void {
-    this.count(name, total - (this.#told.get(name) ?? 0))
-    this.#told.set(name, total)
+  #addDelta(name: string, total: number): void {
+    this.count(name, total - (this.#reported.get(name) ?? 0))
+    this.#reported.set(name, total)
   }
 }
 
@@ -204,7 +204,7 @@ const CAPACITY = 64
  * Measures how long it takes to get from one moment to another, for things that are numbered in order. A sample: of those that
  * are under way at most 64 are measured, so that it costs next to nothing however many there are.
  */
-export class Probes {
+export class LatencySampler {
   readonly #clock: Clock
   readonly #seconds: Histogram
   readonly #numbers = new Float64Array(CAPACITY)
@@ -237,7 +237,7 @@ export class Probes {
   }
 
   /** This one has got there; those before it that have not are not waited for. */
-  met(number: number): void {
+  completed(number: number): void {
     while (this.#count > 0 && (this.#numbers[this.#start] as number) < number) this.#drop()
     if (this.#count > 0 && this.#numbers[this.#start] === number) this.reached(number)
   }

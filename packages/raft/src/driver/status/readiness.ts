@@ -5,18 +5,18 @@ import { hasAnnounced } from '../../logic/lineage/stamps.ts'
 import { isForeign } from '../../logic/membership/reachability.ts'
 import type { Index, LineageId, Term } from '../../logic/types.ts'
 import { MERGES } from '../../logic/versions.ts'
-import type { Life } from '../incarnation.ts'
+import type { Incarnation } from '../incarnation.ts'
 
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
 export class Readiness {
   /** The index that the lineage had reached when this incarnation learned of a leader. Only a handover moves it. */
-  #target: { readonly life: Life; index: Index; isReached: boolean } | undefined
+  #target: { readonly life: Incarnation; index: Index; isReached: boolean } | undefined
   /** The incarnation that has been ready. After an election it only has to catch up, so that a slow merge takes no replica out of service. */
-  #established: Life | undefined
+  #established: Incarnation | undefined
   /** Members that may hold writes of another lineage, and when each was last seen so. They leave their bonds for a moment when they join. */
   readonly #awaited = new Map<PeerId, number>()
   /** The incarnation that has founded, or waited for its leader. If it leads before it is ready, it takes the founder's place. */
-  #heir: Life | undefined
+  #heir: Incarnation | undefined
   /** The latest term with a leader, and until when that leader may still announce that it has taken the founder's place. */
   #succession: { readonly term: Term; readonly until: number } | undefined
 
@@ -25,7 +25,7 @@ export class Readiness {
    *
    * @param unfinishedMerge describes a merge that this member takes part in
    */
-  check(life: Life, now: number, unfinishedMerge: () => string | undefined): string | undefined {
+  check(life: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = life.core
     const { isCurrent, reached } = standpointOf(state)
     // The next leader needs time to announce that it waits, too.
@@ -48,19 +48,19 @@ export class Readiness {
   }
 
   /** Whether this member founds a lineage, or may do so, without having met all members and merged what they hold. Its peers are then not ready either. */
-  foundsBesideOthers(life: Life): boolean {
+  bootstrapsBesideOthers(life: Incarnation): boolean {
     const { lineage } = life.core.state
     if (this.#established === life) return false
     if (this.#isFounder(life) && this.#awaited.size > 0) return true
     return (lineage === undefined || this.#isFounder(life)) && unbondedMembers(life).length > 0
   }
 
-  #isFounder(life: Life): boolean {
+  #isFounder(life: Incarnation): boolean {
     const { leading } = life.core.state
     return leading !== undefined && (leading.start === 1 || this.#heir === life)
   }
 
-  #noteAwaited(life: Life, now: number): void {
+  #noteAwaited(life: Incarnation, now: number): void {
     const { state } = life.core
     if (this.#heir !== life) this.#succession = { term: state.term, until: now }
     else if (this.#succession?.term !== state.term)
@@ -87,7 +87,7 @@ export class Readiness {
 }
 
 /** A founder, or a member that is alone in its lineage, may be beside another lineage, which has the state. */
-function unmetMembers(life: Life, isFounder: boolean): readonly PeerId[] {
+function unmetMembers(life: Incarnation, isFounder: boolean): readonly PeerId[] {
   const { peers, lineage } = life.core.state
   const isAlone = !peers.values().some(({ introduction }) => introduction?.lineage === lineage?.id)
   if (isAlone) return [...peers.keys(), ...unbondedNodes(life).map(({ peerId }) => peerId)]
@@ -95,10 +95,10 @@ function unmetMembers(life: Life, isFounder: boolean): readonly PeerId[] {
 }
 
 /** Leaves out the nodes that `requireTicket` keeps out, since no bond with them is to come. */
-function unbondedMembers(life: Life): readonly PeerId[] {
+function unbondedMembers(life: Incarnation): readonly PeerId[] {
   return unbondedNodes(life).flatMap((entry) => (life.membership.admits(entry) ? [entry.peerId] : []))
 }
 
-function unbondedNodes({ membership }: Life): readonly PeerEntry[] {
+function unbondedNodes({ membership }: Incarnation): readonly PeerEntry[] {
   return membership.unbonded().filter(({ unreachableSince }) => unreachableSince === undefined)
 }

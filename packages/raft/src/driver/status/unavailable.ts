@@ -8,7 +8,7 @@ const NAMED = 4
 const TAIL = 6
 
 /** What stands between this node and an answer, in words. `leaderless`: for how long no leader has been known, ms. */
-export function whatIsMissing(state: Readonly<State> | undefined, leaderless: number): string {
+export function explainUnavailable(state: Readonly<State> | undefined, leaderless: number): string {
   if (state === undefined) return 'the group has not started on this node'
   const s = state as State
   if (s.halted !== undefined) return `this member has stopped: ${s.halted}`
@@ -19,7 +19,7 @@ export function whatIsMissing(state: Readonly<State> | undefined, leaderless: nu
   if (s.leader !== undefined) return `the leader ${s.leader} has not answered`
   const since = `no leader for ${seconds(leaderless)}`
   if (configuration.voters.length === 0) return `${since}: this node has nothing of the log yet; ${connected(s)}`
-  return `${since}: ${reach(s)}${outlook(s)} in ${shortId(s.lineage.id)}`
+  return `${since}: ${reach(s)}${prospects(s)} in ${shortId(s.lineage.id)}`
 }
 
 function founding(s: State): string {
@@ -66,7 +66,7 @@ function names(voters: readonly Voter[]): string {
 }
 
 /** What happens if nobody comes. */
-function outlook(s: State): string {
+function prospects(s: State): string {
   if (shortfall(s) !== '') return ', so there is no election or recovery'
   if (reachesQuorum(s)) return standingOf(s) === 'voter' ? '; an election is under way' : '; they elect one'
   if (s.options.preference === 'observer') return '; an observer waits for others to recover'

@@ -5,13 +5,13 @@ import type { Role } from '../../logic/effects.ts'
 import { areAllVoters } from '../../logic/membership/reconfiguration.ts'
 import type { Cursor, Index, LineageId } from '../../logic/types.ts'
 import type { Bond, GroupEvent, Member } from '../../types.ts'
-import type { Life } from '../incarnation.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { membersOf, sameMembers } from './members.ts'
 
 const EVENTS_BACKLOG = 256
 
 /** What a member shows of its group, to all handles on it. */
-export class Outlook {
+export class MemberView {
   readonly leader: WatchSource<PeerId | undefined> = createWatch<PeerId | undefined>(undefined)
   readonly role: WatchSource<Role> = createWatch<Role>('follower')
   readonly committed: WatchSource<Index> = createWatch(0)
@@ -22,28 +22,28 @@ export class Outlook {
   lineage: LineageId | undefined
   /** Nodes of the group that this leader cannot reach. */
   apart: readonly PeerId[] = []
-  readonly #strangers = new Strangers()
+  readonly #unreachable = new UnreachableMembers()
   readonly #clock: Clock
-  #ledUntil: number
+  #leaderLostAt: number
   #onlyVoters: Configuration | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
-    this.#ledUntil = clock.monotonic()
+    this.#leaderLostAt = clock.monotonic()
   }
 
   /** Since nobody leads, or since it began: ms. Means nothing while somebody does. */
   get leaderless(): number {
-    return this.#clock.monotonic() - this.#ledUntil
+    return this.#clock.monotonic() - this.#leaderLostAt
   }
 
-  led(leader: PeerId | undefined): void {
-    if (this.leader.value !== undefined) this.#ledUntil = this.#clock.monotonic()
+  leaderChanged(leader: PeerId | undefined): void {
+    if (this.leader.value !== undefined) this.#leaderLostAt = this.#clock.monotonic()
     this.leader.set(leader)
   }
 
   /** Members and bonds are derived: from the configuration, and from who is bonded. */
-  look({ membership, core }: Life): void {
+  look({ membership, core }: Incarnation): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
     // Where all are voters, the configuration alone says who the members are.
@@ -57,9 +57,9 @@ export class Outlook {
   }
 
   /** Whom the leader cannot reach, if that has changed. */
-  lookAround({ membership, core }: Life): readonly PeerId[] | undefined {
+  checkUnreachable({ membership, core }: Incarnation): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
-    const apart = this.#strangers.look(unbonded, this.#clock.monotonic())
+    const apart = this.#unreachable.look(unbonded, this.#clock.monotonic())
     if (apart === undefined) return undefined
     this.apart = apart
     this.events.publish({ type: 'apart', peers: apart })
@@ -78,17 +78,17 @@ function sameBonds(a: readonly Bond[], b: readonly Bond[]): boolean {
 }
 
 /** A bond takes its time, and a node that has gone renews its entry no more. */
-const PATIENCE_MS = 30_000
+const GRACE_MS = 30_000
 
-interface Sighting {
+interface Unbonded {
   readonly since: number
   readonly entry: PeerEntry
 }
 
 /** Nodes that are in the group by their entries, and with whom the leader of this history has no bond: they may be in another history. */
-class Strangers {
-  readonly #seen = new Map<PeerId, Sighting>()
-  #told = ''
+class UnreachableMembers {
+  readonly #seen = new Map<PeerId, Unbonded>()
+  #reported = ''
 
   /** Those who have renewed their entries meanwhile; undefined when they are the same as the last time. */
   look(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
@@ -96,13 +96,13 @@ class Strangers {
     const present = new Map(unbonded.map((entry) => [entry.peerId, entry]))
     for (const peerId of this.#seen.keys()) if (!present.has(peerId)) this.#seen.delete(peerId)
     for (const entry of unbonded) if (!this.#seen.has(entry.peerId)) this.#seen.set(entry.peerId, { since: now, entry })
-    const strangers = [...this.#seen]
-      .filter(([peerId, { since, entry }]) => now - since >= PATIENCE_MS && present.get(peerId)?.updatedAt !== entry.updatedAt)
+    const unreachable = [...this.#seen]
+      .filter(([peerId, { since, entry }]) => now - since >= GRACE_MS && present.get(peerId)?.updatedAt !== entry.updatedAt)
       .map(([peerId]) => peerId)
       .sort()
-    const text = strangers.join()
-    if (text === this.#told) return undefined
-    this.#told = text
-    return strangers
+    const text = unreachable.join()
+    if (text === this.#reported) return undefined
+    this.#reported = text
+    return unreachable
   }
 }

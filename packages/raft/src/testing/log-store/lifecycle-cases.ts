@@ -5,7 +5,7 @@ import { assertCode, collect } from './rig.ts'
 import type { LogStoreCase } from './types.ts'
 
 /** Opening, closing, owners, crashes. */
-export const lifeCases: readonly LogStoreCase[] = [
+export const lifecycleCases: readonly LogStoreCase[] = [
   {
     name: 'a store is open once',
     run: async (rig) => {

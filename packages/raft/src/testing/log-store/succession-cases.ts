@@ -7,18 +7,18 @@ import type { LogStoreCase } from './types.ts'
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
 /** A store that can keep ended histories. */
-type Keeper = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
+type ArchivingStore = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
 
 /** Ends the history and begins one at `index`; answers the directory. */
 async function succeed(store: LogStore, plain: PlainLog, name: string, index: number): Promise<string> {
   const [at, hardState] = [{ term: 8, index }, text(`after ${name}`)]
-  const { directory } = await (store as Keeper).succeed({ at, chunks: [text(`state ${index}`)] }, { hardState, name })
+  const { directory } = await (store as ArchivingStore).succeed({ at, chunks: [text(`state ${index}`)] }, { hardState, name })
   plain.write({ reset: at, hardState })
   return directory
 }
 
 async function names(store: LogStore): Promise<string[]> {
-  return (await (store as Keeper).ended()).map(({ name }) => name)
+  return (await (store as ArchivingStore).ended()).map(({ name }) => name)
 }
 
 async function assertEnded(ended: EndedLog, plain: PlainLog): Promise<void> {
@@ -47,7 +47,7 @@ export const successionCases: readonly LogStoreCase[] = [
       const before = plain.copy()
       const directory = await succeed(store, plain, 'old', 1000)
       for (const _ of ['here', 'again']) {
-        const [ended, more] = await (store as Keeper).ended()
+        const [ended, more] = await (store as ArchivingStore).ended()
         assert.deepEqual([ended?.name, ended?.directory, more], ['old', directory, undefined])
         await assertEnded(ended as EndedLog, before)
         await assertCode(() => ended?.entries(5, 6), 'ERR_PRUNED')
@@ -59,7 +59,7 @@ export const successionCases: readonly LogStoreCase[] = [
         await store.append(entries)
         store = await rig.check(store, plain)
       }
-      const [ended] = await (store as Keeper).ended()
+      const [ended] = await (store as ArchivingStore).ended()
       await ended?.handedOver()
       await ended?.handedOver()
       assert.deepEqual(await names(store), [])
@@ -84,14 +84,14 @@ export const successionCases: readonly LogStoreCase[] = [
         store = await rig.check(store, plain)
       }
       assert.deepEqual(await names(store), ['a', 'b', 'c', 'd', 'e'])
-      for (const [i, ended] of (await (store as Keeper).ended()).entries()) await assertEnded(ended, ends[i] as PlainLog)
+      for (const [i, ended] of (await (store as ArchivingStore).ended()).entries()) await assertEnded(ended, ends[i] as PlainLog)
     },
   },
   {
     name: 'a succession that is refused, or whose snapshot fails, changes nothing',
     needs: 'succession',
     run: async (rig) => {
-      const [store, plain] = [(await rig.open()) as Keeper, new PlainLog()]
+      const [store, plain] = [(await rig.open()) as ArchivingStore, new PlainLog()]
       plain.write({ entries: plain.next(3, 1) })
       await store.append(plain.entries)
       const next = { hardState: text('no'), name: 'old' }
@@ -110,7 +110,7 @@ export const successionCases: readonly LogStoreCase[] = [
     name: 'the old history is written until the snapshot is there, and not after it',
     needs: 'succession',
     run: async (rig) => {
-      const [store, plain] = [(await rig.open()) as Keeper, new PlainLog()]
+      const [store, plain] = [(await rig.open()) as ArchivingStore, new PlainLog()]
       const gate = Promise.withResolvers<void>()
       const chunks = (async function* () {
         await gate.promise

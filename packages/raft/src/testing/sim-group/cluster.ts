@@ -3,8 +3,8 @@ import type { Duration } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import type { SimWorld, Trace } from '@mosaik/core/testing'
 import { differenceOf, stateOf } from '../machine-state.ts'
-import { commonLeader, lacking } from './settled.ts'
-import { live, Place } from './member.ts'
+import { commonLeader, unsettledReasons } from './settled.ts'
+import { startRun, ClusterMember } from './member.ts'
 import type { SettledOptions, SimGroup, SimGroupOptions, SimMachine, SimMember, SimMemberOptions, SimMembers } from './types.ts'
 
 const POLL_MS = 20
@@ -14,7 +14,7 @@ const MAX_BOOTSTRAP = 64
 
 export class Cluster<M extends SimMachine> implements SimGroup<M> {
   readonly world: SimWorld
-  readonly members: Place<M>[] = []
+  readonly members: ClusterMember<M>[] = []
   readonly #defaults: SimMemberOptions<M>
 
   constructor({ members: _, observers: __, ...options }: SimGroupOptions<M>) {
@@ -24,7 +24,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     this.#defaults = defaults
   }
 
-  get running(): Place<M>[] {
+  get running(): ClusterMember<M>[] {
     return this.members.filter(({ state }) => state === 'running')
   }
   get now(): number {
@@ -50,15 +50,17 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     ).then(() => {})
   }
 
-  leader(members?: readonly SimMember<M>[]): Promise<Place<M>> {
+  leader(members?: readonly SimMember<M>[]): Promise<ClusterMember<M>> {
     return this.#agreed(members, {}, commonLeader)
   }
 
-  settled(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<Place<M>> {
-    return this.#agreed(members, options, (places) => (lacking(places, options.voters).length === 0 ? commonLeader(places) : undefined))
+  settled(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<ClusterMember<M>> {
+    return this.#agreed(members, options, (places) =>
+      unsettledReasons(places, options.voters).length === 0 ? commonLeader(places) : undefined,
+    )
   }
 
-  async converged(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<Place<M>> {
+  async converged(members?: readonly SimMember<M>[], options: SettledOptions = {}): Promise<ClusterMember<M>> {
     const leader = await this.settled(members, options)
     const state = stateOf(leader.machine)
     for (const { name, machine } of members ?? this.running) {
@@ -70,12 +72,12 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     return leader
   }
 
-  async add(options: SimMemberOptions<M> = {}): Promise<Place<M>> {
+  async add(options: SimMemberOptions<M> = {}): Promise<ClusterMember<M>> {
     const name = options.endpoint?.label ?? `n${this.members.length + 1}`
     const endpoint = await this.world.endpoint('groups', { ...this.#defaults.endpoint, ...options.endpoint, label: name })
     const disk = this.world.disk(name)
     const all = { ...this.#defaults, ...options }
-    const place = new Place(name, disk, all, await live({ name, endpoint, disk }, all, this.#addresses()))
+    const place = new ClusterMember(name, disk, all, await startRun({ name, endpoint, disk }, all, this.#addresses()))
     this.members.push(place)
     return place
   }
@@ -101,14 +103,14 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
   async restart(
     member: SimMember<M>,
     { wiped = false, ...options }: SimMemberOptions<M> & { readonly wiped?: boolean } = {},
-  ): Promise<Place<M>> {
+  ): Promise<ClusterMember<M>> {
     const place = this.#own(member)
     this.crash(place)
     const { name, disk } = place
     if (wiped) for (const path of disk.paths()) disk.put(path, undefined)
     place.options = { ...place.options, ...options }
     const endpoint = await this.world.restart(place.endpoint)
-    place.beginAgain(await live({ name, endpoint, disk }, place.options, this.#addresses()))
+    place.restart(await startRun({ name, endpoint, disk }, place.options, this.#addresses()))
     return place
   }
 
@@ -142,10 +144,10 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
   #agreed(
     members: readonly SimMember<M>[] | undefined,
     { voters, within = WITHIN }: SettledOptions,
-    find: (places: readonly Place<M>[]) => Place<M> | undefined,
-  ): Promise<Place<M>> {
-    const places = (): readonly Place<M>[] => members?.map((member) => this.#own(member)) ?? this.running
-    const look = (): Place<M> | undefined => {
+    find: (places: readonly ClusterMember<M>[]) => ClusterMember<M> | undefined,
+  ): Promise<ClusterMember<M>> {
+    const places = (): readonly ClusterMember<M>[] => members?.map((member) => this.#own(member)) ?? this.running
+    const look = (): ClusterMember<M> | undefined => {
       for (const { name, failure } of places()) {
         if (failure !== undefined) {
           throw new MosaikError('ERR_GROUP_FAILED', `the group of ${name} has ended: ${failure.message}`, { cause: failure })
@@ -153,7 +155,7 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
       }
       return find(places())
     }
-    return this.#poll(look, () => `${places().length} members settled, but ${lacking(places(), voters).join('; ')}`, within)
+    return this.#poll(look, () => `${places().length} members settled, but ${unsettledReasons(places(), voters).join('; ')}`, within)
   }
 
   async #poll<T>(look: () => T | undefined, what: () => string, within: Duration): Promise<T> {
@@ -171,11 +173,11 @@ export class Cluster<M extends SimMachine> implements SimGroup<M> {
     return this.running.flatMap(({ endpoint }) => endpoint.addresses.slice(0, 1)).slice(0, MAX_BOOTSTRAP)
   }
 
-  #endpoints(members: SimMembers<M>): Place<M>['endpoint'][] {
+  #endpoints(members: SimMembers<M>): ClusterMember<M>['endpoint'][] {
     return [members].flat().map(({ endpoint }) => endpoint)
   }
 
-  #own(member: SimMember<M>): Place<M> {
+  #own(member: SimMember<M>): ClusterMember<M> {
     const place = this.members.find((one) => one === member)
     if (place === undefined) throw new MosaikError('ERR_INVALID_OPTION', `member: ${member.name} is not of this group`)
     return place

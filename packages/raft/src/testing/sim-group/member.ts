@@ -14,7 +14,7 @@ import type { SimHandle, SimMachine, SimMember, SimMemberOptions, SimPlace, SimS
 const KEY = groupKey('simulated group')
 
 /** One run of a member's process. */
-interface Life<M> {
+interface Run<M> {
   readonly endpoint: Endpoint
   readonly discovery: Discovery
   readonly groups: Groups
@@ -26,43 +26,43 @@ interface Life<M> {
 }
 
 /** A place in the world, and the life that is led there now. */
-export class Place<M extends SimMachine> implements SimMember<M> {
+export class ClusterMember<M extends SimMachine> implements SimMember<M> {
   readonly name: string
   readonly id: PeerId
   readonly disk: SimDisk
   state: 'running' | 'paused' | 'gone' = 'running'
   /** What it joins with, in its next life too. */
   options: SimMemberOptions<M>
-  #life: Life<M>
+  #run: Run<M>
 
-  constructor(name: string, disk: SimDisk, options: SimMemberOptions<M>, life: Life<M>) {
+  constructor(name: string, disk: SimDisk, options: SimMemberOptions<M>, run: Run<M>) {
     this.name = name
-    this.id = life.endpoint.id
+    this.id = run.endpoint.id
     this.disk = disk
     this.options = options
-    this.#life = life
+    this.#run = run
   }
 
   get group(): SimHandle<M> {
-    return this.#life.group
+    return this.#run.group
   }
   get machine(): M {
-    return this.#life.machine
+    return this.#run.machine
   }
   get events(): readonly GroupEvent[] {
-    return this.#life.events
+    return this.#run.events
   }
   get isDurable(): boolean {
-    return this.#life.isDurable
+    return this.#run.isDurable
   }
   get endpoint(): Endpoint {
-    return this.#life.endpoint
+    return this.#run.endpoint
   }
   get discovery(): Discovery {
-    return this.#life.discovery
+    return this.#run.discovery
   }
   get groups(): Groups {
-    return this.#life.groups
+    return this.#run.groups
   }
 
   /** Why its group has ended here, if it has. */
@@ -71,14 +71,14 @@ export class Place<M extends SimMachine> implements SimMember<M> {
     return undefined
   }
 
-  beginAgain(life: Life<M>): void {
-    this.#life = life
+  restart(run: Run<M>): void {
+    this.#run = run
     this.state = 'running'
   }
 
   /** With goodbyes, from the top down. */
   async leave(): Promise<void> {
-    const { groups, discovery, endpoint } = this.#life
+    const { groups, discovery, endpoint } = this.#run
     await groups.close()
     await discovery.close()
     await endpoint.close()
@@ -87,13 +87,13 @@ export class Place<M extends SimMachine> implements SimMember<M> {
 }
 
 /** Starts what a member consists of, and joins. */
-export async function live<M extends SimMachine>(
+export async function startRun<M extends SimMachine>(
   place: SimPlace,
-  { machine: make, storage, discovery: told, endpoint: _, ...options }: SimMemberOptions<M>,
+  { machine: make, storage, discovery: discoveryOptions, endpoint: _, ...options }: SimMemberOptions<M>,
   bootstrap: readonly string[],
-): Promise<Life<M>> {
+): Promise<Run<M>> {
   const { endpoint } = place
-  const discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: '2s', ...told })
+  const discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: '2s', ...discoveryOptions })
   const groups = createGroups(discovery)
   const machine = make?.() as M
   const store = storeAt(place, storage)

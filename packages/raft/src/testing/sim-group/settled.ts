@@ -1,19 +1,19 @@
 import type { ConsensusOptions } from '../../group-id.ts'
 import { electorateOf, type Eligible } from '../../logic/membership/voter-selection.ts'
 import { patience } from '../../logic/options.ts'
-import type { Place } from './member.ts'
+import type { ClusterMember } from './member.ts'
 import type { SimMachine } from './types.ts'
 
 const DEFAULT_MAX_VOTERS = 5
 
 /** Who of these leads all of these. */
-export function commonLeader<M extends SimMachine>(members: readonly Place<M>[]): Place<M> | undefined {
+export function commonLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): ClusterMember<M> | undefined {
   const leader = members.find(({ group }) => group.isLeader)
   return leader !== undefined && members.every(({ group }) => group.leader === leader.id) ? leader : undefined
 }
 
 /** What these lack to be settled, in words; nothing when they are. */
-export function lacking<M extends SimMachine>(members: readonly Place<M>[], voters?: number): string[] {
+export function unsettledReasons<M extends SimMachine>(members: readonly ClusterMember<M>[], voters?: number): string[] {
   if (members.length === 0) return ['nobody is running']
   const leader = commonLeader(members)
   if (leader === undefined) return withoutLeader(members)
@@ -40,7 +40,7 @@ export function lacking<M extends SimMachine>(members: readonly Place<M>[], vote
   return lacks
 }
 
-function withoutLeader<M extends SimMachine>(members: readonly Place<M>[]): string[] {
+function withoutLeader<M extends SimMachine>(members: readonly ClusterMember<M>[]): string[] {
   const names = new Map(members.map(({ id, name }) => [id, name]))
   return members.map(({ name, group }) => {
     const leader = group.leader === undefined ? 'nobody' : (names.get(group.leader) ?? 'somebody else')
@@ -50,17 +50,17 @@ function withoutLeader<M extends SimMachine>(members: readonly Place<M>[]): stri
   })
 }
 
-function consensusOf<M extends SimMachine>(member: Place<M> | undefined): ConsensusOptions {
+function consensusOf<M extends SimMachine>(member: ClusterMember<M> | undefined): ConsensusOptions {
   const consensus = member?.options.consensus
   return typeof consensus === 'object' ? consensus : {}
 }
 
-function maxVotersOf<M extends SimMachine>([member]: readonly Place<M>[]): number {
+function maxVotersOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]): number {
   return consensusOf(member).maxVoters ?? DEFAULT_MAX_VOTERS
 }
 
 /** What decides on whether it will have a vote when all is well; nothing of a member that never has one. */
-function claimOf<M extends SimMachine>(member: Place<M>): Eligible[] {
+function claimOf<M extends SimMachine>(member: ClusterMember<M>): Eligible[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options
   if (preference === 'observer' || (consensusOf(member).voters === 'durable' && !isDurable)) return []

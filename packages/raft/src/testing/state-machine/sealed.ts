@@ -1,5 +1,5 @@
 /** Something that is not the same on every member. */
-interface Outside {
+interface Override {
   readonly owner: object
   readonly name: string
   readonly value: unknown
@@ -19,7 +19,7 @@ function refusal(what: string): () => never {
   }
 }
 
-function refuse(owner: object, name: string, what: string): Outside {
+function refuse(owner: object, name: string, what: string): Override {
   return { owner, name, value: refusal(what) }
 }
 
@@ -30,7 +30,7 @@ const fixedDates = new Proxy(world.Date, {
   get: (target, name, receiver) => (name === 'now' ? refusal('Date.now()') : Reflect.get(target, name, receiver)),
 })
 
-const OUTSIDE: readonly Outside[] = [
+const OVERRIDES: readonly Override[] = [
   { owner: world, name: 'Date', value: fixedDates },
   refuse(world.Math, 'random', 'Math.random()'),
   refuse(world.performance, 'now', 'performance.now()'),
@@ -44,16 +44,16 @@ const OUTSIDE: readonly Outside[] = [
  * asked nevertheless, whether or not it has survived that.
  */
 export function sealed<T>(work: () => T): { readonly touched: string | undefined; readonly value?: T; readonly error?: unknown } {
-  const before = OUTSIDE.map(({ owner, name }) => Object.getOwnPropertyDescriptor(owner, name))
+  const before = OVERRIDES.map(({ owner, name }) => Object.getOwnPropertyDescriptor(owner, name))
   touched = undefined
   try {
-    for (const { owner, name, value } of OUTSIDE) Object.defineProperty(owner, name, { value, configurable: true, writable: true })
+    for (const { owner, name, value } of OVERRIDES) Object.defineProperty(owner, name, { value, configurable: true, writable: true })
     const value = work()
     return { touched, value }
   } catch (error) {
     return { touched, error: error ?? new Error('nothing was thrown') }
   } finally {
-    for (const [i, { owner, name }] of OUTSIDE.entries()) {
+    for (const [i, { owner, name }] of OVERRIDES.entries()) {
       const own = before[i]
       if (own === undefined) Reflect.deleteProperty(owner, name)
       else Object.defineProperty(owner, name, own)

@@ -8,7 +8,7 @@ import type { StateMachineCase } from './types.ts'
 const KEPT = 4
 
 /** Whatever way a member came to its state, it is the same. */
-export const pathCases: readonly StateMachineCase[] = [
+export const snapshotCases: readonly StateMachineCase[] = [
   {
     name: 'a snapshot does not change when the machine continues',
     run: (history) => {
