@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import type { Configuration } from '../src/logic/configuration.ts'
 import type { EntryData } from '../src/logic/entry.ts'
 import type { Lineage, LineageFacts } from '../src/logic/lineage/lineage.ts'
-import type { Content, Message } from '../src/logic/messages.ts'
+import type { MessageBody, Message } from '../src/logic/messages.ts'
 import type { MemberId } from '../src/logic/types.ts'
 
 const peers: readonly PeerId[] = Array.from({ length: 3 }, () => peerIdOf(generateSecretKey()))
@@ -119,7 +119,7 @@ const content = fc.oneof(
   fc.record({ type: fc.constant('founding-answer' as const), lineageToBe: ids, granted: fc.boolean(), committed: cursors, last: cursors }),
   fc.record({ type: fc.constant('audit' as const), index: counts, hash: counts, answer: fc.boolean() }),
   fc.record({ type: fc.constant('meet' as const), other: ids, facts }),
-) as fc.Arbitrary<Content>
+) as fc.Arbitrary<MessageBody>
 const envelope = { lineage: ids, term: counts, incarnation: lives }
 /** Messages of all types but `fetched`. */
 export const messages: fc.Arbitrary<Message> = fc.oneof(

@@ -5,7 +5,7 @@ import type { CommandsData, Entry } from '../src/logic/entry.ts'
 import { simGroup } from '../src/testing/sim-group.ts'
 import type { StateMachine } from '../src/types.ts'
 import { compactEntryData, decodeEntryData, encodeEntryData } from '../src/wire/entry-codec.ts'
-import { decodeFrequent, encodeFrequent } from '../src/wire/replication-codec.ts'
+import { decodeReplication, encodeReplication } from '../src/wire/replication-codec.ts'
 import { CommandSealer } from '../src/wire/run-codec.ts'
 import { Journal } from './group/world.ts'
 
@@ -43,9 +43,9 @@ it('the entries of a received frame share one copy of it, and keep nothing else'
   expect(batches.flatMap(textsOf)).toEqual(texts)
   const entries = batches.map((data, i) => ({ index: i + 1, term: 1, data }))
   const envelope = { lineage: undefined, term: 1, incarnation: '0'.repeat(16) }
-  const frame = encodeFrequent({ type: 'append', ...envelope, previous: { term: 0, index: 0 }, commit: 0, entries }) as Uint8Array
+  const frame = encodeReplication({ type: 'append', ...envelope, previous: { term: 0, index: 0 }, commit: 0, entries }) as Uint8Array
   const chunk = Buffer.concat([Buffer.alloc(60_000), frame])
-  const received = (decodeFrequent(chunk.subarray(60_000)) as { entries: readonly Entry[] }).entries
+  const received = (decodeReplication(chunk.subarray(60_000)) as { entries: readonly Entry[] }).entries
   chunk.fill(0)
   expect(received.flatMap(({ data }) => textsOf(data as CommandsData))).toEqual(texts)
   const buffers = new Set(received.map(({ data }) => encodeEntryData(data).buffer))

@@ -3,7 +3,7 @@ import { uniqueId } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { type CommandsData, entriesOf, type Entry, isRun, type Span } from '../src/logic/entry.ts'
 import { Log } from '../src/logic/log.ts'
-import type { AppendContent, ForwardContent, Message } from '../src/logic/messages.ts'
+import type { AppendRequest, ForwardRequest, Message } from '../src/logic/messages.ts'
 import { appendAtOnce, memoryLog } from '../src/storage/memory-log.ts'
 import { encodeEntryData } from '../src/wire/entry-codec.ts'
 import { decodeMessage, encodeMessage } from '../src/wire/message-codec.ts'
@@ -36,7 +36,7 @@ const appendOf = (entries: readonly Span[]): Message => ({
   entries,
 })
 const received = (entries: readonly Entry[]): readonly Span[] =>
-  (decodeMessage(released.messages.encodeMessage(appendOf(entries))) as AppendContent).entries
+  (decodeMessage(released.messages.encodeMessage(appendOf(entries))) as AppendRequest).entries
 
 function logOf(spans: readonly Span[]): Log {
   const log = new Log()
@@ -75,7 +75,7 @@ it('a forward keeps the id and the flag of each proposal', () => {
 it('a damaged frame is refused exactly if the first release refuses it', () => {
   const read = (decode: typeof decodeMessage, bytes: Uint8Array): unknown => {
     try {
-      return bare((decode(bytes) as AppendContent).entries.flatMap(entriesOf))
+      return bare((decode(bytes) as AppendRequest).entries.flatMap(entriesOf))
     } catch (error) {
       return (error as { code: string }).code
     }
@@ -98,7 +98,7 @@ it('the calls of a member become runs that stand for the same proposals', () => 
       const gathered = gatherRuns(
         batches.map(({ session, number, lowWater, payloads }) => sealer.seal(session, number, lowWater, payloads)),
       )
-      const forward = (list: readonly ForwardContent['proposals'][number]['data'][]): Message => ({
+      const forward = (list: readonly ForwardRequest['proposals'][number]['data'][]): Message => ({
         ...envelope,
         type: 'forward',
         proposals: list.map((data) => ({ id: (data as CommandsData).number, data })),

@@ -1,11 +1,20 @@
 import { canonical, decodeCanonical, type GroupId, type NetworkId } from '@mosaik/core'
-import { type BatchOutcome, Sessions, type StoredSession } from '../logic/client-sessions.ts'
-import { beginsStamps, commandAt, type CommandsData, countOf, type Entry, isLongWork, type PieceData, type Span } from '../logic/entry.ts'
+import { type BatchOutcome, ClientSessions, type StoredSession } from '../logic/client-sessions.ts'
+import {
+  beginsStamps,
+  commandAt,
+  type CommandsData,
+  entryCountOf,
+  type Entry,
+  isLongWork,
+  type PieceData,
+  type Span,
+} from '../logic/entry.ts'
 import type { Index } from '../logic/types.ts'
 import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import type { ReceivedAnnex } from '../wire/annex.ts'
-import { bytes, count, listOf, malformed, Unknown } from '../wire/shape.ts'
+import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
 import { StateMerger } from './lineage/state-merger.ts'
 import type { MachineHost } from './machine-host.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
@@ -46,7 +55,7 @@ const MACHINE = 1
 export class Applier {
   readonly merger: StateMerger
   readonly #init: ApplierInit
-  readonly #sessions = new Sessions()
+  readonly #sessions = new ClientSessions()
   /** The machine as it was before the first command. */
   readonly #genesis: SnapshotSource
 
@@ -61,7 +70,8 @@ export class Applier {
     const listener = options?.isQuiet === true ? QUIET : this.#init.listener
     for (const { index, term, data } of entries) {
       if (data.kind === 'commands') this.#applyBatch(index, term, data, listener)
-      else if (data.kind === 'run') for (let i = 0; i < countOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), listener)
+      else if (data.kind === 'run')
+        for (let i = 0; i < entryCountOf(data); i++) this.#applyBatch(index + i, term, commandAt(data, i), listener)
       else if (data.kind === 'session-open') {
         const forgotten = this.#sessions.open(data.session, index)
         if (forgotten !== undefined) listener.expired(forgotten)
@@ -111,7 +121,7 @@ export class Applier {
       add: (section, items) => {
         if (section === SESSIONS) sessions.add(items)
         else if (section === MACHINE) machine.add(items)
-        else throw new Unknown(`section ${section} of the state`)
+        else throw new UnsupportedError(`section ${section} of the state`)
       },
       commit: () => {
         machine.commit()

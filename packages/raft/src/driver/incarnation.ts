@@ -16,13 +16,13 @@ import type { Bonds, GroupLabel, Membership, Traffic } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import { isVoter, sameMember } from '../logic/configuration.ts'
 import { type Core, createCore } from '../logic/core.ts'
-import type { Effect, Restored, SendEffect } from '../logic/effects.ts'
+import type { Effect, RestoredState, SendEffect } from '../logic/effects.ts'
 import { lastIndexOf } from '../logic/entry.ts'
 import type { Holdings } from '../logic/lineage/state.ts'
-import type { AppendContent, ForwardContent, Message } from '../logic/messages.ts'
+import type { AppendRequest, ForwardRequest, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
-import { Gaps } from '../logic/proposals.ts'
-import { mayRest } from '../logic/quiescence.ts'
+import { LostProposals } from '../logic/proposals.ts'
+import { canQuiesce } from '../logic/quiescence.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { State } from '../logic/state.ts'
 import type { Index, MemberId } from '../logic/types.ts'
@@ -30,7 +30,7 @@ import type { GroupSettings } from '../options.ts'
 import type { LogEntry, LogStore } from '../storage/types.ts'
 import { decodeEntryData } from '../wire/entry-codec.ts'
 import { encodeMessage, isBulk, readMessage, snapshotShape } from '../wire/message-codec.ts'
-import { life as lifeShape, record } from '../wire/shape.ts'
+import { incarnationShape as lifeShape, record } from '../wire/shape.ts'
 import { isSnapshotFrame } from '../wire/snapshot-frames.ts'
 import { decodeStatus, encodeStatus } from '../wire/status.ts'
 import { decodeStoredState, LogWriter } from './log-writer.ts'
@@ -97,21 +97,21 @@ export class Incarnation {
   readonly incarnation: string
   readonly membership: Membership
   readonly #init: IncarnationInit
-  readonly #gaps = new Gaps()
+  readonly #gaps = new LostProposals()
   #holdings: Holdings | undefined
   #isObserver: boolean
   #isHandingOver = false
   /** Bonded peers that have announced a handover. */
   readonly handingOver: Set<PeerId> = new Set()
   readonly #processes: ProcessWatch
-  #lastAppend: { readonly message: Message & AppendContent; readonly bytes: Uint8Array } | undefined
+  #lastAppend: { readonly message: Message & AppendRequest; readonly bytes: Uint8Array } | undefined
   #tickedAt: number
   #cancelElection = (): void => {}
   readonly #gatherUntil: number
   readonly #cancelGather: () => void
   #cancelPoll = (): void => {}
 
-  constructor(init: IncarnationInit, incarnation: string, restored: Restored | undefined) {
+  constructor(init: IncarnationInit, incarnation: string, restored: RestoredState | undefined) {
     const { me, groupId, settings, preference, clock, prng, store } = init
     this.#init = init
     this.incarnation = incarnation
@@ -202,7 +202,7 @@ export class Incarnation {
     this.#lastAppend = undefined
     const { state } = this.core
     for (const member of this.#processes.takeEnded(state, heard)) this.runner.submit({ type: 'process-ended', member })
-    if (state.isIdle) {
+    if (state.isQuiescent) {
       const { heartbeatInterval } = this.#init.settings.timing
       if (elapsed < IDLE_TICK_INTERVALS * heartbeatInterval) return
       if (elapsed < QUIESCENT_TICK_INTERVALS * heartbeatInterval && this.mayRest(heard)) return
@@ -233,7 +233,7 @@ export class Incarnation {
 
   /** While bonds are heard on time, and nothing happens, time means little to this member. */
   mayRest(heard: ReadonlyMap<PeerId, number>): boolean {
-    return mayRest(this.core.state, heard, ON_TIME_INTERVALS * this.#init.settings.timing.heartbeatInterval)
+    return canQuiesce(this.core.state, heard, ON_TIME_INTERVALS * this.#init.settings.timing.heartbeatInterval)
   }
 
   /** Sends what is no message of the core's. */
@@ -246,10 +246,10 @@ export class Incarnation {
    * begin together.
    */
   #bootstrapEarly(now: number): void {
-    const { lineage, options, founding } = this.core.state
+    const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#init.isBootstrapping()) return
     if (!this.membership.hasMetAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
-    if (founding.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
+    if (bootstrap.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
     this.runner.submit({ type: 'all-met' })
   }
 
@@ -267,8 +267,8 @@ export class Incarnation {
 
   /** Between two ticks, when patience ends: what is drawn at random keeps candidates apart only if it is kept to. */
   #awaitElection(elapsed: number): void {
-    const { heardAt, patience, now } = this.core.state
-    const due = heardAt + patience - now - elapsed
+    const { lastContactAt, randomizedElectionTimeout, now } = this.core.state
+    const due = lastContactAt + randomizedElectionTimeout - now - elapsed
     this.#cancelElection()
     if (due <= 0 || due >= this.#init.settings.timing.heartbeatInterval / 2) return
     this.#tickIn(due)
@@ -333,7 +333,7 @@ export class Incarnation {
     else this.#transmit(to, message)
   }
 
-  #forward(to: PeerId, message: Message & ForwardContent): void {
+  #forward(to: PeerId, message: Message & ForwardRequest): void {
     const { length } = message.proposals
     const proposals = this.#gaps.pass(message.proposals)
     const isSent = proposals.length > 0 && this.#transmit(to, proposals.length === length ? message : { ...message, proposals })
@@ -348,7 +348,7 @@ export class Incarnation {
   }
 
   /** Followers that keep up are sent the same frame, so the one that was encoded last is kept until the next tick. */
-  #encodeAppend(message: Message & AppendContent): Uint8Array {
+  #encodeAppend(message: Message & AppendRequest): Uint8Array {
     const known = this.#lastAppend
     if (known !== undefined && isSameAppend(known.message, message)) return known.bytes
     const bytes = encodeMessage(message)
@@ -371,14 +371,16 @@ export class Incarnation {
 }
 
 /** A leader only adds to its log within its term, so the same range has the same entries. */
-function isSameAppend(a: Message & AppendContent, b: Message & AppendContent): boolean {
+function isSameAppend(a: Message & AppendRequest, b: Message & AppendRequest): boolean {
   const [lastOfA, lastOfB] = [a.entries.at(-1), b.entries.at(-1)]
   if (lastOfA === undefined || lastOfB === undefined || a.lineage !== b.lineage || a.term !== b.term || a.commit !== b.commit) return false
   return a.previous.index === b.previous.index && lastIndexOf(lastOfA) === lastIndexOf(lastOfB)
 }
 
 /** What an open store remembers, with the incarnation that it belongs to. */
-export async function restoreFrom(store: LogStore): Promise<{ readonly incarnation: string; readonly restored: Restored } | undefined> {
+export async function restoreFrom(
+  store: LogStore,
+): Promise<{ readonly incarnation: string; readonly restored: RestoredState } | undefined> {
   if (store.hardState === undefined) return undefined
   const { incarnation, ...hardState } = decodeStoredState(store.hardState)
   // One of nothing only ended a history: see `anew`.
@@ -391,7 +393,7 @@ export async function restoreFrom(store: LogStore): Promise<{ readonly incarnati
   return { incarnation, restored: { hardState, snapshot, entries: entries.map(decodeEntry) } }
 }
 
-function decodeEntry({ index, term, bytes }: LogEntry): Restored['entries'][number] {
+function decodeEntry({ index, term, bytes }: LogEntry): RestoredState['entries'][number] {
   try {
     return { index, term, data: decodeEntryData(bytes) }
   } catch (cause) {

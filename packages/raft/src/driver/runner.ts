@@ -1,6 +1,6 @@
 import type { Clock, PeerId } from '@mosaik/core'
 import type { Effect, SendEffect } from '../logic/effects.ts'
-import { countOf, sizeOf } from '../logic/entry.ts'
+import { entryCountOf, sizeOf } from '../logic/entry.ts'
 import type { Event } from '../logic/events.ts'
 import type { Proposal } from '../logic/messages.ts'
 
@@ -69,7 +69,7 @@ export class Runner {
   /** Proposals of one turn travel together, or are written together by a leader, as many as may: a step is one forward, or one write. */
   propose(proposals: readonly Proposal[]): void {
     for (const proposal of proposals) {
-      const [bytes, entries] = [sizeOf(proposal.data), countOf(proposal.data)]
+      const [bytes, entries] = [sizeOf(proposal.data), entryCountOf(proposal.data)]
       const last = this.#events.at(-1)
       const gathered = last?.type === 'propose' ? (last.proposals as Proposal[]) : undefined
       this.#proposedBytes += bytes

@@ -2,7 +2,7 @@ import { canonical, type Clock, decodeCanonical, type Logger, MosaikError } from
 import { groupHint } from '../group-id.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
-import { plain, type Shape, Unknown } from '../wire/shape.ts'
+import { toCanonical, type Shape, UnsupportedError } from '../wire/shape.ts'
 
 /** How long a member that ends waits for its store to finish opening and to close. */
 const CLOSE_MS = 3_000
@@ -84,7 +84,7 @@ export function decodeStored<T>(bytes: Uint8Array, what: string, shape: Shape<T>
   try {
     const value = decodeCanonical(bytes)
     const known = shape(value, what)
-    if (Buffer.compare(canonical(plain(known)), bytes) !== 0) throw new Unknown(`the ${what} has a field that`)
+    if (Buffer.compare(canonical(toCanonical(known)), bytes) !== 0) throw new UnsupportedError(`the ${what} has a field that`)
     return known
   } catch (cause) {
     throw unreadable(what, cause)
@@ -96,7 +96,7 @@ export function unreadable(what: string, cause: unknown): MosaikError {
   if (MosaikError.is(cause, 'ERR_STORAGE')) return cause
   const detail = cause instanceof Error ? cause.message : String(cause)
   const message =
-    cause instanceof Unknown
+    cause instanceof UnsupportedError
       ? `a later version has written the ${what} in this store (${detail}). Run that version or a later one; the data is intact`
       : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store returns other bytes than it was given. ` +
         'Check which store this is; to join without it, give this node another one and keep this one'

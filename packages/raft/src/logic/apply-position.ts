@@ -2,7 +2,7 @@ import type { State } from './state.ts'
 import type { Index, Term } from './types.ts'
 
 /** How far a member is in its history. */
-export interface Standpoint {
+export interface ApplyPosition {
   readonly term: Term
   /** It has applied an entry of this term, and so everything of earlier ones. */
   readonly isCurrent: boolean
@@ -12,7 +12,7 @@ export interface Standpoint {
   readonly installing: Index
 }
 
-export function standpointOf(s: Readonly<State>): Standpoint {
+export function applyPositionOf(s: Readonly<State>): ApplyPosition {
   const installing = s.installing?.index ?? 0
   const introduction = s.leader === undefined ? undefined : s.peers.get(s.leader)?.introduction
   return {

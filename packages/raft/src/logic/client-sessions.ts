@@ -19,7 +19,7 @@ export interface BatchOutcome {
 /** `new`: apply it. `unknown`: its session is not open (any more); nobody applies it. Otherwise it has been applied, with this outcome if it is still remembered. */
 export type Admission = 'new' | 'unknown' | { readonly outcome: BatchOutcome | undefined }
 
-interface Session {
+interface ClientSession {
   lastUsed: Index
   /** Batches numbered below have been applied, and their replies received. */
   lowWater: number
@@ -39,8 +39,8 @@ export interface StoredSession {
  * Which commands have been applied, per session: a part of the replicated state, changed by log entries only and so the
  * same on every member (th. 6.3). A batch may come after a later one; what counts is whether its own number is known.
  */
-export class Sessions {
-  readonly #sessions = new Map<string, Session>()
+export class ClientSessions {
+  readonly #sessions = new Map<string, ClientSession>()
   #outcomes = 0
 
   get size(): number {
@@ -89,7 +89,7 @@ export class Sessions {
 
   /** Whether a batch that an ended history has handed over was here before: from its caller, or from another history. */
   hasHad({ session, number }: Caller): boolean {
-    return [session, proxyOf(session)].some((name) => {
+    return [session, proxySessionOf(session)].some((name) => {
       const admission = this.admit(name, number)
       return admission !== 'new' && admission !== 'unknown'
     })
@@ -97,7 +97,7 @@ export class Sessions {
 
   /** It counts for its caller from now on. Answers who is forgotten for it. */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
-    const proxy = proxyOf(session)
+    const proxy = proxySessionOf(session)
     return [this.open(proxy, index), this.settle(proxy, number, lowWater, { index, replies: [] })]
   }
 
@@ -132,7 +132,7 @@ export class Sessions {
 }
 
 /** The session for what comes of this one's from ended histories. Its own is not opened for it: that may have been forgotten, with all that it has had. */
-function proxyOf(session: string): string {
+function proxySessionOf(session: string): string {
   return `~${session}`
 }
 
@@ -149,7 +149,7 @@ const MAX_OPENINGS = 65_536
  * Where the log opens each session. A leader opens none a second time: the session may have ended since, and a copy of its commands that is
  * still on its way would be applied again.
  */
-export class Openings {
+export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()
 
   /** With what the log still has. */

@@ -62,18 +62,18 @@ export function applyCommitted(s: State): void {
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
       // The driver gets such an entry alone, since it may apply it over many iterations of the event loop.
-      handOver(s, from, index - 1)
+      emitApply(s, from, index - 1)
       from = index
     } else if (kind === 'session-expire') continue
-    handOver(s, from, index)
+    emitApply(s, from, index)
     from = index + 1
     afterCommit(s, entry)
     if (s.applying !== index || s.commit < index) return
   }
-  handOver(s, from, s.commit)
+  emitApply(s, from, s.commit)
 }
 
-function handOver(s: State, from: Index, to: Index): void {
+function emitApply(s: State, from: Index, to: Index): void {
   if (from > to) return
   s.applying = to
   s.out.emit({ type: 'apply', entries: s.log.spans(from, to) })

@@ -12,7 +12,7 @@ export interface Configuration {
   readonly voters: readonly Voter[]
 }
 
-export const NOBODY: Configuration = { voters: [] }
+export const NO_VOTERS: Configuration = { voters: [] }
 
 export function voterOf(configuration: Configuration, peerId: PeerId): Voter | undefined {
   for (const voter of configuration.voters) if (voter.peerId === peerId) return voter
@@ -30,7 +30,7 @@ export function majorityOf(configuration: Configuration): number {
 }
 
 /** Number of durable voters. */
-export function disksOf(configuration: Configuration): number {
+export function countDurable(configuration: Configuration): number {
   return configuration.voters.filter(({ durable }) => durable).length
 }
 

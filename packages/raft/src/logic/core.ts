@@ -1,30 +1,30 @@
 import type { Prng } from '@mosaik/core'
 import { advanceCommit, applyCommitted } from './commit.ts'
-import type { Effect, Restored } from './effects.ts'
+import type { Effect, RestoredState } from './effects.ts'
 import type { Event } from './events.ts'
 import { onSnapshotInstalled } from './follower.ts'
 import { sendHellos } from './hello.ts'
-import { driveTransfer, transferLeadership } from './leader-transfer.ts'
+import { advanceTransfer, transferLeadership } from './leader-transfer.ts'
 import { onAllMet } from './lineage/bootstrap.ts'
 import { onSuccessorFailed } from './lineage/merge-handoff.ts'
-import { greet } from './lineage/merge.ts'
+import { greetLineage } from './lineage/merge.ts'
 import { recoverNow } from './lineage/recovery.ts'
 import { beginStamps } from './lineage/stamps.ts'
-import { noFounding, noMeeting, noRecovery } from './lineage/state.ts'
+import { initialBootstrapState, initialMergeState, initialRecoveryState } from './lineage/state.ts'
 import { Log } from './log.ts'
 import { sendAbsences } from './membership/absence.ts'
-import { beginClosing, driveClosing, releaseLeavers } from './membership/departure.ts'
+import { beginClosing, advanceDeparture, releaseLeavers } from './membership/departure.ts'
 import { isInTransition, reviewMembership } from './membership/reconfiguration.ts'
 import type { CoreOptions } from './options.ts'
-import { Outbox } from './outbox.ts'
+import { EffectCollector } from './outbox.ts'
 import { onBondDown, onBondUp, onPeerGone, prefer } from './peer-events.ts'
 import { propose } from './proposals.ts'
-import { cancelRead, driveReads, onRead } from './read-index.ts'
+import { cancelRead, advanceReads, onRead } from './read-index.ts'
 import { receive } from './receive.ts'
-import { feedAll } from './replication.ts'
-import { waitForLeader } from './role.ts'
+import { broadcastAppend } from './replication.ts'
+import { resetElectionTimer } from './role.ts'
 import { onSnapshotTaken } from './snapshot.ts'
-import { noReads, type State } from './state.ts'
+import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { onPeerVersion } from './versions.ts'
 
@@ -40,29 +40,29 @@ export interface Core {
  * A member that begins where its store left it, or with nothing. The same options, seed and events give the same
  * effects, on every machine.
  */
-export function createCore(options: CoreOptions, prng: Prng, restored?: Restored): Core {
-  const state = blankState(options, prng)
+export function createCore(options: CoreOptions, prng: Prng, restored?: RestoredState): Core {
+  const state = initialState(options, prng)
   if (restored !== undefined) restore(state, restored)
-  waitForLeader(state)
+  resetElectionTimer(state)
   applyCommitted(state)
   return {
     state,
     step(event) {
       if (state.halted === undefined) {
-        happen(state, event)
+        dispatch(state, event)
         // A leader that has just stopped still tells the others how far the log is committed.
-        if (state.halted !== undefined) feedAll(state)
-        else settle(state)
+        if (state.halted !== undefined) broadcastAppend(state)
+        else finishStep(state)
       }
       return state.out.flush()
     },
   }
 }
 
-function happen(s: State, event: Event): void {
+function dispatch(s: State, event: Event): void {
   switch (event.type) {
     case 'tick':
-      s.founding.isContactPending = event.isContactPending === true
+      s.bootstrap.isContactPending = event.isContactPending === true
       return onTick(s, event.elapsed, event.heard)
     case 'message':
       return receive(s, event.from, event.message)
@@ -85,7 +85,7 @@ function happen(s: State, event: Event): void {
     case 'peer-version':
       onPeerVersion(s, event.peerId, event)
       if (s.absences.size > 0) sendAbsences(s, event.peerId)
-      return greet(s, event.peerId)
+      return greetLineage(s, event.peerId)
     case 'snapshot-taken':
       return onSnapshotTaken(s, event.index, event.root, event.chunks)
     case 'snapshot-installed':
@@ -118,24 +118,24 @@ function happen(s: State, event: Event): void {
 }
 
 /** What every step ends with. */
-function settle(s: State): void {
+function finishStep(s: State): void {
   beginStamps(s)
   if (s.leading !== undefined && isInTransition(s)) {
     reviewMembership(s)
     releaseLeavers(s)
   }
-  driveReads(s)
-  if (s.hasAbsenceNews) {
-    s.hasAbsenceNews = false
+  advanceReads(s)
+  if (s.mustSendAbsences) {
+    s.mustSendAbsences = false
     for (const peerId of s.peers.keys()) sendAbsences(s, peerId)
   }
-  if (s.hasNews) {
-    s.hasNews = false
+  if (s.mustSendHello) {
+    s.mustSendHello = false
     sendHellos(s)
   }
-  if (s.mustReplicate) feedAll(s)
-  driveTransfer(s)
-  driveClosing(s)
+  if (s.mustReplicate) broadcastAppend(s)
+  advanceTransfer(s)
+  advanceDeparture(s)
   // A step may append at most one write; it ends where the log ends now.
   const write = s.out.currentWrite
   if (write > s.lastWrite) {
@@ -151,7 +151,7 @@ function onStored(s: State, write: number): void {
   advanceCommit(s)
 }
 
-function restore(s: State, restored: Restored): void {
+function restore(s: State, restored: RestoredState): void {
   const { hardState, snapshot, entries } = restored
   s.lineage = hardState.lineage
   s.term = hardState.term
@@ -169,11 +169,11 @@ function restore(s: State, restored: Restored): void {
   s.applied = s.applying
 }
 
-function blankState(options: CoreOptions, prng: Prng): State {
+function initialState(options: CoreOptions, prng: Prng): State {
   const state: State = {
     options,
     prng,
-    out: new Outbox(() => state),
+    out: new EffectCollector(() => state),
     log: new Log(),
     now: 0,
     lineage: undefined,
@@ -181,9 +181,9 @@ function blankState(options: CoreOptions, prng: Prng): State {
     vote: undefined,
     role: 'follower',
     leader: undefined,
-    heardAt: 0,
-    patience: 0,
-    quickTurns: 0,
+    lastContactAt: 0,
+    randomizedElectionTimeout: 0,
+    fastElectionsLeft: 0,
     stored: 0,
     writes: [],
     isStoreStalled: false,
@@ -195,19 +195,19 @@ function blankState(options: CoreOptions, prng: Prng): State {
     votes: new Map(),
     peers: new Map(),
     absences: new Map(),
-    hasAbsenceNews: false,
+    mustSendAbsences: false,
     vacancy: undefined,
-    reads: noReads(),
+    reads: initialReadState(),
     snapshot: undefined,
     taken: [],
     rooted: undefined,
     installing: undefined,
     lastMark: 0,
     chunks: 0,
-    audit: undefined,
-    founding: noFounding(),
-    recovery: noRecovery(),
-    meeting: noMeeting(),
+    divergenceCheck: undefined,
+    bootstrap: initialBootstrapState(),
+    recovery: initialRecoveryState(),
+    merge: initialMergeState(),
     holdings: undefined,
     ended: undefined,
     closing: undefined,
@@ -215,8 +215,8 @@ function blankState(options: CoreOptions, prng: Prng): State {
     ignored: 0,
     halted: undefined,
     heard: undefined,
-    isIdle: false,
-    hasNews: false,
+    isQuiescent: false,
+    mustSendHello: false,
     mustReplicate: false,
   }
   return state

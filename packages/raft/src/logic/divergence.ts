@@ -1,37 +1,37 @@
 import { isVoter, majorityOf, voterOf } from './configuration.ts'
-import type { AuditContent } from './messages.ts'
+import type { AuditMessage } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { type Audit, isVoterPeer, type State } from './state.ts'
+import { type DivergenceCheck, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
 /** The leader's running hash at an index that both have committed. */
 export function compareHash(s: State, index: Index, hash: number | undefined): void {
   if (hash === undefined || index > s.commit) return
   const own = s.log.hashAt(index)
-  if (own !== undefined && own !== hash) beginAudit(s, index, own)
+  if (own !== undefined && own !== hash) startDivergenceCheck(s, index, own)
 }
 
-function beginAudit(s: State, index: Index, own: number): void {
-  if (s.audit !== undefined) return
-  s.audit = { index, at: s.now, hashes: new Map() }
-  if (isVoter(s.log.configuration, s.options.me)) s.audit.hashes.set(s.options.me.peerId, own)
+function startDivergenceCheck(s: State, index: Index, own: number): void {
+  if (s.divergenceCheck !== undefined) return
+  s.divergenceCheck = { index, at: s.now, hashes: new Map() }
+  if (isVoter(s.log.configuration, s.options.me)) s.divergenceCheck.hashes.set(s.options.me.peerId, own)
   for (const peer of s.peers.values()) {
     if (isVoterPeer(s, peer)) s.out.send(peer.id.peerId, { type: 'audit', index, hash: own, answer: true }, 'nothing')
   }
 }
 
-export function onAudit(s: State, peer: Peer, m: AuditContent): void {
+export function onAudit(s: State, peer: Peer, m: AuditMessage): void {
   const own = m.index <= s.commit ? s.log.hashAt(m.index) : undefined
   if (own === undefined) return
   if (m.answer) s.out.send(peer.id.peerId, { type: 'audit', index: m.index, hash: own, answer: false }, 'nothing')
-  if (own !== m.hash) beginAudit(s, m.index, own)
-  if (s.audit?.index !== m.index || !isVoterPeer(s, peer)) return
-  s.audit.hashes.set(peer.id.peerId, m.hash)
-  judge(s, s.audit, own)
+  if (own !== m.hash) startDivergenceCheck(s, m.index, own)
+  if (s.divergenceCheck?.index !== m.index || !isVoterPeer(s, peer)) return
+  s.divergenceCheck.hashes.set(peer.id.peerId, m.hash)
+  concludeDivergenceCheck(s, s.divergenceCheck, own)
 }
 
 /** Who differs from a majority of the voters leaves, be it the leader; where there is no majority nobody can tell who is right. */
-function judge(s: State, { index, hashes }: Audit, own: number): void {
+function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, own: number): void {
   const { configuration } = s.log
   const counts = new Map<number, number>()
   for (const [peerId, hash] of hashes) if (voterOf(configuration, peerId) !== undefined) counts.set(hash, (counts.get(hash) ?? 0) + 1)
@@ -48,6 +48,6 @@ function judge(s: State, { index, hashes }: Audit, own: number): void {
 }
 
 /** On a tick: an audit that has not ended may begin again with the next heartbeat. */
-export function forgetAudit(s: State): void {
-  if (s.audit !== undefined && s.now - s.audit.at >= s.options.timing.electionTimeout) s.audit = undefined
+export function expireDivergenceCheck(s: State): void {
+  if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined
 }

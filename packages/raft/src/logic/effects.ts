@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
 import type { Entry, Span } from './entry.ts'
-import type { Descent, Lineage } from './lineage/lineage.ts'
+import type { LogOutline, Lineage } from './lineage/lineage.ts'
 import type { Message } from './messages.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
@@ -53,7 +53,7 @@ export type Effect =
    * The history has ended or is stuck, and the last of `line` can take this member in. Fetch the state of `snapshot` aside. Once all of it is there, put this log
    * aside and begin there with that state, as a new member; answer `successor-failed` if it cannot be had.
    */
-  | { readonly type: 'need-successor'; readonly by: Descent; readonly snapshot: SnapshotMeta }
+  | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
   /** This member has dropped what it acknowledged, or must: it must come back as a new member. */
   | { readonly type: 'breach'; readonly reason: string }
   /** The log of this member is not that of the majority. Come back as a new member. */
@@ -92,7 +92,7 @@ export interface ApplyEffect {
 }
 
 /** What a core starts from when its store remembers. */
-export interface Restored {
+export interface RestoredState {
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta | undefined
   readonly entries: readonly Entry[]

@@ -3,16 +3,16 @@ import { appendOwn } from './append.ts'
 import { advanceCommit } from './commit.ts'
 import { isVoter, sameMember } from './configuration.ts'
 import { reachesEnoughMembers } from './membership/reachability.ts'
-import type { Verdict, VoteAnswer, VoteRequest } from './messages.ts'
+import type { VoteVerdict, VoteResponse, VoteRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { poll } from './quorum.ts'
-import { beginFeeding } from './replication.ts'
-import { becomeFollower, hearsLeader, setLeader, setRole, setTerm, standsBefore, waitForLeader } from './role.ts'
+import { tallyVotes } from './quorum.ts'
+import { startReplication } from './replication.ts'
+import { becomeFollower, hasLiveLeader, setLeader, setRole, setTerm, campaignsBefore, resetElectionTimer } from './role.ts'
 import { isVoterPeer, standingOf, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
 /** Whether this node may stand at all: not before it knows the voters of this very lineage, which its founding entry names. */
-export function mayStand(s: State): boolean {
+export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
@@ -25,8 +25,8 @@ export function preCampaign(s: State): void {
   s.votes.clear()
   setRole(s, 'pre-candidate')
   setLeader(s, undefined)
-  waitForLeader(s)
-  ask(s, true, false)
+  resetElectionTimer(s)
+  requestVotes(s, true, false)
 }
 
 /** Stands for the next term. `transfer`: because the leader asked for it. */
@@ -37,21 +37,21 @@ export function campaign(s: State, transfer: boolean): void {
   s.votes.clear()
   setRole(s, 'candidate')
   setLeader(s, undefined)
-  waitForLeader(s)
-  ask(s, false, transfer)
+  resetElectionTimer(s)
+  requestVotes(s, false, transfer)
 }
 
-function ask(s: State, pre: boolean, transfer: boolean): void {
+function requestVotes(s: State, pre: boolean, transfer: boolean): void {
   const { last } = s.log
   for (const peer of s.peers.values()) {
     if (!isVoterPeer(s, peer)) continue
     s.out.send(peer.id.peerId, { type: 'vote', pre, campaign: pre ? s.term + 1 : s.term, last, transfer })
   }
-  count(s, s.options.me.peerId, 'granted')
+  recordVote(s, s.options.me.peerId, 'granted')
 }
 
 /** Counts against the voters of the newest configuration, who cannot become fewer by staying silent. */
-function count(s: State, from: PeerId, verdict: Verdict): void {
+function recordVote(s: State, from: PeerId, verdict: VoteVerdict): void {
   s.votes.set(from, verdict)
   let granted = 0
   let denied = 0
@@ -60,7 +60,7 @@ function count(s: State, from: PeerId, verdict: Verdict): void {
     if (each === 'granted') granted++
     else if (each === 'denied') denied++
   }
-  const outcome = poll(s.log.configuration.voters.length, granted, denied)
+  const outcome = tallyVotes(s.log.configuration.voters.length, granted, denied)
   if (outcome === 'lost') return becomeFollower(s, s.term, undefined)
   if (outcome === 'open') return
   if (s.role === 'pre-candidate') campaign(s, false)
@@ -78,7 +78,7 @@ export function becomeLeader(s: State): void {
   s.leading = { since: s.now, start: s.log.lastIndex + 1, transfer: undefined, heartbeatAt: s.now, refusing: new Set(), reports: new Map() }
   setRole(s, 'leader')
   setLeader(s, s.options.me.peerId)
-  for (const peer of s.peers.values()) beginFeeding(s, peer)
+  for (const peer of s.peers.values()) startReplication(s, peer)
   appendOwn(s, { kind: 'no-op' })
   advanceCommit(s)
 }
@@ -90,43 +90,43 @@ export function isUpToDate(a: Cursor, b: Cursor): boolean {
 
 /** Terms above the own one have been dealt with: `m.campaign` is the own term, or a pre-vote's. */
 export function onVote(s: State, peer: Peer, m: VoteRequest): void {
-  const verdict = judge(s, peer, m)
+  const verdict = decideVote(s, peer, m)
   if (verdict === 'granted' && !m.pre) {
     if (s.vote === undefined) s.out.hardStateChanged()
     s.vote = peer.id
-    s.quickTurns = 0
-    waitForLeader(s)
+    s.fastElectionsLeft = 0
+    resetElectionTimer(s)
   }
-  if (verdict === 'granted' && (s.quickTurns > 0 || isJustStanding(s))) {
-    s.quickTurns = 0 // the other one replaces the leader: this member no longer stands
+  if (verdict === 'granted' && (s.fastElectionsLeft > 0 || hasJustPreCampaigned(s))) {
+    s.fastElectionsLeft = 0 // the other one replaces the leader: this member no longer stands
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
   // The asker may have denied this member a moment ago, when it still trusted the leader. It cannot win itself, so this member asks again.
-  if (m.pre && s.role === 'pre-candidate' && s.quickTurns === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
+  if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 
-function judge(s: State, peer: Peer, m: VoteRequest): Verdict {
+function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
   if (s.options.preference === 'observer' || s.installing !== undefined) return 'abstained'
-  if (!m.transfer && hearsLeader(s)) return 'denied'
+  if (!m.transfer && hasLiveLeader(s)) return 'denied'
   if (!isUpToDate(m.last, s.log.last)) return 'denied'
-  if (m.pre) return m.campaign > s.term && !goesFirst(s, peer, m) ? 'granted' : 'denied'
+  if (m.pre) return m.campaign > s.term && !hasPriorityOver(s, peer, m) ? 'granted' : 'denied'
   if (m.campaign !== s.term) return 'denied'
   return sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined) ? 'granted' : 'denied'
 }
 
 /** Of two that ask at once after losing their leader, one gives way; otherwise both would be told yes, and split the votes. */
-function goesFirst(s: State, peer: Peer, m: VoteRequest): boolean {
-  const isRival = s.quickTurns > 0 ? s.role === 'pre-candidate' : isJustStanding(s) && !s.votes.has(peer.id.peerId)
-  return isRival && isUpToDate(s.log.last, m.last) && !standsBefore(s, peer.id.peerId)
+function hasPriorityOver(s: State, peer: Peer, m: VoteRequest): boolean {
+  const isRival = s.fastElectionsLeft > 0 ? s.role === 'pre-candidate' : hasJustPreCampaigned(s) && !s.votes.has(peer.id.peerId)
+  return isRival && isUpToDate(s.log.last, m.last) && !campaignsBefore(s, peer.id.peerId)
 }
 
 /** Whether this member has asked for pre-votes so recently that the responses may still be under way. */
-function isJustStanding(s: State): boolean {
-  return s.role === 'pre-candidate' && s.now - s.heardAt < s.options.timing.heartbeatInterval
+function hasJustPreCampaigned(s: State): boolean {
+  return s.role === 'pre-candidate' && s.now - s.lastContactAt < s.options.timing.heartbeatInterval
 }
 
-export function onVoteAnswer(s: State, peer: Peer, m: VoteAnswer): void {
+export function onVoteResponse(s: State, peer: Peer, m: VoteResponse): void {
   const isOpen = m.pre ? s.role === 'pre-candidate' && m.campaign === s.term + 1 : s.role === 'candidate' && m.campaign === s.term
-  if (isOpen) count(s, peer.id.peerId, m.verdict)
+  if (isOpen) recordVote(s, peer.id.peerId, m.verdict)
 }

@@ -2,16 +2,16 @@ import { announceConfiguration, appendEntry } from './append.ts'
 import { applyCommitted, commitTo } from './commit.ts'
 import { compareHash } from './divergence.ts'
 import { entriesOf, type Entry, lastIndexOf } from './entry.ts'
-import type { AppendContent, HeartbeatContent, SnapshotOffer } from './messages.ts'
+import type { AppendRequest, HeartbeatRequest, SnapshotOffer } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { becomeFollower, setLeader, waitForLeader } from './role.ts'
+import { becomeFollower, setLeader, resetElectionTimer } from './role.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import { reportSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
 /** A message that only a leader sends has come, of the own term. False from a second leader, which cannot be. */
-export function hearLeader(s: State, peer: Peer): boolean {
+export function acceptLeader(s: State, peer: Peer): boolean {
   const { peerId } = peer.id
   if (s.role === 'leader' || (s.leader !== undefined && s.leader !== peerId)) {
     s.ignored++
@@ -19,19 +19,19 @@ export function hearLeader(s: State, peer: Peer): boolean {
   }
   if (s.role !== 'follower') becomeFollower(s, s.term, peerId)
   setLeader(s, peerId)
-  waitForLeader(s)
+  resetElectionTimer(s)
   return true
 }
 
 /** Compares entry by entry; cuts only what conflicts, and never what is committed. */
-export function onAppend(s: State, peer: Peer, m: AppendContent): void {
-  s.isIdle = false
+export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
+  s.isQuiescent = false
   if (s.installing !== undefined) return
   const { previous, entries } = m
   const known = s.log.termAt(previous.index)
   // Below the boundary, and up to the commit position, everything matches: it is the same lineage.
-  if (previous.index > s.commit && known !== previous.term) return refuse(s, peer, m)
-  if (previous.index > s.log.base.index && known !== previous.term) return breach(s, previous.index)
+  if (previous.index > s.commit && known !== previous.term) return rejectAppend(s, peer, m)
+  if (previous.index > s.log.base.index && known !== previous.term) return haltOnConflict(s, previous.index)
   let last = previous.index
   for (const span of entries) {
     if (span.index !== last + 1) return
@@ -41,7 +41,7 @@ export function onAppend(s: State, peer: Peer, m: AppendContent): void {
   }
   s.out.send(peer.id.peerId, { type: 'append-answer', index: Math.max(last, s.commit), hint: undefined }, 'log')
   commitTo(s, Math.min(m.commit, last))
-  if (m.unknown !== undefined) outgrown(s, last + 1, m.unknown)
+  if (m.unknown !== undefined) haltOnUnknownEntry(s, last + 1, m.unknown)
 }
 
 /** Appends entries that may overlap with the log. Returns false if one of them contradicts a committed entry. */
@@ -50,10 +50,10 @@ function overwrite(s: State, entries: readonly Entry[]): boolean {
     if (entry.index <= s.log.base.index || s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) {
-        breach(s, entry.index)
+        haltOnConflict(s, entry.index)
         return false
       }
-      cut(s, entry.index)
+      truncateLog(s, entry.index)
     }
     appendEntry(s, entry)
   }
@@ -61,18 +61,18 @@ function overwrite(s: State, entries: readonly Entry[]): boolean {
 }
 
 /** What follows is for later versions. All that this member has stays. */
-function outgrown(s: State, index: Index, kind: number): void {
+function haltOnUnknownEntry(s: State, index: Index, kind: number): void {
   s.halted = `entry ${index} is of kind ${kind}, which this version does not know: the group has been upgraded; upgrade this member`
   s.out.emit({ type: 'fatal', reason: s.halted })
 }
 
-function refuse(s: State, peer: Peer, m: AppendContent): void {
+function rejectAppend(s: State, peer: Peer, m: AppendRequest): void {
   const hint = s.log.candidateFor(m.previous.index, m.previous.term)
   s.out.send(peer.id.peerId, { type: 'append-answer', index: m.previous.index, hint })
 }
 
 /** Drops what a leader has overwritten: none of it was committed. */
-export function cut(s: State, from: Index): void {
+export function truncateLog(s: State, from: Index): void {
   const isReconfigured = s.log.configurationIndex >= from
   s.log.truncate(from)
   s.out.truncated(from)
@@ -81,14 +81,14 @@ export function cut(s: State, from: Index): void {
   if (isReconfigured) announceConfiguration(s)
 }
 
-function breach(s: State, index: Index): void {
+function haltOnConflict(s: State, index: Index): void {
   s.halted = `entry ${index} is committed here (up to ${s.commit}), and the leader of term ${s.term} has another one there`
   s.out.emit({ type: 'breach', reason: s.halted })
 }
 
-export function onHeartbeat(s: State, peer: Peer, m: HeartbeatContent): void {
-  s.isIdle = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
-  if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isIdle })
+export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
+  s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
+  if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
   // A report may be lost. Rounds of reads, which have no hash, come far too often.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
@@ -142,5 +142,5 @@ export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   applyCommitted(s)
   if (s.leader !== undefined && s.peers.has(s.leader)) {
     s.out.send(s.leader, { type: 'append-answer', index: snapshot.index, hint: undefined }, 'log')
-  } else s.hasNews = true
+  } else s.mustSendHello = true
 }

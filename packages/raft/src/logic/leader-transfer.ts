@@ -1,9 +1,9 @@
 import type { PeerId } from '@mosaik/core'
-import { campaign, mayStand } from './election.ts'
+import { campaign, canCampaign } from './election.ts'
 import { isCaughtUp } from './membership/follower-health.ts'
-import { patience } from './options.ts'
+import { electionDelayFactor } from './options.ts'
 import type { Peer } from './peer.ts'
-import { hearsLeader } from './role.ts'
+import { hasLiveLeader } from './role.ts'
 import { reportSnapshot } from './snapshot.ts'
 import { isVoterPeer, standingOf, type State } from './state.ts'
 
@@ -23,7 +23,7 @@ function mostAdvanced(s: State): Peer | undefined {
   let best: Peer | undefined
   for (const peer of s.peers.values()) {
     if (peer.progress === undefined || !isVoterPeer(s, peer) || peer.isLeaving) continue
-    if (s.now - peer.heardAt >= s.options.timing.electionTimeout) continue
+    if (s.now - peer.lastContactAt >= s.options.timing.electionTimeout) continue
     if (best === undefined || byReadiness(peer, best) < 0) best = peer
   }
   return best
@@ -31,15 +31,15 @@ function mostAdvanced(s: State): Peer | undefined {
 
 /** Orders candidates for leadership: the most willing first, then the most advanced. */
 export function byReadiness(a: Peer, b: Peer): number {
-  const gladness = (peer: Peer): number => patience(peer.introduction?.preference ?? 'normal')
-  return gladness(a) - gladness(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
+  const delayFactor = (peer: Peer): number => electionDelayFactor(peer.introduction?.preference ?? 'normal')
+  return delayFactor(a) - delayFactor(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
 }
 
 /**
  * Meanwhile nothing is appended, neither for others nor of the leader's own: the target catches up and is told to stand, and whoever had
  * more than the target would not vote for it. Given up after an election timeout, or when the target leaves.
  */
-export function driveTransfer(s: State): void {
+export function advanceTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
@@ -52,25 +52,26 @@ export function driveTransfer(s: State): void {
 }
 
 export function onTimeoutNow(s: State): void {
-  if (mayStand(s) && s.closing === undefined && s.role !== 'leader') campaign(s, true)
+  if (canCampaign(s) && s.closing === undefined && s.role !== 'leader') campaign(s, true)
 }
 
 /** Election timeouts for which a member is without a leader before a follower that reaches it wants to lead, and between two such attempts. */
-const PATIENCE = 16
-const PAUSE = 64
+const BRIDGE_DELAY = 16
+const BRIDGE_INTERVAL = 64
 
 /**
  * On a tick of a follower. A leader feeds only members that it is bonded with. Where a firewall keeps one from it, a voter that reaches
  * both of them asks to lead instead.
  */
-export function driveBridge(s: State): void {
-  const { meeting, options } = s
+export function tickBridgeTransfer(s: State): void {
+  const { merge, options } = s
   const { electionTimeout } = options.timing
-  if (!hearsLeader(s) || s.ended !== undefined || s.closing !== undefined || s.now - meeting.bridgedAt < PAUSE * electionTimeout) return
+  if (!hasLiveLeader(s) || s.ended !== undefined || s.closing !== undefined || s.now - merge.bridgedAt < BRIDGE_INTERVAL * electionTimeout)
+    return
   if (standingOf(s) !== 'voter' || options.preference === 'observer') return
-  for (const { unledSince } of s.peers.values()) {
-    if (unledSince === undefined || s.now - unledSince < PATIENCE * electionTimeout) continue
-    meeting.bridgedAt = s.now
+  for (const { leaderlessSince } of s.peers.values()) {
+    if (leaderlessSince === undefined || s.now - leaderlessSince < BRIDGE_DELAY * electionTimeout) continue
+    merge.bridgedAt = s.now
     return transferLeadership(s, options.me.peerId)
   }
 }
@@ -79,7 +80,7 @@ export function driveBridge(s: State): void {
 const MIN_STALL_MS = 2_000
 
 /** On a tick: reports a store that hangs, once until it has caught up. A leader then hands over, provided that the other voters commit without it. */
-export function watchStore(s: State): void {
+export function checkStoreStall(s: State): void {
   const [oldest] = s.writes
   const { electionTimeout } = s.options.timing
   if (oldest === undefined || s.now - oldest.at < Math.max(electionTimeout, MIN_STALL_MS)) {

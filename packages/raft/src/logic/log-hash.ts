@@ -1,4 +1,4 @@
-import type { Entry, EntryData, Run } from './entry.ts'
+import type { Entry, EntryData, EntryRun } from './entry.ts'
 
 // A running 32-bit hash of a log: it finds faults, not forgers, so a turn and an odd factor for each word are enough.
 
@@ -30,14 +30,14 @@ function mixText(hash: number, text: string): number {
 export function hashAfter(hash: number, entry: Entry): number {
   const { data } = entry
   const start = mix(mix(hash, entry.term), data.kind.charCodeAt(0))
-  if (data.kind !== 'commands') return mixText(start, wordsOf(data)) >>> 0
+  if (data.kind !== 'commands') return mixText(start, textOf(data)) >>> 0
   let h = mix(mix(mixText(start, data.session), data.number), data.lowWater)
   for (const payload of data.payloads) h = mixBytes(h, payload)
   return (h ^ (h >>> 15)) >>> 0
 }
 
 /** Returns `hashAfter` entry `i` of a run, without making an object of that entry. */
-export function hashAfterCommand(hash: number, { term, data }: Run, i: number): number {
+export function hashAfterCommand(hash: number, { term, data }: EntryRun, i: number): number {
   const { memory, bounds } = data
   const end = bounds[2 * i + 1] as number
   let at = (bounds[2 * i] as number) + data.headerBytes
@@ -48,7 +48,7 @@ export function hashAfterCommand(hash: number, { term, data }: Run, i: number): 
   return (h ^ (h >>> 15)) >>> 0
 }
 
-function wordsOf(data: EntryData): string {
+function textOf(data: EntryData): string {
   switch (data.kind) {
     case 'founding':
       return `${data.kind} ${data.lineage} ${votersOf(data.configuration.voters)}`

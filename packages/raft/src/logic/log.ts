@@ -1,6 +1,18 @@
 import { assert } from '@mosaik/core'
-import { type Configuration, NOBODY } from './configuration.ts'
-import { commandsIn, countOf, entriesOf, type Entry, isRun, lastIndexOf, type Run, sizeAt, sizeOf, type Span, trim } from './entry.ts'
+import { type Configuration, NO_VOTERS } from './configuration.ts'
+import {
+  commandsIn,
+  entryCountOf,
+  entriesOf,
+  type Entry,
+  isRun,
+  lastIndexOf,
+  type EntryRun,
+  sizeAt,
+  sizeOf,
+  type Span,
+  trim,
+} from './entry.ts'
 import { type Binding, bindingAfter, bindingOf, UNBOUND } from './lineage/binding.ts'
 import { hashAfter, hashAfterCommand } from './log-hash.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
@@ -24,7 +36,7 @@ export interface LogBase {
 /** Terms whose beginning is remembered. */
 const MAX_TERMS = 1_024
 
-const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration: NOBODY, configurationIndex: 0 }
+const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration: NO_VOTERS, configurationIndex: 0 }
 
 /**
  * The retained part of the log, in memory. Arrays run beside the entries with what is known of the log *up to* each of
@@ -40,7 +52,7 @@ export class Log {
   #commands: number[] = []
   #bytesBelow = 0
   #yieldIndex: Index | undefined
-  #configurations: ConfigurationAt[] = [{ index: 0, configuration: NOBODY }]
+  #configurations: ConfigurationAt[] = [{ index: 0, configuration: NO_VOTERS }]
   #bindings: Binding[] = [UNBOUND]
   /** Where the newest terms began, oldest first. */
   #terms: Cursor[] = []
@@ -74,7 +86,7 @@ export class Log {
 
   /** Who voted before the newest configuration, where that is known. */
   get formerConfiguration(): Configuration {
-    return this.#configurations.at(-2)?.configuration ?? NOBODY
+    return this.#configurations.at(-2)?.configuration ?? NO_VOTERS
   }
 
   get configurationIndex(): Index {
@@ -156,12 +168,12 @@ export class Log {
     if (data.kind === 'yield') this.#yieldIndex ??= entry.index
   }
 
-  #appendRun(run: Run): void {
+  #appendRun(run: EntryRun): void {
     const before = this.lastIndex
     let hash = this.hashAt(before) as number
     let size = this.#bytesUpTo(before)
     let commands = this.commandsUpTo(before)
-    for (let i = 0, count = countOf(run.data); i < count; i++) {
+    for (let i = 0, count = entryCountOf(run.data); i < count; i++) {
       this.#hashes.push((hash = hashAfterCommand(hash, run, i)))
       this.#sizes.push((size += sizeAt(run.data, i)))
       this.#commands.push(++commands)

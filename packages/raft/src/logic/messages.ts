@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { Configuration } from './configuration.ts'
 import type { Entry, ProposedData, RunData, Span } from './entry.ts'
-import type { Claim, Lineage, LineageFacts } from './lineage/lineage.ts'
+import type { LineageSummary, Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
@@ -15,40 +15,40 @@ export interface Envelope {
   readonly incarnation: string
 }
 
-export type Message = Envelope & Content
+export type Message = Envelope & MessageBody
 
-export type Content =
-  | HelloContent
+export type MessageBody =
+  | HelloMessage
   | VoteRequest
-  | VoteAnswer
-  | AppendContent
-  | AppendAnswer
-  | HeartbeatContent
-  | HeartbeatAnswer
+  | VoteResponse
+  | AppendRequest
+  | AppendResponse
+  | HeartbeatRequest
+  | HeartbeatResponse
   | ReadRequest
-  | ReadAnswer
-  | ForwardContent
-  | ForwardAnswer
+  | ReadResponse
+  | ForwardRequest
+  | ForwardResponse
   | TransferRequest
   | TimeoutNow
   | SnapshotOffer
   | SnapshotReport
-  | DepartureContent
+  | DepartureMessage
   | DepartureResponse
-  | AbsencesContent
-  | FoundingAsk
-  | FoundingAnswer
-  | AuditContent
-  | MeetContent
-  | MergeContent
-  | SightingContent
+  | AbsencesMessage
+  | BootstrapRequest
+  | BootstrapResponse
+  | AuditMessage
+  | MeetMessage
+  | MergeMessage
+  | SightingMessage
   | StateRequest
   | StateOffer
-  | FetchContent
-  | FetchedContent
+  | FetchRequest
+  | FetchResponse
 
 /** What members tell each other of themselves, when a bond comes up and when it changes. */
-export interface HelloContent {
+export interface HelloMessage {
   readonly type: 'hello'
   readonly preference: Preference
   readonly durable: boolean
@@ -73,16 +73,16 @@ export interface VoteRequest {
   readonly transfer: boolean
 }
 
-export type Verdict = 'granted' | 'denied' | 'abstained'
+export type VoteVerdict = 'granted' | 'denied' | 'abstained'
 
-export interface VoteAnswer {
+export interface VoteResponse {
   readonly type: 'vote-answer'
   readonly pre: boolean
   readonly campaign: Term
-  readonly verdict: Verdict
+  readonly verdict: VoteVerdict
 }
 
-export interface AppendContent {
+export interface AppendRequest {
   readonly type: 'append'
   /** What stands right before the first entry. */
   readonly previous: Cursor
@@ -93,14 +93,14 @@ export interface AppendContent {
 }
 
 /** `hint` undefined: everything up to `index` is as the leader has it, durably. Otherwise `previous` (at `index`) did not match. */
-export interface AppendAnswer {
+export interface AppendResponse {
   readonly type: 'append-answer'
   readonly index: Index
   /** The last own position that may still match: try there. */
   readonly hint: Cursor | undefined
 }
 
-export interface HeartbeatContent {
+export interface HeartbeatRequest {
   readonly type: 'heartbeat'
   /** Not beyond what the receiver is known to have. */
   readonly commit: Index
@@ -116,7 +116,7 @@ export interface HeartbeatContent {
   readonly idle: boolean
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatResponse {
   readonly type: 'heartbeat-answer'
   readonly round: number
   /** Agreed. */
@@ -129,7 +129,7 @@ export interface ReadRequest {
   readonly ticket: number
 }
 
-export interface ReadAnswer {
+export interface ReadResponse {
   readonly type: 'read-answer'
   readonly ticket: number
   /** Undefined: not the leader (any more). */
@@ -137,7 +137,7 @@ export interface ReadAnswer {
 }
 
 /** Proposals of a member on their way to the leader. */
-export interface ForwardContent {
+export interface ForwardRequest {
   readonly type: 'forward'
   readonly proposals: readonly Proposal[]
 }
@@ -153,7 +153,7 @@ export interface Proposal {
   readonly again?: true
 }
 
-export interface ForwardAnswer {
+export interface ForwardResponse {
   readonly type: 'forward-answer'
   readonly accepted: readonly { readonly id: number; readonly index: Index }[]
   readonly refused: readonly number[]
@@ -186,7 +186,7 @@ export interface SnapshotReport {
 }
 
 /** To all members. First with `isLeaving`: remove me from the voters, and do not promote me. Then without: goodbye. */
-export interface DepartureContent {
+export interface DepartureMessage {
   readonly type: 'departure'
   readonly isLeaving: boolean
 }
@@ -197,7 +197,7 @@ export interface DepartureResponse {
 }
 
 /** The voters that the sender knows to be absent. Since version 3. */
-export interface AbsencesContent {
+export interface AbsencesMessage {
   readonly type: 'absences'
   readonly voters: readonly AbsenceReport[]
 }
@@ -210,7 +210,7 @@ export interface AbsenceReport extends MemberId {
 }
 
 /** May I found a lineage with you in it? With `parent`, a child of it: a recovery. */
-export interface FoundingAsk {
+export interface BootstrapRequest {
   readonly type: 'founding'
   readonly lineageToBe: LineageId
   readonly parent: LineageId | undefined
@@ -219,7 +219,7 @@ export interface FoundingAsk {
   readonly forced?: boolean
 }
 
-export interface FoundingAnswer {
+export interface BootstrapResponse {
   readonly type: 'founding-answer'
   readonly lineageToBe: LineageId
   readonly granted: boolean
@@ -228,21 +228,21 @@ export interface FoundingAnswer {
 }
 
 /** Who recovers a lineage without a leader asks a survivor for what that one has and it has not. */
-export interface FetchContent {
+export interface FetchRequest {
   readonly type: 'fetch'
   /** The last entry that may be common. */
   readonly previous: Cursor
 }
 
 /** No entries and another `previous`: try there. No entries and the same: that is all. */
-export interface FetchedContent {
+export interface FetchResponse {
   readonly type: 'fetched'
   readonly previous: Cursor
   readonly entries: readonly Entry[]
 }
 
 /** The running hash of my log at a committed index; `answer`: tell me yours. */
-export interface AuditContent {
+export interface AuditMessage {
   readonly type: 'audit'
   readonly index: Index
   readonly hash: number
@@ -250,7 +250,7 @@ export interface AuditContent {
 }
 
 /** How members of the first release say that they met another history. Not answered: their rules can lose what one of the two holds. */
-export interface MeetContent {
+export interface MeetMessage {
   readonly type: 'meet'
   readonly other: LineageId
   readonly facts: LineageFacts
@@ -260,12 +260,12 @@ export interface MeetContent {
 export type Stance = 'free' | 'takes' | 'busy' | 'yields'
 
 /** From the leader of one history to that of another one; followers carry it where the two have no bond. */
-export interface MergeContent {
+export interface MergeMessage {
   readonly type: 'merge'
   /** The history that is spoken to. */
   readonly to: LineageId
   /** The history that speaks, as it is now. */
-  readonly claim: Claim
+  readonly claim: LineageSummary
   readonly stance: Stance
   /** Names the sender's present period. */
   readonly round: number
@@ -276,7 +276,7 @@ export interface MergeContent {
 }
 
 /** A follower tells its leader that it is bonded with a member of another history. */
-export interface SightingContent {
+export interface SightingMessage {
   readonly type: 'sighting'
   readonly other: LineageId
 }

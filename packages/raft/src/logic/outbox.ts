@@ -1,29 +1,29 @@
 import type { PeerId } from '@mosaik/core'
 import type { Effect, HardState } from './effects.ts'
-import type { Content, Envelope } from './messages.ts'
+import type { MessageBody, Envelope } from './messages.ts'
 import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 
 /** Who signs the messages, as it is at the moment. */
-export interface Sender extends HardState {
+export interface SenderState extends HardState {
   readonly options: { readonly me: { readonly incarnation: string } }
   readonly log: Log
 }
 
 /** What must be durable before a message may leave: all that has been written, the vote and term, or nothing. */
-export type Needs = 'log' | 'vote' | 'nothing'
+export type Durability = 'log' | 'vote' | 'nothing'
 
 /** Collects what a step wants. One step makes at most one write. */
-export class Outbox {
+export class EffectCollector {
   #effects: Effect[] = []
   #write = 0
   #voteWrite = 0
   #dirtyFrom: Index | undefined
   #truncateFrom: Index | undefined
   #isHardStateDirty = false
-  readonly #sender: () => Sender
+  readonly #sender: () => SenderState
 
-  constructor(sender: () => Sender) {
+  constructor(sender: () => SenderState) {
     this.#sender = sender
   }
 
@@ -59,10 +59,10 @@ export class Outbox {
   }
 
   /** Signs `content` itself, which is sent to nobody else: a copy would cost more than all the rest. */
-  send(to: PeerId, content: Content, needs: Needs = 'vote'): void {
+  send(to: PeerId, content: MessageBody, needs: Durability = 'vote'): void {
     const after = needs === 'log' ? this.currentWrite : needs === 'vote' ? this.#voteWrite : 0
     const { lineage, term, options } = this.#sender()
-    const message = content as Content & { -readonly [K in keyof Envelope]: Envelope[K] }
+    const message = content as MessageBody & { -readonly [K in keyof Envelope]: Envelope[K] }
     message.lineage = lineage?.id
     message.term = term
     message.incarnation = options.me.incarnation

@@ -1,18 +1,18 @@
 import type { PeerId } from '@mosaik/core'
 import { sameMember, voterOf } from './configuration.ts'
 import { sendHello } from './hello.ts'
-import { followChild, joinSomebody } from './lineage/join.ts'
-import { greet } from './lineage/merge.ts'
+import { followChild, joinKnownLineage } from './lineage/join.ts'
+import { greetLineage } from './lineage/merge.ts'
 import { abandonFetch } from './lineage/recovery-fetch.ts'
 import { forgetAbsence, noteAbsences, witnessAbsence } from './membership/absence.ts'
 import { probeFollowers } from './membership/follower-health.ts'
-import type { Envelope, HelloContent } from './messages.ts'
-import { patience, type Preference } from './options.ts'
+import type { Envelope, HelloMessage } from './messages.ts'
+import { electionDelayFactor, type Preference } from './options.ts'
 import { Peer } from './peer.ts'
-import { wake } from './quiescence.ts'
+import { unquiesce } from './quiescence.ts'
 import { forgetReadsOf } from './read-index.ts'
-import { beginFeeding } from './replication.ts'
-import { becomeFollower, drawPatience, loseLeader } from './role.ts'
+import { startReplication } from './replication.ts'
+import { becomeFollower, randomizeElectionTimeout, startFastElection } from './role.ts'
 import type { State } from './state.ts'
 import type { MemberId } from './types.ts'
 
@@ -33,8 +33,8 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   s.peers.delete(peerId)
   if (peerId === s.leader) {
     // Another process of the leader's node may answer next, which has never agreed to the silence.
-    s.isIdle = false
-    if (isBroken) loseLeader(s)
+    s.isQuiescent = false
+    if (isBroken) startFastElection(s)
   }
   s.leading?.reports.delete(peerId)
   forgetReadsOf(s, peerId)
@@ -56,20 +56,20 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
 }
 
 /** What a member says of itself. A leader feeds whoever has its lineage, or none. */
-export function onHello(s: State, peer: Peer, m: Envelope & HelloContent): void {
+export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
-  peer.unledSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.unledSince ?? s.now)
+  peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
   // Who is without a leader has not heard that this node leads.
-  if (s.isIdle && !m.led) {
-    if (s.leading !== undefined) wake(s)
+  if (s.isQuiescent && !m.led) {
+    if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)
   }
   if (s.lineage === undefined) {
-    joinSomebody(s)
+    joinKnownLineage(s)
   } else if (m.origin !== undefined && m.origin.id !== s.lineage.id) {
     peer.progress = undefined
-    if (!followChild(s, peer)) greet(s, peer.id.peerId)
-  } else beginFeeding(s, peer, m.last)
+    if (!followChild(s, peer)) greetLineage(s, peer.id.peerId)
+  } else startReplication(s, peer, m.last)
 }
 
 /**
@@ -78,10 +78,10 @@ export function onHello(s: State, peer: Peer, m: Envelope & HelloContent): void 
  */
 export function prefer(s: State, preference: Preference): void {
   const before = s.options.preference
-  if (patience(preference) >= patience(before)) return
+  if (electionDelayFactor(preference) >= electionDelayFactor(before)) return
   s.options = { ...s.options, preference }
   // Who founds nothing has not waited yet to found something.
-  if (before === 'observer') s.founding.startedAt = s.now
-  drawPatience(s)
-  s.hasNews = true
+  if (before === 'observer') s.bootstrap.startedAt = s.now
+  randomizeElectionTimeout(s)
+  s.mustSendHello = true
 }

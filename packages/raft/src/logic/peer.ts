@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import type { HelloContent } from './messages.ts'
-import { Progress, type Window } from './progress.ts'
+import type { HelloMessage } from './messages.ts'
+import { Progress, type WindowLimits } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
 
 /** What a member announces with the heartbeats of a bond. */
@@ -13,7 +13,7 @@ export interface PeerStatus {
 }
 
 /** What a hello said, and under which lineage. */
-export interface Introduction extends HelloContent {
+export interface Introduction extends HelloMessage {
   readonly lineage: LineageId | undefined
   readonly term: Term
 }
@@ -26,14 +26,14 @@ export class Peer {
   /** An earlier life of the same peer had a vote when it came: it is no newcomer. */
   readonly isReturning: boolean
   /** When it last said something of the own lineage. */
-  heardAt: number
+  lastContactAt: number
   introduction: Introduction | undefined
   /** While this node leads. */
   progress: Progress | undefined
   /** The highest read round it has confirmed in this leadership. */
   readRound = 0
   /** It goes by the bond now, instead of heartbeats. */
-  isIdle = false
+  isQuiescent = false
   /** When it announced that it leaves. */
   leavingSince: number | undefined
   /** This member's last index when the peer announced that it leaves. */
@@ -45,7 +45,7 @@ export class Peer {
   /** The absent voters that it has reported, with the last contact in this member's ticked time. */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
   /** Since when it has said that it is of this history and has no leader. */
-  unledSince: number | undefined
+  leaderlessSince: number | undefined
   /** Protocol version that it has announced; 1 until then, and for members that announce none. */
   version = 1
   /** Whether it has announced that its state has stamps. */
@@ -57,7 +57,7 @@ export class Peer {
     this.id = id
     this.since = now
     this.isReturning = isReturning
-    this.heardAt = now
+    this.lastContactAt = now
   }
 
   get isLeaving(): boolean {
@@ -75,7 +75,7 @@ export class Peer {
   }
 
   /** Begin to feed it: with an empty window, from `next` on. */
-  feed(next: number, window: Window): void {
+  startReplication(next: number, window: WindowLimits): void {
     this.progress = new Progress(next, window)
     this.readRound = 0
     this.isProbed = true

@@ -4,7 +4,7 @@ import type { Index } from './types.ts'
 const FIRST_BYTES = 16 * 1024
 
 /** What bounds the frames that are on their way to one follower. */
-export interface Window {
+export interface WindowLimits {
   readonly frames: number
   /** Of all frames on their way, once the follower has shown that it keeps up. */
   readonly bytes: number
@@ -17,7 +17,7 @@ export interface Window {
  * with every prompt answer and halves with every late one, so that a slow link never holds so much that heartbeats come too late.
  */
 export class InFlight {
-  readonly #window: Window
+  readonly #window: WindowLimits
   readonly #lasts: number[]
   readonly #sizes: number[]
   readonly #times: number[]
@@ -26,7 +26,7 @@ export class InFlight {
   #bytes = 0
   #allowed: number
 
-  constructor(window: Window) {
+  constructor(window: WindowLimits) {
     this.#window = window
     this.#allowed = Math.min(FIRST_BYTES, window.bytes)
     this.#lasts = new Array<number>(window.frames).fill(0)
@@ -86,7 +86,7 @@ export class InFlight {
 }
 
 /** A frame that waits for its fate is sent again after a heartbeat interval, then twice that, up to so many times it. */
-const MAX_PATIENCE = 32
+const MAX_PROBE_BACKOFF = 32
 /** Frames on their way to one follower however small they are. */
 const EAGER_FRAMES = 2
 
@@ -94,11 +94,11 @@ const EAGER_FRAMES = 2
  * How a follower is fed: `probe` sends one frame and waits for its fate, `replicate` keeps a window of frames in flight,
  * `snapshot` waits until the follower has what the log no longer has.
  */
-export type Feeding = 'probe' | 'replicate' | 'snapshot'
+export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
 /** What the leader knows of one follower's log. Always `match < next`. */
 export class Progress {
-  feeding: Feeding = 'probe'
+  state: ProgressState = 'probe'
   /** Known to be durable there and the same as here. */
   match: Index = 0
   /** The next entry to send. */
@@ -119,14 +119,14 @@ export class Progress {
   #matchedAt = -Infinity
   /** The oldest such frame that is in flight. */
   #current: { readonly last: Index; readonly at: number } | undefined
-  readonly #window: Window
+  readonly #window: WindowLimits
   readonly #inFlight: InFlight
   #probed = false
   #probedAt = 0
   /** How many prompt answers a probe is given time for. */
-  #patience = 1
+  #probeBackoff = 1
 
-  constructor(next: Index, window: Window) {
+  constructor(next: Index, window: WindowLimits) {
     this.next = next
     this.#window = window
     this.#inFlight = new InFlight(window)
@@ -143,23 +143,23 @@ export class Progress {
 
   /** Whether nothing may be sent before an answer. */
   get isPaused(): boolean {
-    if (this.feeding === 'replicate') return this.#inFlight.isFull
-    return this.feeding === 'snapshot' || this.#probed
+    if (this.state === 'replicate') return this.#inFlight.isFull
+    return this.state === 'snapshot' || this.#probed
   }
 
   /** So many frames are on their way that a small one may as well wait for the next answer, and for what comes until then. */
   get mayGather(): boolean {
-    return this.feeding === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
+    return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
   }
 
   /** Whether entries have been both sent and acknowledged after `time`. */
   hasReplicatedAfter(time: number): boolean {
-    return this.feeding === 'replicate' && this.#sentAt > time && this.#matchedAt > time
+    return this.state === 'replicate' && this.#sentAt > time && this.#matchedAt > time
   }
 
   /** A frame that ends at `last` has been sent. */
   sent(last: Index, bytes: number, now: number): void {
-    if (this.feeding === 'replicate') {
+    if (this.state === 'replicate') {
       if (last < this.next) return
       this.#inFlight.add(last, bytes, now)
       this.next = last + 1
@@ -178,7 +178,7 @@ export class Progress {
   /** The follower has everything up to `index`. True if that is news. */
   matched(index: Index, now: number): boolean {
     this.#inFlight.acknowledge(index, now)
-    this.#patience = 1
+    this.#probeBackoff = 1
     if (this.#current !== undefined && index >= this.#current.last) {
       this.currentAt = this.#current.at
       this.#current = undefined
@@ -189,45 +189,45 @@ export class Progress {
       this.match = index
       this.#matchedAt = now
     }
-    if (this.feeding === 'probe' || (this.feeding === 'snapshot' && this.match >= this.snapshotIndex)) this.#feed('replicate')
+    if (this.state === 'probe' || (this.state === 'snapshot' && this.match >= this.snapshotIndex)) this.#become('replicate')
     return isNews
   }
 
   /** `previous` did not match; `candidate` may. False if the answer is to a frame of before. */
   refused(previous: Index, candidate: Index): boolean {
-    if (this.feeding === 'snapshot') return false
-    if (this.feeding === 'replicate' ? previous <= this.match : previous !== this.next - 1) return false
-    this.#feed('probe')
+    if (this.state === 'snapshot') return false
+    if (this.state === 'replicate' ? previous <= this.match : previous !== this.next - 1) return false
+    this.#become('probe')
     this.next = Math.max(Math.min(previous, candidate + 1), this.match + 1)
     return true
   }
 
   /** An answer came that says nothing about entries: what was lost on the way is sent again, a frame at a time, ever less often. */
   resume(now: number): void {
-    if (this.feeding === 'replicate') {
+    if (this.state === 'replicate') {
       if (this.isPaused || this.mayGather) this.#inFlight.forgetOldest()
-    } else if (this.#probed && now - this.#probedAt >= this.#patience * this.#window.promptMs) {
+    } else if (this.#probed && now - this.#probedAt >= this.#probeBackoff * this.#window.promptMs) {
       this.#probed = false
-      this.#patience = Math.min(2 * this.#patience, MAX_PATIENCE)
+      this.#probeBackoff = Math.min(2 * this.#probeBackoff, MAX_PROBE_BACKOFF)
     }
   }
 
   offered(index: Index): void {
-    if (this.feeding !== 'snapshot') this.firstOffered = index
-    this.#feed('snapshot')
+    if (this.state !== 'snapshot') this.firstOffered = index
+    this.#become('snapshot')
     this.snapshotIndex = index
   }
 
   /** The connection is new: what was in flight is lost. */
   restart(): void {
-    this.#feed('probe')
+    this.#become('probe')
   }
 
-  #feed(feeding: Feeding): void {
-    this.feeding = feeding
+  #become(state: ProgressState): void {
+    this.state = state
     this.#inFlight.clear()
     this.#probed = false
     this.commitSent = 0
-    if (feeding !== 'replicate') this.next = this.match + 1
+    if (state !== 'replicate') this.next = this.match + 1
   }
 }

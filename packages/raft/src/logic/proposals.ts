@@ -1,17 +1,17 @@
 import { appendOwn } from './append.ts'
-import { Openings } from './client-sessions.ts'
+import { SessionOpenings } from './client-sessions.ts'
 import { advanceCommit } from './commit.ts'
 import type { RefusalReason } from './effects.ts'
-import { commandAt, countOf, type RunData, sizeOf } from './entry.ts'
+import { commandAt, entryCountOf, type RunData, sizeOf } from './entry.ts'
 import { everyVoterHasStamps } from './lineage/stamps.ts'
 import { isShuttingDown } from './membership/successors.ts'
-import type { ForwardAnswer, Proposal } from './messages.ts'
+import type { ForwardResponse, Proposal } from './messages.ts'
 import type { Peer } from './peer.ts'
 import type { Leadership, State } from './state.ts'
 import type { Index } from './types.ts'
 
 /** Why nothing can be appended right now. */
-function obstacle(s: State): RefusalReason | undefined {
+function rejectionReason(s: State): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
   if (s.leading.transfer !== undefined || (s.closing !== undefined && isShuttingDown(s))) return 'leaving'
@@ -33,7 +33,7 @@ const MAX_REFUSING = 4_096
 function admitAll(s: State, proposals: readonly Proposal[], tell: (id: number, fate: Index | RefusalReason) => void): void {
   for (const proposal of proposals) {
     const { id, data } = proposal
-    const count = countOf(data)
+    const count = entryCountOf(data)
     if (data.kind === 'run' && !hasRoom(s, count, sizeOf(data))) admitAll(s, split(proposal, data), tell)
     else {
       const fate = admit(s, proposal)
@@ -43,14 +43,14 @@ function admitAll(s: State, proposals: readonly Proposal[], tell: (id: number, f
 }
 
 function split({ id, again }: Proposal, run: RunData): Proposal[] {
-  return Array.from({ length: countOf(run) }, (_, i) => ({ id: id + i, data: commandAt(run, i), ...(again && i === 0 && { again }) }))
+  return Array.from({ length: entryCountOf(run) }, (_, i) => ({ id: id + i, data: commandAt(run, i), ...(again && i === 0 && { again }) }))
 }
 
 /** Appends it, or answers why not. */
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
-  const reason = obstacle(s) ?? (leading?.refusing.has(data.session) === true || isPremature(s, data) ? 'busy' : undefined)
+  const reason = rejectionReason(s) ?? (leading?.refusing.has(data.session) === true || isPremature(s, data) ? 'busy' : undefined)
   if (reason === undefined) return appendOnce(s, data)
   refuseSession(leading, data.session)
   return reason
@@ -59,12 +59,12 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
 /** Whether a proposal that belongs to a merge must wait: a piece for voters without stamps, or a command whose effect a state will bring. */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
-  return data.kind === 'commands' && data.caller !== undefined && s.now < s.meeting.expectsStateUntil
+  return data.kind === 'commands' && data.caller !== undefined && s.now < s.merge.expectsStateUntil
 }
 
 /** A session that the log has opened already stays as it is, open or ended. */
 function appendOnce(s: State, data: Proposal['data']): Index {
-  const openings = ((s.leading as Leadership).openings ??= new Openings(s.log))
+  const openings = ((s.leading as Leadership).openings ??= new SessionOpenings(s.log))
   if (data.kind !== 'session-open') return appendOwn(s, data)
   const openedAt = openings.of(data.session)
   if (openedAt !== undefined) return openedAt
@@ -106,11 +106,11 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
-  const refused = proposals.flatMap(({ id, data }) => Array.from({ length: countOf(data) }, (_, i) => id + i))
+  const refused = proposals.flatMap(({ id, data }) => Array.from({ length: entryCountOf(data) }, (_, i) => id + i))
   s.out.send(peer.id.peerId, { type: 'forward-answer', accepted: [], refused })
 }
 
-export function onForwardAnswer(s: State, m: ForwardAnswer): void {
+export function onForwardResponse(s: State, m: ForwardResponse): void {
   for (const { id, index } of m.accepted) s.out.emit({ type: 'accepted', id, index, term: s.term })
   for (const id of m.refused) s.out.emit({ type: 'refused', id, reason: 'busy' })
 }
@@ -119,7 +119,7 @@ export function onForwardAnswer(s: State, m: ForwardAnswer): void {
  * Sessions of which something was lost on its way to the leader: what came behind it must not overtake it. As a leader does after it has
  * refused a proposal, nothing more of such a session is let pass until one says `again`.
  */
-export class Gaps {
+export class LostProposals {
   readonly #sessions = new Set<string>()
 
   /** What may go out; the rest is lost as well. */

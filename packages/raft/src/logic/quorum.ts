@@ -1,6 +1,6 @@
 import type { Index } from './types.ts'
 
-export type Poll = 'won' | 'lost' | 'open'
+export type VoteResult = 'won' | 'lost' | 'open'
 
 /**
  * The highest index that a majority has, of what each voter has (absent ones 0). Sorts `matches` in place: a handful
@@ -22,7 +22,7 @@ export function majorityIndex(matches: number[]): Index {
 }
 
 /** Counts against all voters: who abstains or is silent is neither for nor against, and still counted in `voters`. */
-export function poll(voters: number, granted: number, denied: number): Poll {
+export function tallyVotes(voters: number, granted: number, denied: number): VoteResult {
   const majority = Math.floor(voters / 2) + 1
   if (voters > 0 && granted >= majority) return 'won'
   return voters === 0 || voters - denied < majority ? 'lost' : 'open'

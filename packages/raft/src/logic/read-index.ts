@@ -1,8 +1,8 @@
 import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
-import type { ReadAnswer, ReadRequest } from './messages.ts'
+import type { ReadResponse, ReadRequest } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { wake } from './quiescence.ts'
+import { unquiesce } from './quiescence.ts'
 import { hasQuorumOf, isVoterPeer, type RemoteRead, type State } from './state.ts'
 
 export function currentRound(s: State): number {
@@ -44,7 +44,7 @@ export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
 }
 
 /** At the end of every step: asks what can be asked. */
-export function driveReads(s: State): void {
+export function advanceReads(s: State): void {
   const { reads } = s
   if (s.leading !== undefined) beginRound(s)
   else if (s.leader !== undefined && reads.waiting.length > 0 && reads.asked === undefined && s.peers.has(s.leader)) {
@@ -61,7 +61,7 @@ function beginRound(s: State): void {
   const { reads } = s
   if (s.leading === undefined || reads.round !== undefined || reads.waiting.length + reads.waitingRemote.length === 0) return
   if (s.commit < s.leading.start) return
-  wake(s)
+  unquiesce(s)
   reads.rounds++
   reads.round = { number: reads.rounds, index: s.commit, local: reads.waiting, remote: reads.waitingRemote }
   reads.waiting = []
@@ -111,7 +111,7 @@ export function onReadRequest(s: State, peer: Peer, m: ReadRequest): void {
   s.reads.waitingRemote.push({ peerId: peer.id.peerId, ticket: m.ticket })
 }
 
-export function onReadAnswer(s: State, m: ReadAnswer): void {
+export function onReadResponse(s: State, m: ReadResponse): void {
   const { reads } = s
   if (reads.asked?.ticket !== m.ticket) return
   const { ids } = reads.asked

@@ -2,20 +2,20 @@ import { onAbsences } from './membership/absence.ts'
 import { onAudit } from './divergence.ts'
 import { onHello } from './peer-events.ts'
 import { onDeparture, onDepartureResponse } from './membership/departure.ts'
-import { onVote, onVoteAnswer } from './election.ts'
+import { onVote, onVoteResponse } from './election.ts'
 import { onFetch, onFetched, onSurvivorSnapshot } from './lineage/recovery-fetch.ts'
-import { hearLeader, onAppend, onHeartbeat, onSnapshotOffer } from './follower.ts'
-import { onForward, onForwardAnswer, refuseStale } from './proposals.ts'
-import { onFoundingAnswer, onFoundingAsk } from './lineage/bootstrap.ts'
-import { adopt } from './lineage/join.ts'
+import { acceptLeader, onAppend, onHeartbeat, onSnapshotOffer } from './follower.ts'
+import { onForward, onForwardResponse, refuseStale } from './proposals.ts'
+import { onBootstrapResponse, onBootstrapRequest } from './lineage/bootstrap.ts'
+import { adoptLineage } from './lineage/join.ts'
 import { onMerge, onSighting } from './lineage/merge.ts'
 import { reviewMembership } from './membership/reconfiguration.ts'
 import type { Message } from './messages.ts'
 import type { Peer } from './peer.ts'
-import { onReadAnswer, onReadRequest } from './read-index.ts'
-import { onRecoveryAnswer, onRecoveryAsk } from './lineage/recovery.ts'
-import { onAppendAnswer, onHeartbeatAnswer } from './replication.ts'
-import { becomeFollower, hearsLeader } from './role.ts'
+import { onReadResponse, onReadRequest } from './read-index.ts'
+import { onRecoveryResponse, onRecoveryRequest } from './lineage/recovery.ts'
+import { onAppendResponse, onHeartbeatResponse } from './replication.ts'
+import { becomeFollower, hasLiveLeader } from './role.ts'
 import { onSnapshotReport, reportSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
@@ -32,10 +32,10 @@ export function receive(s: State, from: Peer['id']['peerId'], m: Message): void 
   const peer = s.peers.get(from)
   if (peer === undefined || peer.id.incarnation !== m.incarnation) return void s.ignored++
   if (receiveAnyLineage(s, peer, m) || m.lineage === undefined) return
-  if (s.lineage === undefined && (m.type === 'append' || m.type === 'vote')) adopt(s, peer.introduction?.origin ?? { id: m.lineage })
+  if (s.lineage === undefined && (m.type === 'append' || m.type === 'vote')) adoptLineage(s, peer.introduction?.origin ?? { id: m.lineage })
   if (m.lineage !== s.lineage?.id) return
   if (s.term > 0 && m.term - s.term > MAX_TERM_LEAP) return void s.ignored++
-  peer.heardAt = s.now
+  peer.lastContactAt = s.now
   if (receiveWithoutLeader(s, peer, m)) return
   if (m.term > s.term && !acceptTerm(s, peer, m)) return
   if (m.term < s.term && isStale(s, peer, m)) return
@@ -58,12 +58,12 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
       onAbsences(s, peer, m)
       return true
     case 'founding':
-      if (m.parent === undefined) onFoundingAsk(s, peer, m)
-      else onRecoveryAsk(s, peer, m)
+      if (m.parent === undefined) onBootstrapRequest(s, peer, m)
+      else onRecoveryRequest(s, peer, m)
       return true
     case 'founding-answer':
-      onFoundingAnswer(s, peer, m)
-      onRecoveryAnswer(s, peer, m)
+      onBootstrapResponse(s, peer, m)
+      onRecoveryResponse(s, peer, m)
       return true
     case 'merge':
       onMerge(s, peer, m)
@@ -95,7 +95,7 @@ function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
 function acceptTerm(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'vote') {
     if (m.pre) return true
-    if (!m.transfer && hearsLeader(s)) {
+    if (!m.transfer && hasLiveLeader(s)) {
       s.out.send(peer.id.peerId, { type: 'vote-answer', pre: false, campaign: m.campaign, verdict: 'denied' })
       return false
     }
@@ -158,27 +158,27 @@ function handle(s: State, peer: Peer, m: Message): void {
     case 'vote':
       return onVote(s, peer, m)
     case 'vote-answer':
-      return onVoteAnswer(s, peer, m)
+      return onVoteResponse(s, peer, m)
     case 'append':
-      return hearLeader(s, peer) ? onAppend(s, peer, m) : undefined
+      return acceptLeader(s, peer) ? onAppend(s, peer, m) : undefined
     case 'heartbeat':
       if (!m.leading) return s.leader === peer.id.peerId ? becomeFollower(s, s.term, undefined) : undefined
-      return hearLeader(s, peer) ? onHeartbeat(s, peer, m) : undefined
+      return acceptLeader(s, peer) ? onHeartbeat(s, peer, m) : undefined
     case 'snapshot-offer':
-      return hearLeader(s, peer) ? onSnapshotOffer(s, peer, m) : undefined
+      return acceptLeader(s, peer) ? onSnapshotOffer(s, peer, m) : undefined
     case 'append-answer':
-      return onAppendAnswer(s, peer, m)
+      return onAppendResponse(s, peer, m)
     case 'heartbeat-answer':
-      onHeartbeatAnswer(s, peer, m)
+      onHeartbeatResponse(s, peer, m)
       return s.log.configuration.voters.length === 1 ? reviewMembership(s, peer) : undefined
     case 'read':
       return onReadRequest(s, peer, m)
     case 'read-answer':
-      return isFromLeader(s, peer) ? onReadAnswer(s, m) : undefined
+      return isFromLeader(s, peer) ? onReadResponse(s, m) : undefined
     case 'forward':
       return onForward(s, peer, m.proposals)
     case 'forward-answer':
-      return isFromLeader(s, peer) ? onForwardAnswer(s, m) : undefined
+      return isFromLeader(s, peer) ? onForwardResponse(s, m) : undefined
     case 'transfer':
       return s.leading === undefined ? undefined : transferLeadership(s, m.to)
     case 'timeout-now':

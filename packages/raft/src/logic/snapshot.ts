@@ -1,15 +1,15 @@
 import { appendOwn } from './append.ts'
 import { isVoter, majorityOf, voterOf } from './configuration.ts'
-import { historyOf } from './lineage/binding.ts'
+import { snapshotFieldsOf } from './lineage/binding.ts'
 import type { Lineage } from './lineage/lineage.ts'
-import { offerToAskers } from './lineage/merge-handoff.ts'
+import { offerToRequesters } from './lineage/merge-handoff.ts'
 import type { SnapshotReport } from './messages.ts'
 import type { Limits } from './options.ts'
 import type { Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import { isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
-import { MERGES } from './versions.ts'
+import { MERGE_VERSION } from './versions.ts'
 
 /** Own snapshots that wait for a root. */
 const MAX_TAKEN = 4
@@ -29,8 +29,8 @@ interface LastSnapshot {
 }
 
 /** The snapshot that may be offered: a majority has agreed on its root. */
-export function settledMeta({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
-  if (snapshot === undefined || peer.version >= MERGES) return snapshot
+export function offerableSnapshot({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
+  if (snapshot === undefined || peer.version >= MERGE_VERSION) return snapshot
   const { ancestors: _, terms: __, ...known } = snapshot
   return known
 }
@@ -45,7 +45,7 @@ export function takeSnapshot(s: State, mark: Index): void {
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
   const owner = binding.line.at(-1) ?? (lineage as Lineage)
-  return { lineage: owner, root, ...log.describe(index), ...historyOf(binding), terms: log.termsUpTo(index) }
+  return { lineage: owner, root, ...log.describe(index), ...snapshotFieldsOf(binding), terms: log.termsUpTo(index) }
 }
 
 /** The leader asks for a snapshot once the log has grown enough since the last, for how large the state is (th. 5.1.2). */
@@ -83,7 +83,7 @@ export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0
 export function reportSnapshot(s: State): void {
   const newest = s.taken.at(-1)
   if (newest === undefined) return
-  if (s.leading !== undefined) tally(s, newest.index, newest.root)
+  if (s.leading !== undefined) tallyRoots(s, newest.index, newest.root)
   else if (s.leader !== undefined && s.peers.has(s.leader)) {
     s.out.send(s.leader, { type: 'snapshot-report', mark: newest.index, root: newest.root }, 'nothing')
   }
@@ -92,11 +92,11 @@ export function reportSnapshot(s: State): void {
 export function onSnapshotReport(s: State, peer: Peer, m: SnapshotReport): void {
   if (s.leading === undefined || !isVoterPeer(s, peer)) return
   s.leading.reports.set(peer.id.peerId, { mark: m.mark, root: m.root })
-  tally(s, m.mark, m.root)
+  tallyRoots(s, m.mark, m.root)
 }
 
 /** Commits a root once a majority of the voters has reported the same for a mark. */
-function tally(s: State, mark: Index, root: string): void {
+function tallyRoots(s: State, mark: Index, root: string): void {
   const { leading } = s
   if (leading === undefined || leading.transfer !== undefined || mark <= (s.snapshot?.index ?? 0) || mark <= (leading.rooted ?? 0)) return
   const { configuration } = s.log
@@ -131,7 +131,7 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
   }
   s.snapshot = snapshot
   s.out.emit({ type: 'snapshot-settled', snapshot })
-  offerToAskers(s, snapshot)
+  offerToRequesters(s, snapshot)
   pruneLog(s)
 }
 
@@ -152,7 +152,7 @@ function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits
   let needed = Number.POSITIVE_INFINITY
   for (const { progress } of peers.values()) {
-    if (progress?.feeding !== 'snapshot' || progress.firstOffered < log.base.index) continue
+    if (progress?.state !== 'snapshot' || progress.firstOffered < log.base.index) continue
     const { firstOffered } = progress
     const isNear =
       commit - firstOffered <= FETCHER_FACTOR * tailEntries && log.bytesBetween(firstOffered, commit) <= FETCHER_FACTOR * tailBytes

@@ -1,13 +1,13 @@
 import type { PeerId, Prng } from '@mosaik/core'
-import type { Openings } from './client-sessions.ts'
+import type { SessionOpenings } from './client-sessions.ts'
 import { isVoter } from './configuration.ts'
 import type { Role, Standing } from './effects.ts'
 import type { Lineage } from './lineage/lineage.ts'
-import type { Ended, Founding, Holdings, Meeting, Recovery } from './lineage/state.ts'
+import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState } from './lineage/state.ts'
 import type { Log } from './log.ts'
-import type { Verdict } from './messages.ts'
+import type { VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
-import type { Outbox } from './outbox.ts'
+import type { EffectCollector } from './outbox.ts'
 import type { Absence, Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'
@@ -23,7 +23,7 @@ export interface Leadership {
   /** Sessions of which a proposal was refused, and which have not begun again. */
   readonly refusing: Set<string>
   /** Sessions that the log has opened; undefined until something is proposed. */
-  openings?: Openings
+  openings?: SessionOpenings
   /** Roots that members have reported for a mark. */
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
   /** The newest mark whose root has been appended. */
@@ -47,7 +47,7 @@ export interface State {
   /** Of these only the preference may change. */
   options: CoreOptions
   readonly prng: Prng
-  readonly out: Outbox
+  readonly out: EffectCollector
   readonly log: Log
   /** Ticked ms. */
   now: number
@@ -57,11 +57,11 @@ export interface State {
   role: Role
   leader: PeerId | undefined
   /** When a leader was last heard, or when this node last had reason to wait for one. */
-  heardAt: number
+  lastContactAt: number
   /** How long it waits this time. */
-  patience: number
+  randomizedElectionTimeout: number
   /** The connection to the leader broke: so many times this member may still stand without waiting for long. */
-  quickTurns: number
+  fastElectionsLeft: number
   /** Durable up to here. */
   stored: Index
   readonly writes: PendingWrite[]
@@ -74,13 +74,13 @@ export interface State {
   applying: Index
   applied: Index
   leading: Leadership | undefined
-  readonly votes: Map<PeerId, Verdict>
+  readonly votes: Map<PeerId, VoteVerdict>
   readonly peers: Map<PeerId, Peer>
   readonly absences: Map<PeerId, Absence>
   /** Whether `absences` has changed in a way that peers should learn. */
-  hasAbsenceNews: boolean
+  mustSendAbsences: boolean
   vacancy: Vacancy | undefined
-  readonly reads: Reads
+  readonly reads: ReadState
   /** The settled snapshot, which is the boundary of what may be pruned. */
   snapshot: SnapshotMeta | undefined
   /** Own snapshots under no root yet, oldest first. */
@@ -91,14 +91,14 @@ export interface State {
   lastMark: Index
   /** Of the newest own snapshot. */
   chunks: number
-  audit: Audit | undefined
-  founding: Founding
-  recovery: Recovery
-  meeting: Meeting
+  divergenceCheck: DivergenceCheck | undefined
+  bootstrap: BootstrapState
+  recovery: RecoveryState
+  merge: MergeState
   /** Undefined until the driver has reported it. */
   holdings: Holdings | undefined
   /** The history has committed its end, and this member still has all of it. */
-  ended: Ended | undefined
+  ended: EndedLineage | undefined
   /** Leaving: since when. */
   closing: number | undefined
   /** Whether the leader has confirmed that this member may leave. */
@@ -110,9 +110,9 @@ export interface State {
   /** As of the last tick: how long ago each bond was alive. */
   heard: ReadonlyMap<PeerId, number> | undefined
   /** Nothing happens, and all have agreed that bonds speak for members. */
-  isIdle: boolean
+  isQuiescent: boolean
   /** What this node says of itself has changed. */
-  hasNews: boolean
+  mustSendHello: boolean
   /** A step has changed what followers should have. */
   mustReplicate: boolean
 }
@@ -150,7 +150,7 @@ export interface Vacancy {
 }
 
 /** Two members have found that their logs differ below a committed index: now every voter says what it has. */
-export interface Audit {
+export interface DivergenceCheck {
   readonly index: Index
   readonly at: number
   /** The running hash at `index`, by voter. */
@@ -164,7 +164,7 @@ export interface RemoteRead {
 }
 
 /** One question to a majority: do I still lead? All reads that waited when it was asked share it (th. 6.4). */
-interface Round {
+interface ReadRound {
   readonly number: number
   readonly index: Index
   readonly local: readonly number[]
@@ -172,16 +172,16 @@ interface Round {
 }
 
 /** Where strong reads stand: `waiting` → (`round` here, or `asked` of the leader) → `positioned` → applied: ready. */
-export interface Reads {
+export interface ReadState {
   waiting: number[]
   waitingRemote: RemoteRead[]
-  round: Round | undefined
+  round: ReadRound | undefined
   rounds: number
   asked: { readonly ticket: number; readonly ids: readonly number[]; readonly until: number } | undefined
   tickets: number
   positioned: { readonly id: number; readonly index: Index }[]
 }
 
-export function noReads(): Reads {
+export function initialReadState(): ReadState {
   return { waiting: [], waitingRemote: [], round: undefined, rounds: 0, asked: undefined, tickets: 0, positioned: [] }
 }

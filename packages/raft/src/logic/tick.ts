@@ -1,17 +1,17 @@
 import type { PeerId } from '@mosaik/core'
 import { isVoter, majorityOf } from './configuration.ts'
-import { forgetAudit } from './divergence.ts'
-import { mayStand, preCampaign } from './election.ts'
-import { driveBridge, watchStore } from './leader-transfer.ts'
-import { driveFounding } from './lineage/bootstrap.ts'
-import { driveSuccession } from './lineage/merge-handoff.ts'
-import { driveMeeting } from './lineage/merge.ts'
-import { driveRecovery } from './lineage/recovery.ts'
+import { expireDivergenceCheck } from './divergence.ts'
+import { canCampaign, preCampaign } from './election.ts'
+import { tickBridgeTransfer, checkStoreStall } from './leader-transfer.ts'
+import { tickBootstrap } from './lineage/bootstrap.ts'
+import { tickHandoff } from './lineage/merge-handoff.ts'
+import { tickMerge } from './lineage/merge.ts'
+import { tickRecovery } from './lineage/recovery.ts'
 import { noteAbsences } from './membership/absence.ts'
 import { remindLeader } from './membership/departure.ts'
 import { isSettled, reviewMembership } from './membership/reconfiguration.ts'
 import { ageVacancy } from './membership/vacancy.ts'
-import { hearByBonds, isQuiet, wake } from './quiescence.ts'
+import { noteBondActivity, isFullyReplicated, unquiesce } from './quiescence.ts'
 import { retryReads } from './read-index.ts'
 import { sendHeartbeats } from './replication.ts'
 import { becomeFollower, setLeader } from './role.ts'
@@ -25,23 +25,23 @@ const MAX_INTERVALS = 4
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   ageVacancy(s, elapsed)
-  hearByBonds(s, heard)
-  if (s.leading !== undefined) lead(s, s.leading)
-  else if (s.lineage !== undefined) follow(s)
-  else driveFounding(s)
-  driveMeeting(s)
-  driveSuccession(s)
-  driveRecovery(s)
+  noteBondActivity(s, heard)
+  if (s.leading !== undefined) tickLeader(s, s.leading)
+  else if (s.lineage !== undefined) tickFollower(s)
+  else tickBootstrap(s)
+  tickMerge(s)
+  tickHandoff(s)
+  tickRecovery(s)
   retryReads(s)
-  forgetAudit(s)
-  watchStore(s)
+  expireDivergenceCheck(s)
+  checkStoreStall(s)
   remindLeader(s)
 }
 
-function lead(s: State, leading: Leadership): void {
+function tickLeader(s: State, leading: Leadership): void {
   if (!hasQuorum(s, leading)) return becomeFollower(s, s.term, undefined)
-  if (s.isIdle && !isQuiet(s)) wake(s)
-  if (!s.isIdle && isHeartbeatDue(s, leading)) sendHeartbeats(s)
+  if (s.isQuiescent && !isFullyReplicated(s)) unquiesce(s)
+  if (!s.isQuiescent && isHeartbeatDue(s, leading)) sendHeartbeats(s)
   noteAbsences(s)
   proposeMark(s)
   reviewMembership(s)
@@ -57,12 +57,12 @@ function isHeartbeatDue(s: State, leading: Leadership): boolean {
   return !isSettled(s)
 }
 
-function follow(s: State): void {
-  const silence = s.now - s.heardAt
+function tickFollower(s: State): void {
+  const silence = s.now - s.lastContactAt
   noteAbsences(s)
-  driveBridge(s)
+  tickBridgeTransfer(s)
   if (s.leader !== undefined && silence >= s.options.timing.electionTimeout) setLeader(s, undefined)
-  if (silence >= s.patience && mayStand(s)) preCampaign(s)
+  if (silence >= s.randomizedElectionTimeout && canCampaign(s)) preCampaign(s)
 }
 
 /** Whether a majority, and `quorum` members, have been heard within an election timeout (th. 6.2). */
@@ -70,7 +70,7 @@ function hasQuorum(s: State, leading: Leadership): boolean {
   const { electionTimeout } = s.options.timing
   if (s.now - leading.since < electionTimeout) return true
   let heard = isVoter(s.log.configuration, s.options.me) ? 1 : 0
-  for (const peer of s.peers.values()) if (isVoterPeer(s, peer) && s.now - peer.heardAt < electionTimeout) heard++
+  for (const peer of s.peers.values()) if (isVoterPeer(s, peer) && s.now - peer.lastContactAt < electionTimeout) heard++
   if (heard < majorityOf(s.log.configuration)) return false
-  return hasQuorumOf(s, (peer) => peer.progress !== undefined && s.now - peer.heardAt < electionTimeout)
+  return hasQuorumOf(s, (peer) => peer.progress !== undefined && s.now - peer.lastContactAt < electionTimeout)
 }

@@ -35,7 +35,7 @@ export function noVoterLacks(s: State, version: number): boolean {
 }
 
 /** From this version on members merge histories without losing what either holds. */
-export const MERGES = 2
+export const MERGE_VERSION = 2
 
 /** From this version on members keep stamps and merge states. */
-export const STAMPS = 3
+export const STAMPS_VERSION = 3

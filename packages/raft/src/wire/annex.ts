@@ -1,9 +1,9 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { StampRange } from '../logic/lineage/coverage.ts'
-import type { Name } from '../logic/lineage/unmerged.ts'
+import type { BatchName } from '../logic/lineage/unmerged.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
-import { count, flag, listOf, malformed, optional, plain, record, type Shape, text, Unknown } from './shape.ts'
+import { count, flag, listOf, malformed, optional, toCanonical, record, type Shape, text, UnsupportedError } from './shape.ts'
 
 // The annex of a snapshot holds what merges need. It is not under the snapshot's root, so members of earlier versions compute the same root.
 
@@ -35,7 +35,7 @@ export interface Contribution extends Records {
   /** Names of the ended lineages whose writes it holds. */
   readonly lineages: readonly string[]
   /** The entry that changed the state last, if the state is that of one log. */
-  readonly lastWrite?: Name
+  readonly lastWrite?: BatchName
 }
 
 /** `Stamps` is a view of the machine's stamps, or the items of one. */
@@ -65,7 +65,7 @@ const headShape: Shape<Head> = record<Head>({
 const contributionShape = record<Omit<Contribution, keyof Records> & { coverage: number }>({
   id: text,
   lineages: listOf(text, MAX_IDS),
-  lastWrite: optional(record<Name>({ session: text, number: count })),
+  lastWrite: optional(record<BatchName>({ session: text, number: count })),
   coverage: count,
 })
 
@@ -123,7 +123,7 @@ function contributionSource(contributions: readonly Contribution[]): SnapshotSou
     *items() {
       for (const [number, { coverage, entries, ...head }] of contributions.entries()) {
         let at = 0
-        for (const values of [[canonical(plain({ ...head, coverage: coverage.length }))], coverage, entries]) {
+        for (const values of [[canonical(toCanonical({ ...head, coverage: coverage.length }))], coverage, entries]) {
           for (const value of values) yield [Uint8Array.of(number, ...keyOf(at++)), value]
         }
       }
@@ -157,7 +157,7 @@ export class AnnexReceiver {
       else if (section === STAMPS) this.#stamps.push(item)
       else if (section === STAGED) this.#pieces.push(value)
       else if (section === CONTRIBUTION) this.#recordsOf(key[0]).push(value)
-      else throw new Unknown(`section ${section} of an annex`)
+      else throw new UnsupportedError(`section ${section} of an annex`)
     }
   }
 

@@ -18,7 +18,7 @@ export function unpooledCopy(bytes: Uint8Array): Buffer {
 }
 
 /** Writes one frame, part by part. With its `size` known, in one piece of memory. */
-export class FrameWriter {
+export class FieldWriter {
   // not cleared, and small ones from a shared pool: only what has been written is given away
   #memory: Buffer
   #end = 0
@@ -98,15 +98,15 @@ export class FrameWriter {
 export class DecodeCache<T> {
   readonly slots: ({ readonly bytes: Uint8Array; readonly value: T } | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(undefined)
   /** Reads exactly `length` bytes. */
-  readonly decode: (reader: FrameReader, length: number) => T
+  readonly decode: (reader: FieldReader, length: number) => T
 
-  constructor(decode: (reader: FrameReader, length: number) => T) {
+  constructor(decode: (reader: FieldReader, length: number) => T) {
     this.decode = decode
   }
 }
 
 /** Reads one frame, part by part, behind its kind. Every method throws `ERR_PROTOCOL` for what is not there. */
-export class FrameReader {
+export class FieldReader {
   readonly #bytes: Uint8Array
   readonly #type: string
   #at = 1

@@ -4,7 +4,7 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { malformed } from './shape.ts'
 
 /** Largest chunk of a state: what is encoded, hashed, sent or installed at a time. */
-export const CHUNK_BYTES: number = 256 * 1024
+export const MAX_CHUNK_BYTES: number = 256 * 1024
 const HEAD_BYTES = 1
 /** Lengths of the key and the value. */
 const RECORD_BYTES = 8
@@ -70,7 +70,7 @@ export class Chunker {
     }
     const start = { section: this.#section, key: new Uint8Array(this.#item[0]), offset: this.#offset }
     const size = recordSize(this.#item)
-    if (HEAD_BYTES + size > CHUNK_BYTES) return { start, bytes: this.#piece(this.#item) }
+    if (HEAD_BYTES + size > MAX_CHUNK_BYTES) return { start, bytes: this.#piece(this.#item) }
     return { start, bytes: (size <= MAX_PACKED_BYTES ? this.#packed(start.key) : undefined) ?? this.#whole() }
   }
 
@@ -78,7 +78,7 @@ export class Chunker {
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource
     if (source.packItems === undefined) return undefined
-    packing ??= Buffer.allocUnsafeSlow(CHUNK_BYTES - HEAD_BYTES)
+    packing ??= Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES - HEAD_BYTES)
     const { length, next } = source.packItems(from, packing, this.#maxItems)
     const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
     bytes[0] = this.#section
@@ -93,7 +93,7 @@ export class Chunker {
     let size = HEAD_BYTES
     for (let item = this.#item; item !== undefined && items.length < this.#maxItems; item = this.#item) {
       const more = recordSize(item)
-      if (size + more > CHUNK_BYTES) break
+      if (size + more > MAX_CHUNK_BYTES) break
       items.push(item)
       size += more
       this.#item = this.#pull()
@@ -109,7 +109,7 @@ export class Chunker {
     const total = recordSize(item)
     if (total > MAX_RECORD_BYTES) throw new MosaikError('ERR_GROUP_FAILED', `an item of ${total} bytes is too large for a snapshot`)
     const from = this.#offset
-    const to = Math.min(total, from + CHUNK_BYTES - HEAD_BYTES)
+    const to = Math.min(total, from + MAX_CHUNK_BYTES - HEAD_BYTES)
     const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + to - from)
     bytes[0] = this.#section | PIECE
     const [key, value] = item

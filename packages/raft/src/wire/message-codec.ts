@@ -1,34 +1,34 @@
 import { canonical, type CanonicalValue, decodeCanonical } from '@mosaik/core'
 import type { Entry } from '../logic/entry.ts'
-import type { Claim, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
-import type { AbsenceReport, Content, Envelope, Message } from '../logic/messages.ts'
+import type { LineageSummary, Handover, LineageFacts } from '../logic/lineage/lineage.ts'
+import type { AbsenceReport, MessageBody, Envelope, Message } from '../logic/messages.ts'
 import type { Preference } from '../logic/options.ts'
 import type { Meet, SnapshotMeta } from '../logic/snapshot-meta.ts'
-import { FrameWriter } from './bytes.ts'
+import { FieldWriter } from './bytes.ts'
 import { configurationShape, cursorShape, decodeEntryData, encodeEntryData, lineageShape } from './entry-codec.ts'
-import { decodeFrequent, encodeFrequent, type Frequent, isFrequent, MAX_ENTRIES } from './replication-codec.ts'
+import { decodeReplication, encodeReplication, type ReplicationType, isReplicationKind, MAX_FRAME_ENTRIES } from './replication-codec.ts'
 import {
   bytes,
   count,
   flag,
-  life,
+  incarnationShape,
   listOf,
   malformed,
   maybe,
   oneOf,
   optional,
   peerIdShape,
-  plain,
+  toCanonical,
   record,
   type Shape,
   text,
   uniqueIdShape,
-  Unknown,
+  UnsupportedError,
 } from './shape.ts'
 
 const PLAIN = 1
 /** Histories that a snapshot, or a claim, may name. */
-const MAX_MET = 64
+const MAX_LINEAGES = 64
 /** Terms whose beginning a snapshot may tell. */
 const MAX_TERMS = 4_096
 /** As many as a configuration has voters. */
@@ -43,13 +43,13 @@ const factsShape: Shape<LineageFacts> = record<LineageFacts>({
   quorum: flag,
 })
 
-const claimShape: Shape<Claim> = record<Claim>({
+const summaryShape: Shape<LineageSummary> = record<LineageSummary>({
   id: uniqueIdShape,
-  ancestors: listOf(uniqueIdShape, MAX_MET),
-  took: listOf(uniqueIdShape, MAX_MET),
+  ancestors: listOf(uniqueIdShape, MAX_LINEAGES),
+  took: listOf(uniqueIdShape, MAX_LINEAGES),
   commands: count,
   durable: flag,
-  handover: optional(record<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_MET) })),
+  handover: optional(record<Handover>({ mergesStates: flag, first: count, forks: listOf(count, MAX_LINEAGES) })),
 })
 
 export const snapshotShape: Shape<SnapshotMeta> = record<SnapshotMeta>({
@@ -61,8 +61,8 @@ export const snapshotShape: Shape<SnapshotMeta> = record<SnapshotMeta>({
   commands: count,
   configuration: configurationShape,
   configurationIndex: count,
-  meets: listOf(record<Meet>({ other: uniqueIdShape, facts: factsShape }), MAX_MET),
-  ancestors: optional(listOf(lineageShape, MAX_MET)),
+  meets: listOf(record<Meet>({ other: uniqueIdShape, facts: factsShape }), MAX_LINEAGES),
+  ancestors: optional(listOf(lineageShape, MAX_LINEAGES)),
   terms: optional(listOf(cursorShape, MAX_TERMS)),
 })
 
@@ -86,9 +86,9 @@ const entryShape: Shape<Entry> = (value, what) => {
   return { index, term, data: decodeEntryData(data) }
 }
 
-type Of<K extends Content['type']> = Omit<Extract<Content, { type: K }>, 'type'>
+type Of<K extends MessageBody['type']> = Omit<Extract<MessageBody, { type: K }>, 'type'>
 
-const SHAPES: { readonly [K in Exclude<Content['type'], Frequent>]: Shape<Of<K>> } = {
+const SHAPES: { readonly [K in Exclude<MessageBody['type'], ReplicationType>]: Shape<Of<K>> } = {
   hello: record<Of<'hello'>>({
     preference: preferenceShape,
     durable: flag,
@@ -107,7 +107,10 @@ const SHAPES: { readonly [K in Exclude<Content['type'], Frequent>]: Shape<Of<K>>
   departure: record<Of<'departure'>>({ isLeaving: flag }),
   'departure-answer': record<Of<'departure-answer'>>({}),
   absences: record<Of<'absences'>>({
-    voters: listOf(record<AbsenceReport>({ peerId: peerIdShape, incarnation: life, silence: count, isForGood: flag }), MAX_ABSENT),
+    voters: listOf(
+      record<AbsenceReport>({ peerId: peerIdShape, incarnation: incarnationShape, silence: count, isForGood: flag }),
+      MAX_ABSENT,
+    ),
   }),
   founding: record<Of<'founding'>>({ lineageToBe: uniqueIdShape, parent: maybe(uniqueIdShape), last: cursorShape, forced: optional(flag) }),
   'founding-answer': record<Of<'founding-answer'>>({
@@ -120,7 +123,7 @@ const SHAPES: { readonly [K in Exclude<Content['type'], Frequent>]: Shape<Of<K>>
   meet: record<Of<'meet'>>({ other: uniqueIdShape, facts: factsShape }),
   merge: record<Of<'merge'>>({
     to: uniqueIdShape,
-    claim: claimShape,
+    claim: summaryShape,
     stance: oneOf('free', 'takes', 'busy', 'yields'),
     round: count,
     echo: count,
@@ -129,18 +132,18 @@ const SHAPES: { readonly [K in Exclude<Content['type'], Frequent>]: Shape<Of<K>>
   sighting: record<Of<'sighting'>>({ other: uniqueIdShape }),
   'state-request': record<Of<'state-request'>>({}),
   'state-offer': record<Of<'state-offer'>>({
-    line: listOf(lineageShape, MAX_MET),
+    line: listOf(lineageShape, MAX_LINEAGES),
     terms: listOf(cursorShape, MAX_TERMS),
     snapshot: snapshotShape,
   }),
   fetch: record<Of<'fetch'>>({ previous: cursorShape }),
-  fetched: record<Of<'fetched'>>({ previous: cursorShape, entries: listOf(entryShape, MAX_ENTRIES) }),
+  fetched: record<Of<'fetched'>>({ previous: cursorShape, entries: listOf(entryShape, MAX_FRAME_ENTRIES) }),
 }
 
 const envelopeShape: Shape<Envelope & { type: string; content: unknown }> = record<Envelope & { type: string; content: unknown }>({
   lineage: maybe(uniqueIdShape),
   term: count,
-  incarnation: life,
+  incarnation: incarnationShape,
   type: text,
   content: (value) => value,
 })
@@ -151,16 +154,18 @@ export function isBulk(message: Message): boolean {
 }
 
 export function encodeMessage(message: Message): Uint8Array {
-  const frequent = encodeFrequent(message)
+  const frequent = encodeReplication(message)
   if (frequent !== undefined) return frequent
   const { type, lineage, term, incarnation, ...fields } = message
-  return new FrameWriter(PLAIN).bytes(canonical(plain({ type, lineage, term, incarnation, content: contentOf(message, fields) }))).done()
+  return new FieldWriter(PLAIN)
+    .bytes(canonical(toCanonical({ type, lineage, term, incarnation, content: contentOf(message, fields) })))
+    .done()
 }
 
 function contentOf(message: Message, fields: object): CanonicalValue {
-  if (message.type !== 'fetched') return plain(fields)
+  if (message.type !== 'fetched') return toCanonical(fields)
   const entries = message.entries.map(({ index, term, data }) => ({ index, term, data: encodeEntryData(data) }))
-  return plain({ previous: message.previous, entries })
+  return toCanonical({ previous: message.previous, entries })
 }
 
 /** As `decodeMessage`; undefined for a message that only a later version knows. */
@@ -168,19 +173,19 @@ export function readMessage(frame: Uint8Array): Message | undefined {
   try {
     return decodeMessage(frame)
   } catch (error) {
-    if (error instanceof Unknown) return undefined
+    if (error instanceof UnsupportedError) return undefined
     throw error
   }
 }
 
-/** Throws `ERR_PROTOCOL`, as `Unknown` for what only a later version knows. Payloads share memory with the bytes. */
+/** Throws `ERR_PROTOCOL`, as `UnsupportedError` for what only a later version knows. Payloads share memory with the bytes. */
 export function decodeMessage(frame: Uint8Array): Message {
   const kind = frame[0] ?? 0
-  if (isFrequent(kind)) return decodeFrequent(frame)
+  if (isReplicationKind(kind)) return decodeReplication(frame)
   if (kind === 0) throw malformed('message: no kind')
-  if (kind !== PLAIN) throw new Unknown(`a message of kind ${kind}`)
+  if (kind !== PLAIN) throw new UnsupportedError(`a message of kind ${kind}`)
   const { type, content, ...envelope } = envelopeShape(decodeCanonical(frame.subarray(1)), 'message')
-  if (!Object.hasOwn(SHAPES, type)) throw new Unknown(`a message of type ${type}`)
+  if (!Object.hasOwn(SHAPES, type)) throw new UnsupportedError(`a message of type ${type}`)
   const fields = SHAPES[type as keyof typeof SHAPES](content, type)
   return { ...envelope, type, ...fields } as Message
 }

@@ -1,18 +1,18 @@
 import { idFromBytes } from '@mosaik/core'
-import { bytesAt, countOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
+import { bytesAt, entryCountOf, type EntryData, type RunData, type Span } from '../logic/entry.ts'
 import type {
-  AppendContent,
-  Content,
+  AppendRequest,
+  MessageBody,
   Envelope,
-  ForwardAnswer,
-  ForwardContent,
-  HeartbeatContent,
+  ForwardResponse,
+  ForwardRequest,
+  HeartbeatRequest,
   Message,
   Proposal,
 } from '../logic/messages.ts'
 import type { Index, Term } from '../logic/types.ts'
-import { DecodeCache, FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
-import { encodeEntryData, isTooLong, laterKind, viewEntryData } from './entry-codec.ts'
+import { DecodeCache, FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
+import { encodeEntryData, isTooLong, unsupportedKind, viewEntryData } from './entry-codec.ts'
 import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from './run-codec.ts'
 import { count, malformed } from './shape.ts'
 
@@ -20,17 +20,17 @@ import { count, malformed } from './shape.ts'
 const KINDS = {
   append: 2, 'append-answer': 3, heartbeat: 4, 'heartbeat-answer': 5, read: 6, 'read-answer': 7, forward: 8, 'forward-answer': 9,
 } as const // prettier-ignore
-export type Frequent = keyof typeof KINDS
-type Of<K extends Frequent> = Extract<Content, { type: K }>
+export type ReplicationType = keyof typeof KINDS
+type Of<K extends ReplicationType> = Extract<MessageBody, { type: K }>
 
-const TYPES: readonly (Frequent | undefined)[] = [undefined, undefined, ...(Object.keys(KINDS) as Frequent[])]
+const TYPES: readonly (ReplicationType | undefined)[] = [undefined, undefined, ...(Object.keys(KINDS) as ReplicationType[])]
 /** Entries in one frame, and proposals in one forward. */
-export const MAX_ENTRIES = 65_536
-const LIFE_BYTES = 8
+export const MAX_FRAME_ENTRIES = 65_536
+const INCARNATION_BYTES = 8
 const ID_BYTES = 32
 const NO_LINEAGE = '0'.repeat(2 * ID_BYTES)
 /** Kind, lineage, life, term. */
-const HEADER_BYTES = 1 + ID_BYTES + LIFE_BYTES + 8
+const HEADER_BYTES = 1 + ID_BYTES + INCARNATION_BYTES + 8
 /** Number, again, length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
@@ -49,7 +49,7 @@ type Sender = Pick<Envelope, 'lineage' | 'incarnation'>
 
 const senders = new DecodeCache((from): Sender => {
   const id = idFromBytes(from.bytes(ID_BYTES))
-  return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(LIFE_BYTES)).toString('hex') }
+  return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(INCARNATION_BYTES)).toString('hex') }
 })
 /** The encoded senders of this process, by incarnation. The table is emptied when it is full. */
 const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
@@ -60,13 +60,13 @@ const LEADING = 2
 const IDLE = 4
 const HASH = 8
 
-/** Whether `decodeFrequent` reads frames of this kind. */
-export function isFrequent(kind: number | undefined): boolean {
+/** Whether `decodeReplication` reads frames of this kind. */
+export function isReplicationKind(kind: number | undefined): boolean {
   return TYPES[kind ?? 0] !== undefined
 }
 
 /** Undefined: a message of another type. */
-export function encodeFrequent(message: Message): Uint8Array | undefined {
+export function encodeReplication(message: Message): Uint8Array | undefined {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the shapes of message-codec.ts have the others, all of them
   switch (message.type) {
     case 'append':
@@ -109,32 +109,32 @@ export function encodeFrequent(message: Message): Uint8Array | undefined {
 }
 
 /** Throws `ERR_PROTOCOL`. The message shares no memory with the frame. */
-export function decodeFrequent(frame: Uint8Array): Message {
-  const type = TYPES[frame[0] ?? 0] as Frequent
+export function decodeReplication(frame: Uint8Array): Message {
+  const type = TYPES[frame[0] ?? 0] as ReplicationType
   // The entries of one frame are neighbours in one log, so they share one copy. A buffer for each is much slower.
   const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
-  const from = new FrameReader(bytes, type)
-  const { lineage, incarnation } = from.cached(ID_BYTES + LIFE_BYTES, senders)
+  const from = new FieldReader(bytes, type)
+  const { lineage, incarnation } = from.cached(ID_BYTES + INCARNATION_BYTES, senders)
   const term = position(from, type)
   // What stands behind the content is of a later version.
-  const message = decodeContent(type, from, bytes) as Of<Frequent> & { -readonly [K in keyof Envelope]: Envelope[K] }
+  const message = decodeContent(type, from, bytes) as Of<ReplicationType> & { -readonly [K in keyof Envelope]: Envelope[K] }
   message.lineage = lineage
   message.term = term
   message.incarnation = incarnation
   return message
 }
 
-function begin({ type, lineage, incarnation, term }: Envelope & { readonly type: Frequent }, size: number): FrameWriter {
+function begin({ type, lineage, incarnation, term }: Envelope & { readonly type: ReplicationType }, size: number): FieldWriter {
   let sender = encodedSenders.get(incarnation)
   if (sender === undefined || sender.lineage !== lineage) {
     if (encodedSenders.size === MAX_ENCODED_SENDERS) encodedSenders.clear()
     sender = { lineage, bytes: new Uint8Array(Buffer.from((lineage ?? NO_LINEAGE) + incarnation, 'hex')) }
     encodedSenders.set(incarnation, sender)
   }
-  return new FrameWriter(KINDS[type], HEADER_BYTES + size).bytes(sender.bytes).count(term)
+  return new FieldWriter(KINDS[type], HEADER_BYTES + size).bytes(sender.bytes).count(term)
 }
 
-function encodeAppend(message: Envelope & AppendContent): Uint8Array {
+function encodeAppend(message: Envelope & AppendRequest): Uint8Array {
   const { previous, entries, commit } = message
   const { length, size } = measure(entries, ENTRY_HEADER_BYTES)
   const to = begin(message, 3 * 8 + 4 + size)
@@ -142,7 +142,7 @@ function encodeAppend(message: Envelope & AppendContent): Uint8Array {
   for (const { term, data } of entries) {
     if (data.kind === 'run' && data.bounds[2] === (data.bounds[1] as number) + ENTRY_HEADER_BYTES) copyRun(to, term, data)
     else {
-      for (let i = 0; i < countOf(data); i++) {
+      for (let i = 0; i < entryCountOf(data); i++) {
         const bytes = encodedAt(data, i)
         to.count(term).u32(bytes.length).bytes(bytes)
       }
@@ -152,7 +152,7 @@ function encodeAppend(message: Envelope & AppendContent): Uint8Array {
 }
 
 /** Copies a run that has room for a header in front of each entry in one piece, and then writes the headers. */
-function copyRun(to: FrameWriter, term: Term, { memory, bounds }: RunData): void {
+function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
   const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
   const copy = to.editable(new Uint8Array(memory.buffer, memory.byteOffset + first, (bounds.at(-1) as number) - first))
   for (let i = 0; i < bounds.length; i += 2) {
@@ -166,7 +166,7 @@ function copyRun(to: FrameWriter, term: Term, { memory, bounds }: RunData): void
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
   let [length, size] = [0, 0]
   for (const { data } of list) {
-    length += countOf(data)
+    length += entryCountOf(data)
     if (data.kind !== 'run') size += encodeEntryData(data).length
     else for (let i = 0; i < data.bounds.length; i += 2) size += (data.bounds[i + 1] as number) - (data.bounds[i] as number)
   }
@@ -177,7 +177,7 @@ function encodedAt(data: EntryData | RunData, i: number): Uint8Array {
   return data.kind === 'run' ? bytesAt(data, i, 0) : encodeEntryData(data)
 }
 
-function encodeHeartbeat(message: Envelope & HeartbeatContent): Uint8Array {
+function encodeHeartbeat(message: Envelope & HeartbeatRequest): Uint8Array {
   const { commit, round, answer, hash, leading, idle } = message
   const flags = (answer ? ANSWER : 0) | (leading ? LEADING : 0) | (idle ? IDLE : 0) | (hash === undefined ? 0 : HASH)
   const to = begin(message, 1 + 3 * 8)
@@ -187,11 +187,11 @@ function encodeHeartbeat(message: Envelope & HeartbeatContent): Uint8Array {
   return (hash === undefined ? to : to.count(hash)).done()
 }
 
-function encodeForward(message: Envelope & ForwardContent): Uint8Array {
+function encodeForward(message: Envelope & ForwardRequest): Uint8Array {
   const { length, size } = measure(message.proposals, PROPOSAL_HEADER_BYTES)
   const to = begin(message, 4 + size).u32(length)
   for (const { id, data, again } of message.proposals) {
-    for (let i = 0; i < countOf(data); i++) {
+    for (let i = 0; i < entryCountOf(data); i++) {
       const bytes = encodedAt(data, i)
       to.count(id + i).flag(again === true && i === 0)
       to.u32(bytes.length).bytes(bytes)
@@ -200,7 +200,7 @@ function encodeForward(message: Envelope & ForwardContent): Uint8Array {
   return to.done()
 }
 
-function decodeContent(type: Frequent, from: FrameReader, frame: Uint8Array): Of<Frequent> {
+function decodeContent(type: ReplicationType, from: FieldReader, frame: Uint8Array): Of<ReplicationType> {
   switch (type) {
     case 'append':
       return decodeAppend(from, frame)
@@ -219,11 +219,11 @@ function decodeContent(type: Frequent, from: FrameReader, frame: Uint8Array): Of
     case 'forward':
       return decodeForward(from, frame)
     case 'forward-answer':
-      return decodeForwardAnswer(from)
+      return decodeForwardResponse(from)
   }
 }
 
-function decodeAppend(from: FrameReader, frame: Uint8Array): Of<'append'> {
+function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
   const type = 'append'
   const previous = { term: position(from, type), index: position(from, type) }
   const commit = position(from, type)
@@ -231,17 +231,17 @@ function decodeAppend(from: FrameReader, frame: Uint8Array): Of<'append'> {
   for (let i = 0, length = lengthOf(from, type); i < length;) {
     const term = position(from, type)
     const bytes = from.bytes(from.u32())
-    const unknown = laterKind(bytes)
+    const unknown = unsupportedKind(bytes)
     if (unknown !== undefined) return { type, previous, entries, commit, unknown }
     const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, ENTRIES)
     entries.push({ index: previous.index + 1 + i, term, data } as Span)
-    i += countOf(data)
+    i += entryCountOf(data)
   }
   return { type, previous, entries, commit }
 }
 
 /** Reads the entries that form a run with `first`, which was read last. */
-function readRun(first: EntryData, from: FrameReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
+function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first
   const end = frame.length - from.left
   const data = viewRun(first, new DataView(frame.buffer, frame.byteOffset, frame.length), end, more, layout)
@@ -249,7 +249,7 @@ function readRun(first: EntryData, from: FrameReader, frame: Uint8Array, more: n
   return data
 }
 
-function decodeHeartbeat(from: FrameReader): HeartbeatContent {
+function decodeHeartbeat(from: FieldReader): HeartbeatRequest {
   const type = 'heartbeat'
   const flags = from.u8()
   const has = (flag: number): boolean => (flags & flag) !== 0
@@ -259,7 +259,7 @@ function decodeHeartbeat(from: FrameReader): HeartbeatContent {
   return { type, commit, round, answer: has(ANSWER), hash, leading: has(LEADING), idle: has(IDLE) }
 }
 
-function decodeForward(from: FrameReader, frame: Uint8Array): ForwardContent {
+function decodeForward(from: FieldReader, frame: Uint8Array): ForwardRequest {
   const type = 'forward'
   const proposals: Proposal[] = []
   for (let i = 0, length = lengthOf(from, type); i < length;) {
@@ -274,29 +274,29 @@ function decodeForward(from: FrameReader, frame: Uint8Array): ForwardContent {
       throw malformed(`forward: members propose no ${kind}`)
     }
     proposals.push(again ? { id, data, again } : { id, data })
-    i += countOf(data)
+    i += entryCountOf(data)
   }
   return { type, proposals }
 }
 
-function decodeForwardAnswer(from: FrameReader): ForwardAnswer {
+function decodeForwardResponse(from: FieldReader): ForwardResponse {
   const type = 'forward-answer'
   const accepted = listOf(from, type, () => ({ id: position(from, type), index: position(from, type) }))
   return { type, accepted, refused: listOf(from, type, () => position(from, type)) }
 }
 
-function listOf<T>(from: FrameReader, what: string, item: () => T): T[] {
+function listOf<T>(from: FieldReader, what: string, item: () => T): T[] {
   const items: T[] = []
   for (let left = lengthOf(from, what); left > 0; left--) items.push(item())
   return items
 }
 
-function lengthOf(from: FrameReader, what: string): number {
+function lengthOf(from: FieldReader, what: string): number {
   const length = from.u32()
-  if (length > MAX_ENTRIES) throw malformed(`${what}: a list of ${length}`)
+  if (length > MAX_FRAME_ENTRIES) throw malformed(`${what}: a list of ${length}`)
   return length
 }
 
-function position(from: FrameReader, what: string): Index {
+function position(from: FieldReader, what: string): Index {
   return count(from.count(), what)
 }

@@ -9,10 +9,10 @@ export interface Shape<T> {
 }
 
 const MAX_TEXT = 256
-const LIFE = /^[0-9a-f]{16}$/
+const INCARNATION = /^[0-9a-f]{16}$/
 
 /** `ERR_PROTOCOL` for what is not malformed but of a later version: a message is dropped, and an entry means that this member is too old. */
-export class Unknown extends MosaikError {
+export class UnsupportedError extends MosaikError {
   constructor(what: string) {
     super('ERR_PROTOCOL', `${what} is of a later version; upgrade this member`)
   }
@@ -53,8 +53,8 @@ export const peerIdShape: Shape<PeerId> = (value, what) => {
 }
 
 /** 16 hex digits. */
-export const life: Shape<string> = (value, what) => {
-  if (typeof value !== 'string' || !LIFE.test(value)) throw malformed(what)
+export const incarnationShape: Shape<string> = (value, what) => {
+  if (typeof value !== 'string' || !INCARNATION.test(value)) throw malformed(what)
   return value
 }
 
@@ -102,9 +102,9 @@ export function record<T extends object>(fields: Fields<T>): Shape<T> {
 }
 
 /** For the canonical encoder: `undefined` becomes null, in fields that `record` then finds again. */
-export function plain(value: unknown): CanonicalValue {
+export function toCanonical(value: unknown): CanonicalValue {
   if (value === undefined) return null
-  if (Array.isArray(value)) return value.map(plain)
+  if (Array.isArray(value)) return value.map(toCanonical)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value as CanonicalValue
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]))
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, toCanonical(field)]))
 }

@@ -1,6 +1,6 @@
-import { FrameReader, FrameWriter, unpooledCopy } from './bytes.ts'
+import { FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
 import type { Index } from '../logic/types.ts'
-import { CHUNK_BYTES } from './chunks.ts'
+import { MAX_CHUNK_BYTES } from './chunks.ts'
 import { count, malformed } from './shape.ts'
 
 // Frames of a group beside those of its core, whose kinds are 1 to 9. The frames of an annex have the next three kinds, in the same order.
@@ -28,7 +28,7 @@ export type SnapshotFrame =
 
 export function encodeSnapshotFrame(frame: SnapshotFrame): Uint8Array {
   const { annexOf } = frame
-  const writer = new FrameWriter((annexOf === undefined ? ASK : ANNEX_ASK) + TYPES.indexOf(frame.type))
+  const writer = new FieldWriter((annexOf === undefined ? ASK : ANNEX_ASK) + TYPES.indexOf(frame.type))
   writer.u64(BigInt(frame.index)).u32(frame.part)
   if (annexOf !== undefined) writer.bytes(Buffer.from(annexOf, 'hex'))
   return frame.type === 'part' ? writer.bytes(frame.bytes).done() : writer.done()
@@ -42,7 +42,7 @@ export function isSnapshotFrame([kind = 0]: Uint8Array): boolean {
 /** Throws `ERR_PROTOCOL`. The result shares no memory with `bytes`. */
 export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const kind = bytes[0] ?? 0
-  const reader = new FrameReader(bytes, 'snapshot')
+  const reader = new FieldReader(bytes, 'snapshot')
   const index = count(Number(reader.u64()), 'snapshot: index')
   const part = reader.u32()
   if (part > MAX_CHUNKS) throw malformed(`snapshot: part ${part}`)
@@ -50,6 +50,6 @@ export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
   return type === 'part'
-    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : CHUNK_BYTES)) }
+    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : MAX_CHUNK_BYTES)) }
     : { type, ...name }
 }

@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Index, LineageId } from '../logic/types.ts'
 import type { SnapshotItem } from '../types.ts'
-import { count, maybe, plain, record, uniqueIdShape } from './shape.ts'
+import { count, maybe, toCanonical, record, uniqueIdShape } from './shape.ts'
 
 /** Bytes of items in one message. */
 const PIECE_BYTES = 256 * 1024
@@ -20,7 +20,7 @@ export interface StateHead {
 
 const HEAD = record<StateHead>({ lineage: maybe(uniqueIdShape), index: count, count })
 
-export const encodeStateHead = (head: StateHead): Uint8Array => canonical(plain(head))
+export const encodeStateHead = (head: StateHead): Uint8Array => canonical(toCanonical(head))
 
 /** Throws for bytes that are not a head. */
 export const decodeStateHead = (bytes: Uint8Array): StateHead => HEAD(decodeCanonical(bytes), 'head')

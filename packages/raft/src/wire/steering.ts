@@ -1,7 +1,7 @@
 import { blake3 } from '@noble/hashes/blake3.js'
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
-import { malformed, maybe, oneOf, peerIdShape, plain, record, uniqueIdShape } from './shape.ts'
+import { malformed, maybe, oneOf, peerIdShape, toCanonical, record, uniqueIdShape } from './shape.ts'
 
 /** One request of a node outside a group to a member. The close frame is the answer, except for a read that succeeds. */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
@@ -12,13 +12,13 @@ const READ_ACTIONS = ['read', 'read-stale'] as const
 /** The node that is to lead is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })
 
-export interface Instruction {
+export interface SteerInstruction {
   readonly group: GroupId
   readonly action: (typeof STEER_ACTIONS | typeof READ_ACTIONS)[number]
   readonly to: PeerId | undefined
 }
 
-export interface SteerRequest extends Instruction {
+export interface SteerRequest extends SteerInstruction {
   readonly proof: Uint8Array
 }
 
@@ -32,7 +32,7 @@ const REQUEST = record<SteerRequest>({
   },
 })
 
-export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonical(plain(request))
+export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonical(toCanonical(request))
 
 /** Throws for bytes that are not a request. */
 export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(decodeCanonical(bytes), 'request')
@@ -40,7 +40,7 @@ export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(d
 /** Shows that `caller` knows the group's secret. It needs no nonce: the connection proves both peer ids, so only the caller can repeat it. */
 export function steerProof(
   secret: Uint8Array,
-  { group, action, to }: Instruction,
+  { group, action, to }: SteerInstruction,
   { networkId, caller, member }: { readonly networkId: NetworkId; readonly caller: PeerId; readonly member: PeerId },
 ): Uint8Array {
   return blake3(canonical([STEER_PROTOCOL, networkId, caller, member, group, action, to ?? null]), { key: secret })

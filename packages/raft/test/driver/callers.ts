@@ -3,7 +3,7 @@ import { Applier } from '../../src/driver/applier.ts'
 import type { CallMethod, CallOutcome } from '../../src/driver/calls/call.ts'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
-import { standpointOf } from '../../src/logic/apply-position.ts'
+import { applyPositionOf } from '../../src/logic/apply-position.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import { lastIndexOf } from '../../src/logic/entry.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
@@ -41,7 +41,7 @@ export class Caller {
       tryTimeout: TRY_MS,
       propose: (proposals) => cluster.step(node, { type: 'propose', proposals }),
       newSession: () => `${node.name}.${++sessions}`,
-      standpoint: () => standpointOf(node.core.state),
+      standpoint: () => applyPositionOf(node.core.state),
       isHandingOver: () => false,
       missing: () => 'a leader',
       onFailed: () => {},

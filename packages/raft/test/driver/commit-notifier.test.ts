@@ -2,11 +2,11 @@ import type { Clock, PeerId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { CommitNotifier } from '../../src/driver/runner.ts'
 import type { SendEffect } from '../../src/logic/effects.ts'
-import type { Content } from '../../src/logic/messages.ts'
+import type { MessageBody } from '../../src/logic/messages.ts'
 
 const [a, b] = ['a', 'b'] as PeerId[]
 const envelope = { lineage: undefined, term: 1, incarnation: '0011223344556677' }
-const message = (to: PeerId | undefined, content: Content): SendEffect => ({
+const message = (to: PeerId | undefined, content: MessageBody): SendEffect => ({
   type: 'send',
   to: to as PeerId,
   after: 0,

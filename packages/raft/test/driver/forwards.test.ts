@@ -6,7 +6,7 @@ import { groupSettings } from '../../src/options.ts'
 import { Incarnation } from '../../src/driver/incarnation.ts'
 import { groupKey } from '../../src/group-key.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
-import { countOf } from '../../src/logic/entry.ts'
+import { entryCountOf } from '../../src/logic/entry.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/message-codec.ts'
 
@@ -19,7 +19,7 @@ function commands(number: number, session: string, bytes = 1): Proposal {
 }
 
 function namesOf({ id, data, again }: Proposal): string[] {
-  return Array.from({ length: countOf(data) }, (_, i) => `${data.session}${id + i}${again === true && i === 0 ? '!' : ''}`)
+  return Array.from({ length: entryCountOf(data) }, (_, i) => `${data.session}${id + i}${again === true && i === 0 ? '!' : ''}`)
 }
 
 /** A member that follows a leader, to whom frames get as long as there is room. */

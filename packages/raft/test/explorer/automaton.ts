@@ -1,6 +1,6 @@
 import type { Role } from '../../src/logic/effects.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
-import { MERGES } from '../../src/logic/versions.ts'
+import { MERGE_VERSION } from '../../src/logic/versions.ts'
 import { hashOf, textOfMember } from './canonical.ts'
 import { type MachineState, textsOf } from './disk.ts'
 import { type Input, Member, type Remains } from './member.ts'
@@ -187,7 +187,7 @@ export function nameOf({ index, hash }: SnapshotMeta): string {
 
 function viewOf(member: Member): View {
   const { core, disk, machine, calls, handing, incarnation, wanted, successor, toldOf } = member
-  const version = member.setup.isOld && member.lives <= 1 ? 1 : MERGES
+  const version = member.setup.isOld && member.lives <= 1 ? 1 : MERGE_VERSION
   const held = new Set([...machine.texts, ...(disk?.snapshot?.state.texts ?? []), ...textsOf(disk?.entries ?? [])])
   for (const text of textsOf([...calls, ...handing].map((data) => ({ data })))) held.add(text)
   for (const text of textsOf((disk?.ended ?? []).flatMap(({ entries }) => entries))) held.add(text)

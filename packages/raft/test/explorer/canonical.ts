@@ -1,5 +1,5 @@
 import { Log } from '../../src/logic/log.ts'
-import { Outbox } from '../../src/logic/outbox.ts'
+import { EffectCollector } from '../../src/logic/outbox.ts'
 import { Peer } from '../../src/logic/peer.ts'
 import { Progress } from '../../src/logic/progress.ts'
 import type { State } from '../../src/logic/state.ts'
@@ -8,13 +8,25 @@ import { TICK } from './setup.ts'
 
 /** Moments further away than this count as equally far: no timeout that begins there is longer, in ticks. */
 const FAR = 12
-const FARTHER: Readonly<Record<string, number>> = { since: 20, at: 20, unledSince: 34, bridgedAt: 130 }
+const FARTHER: Readonly<Record<string, number>> = { since: 20, at: 20, leaderlessSince: 34, bridgedAt: 130 }
 
 /** The core names moments so. */
 const IS_MOMENT = /(^a|A)t$|(^s|S)ince$|^until$|^closing$/
 
 /** Fields that decide nothing, or are covered by others. */
-const SKIPPED = new Set(['options', 'prng', 'out', 'now', 'ignored', 'heard', 'lastWrite', 'writes', 'hasNews', 'mustReplicate', 'halted'])
+const SKIPPED = new Set([
+  'options',
+  'prng',
+  'out',
+  'now',
+  'ignored',
+  'heard',
+  'lastWrite',
+  'writes',
+  'mustSendHello',
+  'mustReplicate',
+  'halted',
+])
 
 /** Objects that are never changed in place, with their text. */
 const known = new WeakMap<object, string>()
@@ -70,7 +82,7 @@ function textOfState(state: Readonly<State>): string {
   let text = `${near(state.now)};`
   for (const [name, value] of Object.entries(state)) {
     if (SKIPPED.has(name) || value === undefined) continue
-    if (name === 'founding' && state.log.lastIndex > 0) continue
+    if (name === 'bootstrap' && state.log.lastIndex > 0) continue
     text += `${name}:${textOf(name, value, state.now)};`
   }
   return text
@@ -82,7 +94,7 @@ function textOf(name: string, value: unknown, now: number): string {
   if (typeof value !== 'object' || value === null) return String(value)
   if (FROZEN.has(name)) return frozen(value)
   if (value instanceof Log) return textOfLog(value)
-  if (value instanceof Outbox) return ''
+  if (value instanceof EffectCollector) return ''
   if (value instanceof Map) {
     const parts = [...value].map(([key, each]) => `${key}=${textOf('', each, now)}`)
     // The order of peers decides who is asked first; that of other tables nothing.

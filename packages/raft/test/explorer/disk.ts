@@ -1,4 +1,4 @@
-import type { HardState, PersistEffect, Restored } from '../../src/logic/effects.ts'
+import type { HardState, PersistEffect, RestoredState } from '../../src/logic/effects.ts'
 import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId } from '../../src/logic/types.ts'
@@ -42,7 +42,7 @@ export function emptyDisk(incarnation: string): Disk {
 }
 
 /** What a core begins with. */
-export function restoredFrom({ hardState, snapshot, first, entries }: Disk): Restored {
+export function restoredFrom({ hardState, snapshot, first, entries }: Disk): RestoredState {
   const index = snapshot?.meta.index ?? 0
   return { hardState, snapshot: snapshot?.meta, entries: entries.slice(Math.max(0, index + 1 - first)) }
 }

@@ -4,8 +4,8 @@ import type { Effect, PersistEffect, SendEffect } from '../../src/logic/effects.
 import { type CommandsData, entriesOf, type Entry } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
 import type { Lineage } from '../../src/logic/lineage/lineage.ts'
-import { isStuck } from '../../src/logic/lineage/recovery-timing.ts'
-import { legacyOf, nativesOf } from '../../src/logic/lineage/unmerged.ts'
+import { needsRecovery } from '../../src/logic/lineage/recovery-timing.ts'
+import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/unmerged.ts'
 import type { Message, Proposal } from '../../src/logic/messages.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { MemberId } from '../../src/logic/types.ts'
@@ -352,14 +352,14 @@ export class Member {
   /** As the driver does it: the member stays in its ended history until the state of the other one is there. */
   #move({ by, snapshot }: Successor, state: MachineState): void {
     const { log, ended, lineage } = (this.core as Core).state
-    if (ended === undefined && !isStuck((this.core as Core).state)) return this.#submit({ type: 'successor-failed' })
+    if (ended === undefined && !needsRecovery((this.core as Core).state)) return this.#submit({ type: 'successor-failed' })
     const disk = this.disk as Disk
     const entries = [...disk.entries.slice(0, Math.max(0, log.first - disk.first)), ...log.slice(log.first, ended?.last ?? log.lastIndex)]
-    const legacy = legacyOf(log.binding.line, by, entries)
+    const legacy = unmergedCommandsOf(log.binding.line, by, entries)
     const texts = textsOf(legacy.entries)
     this.toldOf = { entries: texts, state: legacy.isComplete ? [] : this.machine.texts.filter((text) => !texts.includes(text)) }
     const known = new Set(state.keys)
-    const isNative = nativesOf(by)
+    const isNative = containmentTestOf(by)
     const left = this.handing.filter((data) => !isNative(data))
     this.handing = [...left, ...legacy.proposals].filter((data) => !known.has(keyOf(data)))
     this.calls = []
@@ -381,7 +381,7 @@ export class Member {
     const known = new Set(this.machine.keys)
     for (const { id, entries } of this.disk?.ended ?? []) {
       const founded = entries.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
-      const { proposals } = legacyOf(founded.length > 0 ? founded : [{ id }], by, entries)
+      const { proposals } = unmergedCommandsOf(founded.length > 0 ? founded : [{ id }], by, entries)
       this.handing = [...this.handing, ...proposals.filter((data) => !known.has(keyOf(data)))]
     }
   }

@@ -1,7 +1,7 @@
 import { appendOwn } from '../../src/logic/append.ts'
-import type { Claim } from '../../src/logic/lineage/lineage.ts'
-import { claimOf } from '../../src/logic/lineage/summary.ts'
-import { isForeign, isGoneForGood, missingVoters } from '../../src/logic/membership/reachability.ts'
+import type { LineageSummary } from '../../src/logic/lineage/lineage.ts'
+import { summaryOf } from '../../src/logic/lineage/summary.ts'
+import { isOfOtherLineage, isGoneForGood, missingVoters } from '../../src/logic/membership/reachability.ts'
 import { standingOf, type State } from '../../src/logic/state.ts'
 import type * as Stuck from '../../src/logic/lineage/recovery-timing.ts'
 import type * as Recovery from '../../src/logic/lineage/recovery.ts'
@@ -31,17 +31,17 @@ function drop(s: State): void {
 }
 
 /** A member without a majority for an election timeout joins whatever history has a leader. */
-const joinWhoeverLeads = ({ driveRecovery }: typeof Recovery): Partial<typeof Recovery> => ({
-  driveRecovery(s) {
-    driveRecovery(s)
+const joinWhoeverLeads = ({ tickRecovery }: typeof Recovery): Partial<typeof Recovery> => ({
+  tickRecovery(s) {
+    tickRecovery(s)
     const { since = s.now } = s.recovery
-    const isLed = [...s.peers.values()].some((peer) => isForeign(s, peer) && peer.introduction?.led === true)
+    const isLed = [...s.peers.values()].some((peer) => isOfOtherLineage(s, peer) && peer.introduction?.led === true)
     if (isLed && s.log.lastIndex > 0 && s.now - since >= s.options.timing.electionTimeout) drop(s)
   },
 })
 
 /** An order with a circle: a parent before its child, otherwise more commands first. */
-function wasBetter(a: Claim, b: Claim): boolean {
+function wasBetter(a: LineageSummary, b: LineageSummary): boolean {
   if (b.ancestors.at(-1) === a.id) return true
   if (a.ancestors.at(-1) === b.id) return false
   return a.commands === b.commands ? a.id < b.id : a.commands > b.commands
@@ -57,33 +57,34 @@ export const UNDOINGS: readonly Undoing[] = [
     'lineage/recovery',
     joinWhoeverLeads,
   ),
-  undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election', ({ mayStand }: typeof Election) => ({
-    mayStand: (s) => mayStand(s) && standingOf(s) === 'voter',
+  undoing('two-whole-disks-never-elect-again', 'one of two servers leaves', 'election', ({ canCampaign }: typeof Election) => ({
+    canCampaign: (s) => canCampaign(s) && standingOf(s) === 'voter',
   })),
   undoing(
     'server-stops-when-a-client-is-killed',
     'both clients of a server are killed',
     'lineage/recovery-timing',
-    ({ isDue }: typeof Stuck) => ({
-      isDue: (s, turn) => isDue(s, turn) && !(s.options.durable && missingVoters(s).some((voter) => !isGoneForGood(s, voter))),
+    ({ isRecoveryDue }: typeof Stuck) => ({
+      isRecoveryDue: (s, turn) =>
+        isRecoveryDue(s, turn) && !(s.options.durable && missingVoters(s).some((voter) => !isGoneForGood(s, voter))),
     }),
   ),
   // The limit was 64 histories.
   undoing('merge-65-never-happens', 'three histories meet', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge: (s, peer, m) => (s.log.binding.took.length > 0 ? undefined : onMerge(s, peer, m)),
   })),
-  undoing('2000-lines-give-way-to-11', 'a history grows after the first word', 'lineage/summary', ({ claimOf }: typeof ClaimRules) => ({
-    claimOf(s, id) {
-      const claim = claimOf(s, id)
-      const meeting = s.meeting as { first?: number }
-      return { ...claim, commands: (meeting.first ??= claim.commands) }
+  undoing('2000-lines-give-way-to-11', 'a history grows after the first word', 'lineage/summary', ({ summaryOf }: typeof ClaimRules) => ({
+    summaryOf(s, id) {
+      const claim = summaryOf(s, id)
+      const merge = s.merge as { first?: number }
+      return { ...claim, commands: (merge.first ??= claim.commands) }
     },
   })),
   // A history that had yielded went on telling the others what it was.
   undoing('three-histories-lose-to-each-other', 'a parent, its child and a stranger', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge(s, peer, m) {
       if (s.leading === undefined || s.lineage === undefined || m.to !== s.lineage.id || m.stance === 'yields') return onMerge(s, peer, m)
-      const claim = claimOf(s, s.lineage.id)
+      const claim = summaryOf(s, s.lineage.id)
       if (s.log.yieldIndex === undefined && !wasBetter(claim, m.claim)) appendOwn(s, { kind: 'yield', to: m.claim.id })
       else if (m.hops === 0)
         s.out.send(peer.id.peerId, { type: 'merge', to: m.claim.id, claim, stance: 'free', round: 1, echo: 0, hops: 1 })
@@ -94,10 +95,10 @@ export const UNDOINGS: readonly Undoing[] = [
     onSighting: () => undefined,
     onMerge: (s, peer, m) => (s.leading === undefined ? undefined : onMerge(s, peer, m)),
   })),
-  undoing('resubmit-forgets-8000-of-12000', 'a server and a laptop', 'lineage/unmerged', ({ legacyOf }: typeof Parting) => ({
-    legacyOf(own, by, entries, ...rest) {
+  undoing('resubmit-forgets-8000-of-12000', 'a server and a laptop', 'lineage/unmerged', ({ unmergedCommandsOf }: typeof Parting) => ({
+    unmergedCommandsOf(own, by, entries, ...rest) {
       const behindSnapshot = entries.slice(entries.findLastIndex(({ data }) => data.kind === 'snapshot-mark') + 1)
-      return { ...legacyOf(own, by, behindSnapshot, ...rest), isComplete: true }
+      return { ...unmergedCommandsOf(own, by, behindSnapshot, ...rest), isComplete: true }
     },
   })),
 ]

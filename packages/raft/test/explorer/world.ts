@@ -1,4 +1,4 @@
-import { MERGES } from '../../src/logic/versions.ts'
+import { MERGE_VERSION } from '../../src/logic/versions.ts'
 import { Automata, type Known, type Local, type Output, type View } from './automaton.ts'
 import { hashOf } from './canonical.ts'
 import type { Input } from './member.ts'
@@ -285,12 +285,12 @@ export class Physics {
 
   /** What a history must not yield to, whatever it knew. */
   #judgeYield({ locals }: Draft, place: number, { lineage, yieldsTo, applied }: View): void {
-    const heirs = locals.map(({ view }) => view).filter((view) => view.isUp && view.lineage === yieldsTo)
-    if (heirs.some((heir) => heir.role === 'leader' && heir.yieldsTo !== undefined))
+    const preferred = locals.map(({ view }) => view).filter((view) => view.isUp && view.lineage === yieldsTo)
+    if (preferred.some((successor) => successor.role === 'leader' && successor.yieldsTo !== undefined))
       throw new Broken(`${this.#name(place)} yields to a history that yields itself`)
-    if (heirs.some(({ ancestors }) => ancestors.includes(lineage ?? '')))
+    if (preferred.some(({ ancestors }) => ancestors.includes(lineage ?? '')))
       throw new Broken(`${this.#name(place)} yields to a child of its history`)
-    if (applied.length > 0 && heirs.length > 0 && heirs.every((heir) => heir.applied.length === 0))
+    if (applied.length > 0 && preferred.length > 0 && preferred.every((successor) => successor.applied.length === 0))
       throw new Broken(`${this.#name(place)} yields, with commands, to an empty history`)
   }
 
@@ -307,8 +307,8 @@ export class Physics {
     const pair = from * this.size + to
     const [sender, receiver] = [from, to].map((place) => (draft.locals[place] as Local).view) as [View, View]
     if (message.input.type === 'message' && SINCE_MERGES.has(message.input.message.type)) {
-      if (sender.version < MERGES) return // its program has no such messages
-      if (receiver.isUp && receiver.version < MERGES)
+      if (sender.version < MERGE_VERSION) return // its program has no such messages
+      if (receiver.isUp && receiver.version < MERGE_VERSION)
         throw new Broken(`${this.#name(from)} sends ${message.input.message.type} to a member of version 1`)
     }
     if (draft.cuts[pair] === 0 && receiver.isUp) draft.queues[pair] = [...(draft.queues[pair] as readonly Known[]), message]

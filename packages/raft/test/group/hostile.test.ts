@@ -1,7 +1,7 @@
 import { canonical, createMetrics } from '@mosaik/core'
 import type { CanonicalValue, Endpoint, Metrics, PeerId } from '@mosaik/core'
 import { expect, it, describe } from 'vitest'
-import type { Content, Envelope } from '../../src/logic/messages.ts'
+import type { MessageBody, Envelope } from '../../src/logic/messages.ts'
 import { decodeSnapshotFrame, encodeSnapshotFrame } from '../../src/wire/snapshot-frames.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import type { LogStore } from '../../src/storage/types.ts'
@@ -184,10 +184,10 @@ const command = (session: string, number: number) =>
   ({ kind: 'commands', session, number, lowWater: 1, payloads: [canonical('forged')] }) as const
 const forged = (s: Scene) => ({ index: s.leader.group.committed.value + 1, term: s.leader.group.term, data: command('x', 1) })
 const last = (s: Scene) => s.leader.group.position.value
-const facts = { id: LINEAGE, commands: HUGE, entries: HUGE, quorum: true } as unknown as Extract<Content, { type: 'meet' }>['facts']
+const facts = { id: LINEAGE, commands: HUGE, entries: HUGE, quorum: true } as unknown as Extract<MessageBody, { type: 'meet' }>['facts']
 const foreign = { lineage: LINEAGE as Envelope['lineage'] }
 
-type Lie = (say: (content: Content, envelope?: Partial<Envelope>) => void, s: Scene, bond: EvilBond) => void
+type Lie = (say: (content: MessageBody, envelope?: Partial<Envelope>) => void, s: Scene, bond: EvilBond) => void
 const lies: [string, Lie][] = [
   ['append in the term of another leader', (say, s) => say({ type: 'append', previous: last(s), entries: [forged(s)], commit: HUGE })],
   ['append to the beginning of the log', (say, s) => say({ type: 'append', previous: { term: 0, index: 0 }, entries: [{ ...forged(s), index: 1 }], commit: 1 })],
@@ -220,7 +220,7 @@ const lies: [string, Lie][] = [
   ['meeting of other histories', (say) => say({ type: 'meet', other: LINEAGE as never, facts }, foreign)],
   ['message of another life', (say, s) => say({ type: 'append', previous: last(s), entries: [forged(s)], commit: HUGE }, { incarnation: '0'.repeat(16), term: 99 })],
   ['what it has heard, said back', (_, __, bond) => {
-    for (const { type, lineage, term, incarnation, ...fields } of bond.heard.slice(-50)) bond.say({ type, ...fields } as Content, { lineage, term, incarnation })
+    for (const { type, lineage, term, incarnation, ...fields } of bond.heard.slice(-50)) bond.say({ type, ...fields } as MessageBody, { lineage, term, incarnation })
   }],
   ['proposal in a session that was never opened', (say) => say({ type: 'forward', proposals: [{ id: 1, data: command('nobody', 1) }] })],
   ['chunks that it was never asked for', (_, s, bond) => {

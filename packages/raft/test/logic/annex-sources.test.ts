@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { annexSources } from '../../src/logic/lineage/stamps.ts'
 import { Peer } from '../../src/logic/peer.ts'
-import { STAMPS } from '../../src/logic/versions.ts'
+import { STAMPS_VERSION } from '../../src/logic/versions.ts'
 import { Cluster } from './cluster.ts'
 
 test('a new peer that has not announced its version is not taken for a release without stamps', () => {
@@ -12,10 +12,10 @@ test('a new peer that has not announced its version is not taken for a release w
   const [known, other] = [...state.peers.values()] as [Peer, Peer]
   const newcomer = new Peer(other.id, state.now)
   state.peers.set(other.id.peerId, newcomer)
-  known.version = STAMPS
+  known.version = STAMPS_VERSION
   const both = [known.id.peerId, other.id.peerId]
 
   expect(annexSources(state, both)).toBeUndefined()
-  newcomer.version = STAMPS
+  newcomer.version = STAMPS_VERSION
   expect(annexSources(state, both)).toEqual(both)
 })

@@ -2,7 +2,7 @@ import { seededPrng } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { createCore } from '../../src/logic/core.ts'
-import { standpointOf } from '../../src/logic/apply-position.ts'
+import { applyPositionOf } from '../../src/logic/apply-position.ts'
 import { optionsOf } from './cluster-parts.ts'
 import { TIMING } from './cluster.ts'
 
@@ -15,7 +15,7 @@ test('a member is current only when its machine has applied an entry of the term
   }
   core.step({ type: 'tick', elapsed: 50 })
   expect(core.state.applying).toBeGreaterThan(0)
-  expect(standpointOf(core.state).isCurrent).toBe(false)
+  expect(applyPositionOf(core.state).isCurrent).toBe(false)
   core.step({ type: 'applied', index: core.state.applying })
-  expect(standpointOf(core.state).isCurrent).toBe(true)
+  expect(applyPositionOf(core.state).isCurrent).toBe(true)
 })

@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { HardState } from '../../src/logic/effects.ts'
 import type { CommandsData, Entry } from '../../src/logic/entry.ts'
-import { isNamed } from '../../src/logic/lineage/unmerged.ts'
+import { hasMergeName } from '../../src/logic/lineage/unmerged.ts'
 import type { Message } from '../../src/logic/messages.ts'
 import { type CoreOptions, DEFAULT_LIMITS, type Limits, type Preference, type Timing } from '../../src/logic/options.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
@@ -74,7 +74,7 @@ export function apply({ applied, handing }: Machine, { index, data }: Entry): vo
 }
 
 export function originOf(data: CommandsData): string {
-  return isNamed(data) ? `${data.session} ${data.number}` : data.payloads.map(textOf).join(' ')
+  return hasMergeName(data) ? `${data.session} ${data.number}` : data.payloads.map(textOf).join(' ')
 }
 
 /** Equal commands are copies of one batch. */

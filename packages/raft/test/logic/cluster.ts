@@ -1,11 +1,11 @@
 import { type PeerId, type Prng, seededPrng, uniqueId } from '@mosaik/core'
 import type { Voter } from '../../src/logic/configuration.ts'
 import { type Core, createCore } from '../../src/logic/core.ts'
-import type { Effect, HardState, PersistEffect, Restored, SendEffect } from '../../src/logic/effects.ts'
+import type { Effect, HardState, PersistEffect, RestoredState, SendEffect } from '../../src/logic/effects.ts'
 import { type CommandsData, entriesOf, type Entry, lastIndexOf } from '../../src/logic/entry.ts'
 import type { Event } from '../../src/logic/events.ts'
-import { isStuck } from '../../src/logic/lineage/recovery-timing.ts'
-import { legacyOf, nativesOf } from '../../src/logic/lineage/unmerged.ts'
+import { needsRecovery } from '../../src/logic/lineage/recovery-timing.ts'
+import { unmergedCommandsOf, containmentTestOf } from '../../src/logic/lineage/unmerged.ts'
 import type { CoreOptions, Timing } from '../../src/logic/options.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { LineageId, MemberId } from '../../src/logic/types.ts'
@@ -72,7 +72,7 @@ export class Node {
     this.name = name
     this.options = optionsOf({ peerId: name as PeerId, incarnation }, options, TIMING)
     this.disk = disk ?? { hardState: BLANK, snapshot: undefined, first: 1, entries: [] }
-    const restored: Restored | undefined =
+    const restored: RestoredState | undefined =
       disk === undefined ? undefined : { hardState: disk.hardState, snapshot: disk.snapshot, entries: [...disk.entries] }
     this.core = createCore(this.options, prng, restored)
   }
@@ -341,10 +341,10 @@ export class Cluster {
     const found = this.#snapshotOf(snapshot)
     if (found === undefined) return this.step(node, { type: 'successor-failed' })
     const { state } = node.core
-    if (state.ended === undefined && !isStuck(state)) return this.step(node, { type: 'successor-failed' })
+    if (state.ended === undefined && !needsRecovery(state)) return this.step(node, { type: 'successor-failed' })
     const lineage = by.line.at(-1)
     const entries = state.log.slice(state.log.first, state.ended?.last ?? state.log.lastIndex)
-    const { proposals } = legacyOf(state.log.binding.line, by, entries)
+    const { proposals } = unmergedCommandsOf(state.log.binding.line, by, entries)
     const hardState = { lineage, term: snapshot.term, vote: undefined, commit: snapshot.index }
     const disk: Disk = { hardState, snapshot, first: snapshot.index + 1, entries: [] }
     this.crash(node.name)
@@ -353,7 +353,7 @@ export class Cluster {
     next.isLazy = node.isLazy
     next.applied = [...found.applied]
     next.snapshots.set(snapshot.index, found)
-    const isNative = nativesOf(by)
+    const isNative = containmentTestOf(by)
     for (const [origin, each] of node.handing) if (!isNative(each)) next.handing.set(origin, each)
     for (const each of proposals) next.handing.set(originOf(each), each)
     for (const { origin } of next.applied) next.handing.delete(origin)

@@ -51,7 +51,7 @@ test('a follower that alone loses its connection asks a few times, changes nothi
   expect(times).toBeLessThan(10)
   expect(cluster.live.map((node) => node.core.state.term)).toEqual([term, term, term, term, term])
   expect(leader.core.state.role).toBe('leader')
-  expect(alone.core.state.patience).toBeGreaterThanOrEqual(alone.options.timing.electionTimeout)
+  expect(alone.core.state.randomizedElectionTimeout).toBeGreaterThanOrEqual(alone.options.timing.electionTimeout)
 })
 
 test('a candidate waits for votes as long as ever, since disks may be slow', () => {
@@ -61,7 +61,7 @@ test('a candidate waits for votes as long as ever, since disks may be slow', () 
   const { term } = leader.core.state
   const candidates = others.filter((node) => node.core.state.role === 'candidate')
   expect(candidates.map((node) => node.core.state.term)).toEqual([term + 1])
-  for (const node of others) expect(node.core.state.patience).toBeGreaterThanOrEqual(node.options.timing.electionTimeout)
+  for (const node of others) expect(node.core.state.randomizedElectionTimeout).toBeGreaterThanOrEqual(node.options.timing.electionTimeout)
   for (const node of others) node.isLazy = false
   for (let i = 0; i < 5; i++) {
     for (const node of others) cluster.storeAll(node)

@@ -6,8 +6,8 @@ import { Log } from '../../src/logic/log.ts'
 import { outranks, prevails } from '../../src/logic/lineage/summary.ts'
 import { voterTarget } from '../../src/logic/membership/voter-selection.ts'
 import { Progress } from '../../src/logic/progress.ts'
-import { majorityIndex, poll } from '../../src/logic/quorum.ts'
-import { MAX_OUTCOMES, MAX_SESSION_OUTCOMES, Sessions } from '../../src/logic/client-sessions.ts'
+import { majorityIndex, tallyVotes } from '../../src/logic/quorum.ts'
+import { MAX_OUTCOMES, MAX_SESSION_OUTCOMES, ClientSessions } from '../../src/logic/client-sessions.ts'
 import type { LineageId } from '../../src/logic/types.ts'
 import { commandOf } from './cluster.ts'
 
@@ -25,7 +25,7 @@ test('majorityIndex is the highest index that more than half have', () => {
 })
 
 test('nobody is elected by no voters', () => {
-  expect(poll(0, 0, 0)).toBe('lost')
+  expect(tallyVotes(0, 0, 0)).toBe('lost')
 })
 
 test('a poll is won by a majority of all voters, lost when that is out of reach, and open otherwise', () => {
@@ -35,7 +35,7 @@ test('a poll is won by a majority of all voters, lost when that is out of reach,
       const denied = votes.filter((vote) => vote === 'denied').length
       const possible = votes.length - denied
       const expected = granted > votes.length / 2 ? 'won' : possible > votes.length / 2 ? 'open' : 'lost'
-      expect(poll(votes.length, granted, denied)).toBe(expected)
+      expect(tallyVotes(votes.length, granted, denied)).toBe(expected)
     }),
   )
 })
@@ -184,7 +184,7 @@ test('sessions apply every number once, in whatever order and how often it comes
   const arrival = fc.record({ number: fc.integer({ min: 1, max: 8 }), lowWater: fc.nat({ max: 4 }) })
   fc.assert(
     fc.property(fc.array(arrival, { maxLength: 40 }), (arrivals) => {
-      const sessions = new Sessions()
+      const sessions = new ClientSessions()
       sessions.open('s', 1)
       const applied = new Map<number, number>()
       let lowest = 0
@@ -202,7 +202,7 @@ test('sessions apply every number once, in whatever order and how often it comes
         lowest = Math.max(lowest, mark)
         sessions.settle('s', number, mark, { index: i, replies: [number] })
       })
-      const copy = new Sessions()
+      const copy = new ClientSessions()
       copy.restore(sessions.store())
       expect(copy.store()).toEqual(sessions.store())
     }),
@@ -210,7 +210,7 @@ test('sessions apply every number once, in whatever order and how often it comes
 })
 
 test('a session that asks for too much to be remembered is forgotten, and only that one', () => {
-  const sessions = new Sessions()
+  const sessions = new ClientSessions()
   sessions.open('good', 1)
   sessions.open('greedy', 2)
   sessions.settle('good', 1, 0, { index: 3, replies: [] })
@@ -223,7 +223,7 @@ test('a session that asks for too much to be remembered is forgotten, and only t
 })
 
 test('when all sessions together ask for too much, the one that has been silent longest is forgotten', () => {
-  const sessions = new Sessions()
+  const sessions = new ClientSessions()
   const names = ['a', 'b', 'c', 'd', 'e']
   for (const name of names) sessions.open(name, 1)
   const forgotten: string[] = []
@@ -240,7 +240,7 @@ test('when all sessions together ask for too much, the one that has been silent 
 })
 
 test('a session that is not open applies nothing', () => {
-  const sessions = new Sessions()
+  const sessions = new ClientSessions()
   expect(sessions.admit('s', 1)).toBe('unknown')
   sessions.open('s', 1)
   sessions.expire('s')

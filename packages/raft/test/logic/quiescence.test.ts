@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { PeerId } from '@mosaik/core'
-import { mayRest } from '../../src/logic/quiescence.ts'
+import { canQuiesce } from '../../src/logic/quiescence.ts'
 import { Cluster } from './cluster.ts'
 
 let cluster: Cluster
@@ -110,13 +110,13 @@ test('a member may rest while those it depends on are heard, and nothing of its 
   const leader = cluster.leader() ?? cluster.node('a')
   const [one, other] = cluster.live.filter((node) => node !== leader) as [typeof leader, typeof leader]
   const heard = (...ages: [string, number][]): ReadonlyMap<PeerId, number> => new Map(ages as [PeerId, number][])
-  expect(mayRest(leader.core.state, heard([one.name, 10], [other.name, 40]), 50)).toBe(true)
-  expect(mayRest(leader.core.state, heard([one.name, 10], [other.name, 60]), 50)).toBe(false)
-  expect(mayRest(leader.core.state, heard([one.name, 10]), 50)).toBe(false)
-  expect(mayRest(one.core.state, heard([leader.name, 10]), 50)).toBe(true)
-  expect(mayRest(one.core.state, heard([leader.name, 60], [other.name, 0]), 50)).toBe(false)
+  expect(canQuiesce(leader.core.state, heard([one.name, 10], [other.name, 40]), 50)).toBe(true)
+  expect(canQuiesce(leader.core.state, heard([one.name, 10], [other.name, 60]), 50)).toBe(false)
+  expect(canQuiesce(leader.core.state, heard([one.name, 10]), 50)).toBe(false)
+  expect(canQuiesce(one.core.state, heard([leader.name, 10]), 50)).toBe(true)
+  expect(canQuiesce(one.core.state, heard([leader.name, 60], [other.name, 0]), 50)).toBe(false)
   cluster.step(one, { type: 'read', id: 7 })
-  expect(mayRest(one.core.state, heard([leader.name, 10]), 50)).toBe(false)
+  expect(canQuiesce(one.core.state, heard([leader.name, 10]), 50)).toBe(false)
   cluster.step(other, { type: 'close' })
-  expect(mayRest(other.core.state, heard([leader.name, 10]), 50)).toBe(false)
+  expect(canQuiesce(other.core.state, heard([leader.name, 10]), 50)).toBe(false)
 })

@@ -1,9 +1,9 @@
 import { uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { Sessions } from '../../src/logic/client-sessions.ts'
+import { ClientSessions } from '../../src/logic/client-sessions.ts'
 import type { Caller, CommandsData, Entry } from '../../src/logic/entry.ts'
-import type { Descent, Lineage } from '../../src/logic/lineage/lineage.ts'
-import { legacyOf } from '../../src/logic/lineage/unmerged.ts'
+import type { LogOutline, Lineage } from '../../src/logic/lineage/lineage.ts'
+import { unmergedCommandsOf } from '../../src/logic/lineage/unmerged.ts'
 import { commandOf, textOf } from './cluster.ts'
 
 const [PARENT, CHILD, OTHER] = ['parent', 'child', 'other'].map((name) => uniqueId(name)) as [Lineage['id'], Lineage['id'], Lineage['id']]
@@ -20,37 +20,37 @@ function logOf(words: string, first = 1): Entry[] {
 const textsOf = (proposals: readonly CommandsData[]): string => proposals.flatMap(({ payloads }) => payloads.map(textOf)).join(' ')
 
 test('what the other history has at the same place is not proposed to it; what differs there is', () => {
-  const parent: Descent = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }, { term: 2, index: 4 }] } // prettier-ignore
+  const parent: LogOutline = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }, { term: 2, index: 4 }] } // prettier-ignore
   const own = [{ id: PARENT }, childAt(CHILD, 1, 4)]
   // The parent has lost `1:d` in its second term. The child has gone on with it, and acknowledged it.
-  const { proposals, entries, isComplete } = legacyOf(own, parent, logOf('1:a 1:b 1:c 1:d 2: 2:e'))
+  const { proposals, entries, isComplete } = unmergedCommandsOf(own, parent, logOf('1:a 1:b 1:c 1:d 2: 2:e'))
   expect(textsOf(proposals)).toBe('d e')
   expect(entries.map(({ index }) => index)).toEqual([4, 6])
   expect(isComplete).toBe(true)
 })
 
 test('what the parent wrote behind the fork is proposed, also where the other history no longer knows when its terms began', () => {
-  const by: Descent = { line: [childAt(CHILD, 2, 3)], terms: [{ term: 3, index: 8 }] }
-  expect(textsOf(legacyOf([{ id: PARENT }], by, logOf('1:a 2:b 2:c 2:d 2:e')).proposals)).toBe('d e')
+  const by: LogOutline = { line: [childAt(CHILD, 2, 3)], terms: [{ term: 3, index: 8 }] }
+  expect(textsOf(unmergedCommandsOf([{ id: PARENT }], by, logOf('1:a 2:b 2:c 2:d 2:e')).proposals)).toBe('d e')
 })
 
 test('a command keeps its name through every history that it passes', () => {
   const child = [{ id: PARENT }, childAt(CHILD, 1, 2)]
-  const sibling: Descent = { line: [{ id: PARENT }, childAt(OTHER, 1, 1)], terms: [{ term: 1, index: 1 }, { term: 2, index: 2 }] } // prettier-ignore
-  const [inherited, own] = legacyOf(child, sibling, logOf('1:a 1:b 2: 2:c')).proposals
+  const sibling: LogOutline = { line: [{ id: PARENT }, childAt(OTHER, 1, 1)], terms: [{ term: 1, index: 1 }, { term: 2, index: 2 }] } // prettier-ignore
+  const [inherited, own] = unmergedCommandsOf(child, sibling, logOf('1:a 1:b 2: 2:c')).proposals
   if (inherited === undefined || own === undefined) throw new Error('two batches are handed over')
   const log: Entry[] = [...logOf('1:a 2:'), { index: 3, term: 2, data: inherited }, { index: 4, term: 2, data: own }]
-  const parent: Descent = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }] }
+  const parent: LogOutline = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }] }
   // The parent has `b` itself, and `c` only from here.
-  expect(legacyOf(sibling.line, parent, log).proposals).toEqual([own])
+  expect(unmergedCommandsOf(sibling.line, parent, log).proposals).toEqual([own])
 })
 
 test('a log whose beginning is gone is complete as long as the other history has what came before', () => {
-  const by: Descent = { line: [{ id: OTHER }], terms: [{ term: 1, index: 1 }] }
-  expect(legacyOf([{ id: PARENT }], by, logOf('1:a 1:b')).isComplete).toBe(true)
-  expect(legacyOf([{ id: PARENT }], by, logOf('1:a 1:b', 7)).isComplete).toBe(false)
-  const parent: Descent = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }] }
-  expect(legacyOf([{ id: PARENT }, childAt(CHILD, 1, 7)], parent, logOf('1:a 2:b', 7)).isComplete).toBe(true)
+  const by: LogOutline = { line: [{ id: OTHER }], terms: [{ term: 1, index: 1 }] }
+  expect(unmergedCommandsOf([{ id: PARENT }], by, logOf('1:a 1:b')).isComplete).toBe(true)
+  expect(unmergedCommandsOf([{ id: PARENT }], by, logOf('1:a 1:b', 7)).isComplete).toBe(false)
+  const parent: LogOutline = { line: [{ id: PARENT }], terms: [{ term: 1, index: 1 }] }
+  expect(unmergedCommandsOf([{ id: PARENT }, childAt(CHILD, 1, 7)], parent, logOf('1:a 2:b', 7)).isComplete).toBe(true)
 })
 
 test('a batch keeps what its caller named it, and tells when none before it can come any more', () => {
@@ -59,16 +59,16 @@ test('a batch keeps what its caller named it, and tells when none before it can 
   }) as CommandsData // prettier-ignore
   const log = [numbered('x', 1, 1), numbered('y', 1, 1), ...Array.from({ length: 300 }, (_, i) => numbered('x', i + 2, i + 2))]
   const entries = log.map((data, i) => ({ index: i + 1, term: 1, data }))
-  const by: Descent = { line: [{ id: OTHER }], terms: [{ term: 1, index: 1 }] }
-  const { proposals } = legacyOf([{ id: PARENT }], by, entries)
+  const by: LogOutline = { line: [{ id: OTHER }], terms: [{ term: 1, index: 1 }] }
+  const { proposals } = unmergedCommandsOf([{ id: PARENT }], by, entries)
   expect(proposals[1]?.caller).toEqual({ session: 'y', number: 1, lowWater: 1 })
   // 256 are on their way together, in any order.
   expect(proposals.at(-1)?.caller).toEqual({ session: 'x', number: 301, lowWater: 301 - 255 })
-  expect(legacyOf([{ id: PARENT }], by, entries.slice(1)).proposals.at(-1)?.caller).toMatchObject({ number: 301, lowWater: 0 })
+  expect(unmergedCommandsOf([{ id: PARENT }], by, entries.slice(1)).proposals.at(-1)?.caller).toMatchObject({ number: 301, lowWater: 0 })
 })
 
 test('what comes from its caller and from ended histories counts once, whoever is first', () => {
-  const sessions = new Sessions()
+  const sessions = new ClientSessions()
   const caller = (number: number, lowWater = 0): Caller => ({ session: 'x', number, lowWater })
   sessions.open('x', 1)
   sessions.settle('x', 1, 1, { index: 2, replies: [] })

@@ -1,17 +1,17 @@
 import fc from 'fast-check'
 import type { PeerId } from '@mosaik/core'
 import { describe, expect, it, test } from 'vitest'
-import { electorateOf, type Eligible, voterTarget } from '../../src/logic/membership/voter-selection.ts'
+import { selectVoters, type VoterCandidate, voterTarget } from '../../src/logic/membership/voter-selection.ts'
 
 /** `D`: with a disk, `m`: in memory; the first one leads. */
-function membersOf(kinds: string, voters = ''): Eligible[] {
+function membersOf(kinds: string, voters = ''): VoterCandidate[] {
   return Array.from(kinds).map((kind, i) => {
     const peerId = `${kind}${i}` as PeerId
-    return { peerId, durable: kind === 'D', isLeader: i === 0, isVoter: i === 0 || voters.includes(String(i)), patience: 1 }
+    return { peerId, durable: kind === 'D', isLeader: i === 0, isVoter: i === 0 || voters.includes(String(i)), delayFactor: 1 }
   })
 }
 
-const idsOf = (members: readonly Eligible[]): string => members.map(({ peerId }) => peerId).join(' ')
+const idsOf = (members: readonly VoterCandidate[]): string => members.map(({ peerId }) => peerId).join(' ')
 
 describe('who votes', () => {
   it.each([
@@ -28,31 +28,31 @@ describe('who votes', () => {
     ['mmmD', 5, 'D3 m0 m1'],
     ['mD', 1, 'D1'],
   ])('of %s, at most %i: %s', (kinds, maxVoters, expected) => {
-    expect(idsOf(electorateOf(membersOf(kinds), maxVoters))).toBe(expected)
+    expect(idsOf(selectVoters(membersOf(kinds), maxVoters))).toBe(expected)
   })
 
   it('nobody is replaced without need', () => {
-    expect(idsOf(electorateOf(membersOf('mmmm', '23'), 5))).toBe('m0 m2 m3')
+    expect(idsOf(selectVoters(membersOf('mmmm', '23'), 5))).toBe('m0 m2 m3')
   })
 })
 
 const eligible = fc
-  .uniqueArray(fc.record({ id: fc.nat(99), durable: fc.boolean(), isVoter: fc.boolean(), patience: fc.constantFrom(1, 3, Infinity) }), {
+  .uniqueArray(fc.record({ id: fc.nat(99), durable: fc.boolean(), isVoter: fc.boolean(), delayFactor: fc.constantFrom(1, 3, Infinity) }), {
     minLength: 1,
     maxLength: 9,
     selector: ({ id }) => id,
   })
-  .map((members) => members.map(({ id, ...rest }, i): Eligible => ({ ...rest, peerId: `${id}` as PeerId, isLeader: i === 0 })))
+  .map((members) => members.map(({ id, ...rest }, i): VoterCandidate => ({ ...rest, peerId: `${id}` as PeerId, isLeader: i === 0 })))
 
 test('an electorate is a good number, does not depend on the order of members, and stays when it votes', () => {
   fc.assert(
     fc.property(eligible, fc.integer({ min: 1, max: 7 }), (members, maxVoters) => {
-      const electorate = electorateOf(members, maxVoters)
+      const electorate = selectVoters(members, maxVoters)
       expect(voterTarget(electorate.length, maxVoters)).toBe(electorate.length)
       expect(electorate.length).toBeGreaterThan(0)
-      expect(electorateOf(members.toReversed(), maxVoters)).toEqual(electorate)
+      expect(selectVoters(members.toReversed(), maxVoters)).toEqual(electorate)
       const voting = members.map((member) => ({ ...member, isVoter: electorate.includes(member) }))
-      expect(new Set(idsOf(electorateOf(voting, maxVoters)).split(' '))).toEqual(new Set(idsOf(electorate).split(' ')))
+      expect(new Set(idsOf(selectVoters(voting, maxVoters)).split(' '))).toEqual(new Set(idsOf(electorate).split(' ')))
       // A memory decides beside disks only where one or two of them would be too few.
       const disks = members.filter(({ durable }) => durable).length
       const hasMemory = electorate.some(({ durable }) => !durable)

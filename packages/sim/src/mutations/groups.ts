@@ -70,8 +70,9 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'election-quorum-of-connected-voters',
     file: 'raft/src/logic/election.ts',
-    find: 'poll(s.log.configuration.voters.length,',
-    replacement: 'poll(s.log.configuration.voters.filter(({ peerId }) => peerId === s.options.me.peerId || s.peers.has(peerId)).length,',
+    find: 'tallyVotes(s.log.configuration.voters.length,',
+    replacement:
+      'tallyVotes(s.log.configuration.voters.filter(({ peerId }) => peerId === s.options.me.peerId || s.peers.has(peerId)).length,',
     invariant: 'one-leader-a-term',
     seed: 2,
   },
@@ -110,7 +111,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'conflicting-entries-kept',
     file: 'raft/src/logic/follower.ts',
-    find: 'cut(s, entry.index)',
+    find: 'truncateLog(s, entry.index)',
     replacement: 'continue',
     invariant: 'logs-match',
     seed: 18,
@@ -126,9 +127,9 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'snapshot-taken-early',
     file: 'raft/src/logic/commit.ts',
-    find: 'handOver(s, from, index)\n    from = index + 1\n    afterCommit(s, entry)',
+    find: 'emitApply(s, from, index)\n    from = index + 1\n    afterCommit(s, entry)',
     replacement:
-      "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    handOver(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
+      "if (kind === 'snapshot-mark') afterCommit(s, entry)\n    emitApply(s, from, index)\n    from = index + 1\n    if (kind !== 'snapshot-mark') afterCommit(s, entry)",
     invariant: 'nobody-fails',
     seed: 4,
   },
@@ -159,7 +160,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   {
     name: 'lineage-yields-on-current-counts',
     file: 'raft/src/logic/lineage/merge.ts',
-    find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else speak(s, other)",
+    find: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else sendMerge(s, other)",
     replacement: "if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })\n    else appendOwn(s, { kind: 'yield', to: other })",
     invariant: 'yields-to-a-bound-lineage',
     seed: 7,

@@ -1,6 +1,6 @@
 import { type CallSite, type Clock, createFifo, MosaikError } from '@mosaik/core'
-import type { Standpoint } from '../../logic/apply-position.ts'
-import { countOf } from '../../logic/entry.ts'
+import type { ApplyPosition } from '../../logic/apply-position.ts'
+import { entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index, Term } from '../../logic/types.ts'
 import { YoungMap } from '../../logic/young-map.ts'
@@ -28,7 +28,7 @@ export interface CallsInit {
   /** Names a session: one for the first command, and another when that has expired. */
   readonly newSession: () => string
   /** Undefined while the member has no life in which it could be led. */
-  readonly standpoint: () => Standpoint | undefined
+  readonly standpoint: () => ApplyPosition | undefined
   /** Earlier commands of this member are on their way from an ended history: later ones follow them, so that the order stays. */
   readonly isHandingOver: () => boolean
   /** What stands in the way of a leader, for messages. */
@@ -327,7 +327,7 @@ export class PendingProposals {
       return call.data
     })
     const proposals = gatherRuns(batches).map((data): Proposal => {
-      if (data.kind === 'run') this.#init.onGathered(countOf(data))
+      if (data.kind === 'run') this.#init.onGathered(entryCountOf(data))
       return { id: data.number, data }
     })
     if (!this.#session.isOpen) proposals.unshift({ id: 0, data: { kind: 'session-open', session: this.#session.name } })
@@ -381,7 +381,7 @@ class ClientSession {
   }
 
   /** Whether commands may go out now, later, or never under this name. */
-  admits({ term, isCurrent, reached }: Standpoint): 'now' | 'later' | 'never' {
+  admits({ term, isCurrent, reached }: ApplyPosition): 'now' | 'later' | 'never' {
     if (this.#isOpen || this.#asked?.term === term) return 'now'
     if (this.#asked !== undefined) {
       if (!isCurrent) return 'later'
@@ -392,7 +392,7 @@ class ClientSession {
   }
 
   /** A snapshot has replaced the state, with its sessions. */
-  skipped({ installing }: Standpoint): void {
+  skipped({ installing }: ApplyPosition): void {
     if (!this.#isOpen && this.#asked !== undefined && installing > this.#asked.reached) this.#isDoubtful = true
   }
 }

@@ -2,8 +2,8 @@ import { MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { PieceData } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
-import { nativesOf } from '../../logic/lineage/unmerged.ts'
-import { standpointOf } from '../../logic/apply-position.ts'
+import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
+import { applyPositionOf } from '../../logic/apply-position.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { MAX_RECORD_BYTES } from '../../wire/entry-codec.ts'
@@ -140,14 +140,14 @@ export class Contributor {
   #isInLog({ lastWrite }: Contribution): boolean {
     const state = this.#init.state()
     if (lastWrite === undefined || state === undefined || lastWrite.number > state.applied) return false
-    return nativesOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
+    return containmentTestOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
   }
 
   /** Waits until this member has stamps and what the lineage had when it joined, which may be all that it would contribute. */
   async #catchUp(signal: AbortSignal): Promise<void> {
     let target = Number.POSITIVE_INFINITY
     await this.#until((s) => {
-      const { isCurrent, reached } = standpointOf(s)
+      const { isCurrent, reached } = applyPositionOf(s)
       if (s.leader === undefined || !isCurrent) return false
       target = Math.min(target, reached)
       return s.applied >= target && this.#init.merger.hasStamps

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { Restored } from '../../logic/effects.ts'
+import type { RestoredState } from '../../logic/effects.ts'
 import type { Lineage } from '../../logic/lineage/lineage.ts'
 import type { LineageId, Term } from '../../logic/types.ts'
 import type { GroupEvent, GroupTransition } from '../../types.ts'
@@ -10,7 +10,7 @@ export function lineageEvent({ id, parent, fork }: Lineage): GroupEvent {
 }
 
 /** The present history after those that it goes on from, as far back as the log and the snapshot tell. */
-export function storedLineages({ hardState, snapshot, entries }: Restored): readonly Lineage[] {
+export function storedLineages({ hardState, snapshot, entries }: RestoredState): readonly Lineage[] {
   const known = new Map<string, Lineage>()
   if (snapshot !== undefined) known.set(snapshot.lineage.id, snapshot.lineage)
   for (const { data } of entries) if (data.kind === 'founding') known.set(data.lineage, { ...data, id: data.lineage })

@@ -1,16 +1,16 @@
 import { type CloseReason, CloseReasons, deriveId, MosaikError, type PeerId } from '@mosaik/core'
-import { standpointOf } from '../../logic/apply-position.ts'
-import type { Restored } from '../../logic/effects.ts'
+import { applyPositionOf } from '../../logic/apply-position.ts'
+import type { RestoredState } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
-import type { Descent, Lineage } from '../../logic/lineage/lineage.ts'
-import { isStuck } from '../../logic/lineage/recovery-timing.ts'
+import type { LogOutline, Lineage } from '../../logic/lineage/lineage.ts'
+import { needsRecovery } from '../../logic/lineage/recovery-timing.ts'
 import { hasOlderVoter } from '../../logic/lineage/stamps.ts'
-import { lastWriteOf, type Legacy, legacyOf, type Name, nativesOf } from '../../logic/lineage/unmerged.ts'
-import { isForeign, isLiving } from '../../logic/membership/reachability.ts'
+import { lastWriteOf, type UnmergedCommands, unmergedCommandsOf, type BatchName, containmentTestOf } from '../../logic/lineage/unmerged.ts'
+import { isOfOtherLineage, isOfLiveLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
-import { MERGES } from '../../logic/versions.ts'
+import { MERGE_VERSION } from '../../logic/versions.ts'
 import type { LogEntry } from '../../storage/types.ts'
 import type { GroupEvent } from '../../types.ts'
 import type { Contribution } from '../../wire/annex.ts'
@@ -46,7 +46,7 @@ export interface PassageInit {
   readonly life: () => Incarnation | undefined
   /** Ends the current incarnation, and resolves when everything that it has committed is applied. Calls wait for the next one. */
   readonly leave: (reason: CloseReason) => Promise<void>
-  readonly begin: (incarnation: string, restored: Restored) => void
+  readonly begin: (incarnation: string, restored: RestoredState) => void
   readonly newIncarnation: () => string
   readonly isOver: () => boolean
   readonly onFailed: (error: Error) => void
@@ -108,7 +108,7 @@ export class LineageMigration {
     const state = this.#init.life()?.core.state as State | undefined
     const isForked = state?.peers
       .values()
-      .some((peer) => isLiving(state, peer) && !state.meeting.postponed.has(peer.introduction?.lineage as LineageId))
+      .some((peer) => isOfLiveLineage(state, peer) && !state.merge.postponed.has(peer.introduction?.lineage as LineageId))
     const isUnderWay = this.#isMoving || this.#formerLineages.length > 0 || (isForked === true && state?.lineage !== undefined)
     if (isUnderWay) return "this member's lineage has not merged with another one"
     this.#noteExpected()
@@ -122,7 +122,10 @@ export class LineageMigration {
     for (const [peerId, peer] of state.peers) {
       const lineage = peer.introduction?.lineage
       const mayJoin =
-        isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !state.meeting.postponed.has(lineage as LineageId)
+        isOfOtherLineage(state, peer) &&
+        peer.version >= MERGE_VERSION &&
+        !peer.isLeaving &&
+        !state.merge.postponed.has(lineage as LineageId)
       if (mayJoin) this.#expected.set(peerId, clock.monotonic())
       else if (peer.introduction !== undefined) this.#expected.delete(peerId)
     }
@@ -170,11 +173,11 @@ export class LineageMigration {
     const life = this.#init.life()
     if ((!this.#mustResume && this.#formerLineages.length === 0) || life === undefined) return
     const { state } = life.core
-    const { isCurrent, reached } = standpointOf(state)
+    const { isCurrent, reached } = applyPositionOf(state)
     if (state.leader === undefined || !isCurrent) return
     if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
     if (state.applied < this.#caughtUpAt.index) return
-    const by: Descent = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
+    const by: LogOutline = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
     if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredLineages &&= this.#mustResume)))
     this.#mustResume = false
     const formerLineages = this.#init.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
@@ -198,11 +201,11 @@ export class LineageMigration {
     logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
   }
 
-  #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: Descent, state: State): void {
+  #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline, state: State): void {
     const { member, view, applier, resubmission, contributor } = this.#init
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
-    const all = legacyOf(line, by, entries)
+    const all = unmergedCommandsOf(line, by, entries)
     // If the lineage has stamps for commands in this log, it would take the same entries with stamps from their content for new ones.
     const isCovered = ({ data }: Entry): boolean => data.kind === 'commands' && applier.merger.covers(data)
     const covered = typeof contribution === 'object' ? entries.findLast(isCovered) : undefined
@@ -212,7 +215,7 @@ export class LineageMigration {
       contributor.hold([contribution])
       contributor.start()
     } else if (contribution !== 'pending' && member.settings.resubmit) {
-      resubmission.enqueue(nativesOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
+      resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return
     const event = supersededEvent(member, { lineage, by: heir, legacy, ...unreported })
@@ -221,7 +224,7 @@ export class LineageMigration {
   }
 
   /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
-  async #resume(by: Descent): Promise<void> {
+  async #resume(by: LogOutline): Promise<void> {
     const { member, resubmission, contributor } = this.#init
     const life = this.#init.life()
     const skipped = [...this.#formerLineages.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
@@ -236,11 +239,11 @@ export class LineageMigration {
         if (this.#init.life() !== life) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
-        const { proposals, isComplete } = this.#uncovered(legacyOf(own, by, left))
+        const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
         // The coverage of the ended lineage is gone, so all earlier numbers of each session count as applied there.
         const sessions = new Set(isComplete ? [] : proposals.map((batch) => (batch.caller ?? batch).session))
         const earlier = [...sessions].map((session) => ({ session, from: 1, to: Number.MAX_SAFE_INTEGER, usedAt: 0 }))
-        resubmission.enqueue(nativesOf(by), proposals, () => this.#done(handedOver()), earlier)
+        resubmission.enqueue(containmentTestOf(by), proposals, () => this.#done(handedOver()), earlier)
       }
     }
   }
@@ -251,14 +254,14 @@ export class LineageMigration {
     const [own, by] = [state.lineage, descent.line.at(-1)]
     if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
     // A lineage that was only stuck may have recovered while the state was fetched, or this member may have followed it into that very child.
-    if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !isStuck(state)))
+    if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
       return life.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
     const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
     await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const { line } = state.log.binding
-    const all = legacyOf(line, descent, held)
+    const all = unmergedCommandsOf(line, descent, held)
     const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
     const former = all.isComplete ? undefined : member.host.state()
     const coverage = applier.merger.coverage.ranges()
@@ -267,7 +270,7 @@ export class LineageMigration {
     // State, history and position change together: whoever reads one reads the others.
     const views = installer.commit()
     const legacy = this.#uncovered(all)
-    resubmission.enqueue(nativesOf(descent), [], () => {})
+    resubmission.enqueue(containmentTestOf(descent), [], () => {})
     // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
     if (contribution !== 'pending' && (contribution !== undefined || member.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
@@ -298,7 +301,7 @@ export class LineageMigration {
    * Applies the rest of the log, which may hold acknowledged writes. A state with stamps then becomes the first pending contribution, since it
    * may hold the earlier ones. A state without stamps gets them from its content, and is returned.
    */
-  async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: Name | undefined): Promise<Contribution | 'pending'> {
+  async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
     const { member, applier, contributor } = this.#init
     const { merger } = applier
     const last = ended?.last ?? log.lastIndex
@@ -316,7 +319,7 @@ export class LineageMigration {
   }
 
   /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
-  #uncovered({ entries, proposals, isComplete }: Legacy, after = 0): Legacy {
+  #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
     const { merger } = this.#init.applier
     const isMissing = proposals.map((data, i) => (entries[i] as Entry).index > after && !merger.covers(data))
     return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
@@ -363,7 +366,7 @@ function whatMayBeIn({ ended }: State, entries: readonly Entry[]): (session: str
 interface Loss {
   readonly lineage: Lineage['id']
   readonly by: Lineage['id']
-  readonly legacy: Legacy
+  readonly legacy: UnmergedCommands
   readonly directory: string | undefined
   readonly former: unknown
 }

@@ -1,4 +1,4 @@
-import { isForeign } from '../../logic/membership/reachability.ts'
+import { isOfOtherLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Applier } from '../applier.ts'
 import type { MemberEnvironment } from '../context.ts'
@@ -31,7 +31,7 @@ export class StampRepair {
     const { applier, member, onFailed } = this.#init
     const state = this.#init.state()
     if (!applier.merger.mergesStates || applier.merger.hasStamps || now < this.#retryAt || state?.snapshot === undefined) return
-    if (!state.peers.values().some((peer) => peer.hasStamps && !isForeign(state as State, peer))) return
+    if (!state.peers.values().some((peer) => peer.hasStamps && !isOfOtherLineage(state as State, peer))) return
     this.#retryAt = Number.POSITIVE_INFINITY
     this.#repair(state).then(
       () => (this.#retryAt = member.clock.monotonic() + member.settings.timing.electionTimeout),

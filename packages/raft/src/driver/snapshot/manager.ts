@@ -6,7 +6,7 @@ import type { LogStore } from '../../storage/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import { AnnexReceiver, annexSections, type AnnexView, type Contribution, isAnnexChunk, type ReceivedAnnex } from '../../wire/annex.ts'
 import { Chunker, Unchunker } from '../../wire/chunks.ts'
-import { plain } from '../../wire/shape.ts'
+import { toCanonical } from '../../wire/shape.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
 import type { ApplyOptions } from '../applier.ts'
 import { type ChunkedState, chunkState } from './chunked-state.ts'
@@ -210,7 +210,7 @@ export class SnapshotManager {
     const held = { state, annex: this.#init.annex() }
     this.#offer(meta, held)
     const at = { term: meta.term, index: meta.index }
-    const snapshot = { at, meta: canonical(plain({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
+    const snapshot = { at, meta: canonical(toCanonical({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
     if (store.succeed !== undefined) return (await store.succeed(snapshot, next)).directory
     await store.saveSnapshot(snapshot, { reset: at, hardState: next.hardState })
     return undefined
@@ -429,7 +429,7 @@ export class SnapshotManager {
     const { store, incarnation } = this.#init
     const { signal } = this.#life
     const at = { term: meta.term, index: meta.index }
-    const stored = canonical(plain({ incarnation: incarnation() ?? NO_INCARNATION, snapshot: meta }))
+    const stored = canonical(toCanonical({ incarnation: incarnation() ?? NO_INCARNATION, snapshot: meta }))
     const save = async (): Promise<void> => {
       if (signal.aborted) return
       try {

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 import { majorityOf } from '../../logic/configuration.ts'
-import { isForeign, missingVoters } from '../../logic/membership/reachability.ts'
+import { isOfOtherLineage, missingVoters } from '../../logic/membership/reachability.ts'
 import type { Peer } from '../../logic/peer.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 import type { GroupDescription, Member, MemberStatus } from '../../types.ts'
@@ -41,11 +41,11 @@ export function statusOf(state: Readonly<State>): MemberStatus[] {
 function contactWith(s: Readonly<State>, { peerId, incarnation }: Member): Omit<MemberStatus, keyof Member> {
   if (peerId === s.options.me.peerId) return { isReachable: true, ...(s.leading !== undefined && { lag: 0, silence: 0 }) }
   const peer = s.peers.get(peerId)
-  const isReachable = peer?.id.incarnation === incarnation && !isForeign(s as State, peer)
+  const isReachable = peer?.id.incarnation === incarnation && !isOfOtherLineage(s as State, peer)
   if (s.leading === undefined) return { isReachable }
   if (isReachable) {
     const lag = lagOf(s, peer)
-    return { isReachable, ...(lag !== undefined && { lag }), silence: s.now - peer.heardAt }
+    return { isReachable, ...(lag !== undefined && { lag }), silence: s.now - peer.lastContactAt }
   }
   const absence = s.absences.get(peerId as PeerId)
   return { isReachable, ...(absence !== undefined && { silence: s.now - absence.since }) }

@@ -1,10 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import { standpointOf } from '../../logic/apply-position.ts'
+import { applyPositionOf } from '../../logic/apply-position.ts'
 import { hasAnnounced } from '../../logic/lineage/stamps.ts'
-import { isForeign } from '../../logic/membership/reachability.ts'
+import { isOfOtherLineage } from '../../logic/membership/reachability.ts'
 import type { Index, LineageId, Term } from '../../logic/types.ts'
-import { MERGES } from '../../logic/versions.ts'
+import { MERGE_VERSION } from '../../logic/versions.ts'
 import type { Incarnation } from '../incarnation.ts'
 
 /** Tracks whether a member has caught up with its lineage since it last had no leader. */
@@ -27,7 +27,7 @@ export class Readiness {
    */
   check(life: Incarnation, now: number, unfinishedMerge: () => string | undefined): string | undefined {
     const { state } = life.core
-    const { isCurrent, reached } = standpointOf(state)
+    const { isCurrent, reached } = applyPositionOf(state)
     // The next leader needs time to announce that it waits, too.
     if (this.#target === undefined) for (const peerId of this.#awaited.keys()) this.#awaited.set(peerId, now)
     if (this.#target?.life !== life || this.#target.index > reached) this.#target = { life, index: reached, isReached: false }
@@ -70,8 +70,8 @@ export class Readiness {
     // A new bond does not tell at once which lineage its peer has.
     if (this.#isFounder(life)) for (const peerId of unbondedMembers(life)) this.#awaited.set(peerId, now)
     for (const [peerId, peer] of state.peers) {
-      const isPostponed = state.meeting.postponed.has(peer.introduction?.lineage as LineageId)
-      const mayJoin = isForeign(state, peer) && peer.version >= MERGES && !peer.isLeaving && !isPostponed
+      const isPostponed = state.merge.postponed.has(peer.introduction?.lineage as LineageId)
+      const mayJoin = isOfOtherLineage(state, peer) && peer.version >= MERGE_VERSION && !peer.isLeaving && !isPostponed
       const isUnknown = peer.introduction === undefined || !hasAnnounced(state, peer)
       const isHandingOver = (life.handingOver.has(peerId) || peerId === successor) && !isPostponed
       if (mayJoin || isHandingOver || (isUnknown && this.#awaited.has(peerId))) this.#awaited.set(peerId, now)

@@ -1,7 +1,7 @@
 import { shortId } from '@mosaik/core'
 import { majorityOf, type Voter } from '../../logic/configuration.ts'
-import { hopeEnd } from '../../logic/lineage/recovery-timing.ts'
-import { isForeign, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
+import { voterWaitDeadline } from '../../logic/lineage/recovery-timing.ts'
+import { isOfOtherLineage, isGoneForGood, missingVoters, reachesEnoughMembers, reachesQuorum } from '../../logic/membership/reachability.ts'
 import { standingOf, type State } from '../../logic/state.ts'
 
 const NAMED = 4
@@ -32,7 +32,7 @@ function founding(s: State): string {
   const here = 1 + candidates.length
   const option = quorum === minMembers ? 'quorum' : 'minMembers' // the core's minMembers is the greater of the two
   if (here < minMembers) return `no history is known yet: ${here} of ${minMembers} members (${option}) are here`
-  const left = s.founding.startedAt + timing.bootstrapDelay - s.now
+  const left = s.bootstrap.startedAt + timing.bootstrapDelay - s.now
   const when = left > 0 ? `one is founded in ${seconds(left)} at the earliest` : 'one is being founded'
   return `no history is known yet, and ${when}; ${connected(s)}`
 }
@@ -56,7 +56,7 @@ function reach(s: State): string {
 /** Describes how far this member is from `quorum`. Empty if it reaches enough members. */
 function shortfall(s: State): string {
   if (s.options.quorum === 1 || reachesEnoughMembers(s)) return ''
-  const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isForeign(s, peer)).length
+  const others = [...s.peers.values()].filter((peer) => peer.mayVote && !isOfOtherLineage(s, peer)).length
   return `; ${others + (s.options.preference === 'observer' ? 0 : 1)} of ${s.options.quorum} members (quorum) reachable`
 }
 
@@ -73,7 +73,7 @@ function prospects(s: State): string {
   const lost = missingVoters(s).filter((voter) => !isGoneForGood(s, voter))
   const { recoveryTimeout } = s.options.timing
   if (lost.length === 0) return '; the others are gone for good, so recovery is under way'
-  const left = hopeEnd(s) - s.now
+  const left = voterWaitDeadline(s) - s.now
   if (recoveryTimeout === Number.POSITIVE_INFINITY && lost.every(({ durable }) => !durable))
     return '; no recovery (recoveryTimeout is never)'
   if (left === Number.POSITIVE_INFINITY) return '; no recovery while one of them has its log on disk'

@@ -1,7 +1,7 @@
 import type { EntryData } from '../entry.ts'
 import type { Meet, SnapshotMeta } from '../snapshot-meta.ts'
 import type { Index, LineageId } from '../types.ts'
-import { bare, type Lineage } from './lineage.ts'
+import { bareLineage, type Lineage } from './lineage.ts'
 
 /**
  * Where a history comes from, and what it is bound to, by the entries up to `index`. A `meet` entry that names another history binds this one
@@ -27,7 +27,7 @@ export const UNBOUND: Binding = { index: 0, line: [], bound: undefined, took: []
 export function bindingAfter(before: Binding, index: Index, data: EntryData): Binding | undefined {
   const { line, bound, took } = before
   if (data.kind === 'founding') {
-    return { index, line: [...line, bare({ ...data, id: data.lineage })].slice(-MAX_KNOWN), bound: undefined, took }
+    return { index, line: [...line, bareLineage({ ...data, id: data.lineage })].slice(-MAX_KNOWN), bound: undefined, took }
   }
   if (data.kind !== 'meet') return undefined
   if (data.other === line.at(-1)?.id) return { index, line, bound: undefined, took }
@@ -36,7 +36,7 @@ export function bindingAfter(before: Binding, index: Index, data: EntryData): Bi
 }
 
 /** For the metadata of a snapshot. */
-export function historyOf({ index, line, bound, took }: Binding): Pick<SnapshotMeta, 'meets' | 'ancestors'> {
+export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<SnapshotMeta, 'meets' | 'ancestors'> {
   const ancestors = line.slice(0, -1)
   return { meets: meetsOf({ index, bound, took }), ...(ancestors.length > 0 && { ancestors }) }
 }

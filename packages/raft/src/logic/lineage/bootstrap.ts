@@ -3,113 +3,117 @@ import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
 import type { Configuration, Voter } from '../configuration.ts'
 import { sendHello } from '../hello.ts'
-import { electorateOf } from '../membership/voter-selection.ts'
-import type { FoundingAnswer, FoundingAsk } from '../messages.ts'
-import { patience } from '../options.ts'
+import { selectVoters } from '../membership/voter-selection.ts'
+import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
+import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
-import { beginFeeding } from '../replication.ts'
+import { startReplication } from '../replication.ts'
 import { setLeader, setRole } from '../role.ts'
 import { committedCursor, type State } from '../state.ts'
 import type { LineageId } from '../types.ts'
-import { bare, type Lineage } from './lineage.ts'
-import { noMeeting } from './state.ts'
+import { bareLineage, type Lineage } from './lineage.ts'
+import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
 /** A promise is kept for so many election timeouts. */
-const PROMISE = 2
+const GRANT_TIMEOUT = 2
 /** Longest wait for nodes that have not answered, in ms of ticked time from joining: stalls of the event loop do not count. */
 const CONTACT_MS = 10_000
 
 /** On a tick, while there is no lineage: waits, asks, founds. */
-export function driveFounding(s: State): void {
-  if (isHeldUp(s)) return
-  const { ask } = s.founding
-  if (ask !== undefined) return concludeFounding(s, s.now - ask.at >= s.options.timing.electionTimeout && !isYoung(s))
+export function tickBootstrap(s: State): void {
+  if (isBootstrapBlocked(s)) return
+  const { ask } = s.bootstrap
+  if (ask !== undefined) return concludeBootstrap(s, s.now - ask.at >= s.options.timing.electionTimeout && !hasJustJoined(s))
   // Counted from the moment it joined, whoever comes meanwhile.
-  if (s.now - s.founding.startedAt >= s.options.timing.bootstrapDelay * patience(s.options.preference)) askToFound(s)
+  if (s.now - s.bootstrap.startedAt >= s.options.timing.bootstrapDelay * electionDelayFactor(s.options.preference)) requestBootstrap(s)
 }
 
 /** Everybody who is known to be in the group is bonded: there is nothing to wait for. */
 export function onAllMet(s: State): void {
-  if (!isHeldUp(s) && s.founding.ask === undefined) askToFound(s)
+  if (!isBootstrapBlocked(s) && s.bootstrap.ask === undefined) requestBootstrap(s)
 }
 
-function isYoung(s: State): boolean {
-  return s.now - s.founding.startedAt < CONTACT_MS
+function hasJustJoined(s: State): boolean {
+  return s.now - s.bootstrap.startedAt < CONTACT_MS
 }
 
 /** Whether a member that has just joined still waits for a node that may have a lineage, before it founds one or a child. */
 export function awaitsContact(s: State): boolean {
-  return isYoung(s) && (s.founding.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
+  return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
 /** There is a lineage, or this node founds none now. */
-function isHeldUp(s: State): boolean {
-  const { founding, options } = s
+function isBootstrapBlocked(s: State): boolean {
+  const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer') return true
-  const { granted } = founding
+  const { granted } = bootstrap
   if (granted === undefined) return false
-  if (s.now - granted.at < PROMISE * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
-  founding.granted = undefined
+  if (s.now - granted.at < GRANT_TIMEOUT * options.timing.electionTimeout && s.peers.has(granted.peerId)) return true
+  bootstrap.granted = undefined
   return false
 }
 
 /** Bonded, without a lineage, not an observer and not leaving. */
-function isFounder(peer: Peer): boolean {
+function canBootstrap(peer: Peer): boolean {
   return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined
 }
 
 /** What decides on who founds: a disk first, then the best preference, then the lowest peer id. */
-interface Claim {
+interface FounderRank {
   readonly peerId: PeerId
   readonly durable: boolean
-  readonly patience: number
+  readonly delayFactor: number
 }
 
-function claimOf({ id, introduction }: Peer): Claim {
-  return { peerId: id.peerId, durable: introduction?.durable === true, patience: patience(introduction?.preference ?? 'normal') }
+function rankOf({ id, introduction }: Peer): FounderRank {
+  return {
+    peerId: id.peerId,
+    durable: introduction?.durable === true,
+    delayFactor: electionDelayFactor(introduction?.preference ?? 'normal'),
+  }
 }
 
-function ownClaim({ options }: State): Claim {
-  return { peerId: options.me.peerId, durable: options.durable, patience: patience(options.preference) }
+function ownRank({ options }: State): FounderRank {
+  return { peerId: options.me.peerId, durable: options.durable, delayFactor: electionDelayFactor(options.preference) }
 }
 
 /** Whether `a` should found rather than `b`, although `b` has asked first. */
-function outranks(a: Claim, b: Claim): boolean {
-  return a.durable === b.durable ? a.patience < b.patience : a.durable
+function outranks(a: FounderRank, b: FounderRank): boolean {
+  return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
 }
 
 /** Of two that ask at once. */
-function precedes(a: Claim, b: Claim): boolean {
+function precedes(a: FounderRank, b: FounderRank): boolean {
   return outranks(a, b) || (!outranks(b, a) && a.peerId < b.peerId)
 }
 
 /** Unless it has to wait: after an attempt, for `minMembers`, or for a new bond's introduction, which may name a lineage. */
-function askToFound(s: State): void {
+function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
   const peers = [...s.peers.values()]
-  if (s.now < s.founding.retryAt || awaitsContact(s)) return
+  if (s.now < s.bootstrap.retryAt || awaitsContact(s)) return
   if (peers.some((peer) => peer.introduction === undefined && s.now - peer.since < heartbeatInterval)) return
-  const asked = peers.filter(isFounder).map((peer) => peer.id.peerId)
+  const asked = peers.filter(canBootstrap).map((peer) => peer.id.peerId)
   if (1 + asked.length < s.options.minMembers) return
-  const lineageToBe = drawLineage(s, '')
-  s.founding.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
+  const lineageToBe = newLineageId(s, '')
+  s.bootstrap.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
   for (const peerId of asked) s.out.send(peerId, { type: 'founding', lineageToBe, parent: undefined, last: s.log.last })
-  concludeFounding(s, false)
+  concludeBootstrap(s, false)
 }
 
 /** The id of a new history: of the group, the founder, chance and, for a child, where it comes from. */
-export function drawLineage(s: State, origin: string): LineageId {
+export function newLineageId(s: State, origin: string): LineageId {
   const nonce = [...s.prng.bytes(NONCE_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
   return deriveId(s.options.groupId, `${s.options.me.peerId} ${nonce} ${origin}`)
 }
 
-export function onFoundingAsk(s: State, peer: Peer, m: FoundingAsk): void {
+export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const granted = mayGrant(s, peer)
   if (granted) {
-    s.founding.granted = { peerId, at: s.now }
-    s.founding.ask = undefined
+    s.bootstrap.granted = { peerId, at: s.now }
+    s.bootstrap.ask = undefined
   } else if (s.lineage !== undefined) sendHello(s, peerId)
   const { last } = s.log
   s.out.send(peerId, { type: 'founding-answer', lineageToBe: m.lineageToBe, granted, last, committed: committedCursor(s) }, 'nothing')
@@ -119,46 +123,46 @@ export function onFoundingAsk(s: State, peer: Peer, m: FoundingAsk): void {
 /** One promise at a time, but who comes first may take another's: else many who ask at once would hold each other up for ever. */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
-  const { granted, ask } = s.founding
+  const { granted, ask } = s.bootstrap
   const rival = granted === undefined ? undefined : s.peers.get(granted.peerId)
-  if (rival !== undefined && rival !== peer && !precedes(claimOf(peer), claimOf(rival))) return false
-  return ask === undefined || precedes(claimOf(peer), ownClaim(s))
+  if (rival !== undefined && rival !== peer && !precedes(rankOf(peer), rankOf(rival))) return false
+  return ask === undefined || precedes(rankOf(peer), ownRank(s))
 }
 
 /** A member that should found rather than the one that asks does so at once. */
 function insists(s: State, peer: Peer): boolean {
-  return s.lineage === undefined && !s.founding.wasDeclined && outranks(ownClaim(s), claimOf(peer))
+  return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
 }
 
-export function onFoundingAnswer(s: State, peer: Peer, m: FoundingAnswer): void {
-  if (s.founding.ask?.lineageToBe !== m.lineageToBe || s.lineage !== undefined) return
-  s.founding.ask.answers.set(peer.id.peerId, m.granted)
-  concludeFounding(s, false)
+export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse): void {
+  if (s.bootstrap.ask?.lineageToBe !== m.lineageToBe || s.lineage !== undefined) return
+  s.bootstrap.ask.answers.set(peer.id.peerId, m.granted)
+  concludeBootstrap(s, false)
 }
 
 /** All have answered, or have had the time to. */
-function concludeFounding(s: State, isLate: boolean): void {
-  const { ask } = s.founding
+function concludeBootstrap(s: State, isLate: boolean): void {
+  const { ask } = s.bootstrap
   if (ask === undefined) return
   const isWaiting = ask.asked.some((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
   if (isWaiting && !isLate) return
   const grants = ask.asked.filter((peerId) => s.peers.has(peerId) && ask.answers.get(peerId) === true)
-  s.founding.ask = undefined
+  s.bootstrap.ask = undefined
   const isRivalled = [...ask.answers.values()].includes(false)
-  s.founding.wasDeclined ||= isRivalled
+  s.bootstrap.wasDeclined ||= isRivalled
   if (1 + grants.length < s.options.minMembers || isRivalled) {
-    s.founding.retryAt = s.now + s.options.timing.electionTimeout
+    s.bootstrap.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
   const granters = grants.map((peerId) => s.peers.get(peerId) as Peer)
-  found(s, { id: ask.lineageToBe }, granters)
+  createLineage(s, { id: ask.lineageToBe }, granters)
 }
 
 /** Begins a history: the founding entry opens its first term here, so its founder leads it without a vote. */
-export function found(s: State, lineage: Lineage, granters: readonly Peer[]): void {
+export function createLineage(s: State, lineage: Lineage, granters: readonly Peer[]): void {
   s.lineage = lineage
   s.ended = undefined
-  s.meeting = noMeeting()
+  s.merge = initialMergeState()
   s.term++
   s.vote = s.options.me
   s.out.hardStateChanged()
@@ -168,16 +172,16 @@ export function found(s: State, lineage: Lineage, granters: readonly Peer[]): vo
   setLeader(s, s.options.me.peerId)
   const configuration = firstConfiguration(s, granters)
   appendOwn(s, { kind: 'founding', lineage: lineage.id, founder: s.options.me, configuration, ...originOf(lineage) })
-  s.hasNews = true
+  s.mustSendHello = true
   for (const peer of s.peers.values()) {
     peer.progress = undefined
-    beginFeeding(s, peer, peer.introduction?.last)
+    startReplication(s, peer, peer.introduction?.last)
   }
   advanceCommit(s)
 }
 
 function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
-  const { id: _, ...origin } = bare(lineage)
+  const { id: _, ...origin } = bareLineage(lineage)
   return origin
 }
 
@@ -187,11 +191,11 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options
-  const founder = { ...ownClaim(s), ...me, durable, isLeader: true, isVoter: true }
+  const founder = { ...ownRank(s), ...me, durable, isLeader: true, isVoter: true }
   const others = granters
     .filter((peer) => !peer.isLeaving)
-    .map((peer) => ({ ...claimOf(peer), ...peer.id, isLeader: false, isVoter: false }))
-  const chosen = electorateOf([founder, ...others], maxVoters).filter((member) => member !== founder)
+    .map((peer) => ({ ...rankOf(peer), ...peer.id, isLeader: false, isVoter: false }))
+  const chosen = selectVoters([founder, ...others], maxVoters).filter((member) => member !== founder)
   const [second] = chosen
   if (chosen.length === 1 && second !== undefined && !durable && !second.durable && isNew(s, second.peerId)) chosen.pop()
   const voters: Voter[] = [founder, ...chosen].map((each) => ({

@@ -21,12 +21,12 @@ export interface LineageFacts extends Lineage {
 }
 
 /** Without the facts that a hello adds. */
-export function bare({ id, parent, fork, shared }: Lineage): Lineage {
+export function bareLineage({ id, parent, fork, shared }: Lineage): Lineage {
   return { id, ...(parent !== undefined && { parent }), ...(fork !== undefined && { fork }), ...(shared !== undefined && { shared }) }
 }
 
 /** What a history says of itself when it meets another one. Drawn up anew for each message: a decision never rests on old facts. */
-export interface Claim {
+export interface LineageSummary {
   readonly id: LineageId
   /** Histories that this one continues, oldest first. */
   readonly ancestors: readonly LineageId[]
@@ -50,7 +50,7 @@ export interface Handover {
 }
 
 /** What tells which entries a history has, without its log. */
-export interface Descent {
+export interface LogOutline {
   /** The history after those that it continues, oldest first. */
   readonly line: readonly Lineage[]
   /** Where each term began in its log, oldest first. */

@@ -1,15 +1,15 @@
 import type { PeerId } from '@mosaik/core'
 import { appendOwn } from '../append.ts'
 import type { MeetData, YieldData } from '../entry.ts'
-import type { MergeContent, SightingContent, Stance } from '../messages.ts'
+import type { MergeMessage, SightingMessage, Stance } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { Index, LineageId } from '../types.ts'
-import { everyVoterKnows, MERGES, STAMPS } from '../versions.ts'
-import type { Claim } from './lineage.ts'
-import { endFor, wantSnapshot } from './merge-handoff.ts'
-import { MAX_HEARD } from './state.ts'
-import { awaitsUpgrade, claimOf, outranks, prevails } from './summary.ts'
+import { everyVoterKnows, MERGE_VERSION, STAMPS_VERSION } from '../versions.ts'
+import type { LineageSummary } from './lineage.ts'
+import { endLineage, ensureSnapshot } from './merge-handoff.ts'
+import { MAX_KNOWN_LINEAGES } from './state.ts'
+import { awaitsUpgrade, summaryOf, outranks, prevails } from './summary.ts'
 
 // Two histories become one. Their leaders exchange claims; the history that prevails commits a `meet` entry, which binds it to take the other
 // one in; only then does the other one commit a `yield`, its last entry. A bound history yields to nobody, so histories cannot yield in a circle.
@@ -17,13 +17,13 @@ import { awaitsUpgrade, claimOf, outranks, prevails } from './summary.ts'
 /** A message between leaders passes at most a follower of each side, and one more where the leader has just changed. */
 const MAX_HOPS = 4
 /** Periods after which a history that was not heard is forgotten. */
-const MEMORY = 4
+const FORGET_PERIODS = 4
 /** A bound history offers to take the other one in for 4 to 12 periods, and is free 3 periods after the last offer, when none counts any more. */
-const MIN_PATIENCE = 4
-const PATIENCE_SPREAD = 8
-const GRACE = 3
+const MIN_OFFER_PERIODS = 4
+const OFFER_SPREAD_PERIODS = 8
+const RELEASE_PERIODS = 3
 /** Periods for which the state of a lineage that has yielded is expected. */
-const STATE_PATIENCE = 30
+const STATE_WAIT_PERIODS = 30
 
 /** Half an election timeout: between two messages to a history that says nothing. */
 function periodOf(s: State): number {
@@ -36,104 +36,105 @@ export function yieldIndexOf(s: State): Index {
 }
 
 /** On a tick: leaders speak to the other histories they know of; followers tell their leader whom they can reach. */
-export function driveMeeting(s: State): void {
-  const { meeting } = s
+export function tickMerge(s: State): void {
+  const { merge } = s
   const period = periodOf(s)
-  if (s.now - meeting.spokeAt < period || s.lineage === undefined) return
-  for (const [other, { at }] of meeting.heard) if (s.now - at > MEMORY * period) meeting.heard.delete(other)
-  for (const other of meeting.postponed) if (!meeting.heard.has(other)) meeting.postponed.delete(other)
-  const others = historiesAtHand(s)
-  if (s.leading === undefined) return tellSightings(s, others)
+  if (s.now - merge.sentAt < period || s.lineage === undefined) return
+  for (const [other, { at }] of merge.heard) if (s.now - at > FORGET_PERIODS * period) merge.heard.delete(other)
+  for (const other of merge.postponed) if (!merge.heard.has(other)) merge.postponed.delete(other)
+  const others = bondedLineages(s)
+  if (s.leading === undefined) return reportSightings(s, others)
   reviewBinding(s)
-  for (const other of meeting.heard.keys()) others.add(other)
+  for (const other of merge.heard.keys()) others.add(other)
   if (others.size === 0) return
-  meeting.spokeAt = s.now
+  merge.sentAt = s.now
   beginRound(s)
-  for (const other of others) speak(s, other)
+  for (const other of others) sendMerge(s, other)
 }
 
-function beginRound({ meeting, prng }: State): void {
-  meeting.formerRound = meeting.round
-  meeting.round = 1 + Math.floor(prng.float() * (Number.MAX_SAFE_INTEGER - 1))
+function beginRound({ merge, prng }: State): void {
+  merge.formerRound = merge.round
+  merge.round = 1 + Math.floor(prng.float() * (Number.MAX_SAFE_INTEGER - 1))
 }
 
 /** A bonded member of another history has said who it is, or what it can do. */
-export function greet(s: State, peerId: PeerId): void {
+export function greetLineage(s: State, peerId: PeerId): void {
   const peer = s.peers.get(peerId)
   const other = peer?.introduction?.lineage
-  if (peer === undefined || other === undefined || other === s.lineage?.id || peer.version < MERGES || s.leading === undefined) return
-  speak(s, other)
+  if (peer === undefined || other === undefined || other === s.lineage?.id || peer.version < MERGE_VERSION || s.leading === undefined)
+    return
+  sendMerge(s, other)
 }
 
-function historiesAtHand(s: State): Set<LineageId> {
+function bondedLineages(s: State): Set<LineageId> {
   const others = new Set<LineageId>()
   for (const { introduction, version } of s.peers.values()) {
     const other = introduction?.lineage
-    if (other !== undefined && other !== s.lineage?.id && version >= MERGES) others.add(other)
+    if (other !== undefined && other !== s.lineage?.id && version >= MERGE_VERSION) others.add(other)
   }
   return others
 }
 
-function tellSightings(s: State, others: ReadonlySet<LineageId>): void {
-  if (others.size === 0 || s.leader === undefined || (s.peers.get(s.leader)?.version ?? 0) < MERGES) return
-  s.meeting.spokeAt = s.now
+function reportSightings(s: State, others: ReadonlySet<LineageId>): void {
+  if (others.size === 0 || s.leader === undefined || (s.peers.get(s.leader)?.version ?? 0) < MERGE_VERSION) return
+  s.merge.sentAt = s.now
   for (const other of others) s.out.send(s.leader, { type: 'sighting', other }, 'nothing')
 }
 
-export function onSighting(s: State, peer: Peer, { other }: SightingContent): void {
-  if (s.leading === undefined || other === s.lineage?.id || historiesAtHand(s).has(other)) return
-  hear(s, other, peer.id.peerId, s.meeting.heard.get(other)?.round ?? 0)
+export function onSighting(s: State, peer: Peer, { other }: SightingMessage): void {
+  if (s.leading === undefined || other === s.lineage?.id || bondedLineages(s).has(other)) return
+  noteLineage(s, other, peer.id.peerId, s.merge.heard.get(other)?.round ?? 0)
 }
 
-function hear(s: State, other: LineageId, via: PeerId, round: number): void {
-  const { heard } = s.meeting
+function noteLineage(s: State, other: LineageId, via: PeerId, round: number): void {
+  const { heard } = s.merge
   heard.delete(other)
   heard.set(other, { via, at: s.now, round })
-  for (const oldest of heard.keys()) if (heard.size > MAX_HEARD) heard.delete(oldest)
+  for (const oldest of heard.keys()) if (heard.size > MAX_KNOWN_LINEAGES) heard.delete(oldest)
 }
 
 /** Says to another history what this one is and what it offers. */
-function speak(s: State, other: LineageId): void {
+function sendMerge(s: State, other: LineageId): void {
   const stance = stanceTowards(s, other)
   const via = routeTo(s, other)
   if (s.lineage === undefined || stance === undefined || via === undefined) return
-  if (s.meeting.round === 0) beginRound(s)
-  const { round, heard } = s.meeting
+  if (s.merge.round === 0) beginRound(s)
+  const { round, heard } = s.merge
   const echo = heard.get(other)?.round ?? 0
-  s.out.send(via, { type: 'merge', to: other, claim: claimOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
+  s.out.send(via, { type: 'merge', to: other, claim: summaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
 }
 
 /** Undefined: nothing can be said now. */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
-  if (s.log.yieldIndex !== undefined || !mayTakePart(s)) return undefined
+  if (s.log.yieldIndex !== undefined || !canMerge(s)) return undefined
   const { binding } = s.log
-  if (s.meeting.postponed.has(other)) return 'busy'
+  if (s.merge.postponed.has(other)) return 'busy'
   if (binding.bound === undefined) return 'free'
-  return binding.bound === other && binding.index <= s.commit && !isTired(s) ? 'takes' : 'busy'
+  return binding.bound === other && binding.index <= s.commit && !hasOfferExpired(s) ? 'takes' : 'busy'
 }
 
 /** Only a history that can commit now decides anything, and only where all voters know what its entries mean. */
-function mayTakePart(s: State): boolean {
+function canMerge(s: State): boolean {
   return (
     s.leading !== undefined &&
     s.commit >= s.leading.start &&
     s.leading.transfer === undefined &&
     s.closing === undefined &&
-    everyVoterKnows(s, MERGES) &&
+    everyVoterKnows(s, MERGE_VERSION) &&
     !awaitsStamps(s)
   )
 }
 
 /** Whether this leader is about to get stamps, with which its lineage merges states instead of commands. */
 function awaitsStamps(s: State): boolean {
-  return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS)
+  return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
 }
 
 /** Notes whether the merge with another lineage waits for an upgrade, and returns that. */
-function postpones(s: State, own: Claim, other: Claim): boolean {
-  const { postponed } = s.meeting
+function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
+  const { postponed } = s.merge
   if (!awaitsUpgrade(own, other)) {
     postponed.delete(other.id)
     return false
@@ -145,94 +146,94 @@ function postpones(s: State, own: Claim, other: Claim): boolean {
 
 /** The member through which the other history was heard last, or any bonded member of it. */
 function routeTo(s: State, other: LineageId): PeerId | undefined {
-  const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGES)
-  const via = s.meeting.heard.get(other)?.via
+  const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGE_VERSION)
+  const via = s.merge.heard.get(other)?.via
   if (via !== undefined && s.peers.has(via) && (direct.length === 0 || direct.some(({ id }) => id.peerId === via))) return via
   return direct[Math.floor(s.prng.float() * direct.length)]?.id.peerId
 }
 
 /** What a leader says to another history, on its way or at its end. */
-export function onMerge(s: State, peer: Peer, m: MergeContent): void {
+export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
     // This history's leader asks a follower to carry it.
-    if (m.claim.id === s.lineage.id && s.leading === undefined) carry(s, routeTo(s, m.to), m)
+    if (m.claim.id === s.lineage.id && s.leading === undefined) relayMerge(s, routeTo(s, m.to), m)
     return
   }
   if (m.claim.id === s.lineage.id) return
-  hear(s, m.claim.id, peer.id.peerId, m.round)
-  if (s.leading === undefined) carry(s, s.leader, m)
-  else answer(s, m)
+  noteLineage(s, m.claim.id, peer.id.peerId, m.round)
+  if (s.leading === undefined) relayMerge(s, s.leader, m)
+  else respondToMerge(s, m)
 }
 
-function carry(s: State, to: PeerId | undefined, m: MergeContent): void {
-  if (to === undefined || (s.peers.get(to)?.version ?? 0) < MERGES) return
+function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
+  if (to === undefined || (s.peers.get(to)?.version ?? 0) < MERGE_VERSION) return
   const { claim, stance, round, echo } = m
   s.out.send(to, { type: 'merge', to: m.to, claim, stance, round, echo, hops: m.hops + 1 }, 'nothing')
 }
 
-function answer(s: State, { claim, stance, echo }: MergeContent): void {
-  const { lineage, log, meeting } = s
+function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
+  const { lineage, log, merge } = s
   const other = claim.id
-  if (lineage !== undefined && stance !== 'yields' && mayTakePart(s) && postpones(s, claimOf(s, lineage.id), claim)) return
+  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, summaryOf(s, lineage.id), claim)) return
   if (stance === 'busy') return // the next period will tell
-  if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !mayTakePart(s)) return speak(s, other)
+  if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
-  const own = claimOf(s, lineage.id)
+  const own = summaryOf(s, lineage.id)
   if (bound === other) {
     // Observers of an earlier version propose the commands again, which must not overtake the state. They stop at its first piece.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
-      meeting.expectsStateUntil = s.now + STATE_PATIENCE * periodOf(s)
+      merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
     // Both have bound themselves to take the other one in, and the higher id gives that up; or the other one has come to outrank this one.
-    else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) release(s)
-    else speak(s, other)
-  } else if (bound !== undefined) speak(s, other)
+    else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
+    else sendMerge(s, other)
+  } else if (bound !== undefined) sendMerge(s, other)
   else if (stance === 'takes') {
-    const isFresh = echo !== 0 && (echo === meeting.round || echo === meeting.formerRound)
+    const isFresh = echo !== 0 && (echo === merge.round || echo === merge.formerRound)
     if (isFresh && !outranks(own, claim)) appendOwn(s, { kind: 'yield', to: other })
-    else speak(s, other)
+    else sendMerge(s, other)
   } else if (stance === 'free') {
     if (prevails(own, claim)) appendOwn(s, { kind: 'meet', other })
-    else speak(s, other)
+    else sendMerge(s, other)
   }
 }
 
 /** Gives up taking another history in: its own id in a `meet` entry says so. */
-function release(s: State): void {
+function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
 }
 
-function isTired({ now, meeting: { bound } }: State): boolean {
-  return bound !== undefined && now - bound.at >= bound.patience
+function hasOfferExpired({ now, merge: { bound } }: State): boolean {
+  return bound !== undefined && now - bound.at >= bound.offerMs
 }
 
 /** A history that vanishes, or is itself bound, must not bind this one for ever. */
 function reviewBinding(s: State): void {
-  const { meeting, log } = s
+  const { merge, log } = s
   const { bound, index } = log.binding
-  if (bound === undefined || log.yieldIndex !== undefined) return void (meeting.bound = undefined)
-  if (index > s.commit || !mayTakePart(s)) return
+  if (bound === undefined || log.yieldIndex !== undefined) return void (merge.bound = undefined)
+  if (index > s.commit || !canMerge(s)) return
   const period = periodOf(s)
-  meeting.bound ??= { at: s.now, patience: period * (MIN_PATIENCE + s.prng.float() * PATIENCE_SPREAD) }
-  if (s.now - meeting.bound.at < meeting.bound.patience + GRACE * period) return
-  meeting.bound = undefined
-  release(s)
+  merge.bound ??= { at: s.now, offerMs: period * (MIN_OFFER_PERIODS + s.prng.float() * OFFER_SPREAD_PERIODS) }
+  if (s.now - merge.bound.at < merge.bound.offerMs + RELEASE_PERIODS * period) return
+  merge.bound = undefined
+  releaseBinding(s)
 }
 
 /** Committed: this history is bound to take the other one in, or free again. */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
-  s.meeting.bound = undefined
+  s.merge.bound = undefined
   if (s.leading === undefined || s.log.binding.index !== index || bound === undefined) return
-  wantSnapshot(s)
-  speak(s, bound)
+  ensureSnapshot(s)
+  sendMerge(s, bound)
 }
 
 /** Committed: the history has ended. Its members keep everything until they hold the state of another one. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
   // A parent that yielded without ever committing it has been recovered instead.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
-  endFor(s, to, index)
-  speak(s, to)
+  endLineage(s, to, index)
+  sendMerge(s, to)
 }

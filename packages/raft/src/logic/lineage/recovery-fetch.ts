@@ -1,25 +1,25 @@
 import type { PeerId } from '@mosaik/core'
 import { appendEntry } from '../append.ts'
 import { commitTo } from '../commit.ts'
-import { cut, hasUpTo, requestSnapshot } from '../follower.ts'
-import type { FetchContent, FetchedContent } from '../messages.ts'
+import { truncateLog, hasUpTo, requestSnapshot } from '../follower.ts'
+import type { FetchRequest, FetchResponse } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower, setTerm } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot-meta.ts'
-import { settledMeta } from '../snapshot.ts'
+import { offerableSnapshot } from '../snapshot.ts'
 import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
-import { MERGES } from '../versions.ts'
+import { MERGE_VERSION } from '../versions.ts'
 
 // While a lineage has no leader and no majority, who wants to go on with it takes the most advanced log of the survivors.
 // Entries of term T came from the leader of T, so taking them from whoever has them is as if that leader's frames came late.
 
 /** Begins to take over what this survivor has. */
 export function fetchFrom(s: State, peerId: PeerId): void {
-  ask(s, peerId, s.log.last)
+  requestEntries(s, peerId, s.log.last)
 }
 
-function ask(s: State, peerId: PeerId, previous: Cursor): void {
+function requestEntries(s: State, peerId: PeerId, previous: Cursor): void {
   s.recovery.fetching = { peerId, previous, at: s.now }
   s.out.send(peerId, { type: 'fetch', previous })
 }
@@ -28,14 +28,15 @@ export function abandonFetch(s: State): void {
   s.recovery.fetching = undefined
 }
 
-export function onFetch(s: State, peer: Peer, { previous }: FetchContent): void {
+export function onFetch(s: State, peer: Peer, { previous }: FetchRequest): void {
   const { log } = s
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
     // The two agree, if at all, on what is no longer in this log.
-    const snapshot = settledMeta(s, peer)
-    if (snapshot !== undefined) s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGES && { fetched: true }) })
+    const snapshot = offerableSnapshot(s, peer)
+    if (snapshot !== undefined)
+      s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
     return
   }
   if (common !== previous) return s.out.send(peerId, { type: 'fetched', previous: common, entries: [] })
@@ -45,7 +46,7 @@ export function onFetch(s: State, peer: Peer, { previous }: FetchContent): void 
   s.out.send(peerId, { type: 'fetched', previous, entries }, 'log')
 }
 
-export function onFetched(s: State, peer: Peer, m: FetchedContent): void {
+export function onFetched(s: State, peer: Peer, m: FetchResponse): void {
   const { recovery, log } = s
   const { peerId } = peer.id
   if (recovery.fetching?.peerId !== peerId || s.leader !== undefined) return
@@ -53,20 +54,20 @@ export function onFetched(s: State, peer: Peer, m: FetchedContent): void {
     const { previous } = recovery.fetching
     if (m.previous.index === previous.index && m.previous.term === previous.term) return abandonFetch(s)
     const common = log.candidateFor(m.previous.index, m.previous.term)
-    if (common.index >= s.commit && common.index < previous.index) return ask(s, peerId, common)
+    if (common.index >= s.commit && common.index < previous.index) return requestEntries(s, peerId, common)
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
-  if (!take(s, m)) {
+  if (!appendFetched(s, m)) {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
-  s.hasNews = true // Other members decide by the end of this log.
-  ask(s, peerId, s.log.last)
+  s.mustSendHello = true // Other members decide by the end of this log.
+  requestEntries(s, peerId, s.log.last)
 }
 
 /** False where the entries contradict what is committed here. */
-function take(s: State, { previous, entries }: FetchedContent): boolean {
+function appendFetched(s: State, { previous, entries }: FetchResponse): boolean {
   if (s.log.termAt(previous.index) !== previous.term) return false
   for (const entry of entries) {
     if (entry.index !== previous.index + 1 && entry.index > s.log.lastIndex + 1) return false
@@ -75,7 +76,7 @@ function take(s: State, { previous, entries }: FetchedContent): boolean {
       if (entry.index <= s.commit) return false
       // The leader of this term may be alive, and count on the entries that this member has acknowledged. A later term ends that.
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
-      cut(s, entry.index)
+      truncateLog(s, entry.index)
     }
     if (entry.term > s.term) setTerm(s, entry.term)
     appendEntry(s, entry)
@@ -91,5 +92,5 @@ export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta)
   if (snapshot.term > s.term) setTerm(s, snapshot.term)
   if (!hasUpTo(s, snapshot)) return requestSnapshot(s, snapshot)
   commitTo(s, snapshot.index)
-  ask(s, peerId, s.log.last)
+  requestEntries(s, peerId, s.log.last)
 }

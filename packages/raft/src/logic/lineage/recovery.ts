@@ -1,42 +1,42 @@
 import { commitTo } from '../commit.ts'
 import { isUpToDate } from '../election.ts'
-import { isForeign } from '../membership/reachability.ts'
-import type { FoundingAnswer, FoundingAsk } from '../messages.ts'
-import { patience } from '../options.ts'
+import { isOfOtherLineage } from '../membership/reachability.ts'
+import type { BootstrapResponse, BootstrapRequest } from '../messages.ts'
+import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower } from '../role.ts'
 import { committedCursor, type State } from '../state.ts'
 import type { Cursor } from '../types.ts'
-import { MERGES } from '../versions.ts'
-import { awaitsContact, drawLineage, found } from './bootstrap.ts'
-import { followChild, forsake } from './join.ts'
+import { MERGE_VERSION } from '../versions.ts'
+import { awaitsContact, newLineageId, createLineage } from './bootstrap.ts'
+import { followChild, abandonEmptyLineage } from './join.ts'
 import { abandonFetch, fetchFrom } from './recovery-fetch.ts'
-import { isDue, isStuck, knowsVoters } from './recovery-timing.ts'
-import { driveRejoin } from './rejoin.ts'
+import { isRecoveryDue, needsRecovery, knowsVoters } from './recovery-timing.ts'
+import { tickRejoin } from './rejoin.ts'
 
-const PROMISE = 2
+const GRANT_TIMEOUT = 2
 
 /** The timeout of a fetch grows to 64 election timeouts. A link that needs longer for one frame cannot carry a recovery. */
 const MAX_DOUBLINGS = 6
 
 /** On a tick: can this history go on by itself, and is it this node's turn to go on without those who are missing? */
-export function driveRecovery(s: State): void {
+export function tickRecovery(s: State): void {
   const { recovery } = s
-  if (!isStuck(s)) return calmDown(s)
+  if (!needsRecovery(s)) return resetRecovery(s)
   recovery.since ??= s.now
   const { electionTimeout } = s.options.timing
-  if (recovery.granted !== undefined && s.now - recovery.granted.at >= PROMISE * electionTimeout) recovery.granted = undefined
+  if (recovery.granted !== undefined && s.now - recovery.granted.at >= GRANT_TIMEOUT * electionTimeout) recovery.granted = undefined
   if (recovery.granted !== undefined || s.closing !== undefined || s.installing !== undefined) return
-  const foreigner = ledForeigner(s)
-  if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return forsake(s)
+  const foreigner = peerOfLedLineage(s)
+  if (foreigner !== undefined && s.log.lastIndex === 0 && s.now - recovery.since >= electionTimeout) return abandonEmptyLineage(s)
   for (const peer of s.peers.values()) if (followChild(s, peer)) return
-  if (driveRejoin(s) || s.options.preference === 'observer') return
-  if (!isDue(s, turnOf(s))) return learnVoters(s)
+  if (tickRejoin(s) || s.options.preference === 'observer') return
+  if (!isRecoveryDue(s, recoveryRank(s))) return learnVoters(s)
   if (recovery.fetching !== undefined) {
     if (s.now - recovery.fetching.at < electionTimeout * 2 ** recovery.lateFetches) return
     recovery.lateFetches = Math.min(recovery.lateFetches + 1, MAX_DOUBLINGS)
     abandonFetch(s)
-  } else if (recovery.ask !== undefined) conclude(s, s.now - recovery.ask.at >= electionTimeout)
+  } else if (recovery.ask !== undefined) concludeRecovery(s, s.now - recovery.ask.at >= electionTimeout)
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
 
@@ -49,7 +49,7 @@ function learnVoters(s: State): void {
   }
 }
 
-function calmDown(s: State): void {
+function resetRecovery(s: State): void {
   const { recovery } = s
   recovery.since = undefined
   recovery.ask = undefined
@@ -63,29 +63,29 @@ function calmDown(s: State): void {
 
 /** The operator says that the missing voters will not return, whatever they have on disk. */
 export function recoverNow(s: State): void {
-  if (s.options.preference === 'observer') return urgeOthers(s)
-  if (!isStuck(s)) return
+  if (s.options.preference === 'observer') return forwardForcedRecovery(s)
+  if (!needsRecovery(s)) return
   s.recovery.isForced = true
   s.recovery.retryAt = s.now
 }
 
 /** An observer continues no history, and hands on the operator's word to those that can: they decline its question, and remember that. */
-function urgeOthers(s: State): void {
+function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
   for (const { id, introduction, version } of s.peers.values()) {
     const parent = introduction?.lineage
-    if (parent === undefined || introduction?.preference === 'observer' || version < MERGES) continue
-    s.out.send(id.peerId, { type: 'founding', lineageToBe: drawLineage(s, parent), parent, last: s.log.last, forced: true })
+    if (parent === undefined || introduction?.preference === 'observer' || version < MERGE_VERSION) continue
+    s.out.send(id.peerId, { type: 'founding', lineageToBe: newLineageId(s, parent), parent, last: s.log.last, forced: true })
   }
 }
 
 /** A bonded member of another history that has a leader. */
-function ledForeigner(s: State): Peer | undefined {
-  for (const peer of s.peers.values()) if (isForeign(s, peer) && peer.introduction?.led === true) return peer
+function peerOfLedLineage(s: State): Peer | undefined {
+  for (const peer of s.peers.values()) if (isOfOtherLineage(s, peer) && peer.introduction?.led === true) return peer
   return undefined
 }
 
-function turnOf(s: State): number {
+function recoveryRank(s: State): number {
   let turn = 0
   for (const peer of s.peers.values()) if (isSurvivor(s, peer) && comesBefore(s, peer)) turn++
   return turn
@@ -100,7 +100,7 @@ function isSurvivor(s: State, peer: Peer): boolean {
 function comesBefore(s: State, peer: Peer): boolean {
   const hasLog = (peer.introduction?.last.index ?? 0) > 0
   if (hasLog !== s.log.lastIndex > 0) return hasLog
-  const difference = patience(peer.introduction?.preference ?? 'normal') - patience(s.options.preference)
+  const difference = electionDelayFactor(peer.introduction?.preference ?? 'normal') - electionDelayFactor(s.options.preference)
   return difference < 0 || (difference === 0 && peer.id.peerId < s.options.me.peerId)
 }
 
@@ -108,30 +108,30 @@ function comesBefore(s: State, peer: Peer): boolean {
 function askSurvivors(s: State): void {
   const parent = s.lineage?.id
   const asked = [...s.peers.values()].filter((peer) => peer.introduction?.lineage === parent).map((peer) => peer.id.peerId)
-  const lineageToBe = drawLineage(s, `${parent} ${s.log.lastTerm} ${s.log.lastIndex}`)
+  const lineageToBe = newLineageId(s, `${parent} ${s.log.lastTerm} ${s.log.lastIndex}`)
   s.recovery.ask = { lineageToBe, at: s.now, asked, answers: new Map() }
   for (const peerId of asked) {
-    const forced = s.recovery.isForced && (s.peers.get(peerId)?.version ?? 0) >= MERGES
+    const forced = s.recovery.isForced && (s.peers.get(peerId)?.version ?? 0) >= MERGE_VERSION
     s.out.send(peerId, { type: 'founding', lineageToBe, parent, last: s.log.last, ...(forced && { forced }) })
   }
-  conclude(s, false)
+  concludeRecovery(s, false)
 }
 
 /** A survivor of this lineage wants to go on with a child of it. */
-export function onRecoveryAsk(s: State, peer: Peer, m: FoundingAsk): void {
+export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const { recovery } = s
   if (peer.introduction !== undefined) peer.introduction = { ...peer.introduction, last: m.last }
   const rival = recovery.granted === undefined ? undefined : s.peers.get(recovery.granted.peerId)
   const isFree = rival === undefined || rival === peer || precedes(peer, rival)
-  const stuck = isStuck(s)
+  const stuck = needsRecovery(s)
   if (stuck && m.forced === true) recovery.isForced = true
-  const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isDue(s, 0)
+  const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
   // Who is ahead knows newer voters: what this node thinks of its majority is out of date.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
-  const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isDue(s, 0))
+  const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
   if (granted) {
     recovery.granted = { peerId, at: s.now }
     recovery.ask = undefined
@@ -142,18 +142,18 @@ export function onRecoveryAsk(s: State, peer: Peer, m: FoundingAsk): void {
   s.out.send(peerId, { type: 'founding-answer', lineageToBe, granted, last: s.log.last, committed: committedCursor(s) }, 'log')
 }
 
-export function onRecoveryAnswer(s: State, peer: Peer, m: FoundingAnswer): void {
+export function onRecoveryResponse(s: State, peer: Peer, m: BootstrapResponse): void {
   const { ask } = s.recovery
   if (ask?.lineageToBe !== m.lineageToBe) return
   ask.answers.set(peer.id.peerId, m)
-  conclude(s, false)
+  concludeRecovery(s, false)
 }
 
 /**
  * When all have answered: first get what anybody knows to be committed, then whatever a more advanced log has; only
  * then found the child, with who granted it.
  */
-function conclude(s: State, isLate: boolean): void {
+function concludeRecovery(s: State, isLate: boolean): void {
   const { ask, contradicted } = s.recovery
   if (ask === undefined || s.lineage === undefined) return
   const { electionTimeout } = s.options.timing
@@ -181,16 +181,16 @@ function conclude(s: State, isLate: boolean): void {
   if (best !== undefined) return fetchFrom(s, best[0])
   if (s.log.lastIndex === 0) {
     // Those who have something may only be out of reach for now.
-    if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) forsake(s)
+    if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) abandonEmptyLineage(s)
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= PROMISE * electionTimeout) return // The grants have expired, so it asks again.
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The grants have expired, so it asks again.
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
   const parent = s.lineage.id
-  found(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)
+  createLineage(s, { id: ask.lineageToBe, parent, fork, shared: s.commit }, granters)
 }
 
 function hasLongerLog(s: State, { introduction }: Peer): boolean {
@@ -205,6 +205,6 @@ function has(s: State, cursor: Cursor): boolean {
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0
   if (hasLog(a) !== hasLog(b)) return hasLog(a)
-  const gladness = (peer: Peer): number => patience(peer.introduction?.preference ?? 'normal')
-  return gladness(a) < gladness(b) || (gladness(a) === gladness(b) && a.id.peerId < b.id.peerId)
+  const delayFactor = (peer: Peer): number => electionDelayFactor(peer.introduction?.preference ?? 'normal')
+  return delayFactor(a) < delayFactor(b) || (delayFactor(a) === delayFactor(b) && a.id.peerId < b.id.peerId)
 }

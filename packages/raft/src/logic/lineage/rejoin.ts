@@ -1,14 +1,14 @@
-import { isLiving, reachesEnoughMembers } from '../membership/reachability.ts'
+import { isOfLiveLineage, reachesEnoughMembers } from '../membership/reachability.ts'
 import type { StateOffer } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
 import type { Index } from '../types.ts'
 import { bindingOf } from './binding.ts'
-import { adopt } from './join.ts'
+import { adoptLineage } from './join.ts'
 import type { Lineage } from './lineage.ts'
-import { isDue, isStuck } from './recovery-timing.ts'
+import { isRecoveryDue, needsRecovery } from './recovery-timing.ts'
 import { hasOlderVoter } from './stamps.ts'
-import { noRecovery } from './state.ts'
+import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
 // A member whose lineage has lost its majority joins the leader of another lineage rather than found a child. It asks for that lineage's
@@ -18,8 +18,8 @@ import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 const OFFER_TIMEOUT = 3
 
 /** Asks a living lineage for its state. Returns true while this member must not found a child. Called on ticks while the lineage is stuck. */
-export function driveRejoin(s: State): boolean {
-  const living = [...s.peers.values()].filter((peer) => isLiving(s, peer))
+export function tickRejoin(s: State): boolean {
+  const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
   const longer = living.length === 0 ? longerLineage(s) : undefined
   if (longer !== undefined) return abandonLineage(s, longer)
@@ -42,7 +42,7 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   const { rejoin } = s.recovery
   const other = line.at(-1)?.id
   if (rejoin === undefined || rejoin.isMoving || other === undefined || s.lineage === undefined) return
-  if (!isStuck(s) || !isLiving(s, peer) || s.closing !== undefined || s.installing !== undefined) return
+  if (!needsRecovery(s) || !isOfLiveLineage(s, peer) || s.closing !== undefined || s.installing !== undefined) return
   const target = ancestryOf(other, line, bindingOf(snapshot).took)
   const isLossless = losesNothing(s, target)
   if (!isLossless && canContinueAlone(s)) return void (rejoin.awaitsUntil = s.now)
@@ -51,7 +51,7 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
   // Voters on disk are awaited without limit, but not beside a living lineage: if they return, their lineage merges with it.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
-  if (!isDescendant && !isLastChance && !isOverdue && !isDue(s, 0)) return
+  if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
@@ -81,7 +81,7 @@ function canContinueAlone(s: State): boolean {
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
-  if (reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isDue(s, 0)) return undefined
+  if (reachesEnoughMembers(s) || !hasQuorumOf(s, () => true) || !isRecoveryDue(s, 0)) return undefined
   let longest = { index: s.log.lastIndex, lineage: s.lineage }
   for (const { introduction, mayVote } of s.peers.values()) {
     if (!mayVote || introduction?.origin === undefined) continue
@@ -95,8 +95,8 @@ function longerLineage(s: State): Lineage | undefined {
 /** A member that holds anything returns as a new incarnation, and hands that over once its next lineage has a leader. */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {
-    s.recovery = noRecovery()
-    adopt(s, next)
+    s.recovery = initialRecoveryState()
+    adoptLineage(s, next)
   } else {
     s.halted = `its lineage has fewer than ${s.options.quorum} members (quorum), and the other members are in another one`
     s.out.emit({ type: 'breach', reason: s.halted })

@@ -2,11 +2,11 @@ import type { PeerId } from '@mosaik/core'
 import { appendOwn } from '../append.ts'
 import { sameMember } from '../configuration.ts'
 import { STAMPS_SESSION } from '../entry.ts'
-import { isForeign } from '../membership/reachability.ts'
+import { isOfOtherLineage } from '../membership/reachability.ts'
 import type { Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
-import { STAMPS } from '../versions.ts'
+import { STAMPS_VERSION } from '../versions.ts'
 
 /** Heartbeat intervals within which a peer of version 2 or later has announced its version and whether it has stamps. */
 const ANNOUNCEMENT = 2
@@ -18,14 +18,14 @@ const ANNOUNCEMENT = 2
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
   if (leading === undefined || holdings?.mergesStates !== true || holdings.hasStamps || leading.hasBegunStamps === true) return
-  if (leading.start > 1 && !hasNobodyStamps(s, leading.start)) return
+  if (leading.start > 1 && !noPeerHasStamps(s, leading.start)) return
   leading.hasBegunStamps = true
   appendOwn(s, { kind: 'session-expire', session: STAMPS_SESSION })
 }
 
-function hasNobodyStamps(s: State, start: number): boolean {
+function noPeerHasStamps(s: State, start: number): boolean {
   if (s.applied < start || s.leading?.transfer !== undefined || s.log.yieldIndex !== undefined) return false
-  return s.peers.values().every((peer) => isForeign(s, peer) || (hasAnnounced(s, peer) && !peer.hasStamps))
+  return s.peers.values().every((peer) => isOfOtherLineage(s, peer) || (hasAnnounced(s, peer) && !peer.hasStamps))
 }
 
 /** Whether the version of a peer is known: it has announced one, or has had the time to. */
@@ -46,13 +46,13 @@ export function everyVoterHasStamps(s: State): boolean {
 export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
   return s.peers
     .values()
-    .some((peer) => peer.introduction?.lineage === lineage && peer.mayVote && peer.version < STAMPS && hasAnnounced(s, peer))
+    .some((peer) => peer.introduction?.lineage === lineage && peer.mayVote && peer.version < STAMPS_VERSION && hasAnnounced(s, peer))
 }
 
 /** Returns those of `peerIds` that may have the annex of a snapshot, the leader first; undefined while the version of one is not known. */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])
   const rank = ({ id, hasStamps }: Peer): number => (id.peerId === s.leader ? 0 : hasStamps ? 1 : 2)
-  const sources = peers.filter(({ version }) => version >= STAMPS).sort((a, b) => rank(a) - rank(b))
+  const sources = peers.filter(({ version }) => version >= STAMPS_VERSION).sort((a, b) => rank(a) - rank(b))
   return peers.some((peer) => !hasAnnounced(s, peer)) ? undefined : sources.map(({ id }) => id.peerId)
 }

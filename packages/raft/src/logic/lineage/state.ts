@@ -1,12 +1,12 @@
 import type { PeerId } from '@mosaik/core'
-import type { FoundingAnswer } from '../messages.ts'
+import type { BootstrapResponse } from '../messages.ts'
 import type { Cursor, Index, LineageId } from '../types.ts'
 
 /** Where a lineage that has lost its majority stands, on this node. */
-export interface Recovery {
+export interface RecoveryState {
   /** Since when no majority of the voters has had a bond. */
   since: number | undefined
-  ask: RecoveryAsk | undefined
+  ask: RecoveryAttempt | undefined
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   /** From whom entries are fetched. */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
@@ -30,14 +30,14 @@ interface Rejoin {
   isMoving: boolean
 }
 
-interface RecoveryAsk {
+interface RecoveryAttempt {
   readonly lineageToBe: LineageId
   readonly at: number
   readonly asked: readonly PeerId[]
-  readonly answers: Map<PeerId, FoundingAnswer>
+  readonly answers: Map<PeerId, BootstrapResponse>
 }
 
-export function noRecovery(): Recovery {
+export function initialRecoveryState(): RecoveryState {
   return {
     since: undefined,
     ask: undefined,
@@ -51,20 +51,20 @@ export function noRecovery(): Recovery {
 }
 
 /** Other histories that are known at once; beyond it the one that was silent longest is forgotten until it is heard again. */
-export const MAX_HEARD = 64
+export const MAX_KNOWN_LINEAGES = 64
 
 /** What this member knows of other histories just now. None of it is stored, and none of it is kept for longer than a few seconds. */
-export interface Meeting {
+export interface MergeState {
   /** Histories that have been heard lately, the newest last. */
-  readonly heard: Map<LineageId, Heard>
+  readonly heard: Map<LineageId, KnownLineage>
   /** Names what this leader says in a period; an offer is accepted only as an answer to one of the last two periods. */
   round: number
   formerRound: number
-  spokeAt: number
+  sentAt: number
   /** Since when this leader has known that its history is bound, and for how long it offers to take the other one in. */
-  bound: { readonly at: number; readonly patience: number } | undefined
+  bound: { readonly at: number; readonly offerMs: number } | undefined
   /** Members of ended histories that wait for a snapshot of this one. */
-  readonly askers: Set<PeerId>
+  readonly requesters: Set<PeerId>
   /** When a snapshot was last wanted for them. */
   markedAt: number
   /** When this follower last asked to lead because it reaches members that the leader does not. */
@@ -75,7 +75,7 @@ export interface Meeting {
   expectsStateUntil: number
 }
 
-export interface Heard {
+export interface KnownLineage {
   /** The member that carries messages there: one of the other history, or a follower that is bonded with one. */
   readonly via: PeerId
   readonly at: number
@@ -83,14 +83,14 @@ export interface Heard {
   readonly round: number
 }
 
-export function noMeeting(): Meeting {
+export function initialMergeState(): MergeState {
   return {
     heard: new Map(),
     round: 0,
     formerRound: 0,
-    spokeAt: -Infinity,
+    sentAt: -Infinity,
     bound: undefined,
-    askers: new Set(),
+    requesters: new Set(),
     markedAt: -Infinity,
     bridgedAt: -Infinity,
     postponed: new Set(),
@@ -99,7 +99,7 @@ export function noMeeting(): Meeting {
 }
 
 /** How far a node without a lineage has come. */
-export interface Founding {
+export interface BootstrapState {
   /** When it joined the group, or was no longer an observer. */
   startedAt: number
   /** The own question to the others. */
@@ -115,12 +115,12 @@ export interface Founding {
   isContactPending: boolean
 }
 
-export function noFounding(): Founding {
+export function initialBootstrapState(): BootstrapState {
   return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false }
 }
 
 /** A history that has committed its end, on a member that still has all of it. */
-export interface Ended {
+export interface EndedLineage {
   /** The history that takes it in. */
   readonly to: LineageId
   /** Its last entry. */

@@ -1,10 +1,10 @@
 import { deriveId } from '@mosaik/core'
 import type { CommandsData, Entry } from '../entry.ts'
 import type { Index, LineageId, Term } from '../types.ts'
-import type { Descent, Lineage } from './lineage.ts'
+import type { LogOutline, Lineage } from './lineage.ts'
 
 /** What a member has of a history that has ended, and the other one has not. */
-export interface Legacy {
+export interface UnmergedCommands {
   /** Entries with commands, oldest first. */
   readonly entries: readonly Entry[]
   /** The same commands as they are proposed to the other history: under names that every member gives them, so that they count once there. */
@@ -14,12 +14,12 @@ export interface Legacy {
 }
 
 /** `entries`: all that is left of the log of `own` up to where it ended. `by`: the history that took it in. */
-export function legacyOf(own: readonly Lineage[], by: Descent, entries: readonly Entry[]): Legacy {
-  const isNative = nativesOf(by)
-  const names = new Names(own)
+export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entries: readonly Entry[]): UnmergedCommands {
+  const isNative = containmentTestOf(by)
+  const names = new BatchNamer(own)
   const left: Entry[] = []
   const proposals: CommandsData[] = []
-  const recent = new Recent()
+  const recent = new RecentBatches()
   const seen = new Set<string>()
   const [oldest] = entries
   const isComplete = oldest !== undefined && (oldest.index === 1 || isNative(names.of(oldest)))
@@ -30,10 +30,10 @@ export function legacyOf(own: readonly Lineage[], by: Descent, entries: readonly
     // A batch that was sent again is in the log twice, and was applied once.
     const isAgain = seen.has(`${session} ${number}`)
     seen.add(`${session} ${number}`)
-    const name = isNamed(data) ? data : names.of(entry)
+    const name = hasMergeName(data) ? data : names.of(entry)
     if (isAgain || isNative(names.of(entry)) || isNative(name)) continue
     left.push(entry)
-    if (isNamed(data)) proposals.push(data)
+    if (hasMergeName(data)) proposals.push(data)
     else {
       const caller = { session, number, lowWater: isComplete ? Math.min(lowWater, recent.lowest(data)) : 0 }
       proposals.push({ kind: 'commands', ...name, lowWater: isComplete ? names.settledBefore(name) : 0, payloads, caller })
@@ -42,19 +42,19 @@ export function legacyOf(own: readonly Lineage[], by: Descent, entries: readonly
   return { entries: left, proposals, isComplete }
 }
 
-/** Names an entry alike on every member, for `nativesOf`. */
-export type Name = Pick<CommandsData, 'session' | 'number'>
+/** Names an entry alike on every member, for `containmentTestOf`. */
+export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
 /** Names an entry of a log after which no entry has changed the state. A lineage whose log has that entry has all of the state. */
-export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): Name | undefined {
+export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
-  return last && new Names(line).of(last)
+  return last && new BatchNamer(line).of(last)
 }
 
 const NAME = /^[0-9a-f]{64}$/
 
 /** Whether these commands came from another history already, and go by its name. Sessions of members are named otherwise. */
-export function isNamed({ session }: Name): boolean {
+export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
@@ -73,7 +73,7 @@ function ownerOf(line: readonly Lineage[], term: Term): LineageId {
 }
 
 /** Names entries of a log that is passed in order. */
-class Names {
+class BatchNamer {
   readonly #line: readonly Lineage[]
   #term: Term = -1
   #session = ''
@@ -83,7 +83,7 @@ class Names {
     this.#line = line
   }
 
-  of({ index, term }: Entry): Name {
+  of({ index, term }: Entry): BatchName {
     if (term !== this.#term) {
       this.#term = term
       this.#session = nameOf(ownerOf(this.#line, term), term)
@@ -93,19 +93,19 @@ class Names {
   }
 
   /** Of the same term: nobody proposes an earlier one after `name`, so the group may forget what came of those. */
-  settledBefore({ number }: Name): Index {
+  settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
     return this.#numbers.at(-1 - MAX_AWAITED) ?? 0
   }
 }
 
 /** Batches that may be on their way together: of these a later one may be applied first. */
-class Recent {
+class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
   /** The lowest number of this session among them, this one included. */
-  lowest({ session, number }: Name): number {
+  lowest({ session, number }: BatchName): number {
     const at = this.#at++
     const own = this.#bySession.get(session) ?? []
     if (own.length === 0) this.#bySession.set(session, own)
@@ -124,7 +124,7 @@ const MAX_EARLIER = 1_024
  * Tells by its name whether a history has a batch in its own log. To be asked of everything that is proposed to it, also of what was on its way
  * to another history that has ended meanwhile.
  */
-export function nativesOf({ line, terms }: Descent): (name: Name) => boolean {
+export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {

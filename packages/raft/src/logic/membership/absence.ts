@@ -1,10 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 import { isVoter, sameMember, type Voter, voterOf } from '../configuration.ts'
-import type { AbsenceReport, AbsencesContent } from '../messages.ts'
+import type { AbsenceReport, AbsencesMessage } from '../messages.ts'
 import type { Absence, Peer } from '../peer.ts'
 import type { State } from '../state.ts'
 import type { MemberId } from '../types.ts'
-import { STAMPS } from '../versions.ts'
+import { STAMPS_VERSION } from '../versions.ts'
 
 /** Notes since when each voter has had no bond, by this member's and its peers' knowledge. */
 export function noteAbsences(s: State): void {
@@ -14,13 +14,13 @@ export function noteAbsences(s: State): void {
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
     // A bond that has been silent since then may be the dead one of an earlier incarnation.
-    if (peer !== undefined && (peer.since >= absence.notedAt || peer.heardAt > absence.notedAt)) prove(s, absence)
+    if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
       if (report?.incarnation !== voter.incarnation) continue
       // The shortest silence that a member has witnessed counts.
       absence.since = absence.isWitnessed ? Math.max(absence.since, report.since) : report.since
-      if (!absence.isWitnessed) s.hasAbsenceNews = true
+      if (!absence.isWitnessed) s.mustSendAbsences = true
       absence.isWitnessed = true
       if (report.isForGood) prove(s, absence)
     }
@@ -41,7 +41,7 @@ function absenceOf(s: State, { peerId, incarnation }: Voter): Absence {
 }
 
 function prove(s: State, absence: Absence): void {
-  if (!absence.isForGood) s.hasAbsenceNews = true
+  if (!absence.isForGood) s.mustSendAbsences = true
   absence.isForGood = true
 }
 
@@ -51,7 +51,7 @@ export function witnessAbsence(s: State, member: MemberId): Absence | undefined 
   if (voter?.incarnation !== member.incarnation) return undefined
   const absence = absenceOf(s, voter)
   absence.isWitnessed = true
-  s.hasAbsenceNews = true
+  s.mustSendAbsences = true
   return absence
 }
 
@@ -59,11 +59,11 @@ export function witnessAbsence(s: State, member: MemberId): Absence | undefined 
 export function forgetAbsence(s: State, member: MemberId): void {
   if (s.absences.get(member.peerId)?.incarnation !== member.incarnation) return
   s.absences.delete(member.peerId)
-  s.hasAbsenceNews = true
+  s.mustSendAbsences = true
 }
 
 export function sendAbsences(s: State, to: PeerId): void {
-  if ((s.peers.get(to)?.version ?? 0) < STAMPS) return
+  if ((s.peers.get(to)?.version ?? 0) < STAMPS_VERSION) return
   const voters: AbsenceReport[] = []
   for (const [peerId, { incarnation, since, isWitnessed, isForGood }] of s.absences) {
     if (isWitnessed || isForGood) voters.push({ peerId, incarnation, silence: Math.floor(s.now - since), isForGood })
@@ -72,7 +72,7 @@ export function sendAbsences(s: State, to: PeerId): void {
 }
 
 /** Reports stay with the peer, since a newcomer does not know the voters yet. Each replaces the one before it. */
-export function onAbsences(s: State, peer: Peer, { voters }: AbsencesContent): void {
+export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()
   for (const { peerId, incarnation, silence, isForGood } of voters)
     peer.reports.set(peerId, { incarnation, since: s.now - silence, isForGood })

@@ -7,17 +7,17 @@ import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
 import { isVoterPeer, standingOf, type State } from '../state.ts'
 import type { MemberId } from '../types.ts'
-import { STAMPS } from '../versions.ts'
+import { STAMPS_VERSION } from '../versions.ts'
 import { probeFollowers } from './follower-health.ts'
-import { isForeign, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
-import { isShuttingDown, stayingPeers, successorsOf } from './successors.ts'
+import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
+import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
 
 /** Announces the departure to all members. `force`: the time is up, and the member leaves whatever remains. */
 export function beginClosing(s: State, force: boolean): void {
   if (s.closing === undefined) {
     s.closing = s.now
     for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: true }, 'nothing')
-    if (successorsOf(s).length > 0) probeFollowers(s)
+    if (leaderSuccessors(s).length > 0) probeFollowers(s)
   }
   if (force) depart(s)
 }
@@ -31,20 +31,20 @@ export function remindLeader(s: State): void {
 }
 
 /** After every step: a closing member says goodbye once it has nothing to wait for. The driver limits the wait. */
-export function driveClosing(s: State): void {
+export function advanceDeparture(s: State): void {
   if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
 }
 
 function mustStay(s: State): boolean {
-  if (s.leading !== undefined) return successorsOf(s).length > 0 || laggingPeers(s).length > 0
+  if (s.leading !== undefined) return leaderSuccessors(s).length > 0 || laggingPeers(s).length > 0
   if (s.isReleased || s.log.yieldIndex !== undefined) return false
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
   // Members without a vote wait for the leader, too: a promotion may be in flight, or the leader may be dead. Earlier versions do not respond.
-  if (leader !== undefined) return leader.version >= STAMPS || holdsVote(s, s.options.me)
+  if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
   // This member's vote may be needed to elect the leader that finishes the job.
-  return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? successorsOf(s) : stayingPeers(s)).length > 0
+  return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
 }
 
 /** Staying members that lack entries of this one while no leader is known. They fetch these when they learn that it leaves. */
@@ -52,12 +52,12 @@ export function peersBehind(s: State): Peer[] {
   if (s.leader !== undefined) return []
   return stayingPeers(s).filter(
     ({ version, introduction }) =>
-      version >= STAMPS && introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
+      version >= STAMPS_VERSION && introduction?.lineage === s.lineage?.id && !isUpToDate(introduction?.last ?? s.log.last, s.log.last),
   )
 }
 
 /** Tells a leaver without a leader how far this member's log reaches, and fetches what only the leaver has. */
-function relieve(s: State, { id, introduction }: Peer): void {
+function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
   sendHello(s, id.peerId)
   const isFree = s.leader === undefined && s.closing === undefined && s.installing === undefined && s.recovery.fetching === undefined
@@ -83,13 +83,13 @@ function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
 
 /** Whether this member has left, or would leave, with a vote that staying members depend on. */
 export function leavesVoteBehind(s: State): boolean {
-  return !s.isReleased && standingOf(s) === 'voter' && successorsOf(s).length > 0
+  return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
 }
 
 /** Whether a state in memory ends with this member, because no leader is there and only members of other lineages stay. */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
-  return s.peers.values().some((peer) => !peer.isLeaving && isForeign(s, peer))
+  return s.peers.values().some((peer) => !peer.isLeaving && isOfOtherLineage(s, peer))
 }
 
 function depart(s: State): void {
@@ -113,7 +113,7 @@ export function releaseLeavers(s: State): void {
 }
 
 function release(s: State, peer: Peer): void {
-  if (!peer.isLeaving || peer.version < STAMPS) return
+  if (!peer.isLeaving || peer.version < STAMPS_VERSION) return
   peer.isReleased = true
   s.out.send(peer.id.peerId, { type: 'departure-answer' }, 'nothing')
 }
@@ -126,7 +126,7 @@ export function onDepartureResponse(s: State): void {
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (!isLeaving) return onPeerGone(s, peer.id, true)
   peer.isReleased = false
-  if (peer.version >= STAMPS) relieve(s, peer)
+  if (peer.version >= STAMPS_VERSION) helpLeaver(s, peer)
   if (peer.isLeaving) return
   peer.leavingSince = s.now
   peer.leavingIndex = s.log.lastIndex

@@ -6,7 +6,7 @@ import type { State } from '../state.ts'
 // How a leader rates its followers.
 
 /** The bonded peer that is this incarnation of the voter. */
-export function peerOf(s: State, voter: Voter): Peer | undefined {
+export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
   const peer = s.peers.get(voter.peerId)
   return sameMember(peer?.id, voter) ? peer : undefined
 }
@@ -16,13 +16,13 @@ export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
   // A new leader has no measurement of its own yet, but the bond has one.
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
-  return Math.max(s.now - peer.heardAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
+  return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
 /** Whether the peer has what was committed one round trip ago, however many entries are in flight. */
 export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
-  if (progress?.feeding !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
+  if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
   return progress.match >= s.commit || s.now - progress.currentAt < s.options.timing.electionTimeout / 2
 }
 
@@ -38,8 +38,8 @@ export function canCommitWithout(s: State, removed: Voter): boolean {
   const rest = withoutVoter(s.log.configuration, removed.peerId)
   const responsive = rest.voters.filter((voter) => {
     if (sameMember(voter, s.options.me)) return true
-    const peer = peerOf(s, voter)
-    return peer?.progress !== undefined && !peer.isProbed && s.now - peer.heardAt < s.options.timing.electionTimeout / 2
+    const peer = peerOfVoter(s, voter)
+    return peer?.progress !== undefined && !peer.isProbed && s.now - peer.lastContactAt < s.options.timing.electionTimeout / 2
   })
   return responsive.length >= majorityOf(rest)
 }

@@ -2,14 +2,14 @@ import { appendOwn } from '../append.ts'
 import { advanceCommit } from '../commit.ts'
 import { type Configuration, isVoter, type Voter, withoutVoter, withVoter } from '../configuration.ts'
 import { byReadiness, transferLeadership } from '../leader-transfer.ts'
-import { patience } from '../options.ts'
+import { electionDelayFactor } from '../options.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
-import { canCommitWithout, isCaughtUp, isSilent, peerOf } from './follower-health.ts'
+import { canCommitWithout, isCaughtUp, isSilent, peerOfVoter } from './follower-health.ts'
 import { isGoneForGood } from './reachability.ts'
-import { isShuttingDown, successorsOf } from './successors.ts'
+import { isShuttingDown, leaderSuccessors } from './successors.ts'
 import { fillVacancy } from './vacancy.ts'
-import { byClaim, electorateOf, type Eligible, voterTarget } from './voter-selection.ts'
+import { byVotingPriority, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
 
 /** Most voters that an entry can name. */
 const MAX_NAMED = 255
@@ -34,7 +34,7 @@ export function isInTransition(s: State): boolean {
 export function reviewMembership(s: State, responder?: Peer): void {
   if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
   const next = nextConfiguration(s)
-  if (next === undefined) return handOverToElectorate(s)
+  if (next === undefined) return handOverToSelectedVoter(s)
   if (awaitsResponse(s, next, responder)) return
   appendOwn(s, { kind: 'configuration', configuration: next })
   advanceCommit(s)
@@ -56,7 +56,7 @@ export function areAllVoters(s: State): boolean {
 
 /** A dead second voter would stop the group, so a lone voter promotes a learner only at the moment when that responds. */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
-  if (s.log.configuration.voters.length > 1 || s.isIdle || isInTransition(s)) return false
+  if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
   return responder === undefined || !isVoter(next, responder.id)
 }
 
@@ -76,7 +76,7 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const suspect = voters.find((voter) => isSuspect(s, voter) && isReplaceable(voter) && canCommitWithout(s, voter))
   if (suspect !== undefined) return withoutVoter(configuration, suspect.peerId)
   const eligible = eligibleMembers(s, learners)
-  const electorate = electorateOf(eligible, s.options.maxVoters)
+  const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
   // The first leaver is removed before any addition, so that newcomers are considered for its place.
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
@@ -87,7 +87,7 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const surplus = eligible.filter((member) => member.isVoter && !member.isLeader && !electorate.includes(member))
   const removed =
     leavers.length === 0
-      ? surplus.toSorted(byClaim).at(-1)
+      ? surplus.toSorted(byVotingPriority).at(-1)
       : leavers.find((voter) => voter.peerId !== s.options.me.peerId && canCommitWithout(s, voter))
   return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
 }
@@ -101,7 +101,7 @@ function isGone(s: State, voter: Voter): boolean {
 
 function isSuspect(s: State, voter: Voter): boolean {
   if (voter.peerId === s.options.me.peerId) return false
-  const peer = peerOf(s, voter)
+  const peer = peerOfVoter(s, voter)
   return peer === undefined || isSilent(s, peer)
 }
 
@@ -109,7 +109,7 @@ function isSuspect(s: State, voter: Voter): boolean {
 function leavingSince(s: State, voter: Voter): number | undefined {
   if (voter.peerId === s.options.me.peerId) return s.closing
   const absence = s.absences.get(voter.peerId)
-  return absence?.hasLeft === true ? absence.since : peerOf(s, voter)?.leavingSince
+  return absence?.hasLeft === true ? absence.since : peerOfVoter(s, voter)?.leavingSince
 }
 
 /** Members that are closed together learn of each other one by one. A durable leaver keeps its vote until the others have had time to announce it. */
@@ -125,7 +125,7 @@ function isDurable(peer: Peer): boolean {
   return peer.introduction?.durable === true
 }
 
-type Candidate = Eligible & Voter
+type Candidate = VoterCandidate & Voter
 
 /** The voters that stay, and those of `learners` (longest-staying first) that may become one now. */
 function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
@@ -133,7 +133,12 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined)
   const voters = staying.map((voter): Candidate => {
     const isLeader = voter.peerId === me.peerId
-    return { ...voter, isLeader, isVoter: true, patience: isLeader ? patience(preference) : patienceOf(s.peers.get(voter.peerId)) }
+    return {
+      ...voter,
+      isLeader,
+      isVoter: true,
+      delayFactor: isLeader ? electionDelayFactor(preference) : delayFactorOf(s.peers.get(voter.peerId)),
+    }
   })
   // A program that writes once and ends must hold nobody up, so a newcomer waits unless a place is vacant.
   const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
@@ -146,16 +151,16 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
 }
 
 function candidateOf(peer: Peer): Candidate {
-  return { ...peer.id, durable: isDurable(peer), isLeader: false, isVoter: false, patience: patienceOf(peer) }
+  return { ...peer.id, durable: isDurable(peer), isLeader: false, isVoter: false, delayFactor: delayFactorOf(peer) }
 }
 
-function patienceOf(peer: Peer | undefined): number {
-  return peer?.introduction === undefined ? Infinity : patience(peer.introduction.preference)
+function delayFactorOf(peer: Peer | undefined): number {
+  return peer?.introduction === undefined ? Infinity : electionDelayFactor(peer.introduction.preference)
 }
 
 /** The learner that a leaving leader promotes, however new it is, when no voter stays. */
 function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
-  const successors = successorsOf(s)
+  const successors = leaderSuccessors(s)
   if (successors.some((peer) => isVoterPeer(s, peer))) return undefined
   const ready = learners.filter((peer) => successors.includes(peer))
   const best = ready.find(isDurable) ?? ready[0]
@@ -165,19 +170,19 @@ function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | unde
 /** A leaving leader transfers leadership to a voter that stays and has caught up. Returns whether it has begun to. */
 function handOverToSuccessor(s: State): boolean {
   if (s.closing === undefined) return false
-  const ready = successorsOf(s).filter((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer) && !peer.isProbed)
+  const ready = leaderSuccessors(s).filter((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer) && !peer.isProbed)
   const [best] = ready.sort(byReadiness)
   if (best !== undefined) transferLeadership(s, best.id.peerId)
   return best !== undefined
 }
 
 /** A leader in memory beside those who should decide without it: the first of them that has everything takes over. */
-function handOverToElectorate(s: State): void {
+function handOverToSelectedVoter(s: State): void {
   const { leading, options } = s
   if (leading === undefined || leading.transfer !== undefined || s.closing !== undefined) return
   // Meanwhile nothing is appended, so a successor that does not take over is not asked all the time.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
-  const electorate = electorateOf(
+  const electorate = selectVoters(
     eligibleMembers(
       s,
       [...s.peers.values()].filter((peer) => isPromotable(s, peer)),
@@ -185,11 +190,11 @@ function handOverToElectorate(s: State): void {
     options.maxVoters,
   )
   if (electorate.length === 0 || electorate.some((member) => member.isLeader)) return
-  const heir = electorate.find((member) => {
-    const peer = peerOf(s, member)
+  const successor = electorate.find((member) => {
+    const peer = peerOfVoter(s, member)
     return member.isVoter && peer !== undefined && isCaughtUp(s, peer)
   })
-  if (heir === undefined) return
+  if (successor === undefined) return
   leading.offeredAt = s.now
-  transferLeadership(s, heir.peerId)
+  transferLeadership(s, successor.peerId)
 }

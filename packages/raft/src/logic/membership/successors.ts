@@ -1,14 +1,14 @@
-import { disksOf, majorityOf } from '../configuration.ts'
+import { countDurable, majorityOf } from '../configuration.ts'
 import type { Peer } from '../peer.ts'
 import { isVoterPeer, type State } from '../state.ts'
 import { isSilent } from './follower-health.ts'
-import { isForeign, reachesEnoughMembers } from './reachability.ts'
+import { isOfOtherLineage, reachesEnoughMembers } from './reachability.ts'
 
 /** Bonded members that are not leaving and have this lineage, or are about to. A leader omits silent voters, but not a learner: a transfer can delay its responses. */
 export function stayingPeers(s: State): Peer[] {
   return [...s.peers.values()].filter((peer) => {
     if (peer.isLeaving) return false
-    if (isForeign(s, peer)) return isAboutToFollow(s, peer)
+    if (isOfOtherLineage(s, peer)) return isAboutToFollow(s, peer)
     return s.leading === undefined || !isVoterPeer(s, peer) || !isSilent(s, peer)
   })
 }
@@ -20,19 +20,19 @@ function isAboutToFollow(s: State, { introduction, since }: Peer): boolean {
 }
 
 /** Staying members that could lead this lineage once they have caught up. */
-export function successorsOf(s: State): Peer[] {
+export function leaderSuccessors(s: State): Peer[] {
   if (s.log.yieldIndex !== undefined || !reachesEnoughMembers(s)) return []
-  const needsDisk = restsOnDisks(s)
+  const needsDisk = hasDurableMajority(s)
   return stayingPeers(s).filter((peer) => peer.mayVote && (!needsDisk || peer.introduction?.durable === true))
 }
 
 /** Whether most voters are durable. Such a group is not handed to members in memory: it waits until the disks return. */
-export function restsOnDisks({ log }: State): boolean {
-  return disksOf(log.configuration) >= majorityOf(log.configuration)
+export function hasDurableMajority({ log }: State): boolean {
+  return countDurable(log.configuration) >= majorityOf(log.configuration)
 }
 
 /** Whether nobody stays that could lead, this member included. The voters then remain as they are, so that any majority of them can resume. */
 export function isShuttingDown(s: State): boolean {
-  if (s.closing === undefined && (s.options.durable || !restsOnDisks(s))) return false
-  return successorsOf(s).length === 0
+  if (s.closing === undefined && (s.options.durable || !hasDurableMajority(s))) return false
+  return leaderSuccessors(s).length === 0
 }

@@ -1,4 +1,4 @@
-import { type Configuration, disksOf } from '../configuration.ts'
+import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
 /** How long a vacated place may be filled without `newcomerDelay`, ms. */
@@ -11,9 +11,9 @@ export function noteVacancy(s: State, before: Configuration): void {
   const { length } = configuration.voters
   if (length < count) {
     const places = Math.max(3, count - 1 + (count % 2), s.vacancy?.places ?? 0)
-    s.vacancy = { places, disks: Math.max(disksOf(before), s.vacancy?.disks ?? 0), left: VACANCY_MS }
+    s.vacancy = { places, disks: Math.max(countDurable(before), s.vacancy?.disks ?? 0), left: VACANCY_MS }
   }
-  if (s.vacancy !== undefined && length >= s.vacancy.places && disksOf(configuration) >= s.vacancy.disks) s.vacancy = undefined
+  if (s.vacancy !== undefined && length >= s.vacancy.places && countDurable(configuration) >= s.vacancy.disks) s.vacancy = undefined
 }
 
 export function ageVacancy(s: State, elapsed: number): void {

@@ -1,6 +1,6 @@
 import type { ConsensusOptions } from '../../group-id.ts'
-import { electorateOf, type Eligible } from '../../logic/membership/voter-selection.ts'
-import { patience } from '../../logic/options.ts'
+import { selectVoters, type VoterCandidate } from '../../logic/membership/voter-selection.ts'
+import { electionDelayFactor } from '../../logic/options.ts'
 import type { ClusterMember } from './member.ts'
 import type { SimMachine } from './types.ts'
 
@@ -21,7 +21,7 @@ export function unsettledReasons<M extends SimMachine>(members: readonly Cluster
   const standings = new Map(group.members.value.map(({ peerId, standing }) => [peerId, standing]))
   const lacks: string[] = []
   const votes = [...standings.values()].filter((standing) => standing === 'voter').length
-  const electorate = electorateOf(members.flatMap(claimOf), maxVotersOf(members))
+  const electorate = selectVoters(members.flatMap(claimOf), maxVotersOf(members))
   if (votes !== (voters ?? electorate.length)) lacks.push(`${votes} have a vote instead of ${voters ?? electorate.length}`)
   if (voters === undefined && electorate.every(({ durable }) => durable)) {
     for (const { id, name, isDurable } of members) {
@@ -60,9 +60,9 @@ function maxVotersOf<M extends SimMachine>([member]: readonly ClusterMember<M>[]
 }
 
 /** What decides on whether it will have a vote when all is well; nothing of a member that never has one. */
-function claimOf<M extends SimMachine>(member: ClusterMember<M>): Eligible[] {
+function claimOf<M extends SimMachine>(member: ClusterMember<M>): VoterCandidate[] {
   const { id, isDurable, options } = member
   const { preference = 'normal' } = options
   if (preference === 'observer' || (consensusOf(member).voters === 'durable' && !isDurable)) return []
-  return [{ peerId: id, durable: isDurable, isLeader: false, isVoter: false, patience: patience(preference) }]
+  return [{ peerId: id, durable: isDurable, isLeader: false, isVoter: false, delayFactor: electionDelayFactor(preference) }]
 }

@@ -5,7 +5,7 @@ import { decodeFrame, encodeFrame } from '../../../src/bond/wire/frames.ts'
 import type { BondFrame, Status } from '../../../src/bond/wire/frames.ts'
 import { MAX_FRAME_BYTES, PROTOCOL } from '../../../src/bond/wire/protocol.ts'
 import { groupKey, secretOf } from '../../../src/group-key.ts'
-import type { Content, Envelope, Message } from '../../../src/logic/messages.ts'
+import type { MessageBody, Envelope, Message } from '../../../src/logic/messages.ts'
 import { decodeMessage, encodeMessage } from '../../../src/wire/message-codec.ts'
 import { isSnapshotFrame } from '../../../src/wire/snapshot-frames.ts'
 import type { GroupWorld, Node } from '../world.ts'
@@ -70,7 +70,7 @@ export class EvilBond {
   }
 
   /** As a member of the victim's history, in the term that it knows, unless told otherwise. */
-  say(content: Content, envelope: Partial<Envelope> = {}): void {
+  say(content: MessageBody, envelope: Partial<Envelope> = {}): void {
     const { lineage, term } = this.victim.group
     this.bytes(Uint8Array.from(encodeMessage({ lineage, term, incarnation: LIFE, ...envelope, ...content } as Message)))
   }
