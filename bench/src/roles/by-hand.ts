@@ -1,6 +1,6 @@
 import type { KeyedStateMachine } from '@mosaik/raft'
 import { decodeCanonical } from '@mosaik/core'
-import { createTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
+import { createKeyTree, treeReceiver, treeSource } from '../../../packages/collections/src/logic/structures/key-tree.ts'
 import type { Entry } from './entries.ts'
 
 /**
@@ -8,7 +8,7 @@ import type { Entry } from './entries.ts'
  * for all types and kinds. Its commands are lists of entries; it replies what was there before the last of them.
  */
 export function byHand(): KeyedStateMachine<readonly Entry[], null, null, string | undefined> {
-  let tree = createTree<string>()
+  let tree = createKeyTree<string>()
   return {
     name: 'bench.by-hand',
     apply: (entries) => {

@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/node'
 import type { ApplyContext } from '@mosaik/node'
 import * as current from '../../../packages/collections/src/machines/index.ts'
-import type { CollectionMachine, Command } from '../../../packages/collections/src/machines/index.ts'
+import type { CollectionMachine, CollectionCommand } from '../../../packages/collections/src/machines/index.ts'
 import { release } from '../../../packages/raft/test/releases/released.ts'
 import { flatKeyOf, keyOf, scattered } from './entries.ts'
 import { collectGarbage } from './garbage.ts'
@@ -35,13 +35,13 @@ type Machines = typeof current
 
 interface Kind {
   create(machines: Machines): CollectionMachine<unknown>
-  insert(n: number): Command
+  insert(n: number): CollectionCommand
   /** The argument of a read. */
   readonly place: (n: number) => unknown
 }
 
 const id = uniqueId('bench')
-const CLEAR: Command = { method: 'clear', args: [] }
+const CLEAR: CollectionCommand = { method: 'clear', args: [] }
 const CONTEXT = {} as ApplyContext
 const SESSIONS = ['a', 'b', 'c'].map((letter) => letter.repeat(32))
 /** The two machines take turns of this many calls, so that a busy moment slows both. */
@@ -66,13 +66,13 @@ export async function run({ kind: name, entries }: StampOptions): Promise<void> 
   const machines = [release('5ff6c4d').machines as Machines, current].map((each) => kind.create(each) as Machine)
   const stamped = machines[1] as Machine
   const codecs = machines.map(
-    ({ codecs: all }) => all?.command as { encode(command: Command): Uint8Array; decode(bytes: Uint8Array): Command },
+    ({ codecs: all }) => all?.command as { encode(command: CollectionCommand): Uint8Array; decode(bytes: Uint8Array): CollectionCommand },
   )
   const insert = inTurns(
     entries,
     (n) => codecs[0]?.encode(kind.insert(scattered(n, entries))) as Uint8Array,
     (side, bytes, n) => {
-      const command = codecs[side]?.decode(bytes) as Command
+      const command = codecs[side]?.decode(bytes) as CollectionCommand
       if (side === 0) machines[0]?.apply(command, CONTEXT)
       else stamped.merging.apply(command, CONTEXT, SESSIONS[n % SESSIONS.length] as string, n, NOTHING)
     },

@@ -12,11 +12,11 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import type { Group, Groups, JoinOptions, LogStore, Preference } from '@mosaik/raft'
-import { type Definition, type DefinitionParts, partsOf } from './definition.ts'
+import { type Definition, type CollectionDefinitionParts, partsOf } from './definition.ts'
 import { DisplacedLog, type DisplacedSummary } from './driver/displaced-values.ts'
-import { ReplicaMeters } from './driver/metrics.ts'
+import { ReplicaMetrics } from './driver/metrics.ts'
 import { Replica } from './driver/replica.ts'
-import type { CollectionKind, CollectionMachine, Command, Reply } from './machines/index.ts'
+import type { CollectionKind, CollectionMachine, CollectionCommand, CollectionReply } from './machines/index.ts'
 import type { CollectionOptions, Version } from './types/index.ts'
 
 /** How this node takes part, where that is not for the definition to say. */
@@ -86,8 +86,8 @@ export function createCollections(groups: Groups): Collections {
   return new NodeCollections(groups)
 }
 
-type Parts = DefinitionParts<unknown, unknown, unknown>
-type Joined = Group<Command, unknown, unknown, Reply>
+type Parts = CollectionDefinitionParts<unknown, unknown, unknown>
+type Joined = Group<CollectionCommand, unknown, unknown, CollectionReply>
 
 interface Shared {
   readonly definition: Definition<unknown, unknown>
@@ -209,7 +209,7 @@ class NodeCollections implements Collections {
       group,
       clock,
       logger: this.#logger(),
-      meters: new ReplicaMeters({
+      metrics: new ReplicaMetrics({
         metrics,
         network: networkId,
         group: group.id,

@@ -39,8 +39,8 @@ export function defineMap<K, V, KeyInput = never, ValueInput = never>(
     types: [types?.key, types?.value],
     named: types,
     machine: (machine) => mapMachine<K, V>(machine, types),
-    reader: (place): MapReader<K, V> => new MapReaderHandle(place),
-    writer: (place) => new MapWriterHandle(place) as MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>,
+    reader: (context): MapReader<K, V> => new MapReaderHandle(context),
+    writer: (context) => new MapWriterHandle(context) as MapWriter<K, V, ExtraInput<K, KeyInput>, ExtraInput<V, ValueInput>>,
   })
 }
 
@@ -53,8 +53,8 @@ export function defineVec<T, Input = never>(
   return define(name, options, {
     types: [type],
     machine: (machine) => vecMachine<T>(machine, type),
-    reader: (place): VecReader<T> => new VecReaderHandle(place),
-    writer: (place) => new VecWriterHandle(place) as VecWriter<T, ExtraInput<T, Input>>,
+    reader: (context): VecReader<T> => new VecReaderHandle(context),
+    writer: (context) => new VecWriterHandle(context) as VecWriter<T, ExtraInput<T, Input>>,
   })
 }
 
@@ -67,8 +67,8 @@ export function defineSet<T, Input = never>(
   return define(name, options, {
     types: [type],
     machine: (machine) => setMachine<T>(machine, type),
-    reader: (place): SetReader<T> => new SetReaderHandle(place),
-    writer: (place) => new SetWriterHandle(place) as SetWriter<T, ExtraInput<T, Input>>,
+    reader: (context): SetReader<T> => new SetReaderHandle(context),
+    writer: (context) => new SetWriterHandle(context) as SetWriter<T, ExtraInput<T, Input>>,
   })
 }
 
@@ -81,8 +81,8 @@ export function defineCell<T, Input = never>(
   return define(name, options, {
     types: [type],
     machine: (machine) => cellMachine<T>(machine, type),
-    reader: (place): CellReader<T> => new CellReaderHandle(place),
-    writer: (place) => new CellWriterHandle(place) as CellWriter<T, ExtraInput<T, Input>>,
+    reader: (context): CellReader<T> => new CellReaderHandle(context),
+    writer: (context) => new CellWriterHandle(context) as CellWriter<T, ExtraInput<T, Input>>,
   })
 }
 
@@ -98,8 +98,8 @@ export function defineOnce<T, Input = never>(
   return define(name, options, {
     types: [type],
     machine: (machine) => onceMachine<T>(machine, type),
-    reader: (place): OnceReader<T> => new OnceReaderHandle(place),
-    writer: (place) => new OnceWriterHandle(place) as OnceWriter<T, ExtraInput<T, Input>>,
+    reader: (context): OnceReader<T> => new OnceReaderHandle(context),
+    writer: (context) => new OnceWriterHandle(context) as OnceWriter<T, ExtraInput<T, Input>>,
   })
 }
 
@@ -116,9 +116,9 @@ export function definePriorityQueue<P extends Priority, K, V, PriorityInput = ne
     types: [types?.priority, types?.key, types?.value],
     named: types,
     machine: (machine) => priorityQueueMachine<P, K, V>({ ...machine, capacity: options?.capacity }, types),
-    reader: (place): PriorityQueueReader<P, K, V> => new PriorityQueueReaderHandle(place),
-    writer: (place) =>
-      new PriorityQueueWriterHandle(place) as PriorityQueueWriter<
+    reader: (context): PriorityQueueReader<P, K, V> => new PriorityQueueReaderHandle(context),
+    writer: (context) =>
+      new PriorityQueueWriterHandle(context) as PriorityQueueWriter<
         P,
         K,
         V,

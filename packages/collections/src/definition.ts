@@ -2,7 +2,7 @@ import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
 import type { StoreId } from '@mosaik/core'
 import { groupKey } from '@mosaik/raft'
 import type { GroupKey, JoinOptions } from '@mosaik/raft'
-import type { Place } from './handles/collection.ts'
+import type { HandleContext } from './handles/collection.ts'
 import type { CollectionMachine, MachineOptions } from './machines/index.ts'
 import type { CollectionOptions } from './types/index.ts'
 
@@ -25,18 +25,18 @@ export type ReaderOf<D> = D extends Definition<infer R, unknown> ? R : never
 export type WriterOf<D> = D extends Definition<unknown, infer W> ? W : never
 
 /** How a kind of collection comes to life on a node. */
-export interface Kind<State, Reader, Writer> {
+export interface KindFactory<State, Reader, Writer> {
   /** What values are checked with, part by part. */
   readonly types: readonly unknown[]
   /** The object that names the types, as given. */
   readonly named?: object | undefined
   machine(options: MachineOptions): CollectionMachine<State>
-  reader(place: Place<State>): Reader
-  writer(place: Place<State>): Writer
+  reader(context: HandleContext<State>): Reader
+  writer(context: HandleContext<State>): Writer
 }
 
 /** What a definition carries beside its name. */
-export interface DefinitionParts<State, Reader, Writer> extends Kind<State, Reader, Writer> {
+export interface CollectionDefinitionParts<State, Reader, Writer> extends KindFactory<State, Reader, Writer> {
   /** As given. */
   readonly options: CollectionOptions
   readonly joining: Pick<JoinOptions, 'consensus' | 'quorum' | 'requireTicket' | 'storage' | 'sync'> & { readonly key: GroupKey }
@@ -49,7 +49,7 @@ export interface DefinitionParts<State, Reader, Writer> extends Kind<State, Read
 export function define<State, Reader, Writer>(
   name: string,
   options: CollectionOptions | undefined,
-  kind: Kind<State, Reader, Writer>,
+  kind: KindFactory<State, Reader, Writer>,
 ): Definition<Reader, Writer> {
   const plain = uniqueId(check.text<string>('name', name, { max: MAX_NAME }))
   const checked = check.options('options', options)
@@ -59,7 +59,7 @@ export function define<State, Reader, Writer>(
   const { version: given, secret, consensus, quorum, requireTicket, storage, sync } = checked
   const version = check.integer('version', given, { min: 0, default: undefined })
   const id = version === undefined ? plain : deriveId(plain, `v${version}`)
-  const parts: DefinitionParts<State, Reader, Writer> = {
+  const parts: CollectionDefinitionParts<State, Reader, Writer> = {
     ...kind,
     options: checked,
     joining: {
@@ -78,8 +78,8 @@ export function define<State, Reader, Writer>(
 }
 
 /** What `define` was given. Throws `ERR_INVALID_OPTION` for anything else. */
-export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): DefinitionParts<unknown, Reader, Writer> {
-  const parts = (definition as { [PARTS]?: DefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
+export function partsOf<Reader, Writer>(definition: Definition<Reader, Writer>): CollectionDefinitionParts<unknown, Reader, Writer> {
+  const parts = (definition as { [PARTS]?: CollectionDefinitionParts<unknown, Reader, Writer> } | null | undefined)?.[PARTS]
   if (parts === undefined)
     throw new MosaikError('ERR_INVALID_OPTION', 'not a collection definition; create one with defineMap(name) or another define function')
   return parts

@@ -1,6 +1,6 @@
 import { check, dialAddresses, optionNames } from '@mosaik/core'
 import type { OptionNames, RendezvousTable } from '@mosaik/core'
-import { MAX_TEXT } from './logic/catalog/about.ts'
+import { MAX_ABOUT_TEXT } from './logic/catalog/about.ts'
 import { MAX_TAGS } from './wire/limits.ts'
 import type { AboutOptions, DhtOptions, DiscoveryOptions } from './types.ts'
 
@@ -57,7 +57,7 @@ export const DISCOVERY: OptionNames = optionNames<DiscoveryOptions>('discovery',
 export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfig {
   const options = check.options('options', given)
   return {
-    bootstrap: check.list('bootstrap', options.bootstrap, whereabouts, { max: MAX_BOOTSTRAP }),
+    bootstrap: check.list('bootstrap', options.bootstrap, checkDialTarget, { max: MAX_BOOTSTRAP }),
     tags: checkTags('tags', options.tags),
     announceInterval: check.duration('announceInterval', options.announceInterval, { min: 10, max: MAX_DURATION, default: 15_000 }),
     announceJitter: check.number('announceJitter', options.announceJitter, { min: 0, max: 1, default: 0.5 }),
@@ -73,7 +73,7 @@ export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfi
 }
 
 /** An address, or the id of a peer whose addresses are found by it. */
-export function whereabouts(name: string, value: unknown): string {
+export function checkDialTarget(name: string, value: unknown): string {
   return check.target(name, value)
 }
 
@@ -85,8 +85,8 @@ export function checkTags(name: string, value: unknown): string[] {
 function readAboutOptions(about: AboutOptions | undefined): AboutConfig {
   const { label, version, names } = check.options('about', about)
   return {
-    label: check.text('about.label', label, { max: MAX_TEXT, default: undefined }),
-    version: check.text('about.version', version, { max: MAX_TEXT, default: undefined }),
+    label: check.text('about.label', label, { max: MAX_ABOUT_TEXT, default: undefined }),
+    version: check.text('about.version', version, { max: MAX_ABOUT_TEXT, default: undefined }),
     names: check.boolean('about.names', names, { default: true }),
   }
 }

@@ -11,9 +11,9 @@ import {
   warnUnknownOptions,
 } from '@mosaik/core'
 import type { Endpoint, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
-import { checkTags, DISCOVERY, readOptions, whereabouts } from './config.ts'
+import { checkTags, DISCOVERY, readOptions, checkDialTarget } from './config.ts'
 import { DiscoveryNode } from './driver/node.ts'
-import type { Keeper } from './driver/catalog/catalog-state.ts'
+import type { CatalogState } from './driver/catalog/catalog-state.ts'
 import { createEntry, freezeDetails } from './logic/catalog/entry.ts'
 import type { OwnEntry } from './logic/catalog/own-entry.ts'
 import type {
@@ -27,7 +27,7 @@ import type {
   UnsignedEntry,
 } from './types.ts'
 import { isHint } from './wire/details.ts'
-import { MAX_ADDRESSES, MAX_TICKETS } from './wire/limits.ts'
+import { MAX_ENTRY_ADDRESSES, MAX_TICKETS } from './wire/limits.ts'
 import { decodeStatement, encodeStatement } from './wire/statement.ts'
 
 /**
@@ -52,17 +52,17 @@ export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOpt
 class DiscoveryHandle implements Discovery {
   readonly endpoint: Endpoint
   readonly #node: DiscoveryNode
-  readonly #keeper: Keeper
+  readonly #state: CatalogState
   #closed = false
 
   constructor(endpoint: Endpoint, node: DiscoveryNode) {
     this.endpoint = endpoint
     this.#node = node
-    this.#keeper = node.keeper
+    this.#state = node.state
   }
 
   get catalog(): Watch<Catalog> {
-    return this.#keeper.catalog
+    return this.#state.catalog
   }
 
   get isHidden(): boolean {
@@ -74,16 +74,16 @@ class DiscoveryHandle implements Discovery {
   }
 
   get me(): PeerEntry {
-    return this.#keeper.own.entry
+    return this.#state.own.entry
   }
 
   events(options?: WaitOptions): AsyncIterable<DiscoveryEvent> {
-    return this.#keeper.events.subscribe(options)
+    return this.#state.events.subscribe(options)
   }
 
   dial(...addresses: string[]): void {
     this.#assertOpen('dial')
-    const checked = addresses.map((address, i) => whereabouts(`addresses[${i}]`, address))
+    const checked = addresses.map((address, i) => checkDialTarget(`addresses[${i}]`, address))
     for (const address of checked) if (splitAddress(address).peerId !== this.endpoint.id) this.#node.connector.dial(address)
   }
 
@@ -91,7 +91,7 @@ class DiscoveryHandle implements Discovery {
     this.#assertOpen('syncWith')
     warnUnknownOptions(this.endpoint.logger, waitNames, options)
     const { signal } = options
-    const to = whereabouts('address', address)
+    const to = checkDialTarget('address', address)
     await explained(this.#node.syncWith(to, signal), signal, () => `waited for a sync with ${to}, which has not answered`)
   }
 
@@ -131,40 +131,40 @@ class DiscoveryHandle implements Discovery {
     if (this.#closed || !isBytes(signed)) return false
     try {
       const [bytes, signature, details] = decodeStatement(signed)
-      return this.#node.intake.receive([bytes, signature], details).outcome === 'taken'
+      return this.#node.ingress.receive([bytes, signature], details).outcome === 'taken'
     } catch {
       return false // not a statement at all
     } finally {
-      this.#keeper.show()
+      this.#state.publishSnapshot()
     }
   }
 
   exportMe(): Uint8Array {
-    return encodeStatement(this.#keeper.statement())
+    return encodeStatement(this.#state.statement())
   }
 
   insert(entry: UnsignedEntry): boolean {
     const inserted = unsignedEntry(entry, this.endpoint)
     if (this.#closed || inserted === undefined) return false
-    const change = this.#keeper.store.insert(inserted)
+    const change = this.#state.store.insert(inserted)
     if (change === false) return false
     if (inserted.addresses.length > 0) this.endpoint.learn(inserted.peerId, inserted.addresses)
-    this.#keeper.commit(change)
-    this.#keeper.show()
+    this.#state.commit(change)
+    this.#state.publishSnapshot()
     return true
   }
 
   remove(peer: PeerId): boolean {
-    const change = this.#closed ? undefined : this.#keeper.store.remove(peer)
-    this.#keeper.commit(change)
-    this.#keeper.show()
+    const change = this.#closed ? undefined : this.#state.store.remove(peer)
+    this.#state.commit(change)
+    this.#state.publishSnapshot()
     return change !== undefined
   }
 
   clearUnsigned(): void {
     if (this.#closed) return
-    for (const change of this.#keeper.store.clearUnsigned()) this.#keeper.commit(change)
-    this.#keeper.show()
+    for (const change of this.#state.store.clearUnsigned()) this.#state.commit(change)
+    this.#state.publishSnapshot()
   }
 
   rtt(peer: PeerId): number | undefined {
@@ -207,8 +207,8 @@ class DiscoveryHandle implements Discovery {
 
   #change(what: string, change: (own: OwnEntry, now: number) => boolean): void {
     this.#assertOpen(what)
-    this.#keeper.changeOwn(change)
-    this.#keeper.show()
+    this.#state.changeOwn(change)
+    this.#state.publishSnapshot()
   }
 
   #assertOpen(what: string): void {
@@ -234,7 +234,7 @@ function unsignedEntry(entry: UnsignedEntry, { networkId, clock }: Endpoint): Pe
     throw new MosaikError('ERR_INVALID_OPTION', 'insert takes { peerId, addresses, … }', { value: entry })
   if ('networkId' in entry && entry.networkId !== networkId) return undefined
   const peerId = check.peerId('peerId', entry.peerId)
-  const addresses = check.list('addresses', entry.addresses, (name, value) => addressOf(name, value, peerId), { max: MAX_ADDRESSES })
+  const addresses = check.list('addresses', entry.addresses, (name, value) => addressOf(name, value, peerId), { max: MAX_ENTRY_ADDRESSES })
   const ids = (name: string, texts: Iterable<string> | undefined): UniqueId[] => checkTags(name, [...(texts ?? [])]).map(uniqueId)
   const tickets = check.list('tickets', entry.tickets, (name, value) => copyOfTicket(name, value), {
     max: MAX_TICKETS,

@@ -2,11 +2,11 @@ import { createAllowance, seededPrng, uniqueId } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { AddressBook } from '../src/logic/redial-book.ts'
-import { Pulls } from '../src/logic/sync/fetch-queue.ts'
+import { RedialBook } from '../src/logic/redial-book.ts'
+import { FetchQueue } from '../src/logic/sync/fetch-queue.ts'
 import { wantedNeighbours } from '../src/logic/ring-neighbours.ts'
 import { RttTable } from '../src/logic/rtt.ts'
-import { CalmCounter, jittered, nextTurn, renewAfter, sample } from '../src/logic/schedule.ts'
+import { SyncBackoff, jittered, nextRenewalSlot, renewAfter, sample } from '../src/logic/schedule.ts'
 import { clockSkew } from '../src/driver/sync/sync-protocol.ts'
 import { catalogChanges, Snapshot } from '../src/logic/catalog/snapshot.ts'
 import { keyOf } from '../src/logic/catalog/statement.ts'
@@ -170,9 +170,9 @@ describe('the address book', () => {
   const everyone = (): boolean => true
 
   test('keeps bootstrap addresses for ever, and remembered ones until their owner says goodbye', () => {
-    const book = new AddressBook([address(1)])
+    const book = new RedialBook([address(1)])
     book.remember(p1, [address(2, p1)])
-    book.lostSight(p2, [address(3)])
+    book.expired(p2, [address(3)])
     expect(book.lost(everyone)).toEqual({ bootstrap: [address(1)], known: [address(2, p1)], heardOf: [address(3)] })
     book.forget(p1)
     book.forget(p2)
@@ -180,7 +180,7 @@ describe('the address book', () => {
   })
 
   test('knows who answered where, and looks only for those who are missing', () => {
-    const book = new AddressBook([address(1)])
+    const book = new RedialBook([address(1)])
     book.remember(undefined, [address(3)])
     book.answered(address(1), p1)
     book.answered(address(3), p2)
@@ -189,7 +189,7 @@ describe('the address book', () => {
   })
 
   test('holds the 64 most recent', () => {
-    const book = new AddressBook([])
+    const book = new RedialBook([])
     for (let port = 1; port <= 100; port++) book.remember(undefined, [address(port)])
     const { known } = book.lost(everyone)
     expect(known).toHaveLength(64)
@@ -198,10 +198,10 @@ describe('the address book', () => {
   })
 
   test('who was met is not pushed out by many who were only heard of', () => {
-    const book = new AddressBook([])
-    book.met(p1)
-    book.lostSight(p1, [address(1)])
-    for (let i = 2; i <= 200; i++) book.lostSight(`peer ${i}` as PeerId, [address(i)])
+    const book = new RedialBook([])
+    book.neighbourAdded(p1)
+    book.expired(p1, [address(1)])
+    for (let i = 2; i <= 200; i++) book.expired(`peer ${i}` as PeerId, [address(i)])
     const { known, heardOf } = book.lost(everyone)
     expect(known).toEqual([address(1)])
     expect(heardOf).toHaveLength(64)
@@ -229,7 +229,7 @@ describe('pulls', () => {
   const said = (i: number, updatedAt = 1): ReturnType<typeof statement>['head'] => statement(author(`peer ${i}`), { updatedAt }).head
 
   test('gather what one source has, one fetch per source at a time', () => {
-    const pulls = new Pulls(2, 10)
+    const pulls = new FetchQueue(2, 10)
     pulls.add(said(0), [p2], 0)
     pulls.add(said(1), [p2], 0)
     expect(pulls.take(0)).toEqual({ source: p2, keys: [keyOf(p0), keyOf(p1)] })
@@ -242,7 +242,7 @@ describe('pulls', () => {
   })
 
   test('ask the next source after a pause, and give up after a few attempts', () => {
-    const pulls = new Pulls(2, 10)
+    const pulls = new FetchQueue(2, 10)
     pulls.add(said(0), [p1, p0], 0)
     let now = 0
     const asked: PeerId[] = []
@@ -261,7 +261,7 @@ describe('pulls', () => {
   })
 
   test('an older statement does not satisfy a newer announcement', () => {
-    const pulls = new Pulls(2, 10)
+    const pulls = new FetchQueue(2, 10)
     pulls.add(said(0, 5), [p1], 0)
     pulls.arrived(said(0, 4))
     expect(pulls.nextDue()).toBe(0)
@@ -270,7 +270,7 @@ describe('pulls', () => {
   })
 
   test('are bounded, in all and at once', () => {
-    const pulls = new Pulls(1, 10)
+    const pulls = new FetchQueue(1, 10)
     const { head } = statement(author('x'), { updatedAt: 1 })
     for (let i = 0; i < 4096; i++) expect(pulls.add({ ...head, peerId: `${i}` as PeerId }, [p0], 0)).toBe(true)
     expect(pulls.add({ ...head, peerId: 'more' as PeerId }, [p0], 0)).toBe(false)
@@ -301,10 +301,10 @@ describe('schedules', () => {
       const moments = new Map<number, number>()
       for (let i = 0; i < peers; i++) {
         const updatedAt = 1_000_000_000 + i * 137
-        const turn = nextTurn(updatedAt, interval, purgeAfter, peers, i / peers) as number
+        const turn = nextRenewalSlot(updatedAt, interval, purgeAfter, peers, i / peers) as number
         expect(turn - updatedAt).toBeGreaterThanOrEqual(period / 4)
         expect(turn - updatedAt).toBeLessThanOrEqual(1.25 * period)
-        expect(nextTurn(turn, interval, purgeAfter, peers, i / peers)).toBeCloseTo(turn + period)
+        expect(nextRenewalSlot(turn, interval, purgeAfter, peers, i / peers)).toBeCloseTo(turn + period)
         const moment = Math.round(turn) % period
         moments.set(moment, (moments.get(moment) ?? 0) + 1)
       }
@@ -314,12 +314,12 @@ describe('schedules', () => {
   })
 
   test('small networks and long intervals have no turns', () => {
-    expect(nextTurn(0, 15, 300, 10, 0)).toBeUndefined()
-    expect(nextTurn(0, 60, 300, 1000, 0)).toBeUndefined()
+    expect(nextRenewalSlot(0, 15, 300, 10, 0)).toBeUndefined()
+    expect(nextRenewalSlot(0, 60, 300, 1000, 0)).toBeUndefined()
   })
 
   test('catalogs are compared less and less often while there are no news', () => {
-    const calm = new CalmCounter()
+    const calm = new SyncBackoff()
     const times = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1).filter(() => calm.tick())
     expect(times(24)).toEqual([1, 2, 4, 8, 16, 24])
     calm.news()

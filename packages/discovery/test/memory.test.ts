@@ -1,14 +1,14 @@
 import { type PeerId, peerIdOf, secretKey } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, test } from 'vitest'
-import { Recent } from '../src/logic/memo-cache.ts'
-import { Losses } from '../src/logic/suspicions.ts'
+import { MemoCache } from '../src/logic/memo-cache.ts'
+import { Suspicions } from '../src/logic/suspicions.ts'
 import { decodeDetailsOf, decodeHead, decodeStatement, forgetStatements, networkMark } from '../src/wire/statement.ts'
 import { closeAll, converged, type Node, simNetwork } from './helpers.ts'
 
 test('the cache keeps eight results per peer and evicts those of a forgotten peer', () => {
   const [ann, bob] = [peerIdOf(secretKey('ann')), peerIdOf(secretKey('bob'))]
-  const cache = new Recent<number>(100)
+  const cache = new MemoCache<number>(100)
   const keys = Array.from({ length: 20 }, (_, n) => String(n))
   for (const [n, key] of keys.entries()) cache.add(key, n, n === 0 ? bob : ann)
   expect(keys.flatMap((key) => cache.get(key) ?? [])).toEqual([0, 12, 13, 14, 15, 16, 17, 18, 19])
@@ -17,7 +17,7 @@ test('the cache keeps eight results per peer and evicts those of a forgotten pee
 })
 
 test('a loss whose statement never arrives is removed after ten minutes', () => {
-  const losses = new Losses((key) => (key === 'known' ? 'ab' : undefined))
+  const losses = new Suspicions((key) => (key === 'known' ? 'ab' : undefined))
   for (const key of ['known', 'unknown']) losses.add({ key, statement: 'ab', since: 0 }, 0)
   losses.prune(9 * 60_000)
   expect(losses.has('unknown')).toBe(true)

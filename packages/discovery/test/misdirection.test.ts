@@ -25,26 +25,26 @@ test('a member that invents peers at the address of another one does not make ev
   await using world = simWorld({ seed: 'misdirected' })
   const nodes = await simNetwork(world, 3)
   await converged(world, nodes)
-  const [dialler, target] = nodes as [Node, Node]
+  const [dialQueue, target] = nodes as [Node, Node]
   const attacker = await world.endpoint('net')
-  const dials = (): number => metric(dialler.metrics, 'mosaik.discovery.dials')
+  const dials = (): number => metric(dialQueue.metrics, 'mosaik.discovery.dials')
   const before = dials()
 
-  const link = createLink(await world.run(attacker.open(dialler.address, SYNC_PROTOCOL)), { clock: attacker.clock, firstMessageMs: 0 })
+  const link = createLink(await world.run(attacker.open(dialQueue.address, SYNC_PROTOCOL)), { clock: attacker.clock, firstMessageMs: 0 })
   const invented = sybils(attacker.clock.now(), target.address, 'a')
   link.send(encodeSync({ type: 'statements', more: false, wanted: [], statements: invented.map((one) => toWire(one, true)) }))
   await world.run(link.receive())
-  expect(dialler.discovery.catalog.value.size).toBe(2 + SYBILS)
+  expect(dialQueue.discovery.catalog.value.size).toBe(2 + SYBILS)
   await world.run('60s')
   expect(dials() - before).toBeLessThan(16 + 60 + 8)
 
   // nor by announcing news of them that must be fetched from somebody
   const asked = new Set<string>()
-  const { endpoint } = dialler
+  const { endpoint } = dialQueue
   const open = endpoint.open.bind(endpoint)
   endpoint.open = (to, protocol, options) => (asked.add(to), open(to, protocol, options))
   const topic = attacker.gossip.join(announceTopic(attacker.networkId), () => 'ignore')
-  await world.run(topic.neighbours.until((peers) => peers.has(dialler.id)))
+  await world.run(topic.neighbours.until((peers) => peers.has(dialQueue.id)))
   for (const { head } of sybils(attacker.clock.now() + 1, target.address, 'b')) topic.publish(encodeAnnouncement(head))
   await world.run('10s')
   expect(asked).toContain(attacker.id)

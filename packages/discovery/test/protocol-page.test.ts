@@ -37,8 +37,8 @@ test('its limits, ids and codes are those of the code', () => {
     limits.MAX_TAGS,
     limits.MAX_TICKET_BYTES,
     limits.MAX_DETAILS_BYTES,
-    limits.MAX_PEERS,
-    limits.MAX_PEERS + limits.MAX_DEPARTED + 1,
+    limits.MAX_CATALOG_PEERS,
+    limits.MAX_CATALOG_PEERS + limits.MAX_TOMBSTONES + 1,
   ]
   for (const number of numbers) expect(page).toContain(number.toLocaleString('en').replaceAll(',', ' '))
 })

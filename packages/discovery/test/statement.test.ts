@@ -3,7 +3,7 @@ import type { UniqueId } from '@mosaik/core'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { freezeDetails } from '../src/logic/catalog/entry.ts'
-import { compareVersions } from '../src/logic/catalog/statement.ts'
+import { compareStatementVersions } from '../src/logic/catalog/statement.ts'
 import { checkLimits, decodeDetails, encodeDetails } from '../src/wire/details.ts'
 import { MAX_TAGS, MAX_TICKETS } from '../src/wire/limits.ts'
 import {
@@ -185,9 +185,10 @@ test('versions are totally ordered: later first of all, then the later run, then
   const version = fc.record({ startedAt: fc.nat(2), updatedAt: fc.nat(2), id: fc.constantFrom('a', 'b') })
   fc.assert(
     fc.property(version, version, version, (a, b, c) => {
-      expect(Math.sign(compareVersions(a, b)) + Math.sign(compareVersions(b, a))).toBe(0)
-      if (compareVersions(a, b) <= 0 && compareVersions(b, c) <= 0) expect(compareVersions(a, c)).toBeLessThanOrEqual(0)
-      if (a.updatedAt > b.updatedAt) expect(compareVersions(a, b)).toBeGreaterThan(0)
+      expect(Math.sign(compareStatementVersions(a, b)) + Math.sign(compareStatementVersions(b, a))).toBe(0)
+      if (compareStatementVersions(a, b) <= 0 && compareStatementVersions(b, c) <= 0)
+        expect(compareStatementVersions(a, c)).toBeLessThanOrEqual(0)
+      if (a.updatedAt > b.updatedAt) expect(compareStatementVersions(a, b)).toBeGreaterThan(0)
     }),
   )
 })

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import type { PeerId } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { createEntry } from '../src/logic/catalog/entry.ts'
-import { compareVersions, type Statement } from '../src/logic/catalog/statement.ts'
-import { type Change, Store } from '../src/logic/catalog/store.ts'
-import { deltaOf, parcelsFor, summaryOf } from '../src/logic/sync/delta.ts'
+import { compareStatementVersions, type Statement } from '../src/logic/catalog/statement.ts'
+import { type StoreChange, Store } from '../src/logic/catalog/store.ts'
+import { deltaOf, statementsFor, summaryOf } from '../src/logic/sync/delta.ts'
 import { differingBuckets } from '../src/logic/sync/digest.ts'
 import { author, details, NETWORK, statement } from './builders.ts'
 
@@ -17,8 +17,8 @@ function store(rules: Partial<typeof RULES> = {}, me = self): Store {
 }
 
 /** As the gateway does it. */
-function offer(into: Store, said: Statement, now: number): Change | undefined {
-  const verdict = into.judge(said.head, now)
+function offer(into: Store, said: Statement, now: number): StoreChange | undefined {
+  const verdict = into.check(said.head, now)
   if (verdict !== 'new' && verdict !== 'newer') return undefined
   const change = into.put(said)
   return change === false ? undefined : change
@@ -37,7 +37,7 @@ describe('admission', () => {
     ['as old as allowed', 900, 1000, 'new'],
     ['too old', 899, 1000, 'stale'],
   ])('%s', (_, updatedAt, now, verdict) => {
-    expect(store().judge(statement(alice, { updatedAt }).head, now)).toBe(verdict)
+    expect(store().check(statement(alice, { updatedAt }).head, now)).toBe(verdict)
   })
 
   test('between two runs the later update wins, whichever run started first', () => {
@@ -50,15 +50,15 @@ describe('admission', () => {
 
   test('what others say of this node is never taken', () => {
     const catalog = store({}, alice)
-    expect(catalog.judge(statement(alice, { updatedAt: 100 }).head, 100)).toBe('own')
+    expect(catalog.check(statement(alice, { updatedAt: 100 }).head, 100)).toBe('own')
   })
 
   test('limits: new peers are refused when full, known ones still move', () => {
     const catalog = store({ maxPeers: 1 })
     offer(catalog, statement(alice, { updatedAt: 1 }), 1)
-    expect(catalog.judge(statement(bob, { updatedAt: 1 }).head, 1)).toBe('full')
+    expect(catalog.check(statement(bob, { updatedAt: 1 }).head, 1)).toBe('full')
     expect(catalog.insert(unsigned(bob.id))).toBe(false)
-    expect(catalog.judge(statement(alice, { updatedAt: 2 }).head, 2)).toBe('newer')
+    expect(catalog.check(statement(alice, { updatedAt: 2 }).head, 2)).toBe('newer')
     expect(store({ maxBytes: 5 }).put(statement(alice, { updatedAt: 1 }))).toBe(false)
   })
 
@@ -66,8 +66,8 @@ describe('admission', () => {
     const catalog = store({ maxDeparted: 1 })
     offer(catalog, statement(alice, { updatedAt: 1 }), 1)
     offer(catalog, statement(alice, { updatedAt: 2, departed: true }), 2)
-    expect(catalog.judge(statement(bob, { updatedAt: 2, departed: true }).head, 2)).toBe('full')
-    expect(catalog.judge(statement(alice, { updatedAt: 1 }).head, 2)).toBe('older')
+    expect(catalog.check(statement(bob, { updatedAt: 2, departed: true }).head, 2)).toBe('full')
+    expect(catalog.check(statement(alice, { updatedAt: 1 }).head, 2)).toBe('older')
   })
 })
 
@@ -76,21 +76,21 @@ describe('departures', () => {
     const catalog = store()
     offer(catalog, statement(alice, { updatedAt: 50 }), 50)
     expect(offer(catalog, statement(alice, { updatedAt: 60, departed: true }), 60)).toEqual({ type: 'departed', peerId: alice.id })
-    expect(catalog.judge(statement(alice, { updatedAt: 50 }).head, 60)).toBe('older')
-    expect(catalog.judge(statement(alice, { updatedAt: 60 }).head, 60)).toMatch(/older|newer/) // a tie: by digest
+    expect(catalog.check(statement(alice, { updatedAt: 50 }).head, 60)).toBe('older')
+    expect(catalog.check(statement(alice, { updatedAt: 60 }).head, 60)).toMatch(/older|newer/) // a tie: by digest
     expect(catalog.livePeers).toBe(0)
     expect(catalog.purge(170)).toEqual([])
     expect(catalog.get(alice.id)).toBeDefined()
     catalog.purge(171)
     expect(catalog.get(alice.id)).toBeUndefined()
     // by now the rule on age does the same
-    expect(catalog.judge(statement(alice, { updatedAt: 60 }).head, 171)).toBe('stale')
+    expect(catalog.check(statement(alice, { updatedAt: 60 }).head, 171)).toBe('stale')
   })
 
   test('of somebody unknown are remembered without an event', () => {
     const catalog = store()
     expect(offer(catalog, statement(alice, { updatedAt: 60, departed: true }), 60)).toBeUndefined()
-    expect(catalog.judge(statement(alice, { updatedAt: 59 }).head, 60)).toBe('older')
+    expect(catalog.check(statement(alice, { updatedAt: 59 }).head, 60)).toBe('older')
   })
 
   test('do not bar who comes back', () => {
@@ -153,7 +153,7 @@ test('in any order it holds what a twin finds that keeps everything and looks fo
       for (const { id } of peers) {
         const latest = seen
           .filter(({ head }) => head.peerId === id)
-          .sort((a, b) => compareVersions(a.head, b.head))
+          .sort((a, b) => compareStatementVersions(a.head, b.head))
           .at(-1)
         expect(catalog.get(id)?.statement.head.id).toBe(latest?.head.id)
         expect(catalog.entryOf(id)?.updatedAt).toBe(latest?.details && latest.head.updatedAt)
@@ -176,7 +176,7 @@ test('two stores are equal after one exchange of what differs (property)', () =>
       expect(differing.length === 0).toBe(a.digest.root() === b.digest.root())
       const delta = deltaOf(b, differing, summaryOf(a, differing), now, RULES)
       for (const { statement: one } of delta.send) expect(offer(a, one, now) ?? one.details).toSatisfy((x) => x !== false)
-      for (const { statement: one } of parcelsFor(a, delta.want)) offer(b, one, now)
+      for (const { statement: one } of statementsFor(a, delta.want)) offer(b, one, now)
       expect(a.digest.root()).toBe(b.digest.root())
     }),
     { numRuns: 200 },

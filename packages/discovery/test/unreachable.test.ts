@@ -3,10 +3,10 @@ import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { describe, expect, test } from 'vitest'
 import { createDiscovery } from '../src/index.ts'
 import { keyOf } from '../src/logic/catalog/statement.ts'
-import type { ReportedLoss } from '../src/logic/suspicions.ts'
+import type { ReportedSuspicion } from '../src/logic/suspicions.ts'
 import { LOSS_PROTOCOL } from '../src/wire/protocols.ts'
 import { decodeHead, decodeStatement, networkMark } from '../src/wire/statement.ts'
-import { encodeLosses } from '../src/wire/suspicions.ts'
+import { encodeSuspicions } from '../src/wire/suspicions.ts'
 import { converged, LONG, metric, type Node, simNetwork, simNode } from './helpers.ts'
 
 /** What the issue of a killed process promises, ms. */
@@ -38,9 +38,9 @@ function statementOf({ discovery }: Node): string {
 }
 
 /** What a member of ill will may say. */
-async function tell(world: SimWorld, from: Endpoint, to: string, losses: readonly ReportedLoss[]): Promise<void> {
+async function tell(world: SimWorld, from: Endpoint, to: string, losses: readonly ReportedSuspicion[]): Promise<void> {
   const link = createLink(await world.run(from.open(to, LOSS_PROTOCOL)), { clock: from.clock, firstMessageMs: 0 })
-  link.send(encodeLosses(losses))
+  link.send(encodeSuspicions(losses))
   await world.run(link.closed)
 }
 

@@ -1,6 +1,6 @@
 import { backoff, check, type Codec, datumCodec, MosaikError, type Prng, type TicketValidator, uniqueId } from '@mosaik/core'
 import type { Condition } from './logic/condition.ts'
-import { Retry } from './logic/retry.ts'
+import { RetrySchedule } from './logic/retry.ts'
 import type {
   BackoffOptions,
   ConsumerOptions,
@@ -12,17 +12,17 @@ import type {
   StreamDefaults,
   Validators,
 } from './types.ts'
-import { resolveWhere, type Where } from './wire/criteria.ts'
+import { resolveWhere, type EncodedCriteria } from './wire/criteria.ts'
 import { MAX_CREDIT_ITEMS } from './wire/protocol.ts'
 
 /** Whom an end accepts at the other end: every rule and every validator. */
-export interface Rules {
+export interface PeerRules {
   readonly require: readonly ((peer: PeerView) => boolean)[]
   readonly tickets: readonly TicketValidator[]
 }
 
 export interface ProducerSettings {
-  readonly rules: Rules
+  readonly rules: PeerRules
   readonly onlineWhen: Condition
   readonly bufferSize: number
   readonly maxConsumers: number
@@ -31,22 +31,22 @@ export interface ProducerSettings {
 }
 
 export interface ConsumerSettings {
-  readonly rules: Rules
+  readonly rules: PeerRules
   readonly onlineWhen: Condition
   readonly bufferSize: number
-  readonly where: Where | undefined
+  readonly where: EncodedCriteria | undefined
   readonly includeLocal: boolean
-  retry(prng: Prng): Retry
+  retry(prng: Prng): RetrySchedule
 }
 
 /** What a definition carries beside its name. */
-export interface DefinitionParts {
+export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>
 }
 
-export function resolveDefinition<T>(type: Datum<T> | undefined, defaults: StreamDefaults<T>): DefinitionParts {
-  const parts: DefinitionParts = { codec: datumCodec(type) as Codec<unknown>, defaults: defaults as StreamDefaults<unknown> }
+export function resolveDefinition<T>(type: Datum<T> | undefined, defaults: StreamDefaults<T>): StreamDefinitionParts {
+  const parts: StreamDefinitionParts = { codec: datumCodec(type) as Codec<unknown>, defaults: defaults as StreamDefaults<unknown> }
   // What cannot hold for any call is refused where it was written.
   producerSettings(parts.defaults, {})
   consumerSettings(parts.defaults, {}, {})
@@ -82,7 +82,7 @@ export function consumerSettings(
     bufferSize: bufferSize(chosen.bufferSize),
     where: resolveWhere(chosen.where),
     includeLocal: check.boolean('includeLocal', chosen.includeLocal, { default: false }),
-    retry: (prng) => new Retry(() => backoff(backoffOptions, prng), backoffOptions.giveUpAfter),
+    retry: (prng) => new RetrySchedule(() => backoff(backoffOptions, prng), backoffOptions.giveUpAfter),
   }
 }
 
@@ -116,7 +116,7 @@ type Loose<O> = { readonly [K in keyof O]?: O[K] | undefined }
 type RuleOptions = { readonly require?: (peer: PeerView) => boolean; readonly requireTicket?: Validators }
 
 /** They add up: every rule of the definition and of the call holds. */
-function rules(...sources: readonly RuleOptions[]): Rules {
+function rules(...sources: readonly RuleOptions[]): PeerRules {
   for (const source of sources) check.guard(source, 'requireTicket')
   return {
     require: sources.flatMap(({ require }) => check.callback('require', require) ?? []),

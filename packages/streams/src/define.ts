@@ -1,7 +1,7 @@
 import { check, deriveId, MosaikError, uniqueId } from '@mosaik/core'
 import type { DatumWithInput, ExtraInput } from '@mosaik/core'
 import { resolveDefinition } from './config.ts'
-import type { DefinitionParts } from './config.ts'
+import type { StreamDefinitionParts } from './config.ts'
 import type { StreamDef, StreamDefaults } from './types.ts'
 
 /** Shared by all copies of this package in a process. */
@@ -31,8 +31,8 @@ export function defineStream<T, Input = never>(
 }
 
 /** What `defineStream` was given. Throws `ERR_INVALID_OPTION` for anything else. */
-export function partsOf(definition: StreamDef<unknown>): DefinitionParts {
-  const parts = (definition as { [PARTS]?: DefinitionParts } | null | undefined)?.[PARTS]
+export function streamPartsOf(definition: StreamDef<unknown>): StreamDefinitionParts {
+  const parts = (definition as { [PARTS]?: StreamDefinitionParts } | null | undefined)?.[PARTS]
   if (parts === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'not a stream definition; create one with defineStream(name)')
   return parts
 }

@@ -13,7 +13,7 @@ export const CONDITION_WAIT: OptionNames = optionNames<PeerCondition & WaitOptio
   waitNames.instead,
 )
 
-export const STREAMS: OptionNames = optionNames<StreamsOptions>('streams', { backoff: BACKOFF })
+export const STREAMS_OPTIONS: OptionNames = optionNames<StreamsOptions>('streams', { backoff: BACKOFF })
 
 export const PRODUCER: OptionNames = optionNames<ProducerOptions<unknown>>('streams.produce', {
   onlineWhen: CONDITION,

@@ -4,18 +4,18 @@ import { createPeerRoster } from '@mosaik/discovery'
 import type { Discovery, PeerEntry, PeerFollower, PeerRoster } from '@mosaik/discovery'
 import { consumerSettings, producerSettings, resolveBackoff } from './config.ts'
 import { StreamConsumer } from './driver/consumer/consumer.ts'
-import { partsOf } from './define.ts'
-import { Acceptor } from './driver/producer/acceptor.ts'
-import { NodeContext } from './driver/context.ts'
-import { Subscriptions } from './driver/consumer/subscription-pool.ts'
+import { streamPartsOf } from './define.ts'
+import { SubscriptionAcceptor } from './driver/producer/acceptor.ts'
+import { StreamsContext } from './driver/context.ts'
+import { SubscriptionPool } from './driver/consumer/subscription-pool.ts'
 import { sameContent } from './logic/entry-equality.ts'
-import { CONSUMER, DEFAULTS, PRODUCER, STREAMS } from './option-names.ts'
+import { CONSUMER, DEFAULTS, PRODUCER, STREAMS_OPTIONS } from './option-names.ts'
 import { StreamProducer } from './driver/producer/producer.ts'
 import type {
   BackoffOptions, Consumer, ConsumerOptions, Producer, ProducerOptions, StreamDef, StreamDescription, Streams, StreamsOptions,
 } from './types.ts' // prettier-ignore
 import type { Subscribe } from './wire/messages.ts'
-import { PROTOCOL } from './wire/protocol.ts'
+import { STREAMS_PROTOCOL } from './wire/protocol.ts'
 
 /**
  * The streams of a node, on top of its discovery. Serves the streams protocol from now on until it is closed, or
@@ -26,26 +26,26 @@ export function createStreams(discovery: Discovery, options: StreamsOptions = {}
 }
 
 class NodeStreams implements Streams, PeerFollower {
-  readonly #context: NodeContext
+  readonly #context: StreamsContext
   readonly #backoff: BackoffOptions
   readonly #producers = new Map<StreamId, StreamProducer>()
   readonly #consumers = new Set<StreamConsumer>()
   /** Producers that are on their way out: no longer offered, still delivering. */
   readonly #leaving = new Map<StreamProducer, Promise<void>>()
-  readonly #acceptor: Acceptor
-  readonly #subscriptions: Subscriptions
+  readonly #acceptor: SubscriptionAcceptor
+  readonly #subscriptions: SubscriptionPool
   readonly #roster: PeerRoster
   readonly #following = new AbortController()
   readonly #closing = createClosing()
 
   constructor(discovery: Discovery, options: StreamsOptions) {
     this.#backoff = resolveBackoff('backoff', check.options('options', options).backoff)
-    this.#context = new NodeContext(discovery)
-    this.#warnUnknown(STREAMS, options)
-    this.#acceptor = new Acceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
-    this.#subscriptions = new Subscriptions(this.#context, (stream) => this.#acceptor.accept(stream))
+    this.#context = new StreamsContext(discovery)
+    this.#warnUnknown(STREAMS_OPTIONS, options)
+    this.#acceptor = new SubscriptionAcceptor(this.#context, (subscribe) => this.#producerOf(subscribe))
+    this.#subscriptions = new SubscriptionPool(this.#context, (stream) => this.#acceptor.accept(stream))
     this.#roster = createPeerRoster(discovery, this)
-    discovery.endpoint.handle(PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
+    discovery.endpoint.handle(STREAMS_PROTOCOL, (stream: ByteStream) => this.#acceptor.accept(stream))
     this.#roster.follow(this.#following.signal).catch((error: unknown) => {
       if (!this.#closing.hasBegun && !MosaikError.is(error, 'ERR_CLOSED'))
         this.#context.logger.error('following the catalog failed: %o', error)
@@ -55,7 +55,7 @@ class NodeStreams implements Streams, PeerFollower {
 
   produce<T, Input>(definition: StreamDef<T, Input>, options: ProducerOptions<T> = {}): Producer<T, Input> {
     this.#assertOpen('produce')
-    const parts = partsOf(definition)
+    const parts = streamPartsOf(definition)
     const settings = producerSettings(parts.defaults, options as ProducerOptions<unknown>)
     this.#warnUnknown(DEFAULTS, parts.defaults)
     this.#warnUnknown(PRODUCER, options)
@@ -85,7 +85,7 @@ class NodeStreams implements Streams, PeerFollower {
   }
 
   producer<T, Input>(definition: StreamDef<T, Input>): Producer<T, Input> | undefined {
-    partsOf(definition)
+    streamPartsOf(definition)
     return this.#producers.get(definition.id) as Producer<T, Input> | undefined
   }
 
@@ -96,7 +96,7 @@ class NodeStreams implements Streams, PeerFollower {
         'ERR_INVALID_OPTION',
         'this node is hidden, and producers serve nobody unknown; start it without discovery.hidden',
       )
-    const parts = partsOf(definition)
+    const parts = streamPartsOf(definition)
     const settings = consumerSettings(parts.defaults, options as ConsumerOptions<unknown>, this.#backoff)
     this.#warnUnknown(DEFAULTS, parts.defaults)
     this.#warnUnknown(CONSUMER, options)
@@ -135,7 +135,7 @@ class NodeStreams implements Streams, PeerFollower {
   /** Whoever has refused this node may decide otherwise now. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     this.onEntry(entry.peerId, entry)
-    if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.onOwnNews()
+    if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.onOwnEntryChanged()
   }
 
   onCatalog(): void {
@@ -161,7 +161,7 @@ class NodeStreams implements Streams, PeerFollower {
     // A node that closes within a timeout closes its discovery without waiting for this.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
-    this.#context.endpoint.unhandle(PROTOCOL) // until now consumer nodes may come back for what was sent
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // until now consumer nodes may come back for what was sent
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

@@ -18,7 +18,7 @@ describe.each(['wait', 'drop', 'disconnect'] as const)('under %s', (lagging: Lag
         const all = b.streams.consume(Numbers, { bufferSize })
         const none = c.streams.consume(Numbers, { bufferSize, where: { $: 1 } as never }) // matches no number
         await Promise.all([all, none].map((consumer) => consumer.when.subscribed()))
-        const [outlet] = producer.consumers.filter(({ peerId }) => peerId === b.endpoint.id)
+        const [downstream] = producer.consumers.filter(({ peerId }) => peerId === b.endpoint.id)
         const [inlet] = all.producers
         const got: number[] = []
         let reading = true
@@ -59,11 +59,11 @@ describe.each(['wait', 'drop', 'disconnect'] as const)('under %s', (lagging: Lag
         expect(new Set(got).size).toBe(got.length)
         expect(got.filter((n) => !taken.includes(n))).toEqual([])
         expect(producer.stats.datums).toBe(taken.length)
-        expect(outlet?.state).toBe('connected') // it is the only one that matches: it never lags while others go on
+        expect(downstream?.state).toBe('connected') // it is the only one that matches: it never lags while others go on
         expect(got.length).toBe(taken.length)
-        expect([producer.stats.dropped, outlet?.stats.dropped, inlet?.stats.dropped, all.stats.dropped]).toEqual([0, 0, 0, 0])
-        expect([outlet?.stats.datums, inlet?.stats.datums, all.stats.datums]).toEqual([got.length, got.length, got.length])
-        expect([outlet?.stats.bytes, inlet?.stats.bytes, all.stats.bytes]).toEqual(new Array(3).fill(producer.stats.bytes))
+        expect([producer.stats.dropped, downstream?.stats.dropped, inlet?.stats.dropped, all.stats.dropped]).toEqual([0, 0, 0, 0])
+        expect([downstream?.stats.datums, inlet?.stats.datums, all.stats.datums]).toEqual([got.length, got.length, got.length])
+        expect([downstream?.stats.bytes, inlet?.stats.bytes, all.stats.bytes]).toEqual(new Array(3).fill(producer.stats.bytes))
         expect(none.stats.datums).toBe(0)
       }, seed),
   )
@@ -79,7 +79,7 @@ test.for(range(1, 21))('under drop what two readers of different speed got and m
       pause: 4 + 20 * i,
     }))
     await Promise.all(readers.map(({ consumer }) => consumer.when.subscribed()))
-    const outlets = producer.consumers
+    const downstreams = producer.consumers
     const inlets = readers.map(({ consumer }) => consumer.producers[0])
     const got: number[][] = [[], []]
     const reading = readers.map(async ({ consumer, pause }, i) => {
@@ -96,11 +96,11 @@ test.for(range(1, 21))('under drop what two readers of different speed got and m
     await producer.close()
     await world.pass('1s')
     for (const [i, { consumer }] of readers.entries()) {
-      const outlet = outlets.find(({ peerId }) => peerId === [b, c][i]?.endpoint.id)
+      const downstream = downstreams.find(({ peerId }) => peerId === [b, c][i]?.endpoint.id)
       expect(got[i]).toEqual(got[i]?.toSorted((x, y) => x - y))
       expect((got[i]?.length ?? 0) + consumer.stats.dropped).toBe(150)
-      expect([inlets[i]?.stats.dropped, outlet?.stats.dropped]).toEqual([consumer.stats.dropped, consumer.stats.dropped])
-      expect([inlets[i]?.stats.datums, outlet?.stats.datums]).toEqual([got[i]?.length, got[i]?.length])
+      expect([inlets[i]?.stats.dropped, downstream?.stats.dropped]).toEqual([consumer.stats.dropped, consumer.stats.dropped])
+      expect([inlets[i]?.stats.datums, downstream?.stats.datums]).toEqual([got[i]?.length, got[i]?.length])
       await consumer.close()
     }
     await Promise.all(reading)

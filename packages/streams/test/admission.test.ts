@@ -210,11 +210,11 @@ describe('what changes later', () => {
       const producer = a.streams.produce(Numbers, { require: (peer) => peer.hasTag('trader') })
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
-      expect(outlet?.peer.hasTag('trader')).toBe(true)
+      expect(downstream?.peer.hasTag('trader')).toBe(true)
       b.discovery.removeTags('trader')
-      expect(await outlet?.closed).toMatchObject({ code: 10403 })
+      expect(await downstream?.closed).toMatchObject({ code: 10403 })
       expect(await inlet?.closed).toMatchObject({ code: 10403 })
       await world.pass('1s')
       expect(producer.isOnline).toBe(false)
@@ -228,11 +228,11 @@ describe('what changes later', () => {
       const consumer = b.streams.consume(Numbers)
       c.streams.consume(Numbers)
       await consumer.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       await world.pass('9s')
-      expect(outlet?.state).toBe('connected')
+      expect(downstream?.state).toBe('connected')
       await world.pass('2s')
-      expect(await outlet?.closed).toMatchObject({ code: 10403, name: 'NotAllowed' })
+      expect(await downstream?.closed).toMatchObject({ code: 10403, name: 'NotAllowed' })
       expect(producer.consumers).toEqual([])
 
       const Other = defineStream<number>('other')
@@ -254,16 +254,16 @@ describe('what changes later', () => {
       const producer = a.streams.produce(Numbers, { requireTicket: Pass })
       const consumer = b.streams.consume(Numbers, { requireTicket: Pass })
       await consumer.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       for (let i = 0; i < 20; i++) {
         await world.pass('5s')
         b.discovery.replaceTicket(ticket(10_000))
         a.discovery.replaceTicket(ticket(10_000))
       }
-      expect(outlet?.state).toBe('connected')
-      expect(outlet?.stats.uptime).toBeGreaterThan(99_000)
+      expect(downstream?.state).toBe('connected')
+      expect(downstream?.stats.uptime).toBeGreaterThan(99_000)
       b.discovery.removeTickets('pass')
-      expect(await outlet?.closed).toMatchObject({ code: 10403 })
+      expect(await downstream?.closed).toMatchObject({ code: 10403 })
     }))
 
   test('a peer that leaves the catalog is let go by both sides', () =>
@@ -271,9 +271,9 @@ describe('what changes later', () => {
       const producer = a.streams.produce(Numbers)
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       b.discovery.forget(a.endpoint.id)
-      expect(await outlet?.closed).toMatchObject({ code: 401 })
+      expect(await downstream?.closed).toMatchObject({ code: 401 })
       await world.pass('1s')
       expect(consumer.producers).toEqual([])
       expect(producer.isOnline).toBe(false)

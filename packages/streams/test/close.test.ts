@@ -10,13 +10,13 @@ describe('close', () => {
       const producer = a.streams.produce(Numbers, { bufferSize: 500 })
       const consumer = b.streams.consume(Numbers, { bufferSize: 7 })
       await producer.when.online()
-      const [outlet, inlet] = [producer.consumers[0], consumer.producers[0]]
+      const [downstream, inlet] = [producer.consumers[0], consumer.producers[0]]
       for (const n of range(0, 400)) await producer.send(n)
       const closed = producer.close()
       expect(producer.isOnline).toBe(false)
       expect(await take(consumer, 400)).toEqual(range(0, 400))
       await closed
-      expect(await outlet?.closed).toMatchObject({ code: 204 })
+      expect(await downstream?.closed).toMatchObject({ code: 204 })
       expect(await inlet?.closed).toMatchObject({ code: 204 })
     }))
 
@@ -69,7 +69,7 @@ describe('close', () => {
       const producer = a.streams.produce(Numbers)
       const consumer = b.streams.consume(Numbers)
       await producer.when.online()
-      const [outlet, inlet] = [producer.consumers[0], consumer.producers[0]]
+      const [downstream, inlet] = [producer.consumers[0], consumer.producers[0]]
       const { done } = collect(consumer)
       const reading = consumer.receive()
       reading.catch(() => {})
@@ -79,7 +79,7 @@ describe('close', () => {
       await expect(reading).rejects.toMatchObject({ code: 'ERR_CLOSED' })
       await expect(consumer.receive()).rejects.toMatchObject({ code: 'ERR_CLOSED' })
       expect(consumer.tryReceive()).toEqual({ ok: false, reason: 'closed' })
-      expect(await outlet?.closed).toMatchObject({ code: 102 })
+      expect(await downstream?.closed).toMatchObject({ code: 102 })
       expect(await inlet?.closed).toMatchObject({ code: 102 })
       await producer.when.offline()
     }))
@@ -217,9 +217,9 @@ describe('includeLocal', () => {
       for (const n of range(0, 3000)) void producer.send(n)
       expect(await take(local, 3000)).toEqual(range(0, 3000))
       expect(local.producers[0]).toMatchObject({ peerId: a.endpoint.id, state: 'connected', peer: { rtt: 0 } })
-      const [outlet, inlet] = [producer.consumers[0], local.producers[0]]
+      const [downstream, inlet] = [producer.consumers[0], local.producers[0]]
       await producer.close()
-      expect(await outlet?.closed).toMatchObject({ code: 204 })
+      expect(await downstream?.closed).toMatchObject({ code: 204 })
       expect(await inlet?.closed).toMatchObject({ code: 204 })
     }))
 

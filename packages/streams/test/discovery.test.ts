@@ -77,10 +77,10 @@ test('rules by tag, ticket and round trip follow the live entries', () =>
     b.discovery.addTicket(createTicket('pass', 'x'))
     await consumer.when.subscribed()
     expect(seen.every((rtt) => rtt !== undefined && rtt >= 10)).toBe(true)
-    const [outlet] = producer.consumers
+    const [downstream] = producer.consumers
     // The path becomes slow: background samples notice.
     world.shapePath(a.endpoint, b.endpoint, { latency: 200 })
-    expect(await outlet?.closed).toMatchObject({ code: 10403 })
+    expect(await downstream?.closed).toMatchObject({ code: 10403 })
     world.shapePath(a.endpoint, b.endpoint, { latency: 5 })
     await consumer.when.subscribed()
     b.discovery.removeTags('trader')

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { defineStream } from '../src/index.ts'
 import { encodeCredit, encodeNotice, encodeStart, encodeSubscribe, ESCAPE } from '../src/wire/messages.ts'
 import type { Subscribe } from '../src/wire/messages.ts'
-import { MAX_REQUEST_BYTES, PENDING, PROTOCOL } from '../src/wire/protocol.ts'
+import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, STREAMS_PROTOCOL } from '../src/wire/protocol.ts'
 import { range, scenario, take } from './support/world.ts'
 import type { Node } from './support/world.ts'
 
@@ -12,7 +12,7 @@ const Numbers = defineStream<number>('numbers')
 
 /** A link to a producer without anything of a consumer behind it. */
 async function dial(from: Node, to: Node): Promise<Link> {
-  const stream = await from.endpoint.open(to.endpoint.addresses[0] ?? '', PROTOCOL)
+  const stream = await from.endpoint.open(to.endpoint.addresses[0] ?? '', STREAMS_PROTOCOL)
   return createLink(stream, { clock: from.endpoint.clock, maxMessageBytes: 1024 * 1024 })
 }
 
@@ -31,7 +31,7 @@ describe('a hostile consumer', () => {
   const cases: [string, (link: Link, from: Node, to: Node) => void, number][] = [
     ['garbage instead of a handshake', (link) => link.send(Uint8Array.of(9, 9, 9)), 400],
     ['an empty handshake', (link) => link.send(new Uint8Array(0)), 400],
-    ['an oversized handshake', (link) => link.send(new Uint8Array(MAX_REQUEST_BYTES + 1)), 400],
+    ['an oversized handshake', (link) => link.send(new Uint8Array(MAX_SUBSCRIBE_BYTES + 1)), 400],
     ['criteria that are no canonical CBOR', (link, a, b) => link.send(request(a, b, { criteria: Uint8Array.of(0xff, 1, 2) })), 400],
     ['criteria that are no object', (link, a, b) => link.send(request(a, b, { criteria: canonical([1, 2]) })), 400],
     [
@@ -87,7 +87,7 @@ describe('a hostile consumer', () => {
       const producer = a.streams.produce(Numbers)
       await world.pass('100ms')
       const links: Link[] = []
-      for (let i = 0; i < PENDING.perPeer + 5; i++) links.push(await dial(c, a))
+      for (let i = 0; i < PENDING_HANDSHAKES.perPeer + 5; i++) links.push(await dial(c, a))
       await world.pass('1s')
       const ended = links.flatMap((link): CloseReason[] => (link.ended === undefined ? [] : [link.ended]))
       expect(ended.length).toBe(5)
@@ -179,7 +179,7 @@ describe('a hostile producer', () => {
       const producer = a.streams.produce(Numbers)
       await c.streams.close()
       const ended = Promise.withResolvers<CloseReason>()
-      c.endpoint.handle(PROTOCOL, (stream) => {
+      c.endpoint.handle(STREAMS_PROTOCOL, (stream) => {
         const link = createLink(stream, { clock: c.endpoint.clock })
         void link.closed.then(ended.resolve)
         void link.receive().then(() => attack(link))
@@ -198,7 +198,7 @@ describe('a hostile producer', () => {
   test('drops that a producer claims are counted, without more', () =>
     scenario(async ({ b, c, world }) => {
       await c.streams.close()
-      c.endpoint.handle(PROTOCOL, (stream) => {
+      c.endpoint.handle(STREAMS_PROTOCOL, (stream) => {
         const link = createLink(stream, { clock: c.endpoint.clock })
         void link.receive().then(() => {
           link.send(encodeStart('drop'))

@@ -4,16 +4,16 @@ import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import { sameContent } from '../src/logic/entry-equality.ts'
 import { mayTake } from '../src/driver/producer/fanout.ts'
-import { Retry, STABLE_MS } from '../src/logic/retry.ts'
-import { Ring } from '../src/logic/ring-buffer.ts'
-import { commonRoom, Window } from '../src/logic/credit-window.ts'
+import { RetrySchedule, STABLE_CONNECTION_MS } from '../src/logic/retry.ts'
+import { RingBuffer } from '../src/logic/ring-buffer.ts'
+import { commonCapacity, CreditWindow } from '../src/logic/credit-window.ts'
 
 describe('ring', () => {
   test('behaves as an array does', () => {
     const step = fc.oneof(fc.constant('shift' as const), fc.integer({ min: 1, max: 40 }))
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
-        const ring = new Ring<string>()
+        const ring = new RingBuffer<string>()
         const array: [string, number][] = []
         let n = 0
         for (const what of steps) {
@@ -37,8 +37,8 @@ describe('ring', () => {
 
 describe('window', () => {
   test('both ends keep the same account, and it never goes below nothing', () => {
-    const here = new Window()
-    const there = new Window()
+    const here = new CreditWindow()
+    const there = new CreditWindow()
     const whole = { items: 8, bytes: 1000 }
     let queued = 0
     let queuedBytes = 0
@@ -81,9 +81,9 @@ describe('window', () => {
       { items: 3, bytes: 10 },
       { items: 0, bytes: 70 },
     ]
-    expect(commonRoom(rooms, false)).toEqual({ items: 3, bytes: 70 })
-    expect(commonRoom(rooms, true)).toEqual({ items: 0, bytes: 10 })
-    expect(commonRoom([], true)).toEqual({ items: 0, bytes: 0 })
+    expect(commonCapacity(rooms, false)).toEqual({ items: 3, bytes: 70 })
+    expect(commonCapacity(rooms, true)).toEqual({ items: 0, bytes: 10 })
+    expect(commonCapacity([], true)).toEqual({ items: 0, bytes: 0 })
   })
 })
 
@@ -107,7 +107,7 @@ describe('retry', () => {
   }
 
   test('goes on where it was, and gives up after a while', () => {
-    const retry = new Retry(delays, 100)
+    const retry = new RetrySchedule(delays, 100)
     expect([retry.failed(0, undefined), retry.failed(10, undefined), retry.failed(99, undefined)]).toEqual([1, 2, 3])
     expect(retry.failed(100, undefined)).toBeUndefined()
     retry.reset()
@@ -115,10 +115,10 @@ describe('retry', () => {
   })
 
   test('forgets the past after a stable connection, not after a short one', () => {
-    const retry = new Retry(delays, 1e9)
+    const retry = new RetrySchedule(delays, 1e9)
     retry.failed(0, undefined)
     expect(retry.failed(1000, 1)).toBe(2)
-    expect(retry.failed(1000 + STABLE_MS, 1000)).toBe(1)
+    expect(retry.failed(1000 + STABLE_CONNECTION_MS, 1000)).toBe(1)
   })
 })
 

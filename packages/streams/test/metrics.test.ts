@@ -3,7 +3,7 @@ import type { Metrics, TicketValidator } from '@mosaik/core'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineStream } from '../src/index.ts'
-import { MAX_REQUEST_BYTES, PROTOCOL } from '../src/wire/protocol.ts'
+import { MAX_SUBSCRIBE_BYTES, STREAMS_PROTOCOL } from '../src/wire/protocol.ts'
 import { range, scenario, take } from './support/world.ts'
 
 const Numbers = defineStream<{ n: number }>('numbers')
@@ -86,8 +86,8 @@ test('a peer that breaks the framing is counted', () =>
     const metrics = createMetrics()
     const a = await world.node({ metrics })
     await world.pass('100ms')
-    const stream = await b.endpoint.open(a.endpoint.addresses[0] ?? '', PROTOCOL)
-    createLink(stream, { clock: b.endpoint.clock }).send(new Uint8Array(MAX_REQUEST_BYTES + 1))
+    const stream = await b.endpoint.open(a.endpoint.addresses[0] ?? '', STREAMS_PROTOCOL)
+    createLink(stream, { clock: b.endpoint.clock }).send(new Uint8Array(MAX_SUBSCRIBE_BYTES + 1))
     await world.pass('1s')
     expect(metrics.text()).toMatch(/^mosaik_links_violations(_total)?\{protocol="\/mosaik\/streams\/1.0"\} 1$/m)
   }))

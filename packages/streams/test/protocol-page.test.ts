@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import { encodeCredit, encodeNotice, encodeStart, encodeSubscribe, ESCAPE } from '../src/wire/messages.ts'
-import { MAX_CRITERIA_BYTES, MAX_REQUEST_BYTES, PROTOCOL, StreamCloseReasons } from '../src/wire/protocol.ts'
+import { MAX_CRITERIA_BYTES, MAX_SUBSCRIBE_BYTES, STREAMS_PROTOCOL, StreamCloseReasons } from '../src/wire/protocol.ts'
 
 const page = readFileSync(new URL('../../../docs/protocol/streams.md', import.meta.url), 'utf8')
 const dense = page.replaceAll(' ', '').replace('aa…aa(32)', 'aa'.repeat(32)).replace('bb…bb(32)', 'bb'.repeat(32))
@@ -28,6 +28,6 @@ test('the page of streams shows the bytes of its messages', () => {
 
 test('the page of streams has the ids, limits and codes of the code', () => {
   const number = (n: number): string => n.toLocaleString('en').replaceAll(',', ' ')
-  for (const text of [`\`${PROTOCOL}\``, number(MAX_REQUEST_BYTES), number(MAX_CRITERIA_BYTES)]) expect(page).toContain(text)
+  for (const text of [`\`${STREAMS_PROTOCOL}\``, number(MAX_SUBSCRIBE_BYTES), number(MAX_CRITERIA_BYTES)]) expect(page).toContain(text)
   for (const { code, name } of Object.values(StreamCloseReasons)) expect(page).toMatch(new RegExp(`\\b${code} (?:\\| )?${name}\\b`))
 })

@@ -60,10 +60,10 @@ test('over QUIC: objects from two producers to two consumers, and a close that s
   expect(all).toEqual(range(0, 2000))
   expect(some).toEqual(range(150, 2000))
   const inlet = consumers[0]?.producers.find(({ peerId }) => peerId === a.endpoint.id)
-  const outlet = producers[0]?.consumers[0]
+  const downstream = producers[0]?.consumers[0]
   await a.streams.close()
   expect(await inlet?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
-  expect(await outlet?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
+  expect(await downstream?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
 })
 
 test('over QUIC: a reader that does not read stops the sender at both buffers, large items included', async () => {

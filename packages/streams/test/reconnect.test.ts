@@ -11,11 +11,11 @@ describe('a consumer comes back', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('10s')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
       world.sim.breakConnection(a.endpoint, b.endpoint)
       expect(await inlet?.closed).toMatchObject({ code: 103, name: 'UnexpectedClose' })
-      expect(await outlet?.closed).toMatchObject({ code: 103, name: 'UnexpectedClose' })
+      expect(await downstream?.closed).toMatchObject({ code: 103, name: 'UnexpectedClose' })
       const before = b.endpoint.clock.monotonic()
       await consumer.when.subscribed()
       expect(b.endpoint.clock.monotonic() - before).toBeLessThan(1000)
@@ -172,11 +172,11 @@ describe('nothing is delivered twice', () => {
       const producer = a.streams.produce(Numbers, { maxConsumers: 1 })
       const first = b.streams.consume(Numbers)
       await first.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       void first.close()
       const second = b.streams.consume(Numbers)
       await second.when.subscribed()
-      expect(await outlet?.closed).toMatchObject({ code: 102, name: 'Cancelled' })
+      expect(await downstream?.closed).toMatchObject({ code: 102, name: 'Cancelled' })
       expect(producer.consumers.length).toBe(1)
       await producer.send(1)
       expect(await second.receive()).toBe(1)

@@ -104,7 +104,7 @@ test('both ends count the same drops when the producer closes', () =>
     const producer = a.streams.produce(Blobs, { lagging: 'drop', bufferSize: 1 })
     const consumer = b.streams.consume(Blobs, { bufferSize: 64 })
     await producer.when.online()
-    const [outlet, inlet] = [producer.consumers[0], consumer.producers[0]]
+    const [downstream, inlet] = [producer.consumers[0], consumer.producers[0]]
     for (const _ of range(0, 8)) producer.trySend(new Uint8Array(300_000))
     const keepsUp = b.streams.consume(Blobs, { where: { length: { gte: 0 } } as never, bufferSize: 64 })
     await keepsUp.when.subscribed()
@@ -114,7 +114,7 @@ test('both ends count the same drops when the producer closes', () =>
     }
     await producer.close()
     await world.pass('5s')
-    expect(outlet?.stats.dropped).toBeGreaterThan(0)
-    expect(inlet?.stats.dropped).toBe(outlet?.stats.dropped)
-    expect(inlet?.stats.datums).toBe(outlet?.stats.datums)
+    expect(downstream?.stats.dropped).toBeGreaterThan(0)
+    expect(inlet?.stats.dropped).toBe(downstream?.stats.dropped)
+    expect(inlet?.stats.datums).toBe(downstream?.stats.datums)
   }))

@@ -3,7 +3,7 @@ import type { Link } from '@mosaik/core'
 import { describe, expect, test } from 'vitest'
 import { defineStream } from '../src/index.ts'
 import { encodeCredit, encodeStart, encodeSubscribe } from '../src/wire/messages.ts'
-import { PROTOCOL } from '../src/wire/protocol.ts'
+import { STREAMS_PROTOCOL } from '../src/wire/protocol.ts'
 import { collect, range, scenario, take } from './support/world.ts'
 import type { Node, Scene } from './support/world.ts'
 
@@ -51,10 +51,10 @@ describe('a consumer of a producer that waits', () => {
       await producer.when.subscribed({ minimumOf: 2 })
       await world.pass('100ms')
       const heal = await cut(scene, a, b)
-      const outlet = producer.consumers.find(({ peerId }) => peerId === b.endpoint.id)
+      const downstream = producer.consumers.find(({ peerId }) => peerId === b.endpoint.id)
       const [inlet] = consumer.producers
-      expect([outlet?.state, inlet?.state]).toEqual(['connecting', 'connecting'])
-      expect([outlet?.stats.uptime, inlet?.stats.uptime]).toEqual([undefined, undefined])
+      expect([downstream?.state, inlet?.state]).toEqual(['connecting', 'connecting'])
+      expect([downstream?.stats.uptime, inlet?.stats.uptime]).toEqual([undefined, undefined])
       // More than its queue takes when it does not read: the node may have been killed, and the others must not wait for it.
       expect(producer.isOnline).toBe(true)
       for (const n of range(0, 65_536)) await producer.send(n)
@@ -64,7 +64,7 @@ describe('a consumer of a producer that waits', () => {
       await world.pass('15s')
       heal()
       await world.pass('3s')
-      expect([outlet?.state, inlet?.state]).toEqual(['connected', 'connected'])
+      expect([downstream?.state, inlet?.state]).toEqual(['connected', 'connected'])
       expect(producer.trySend(65_536)).toMatchObject({ ok: false, reason: 'full' })
       const sending = producer.send(65_536)
       expect(await take(consumer, 65_537)).toEqual(range(0, 65_537))
@@ -78,16 +78,16 @@ describe('a consumer of a producer that waits', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('100ms')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
       const heal = await cut(scene, a, b)
       expect(producer.isOnline).toBe(false)
       const sending = producer.send(2) // waits for a consumer
       await world.pass('20s')
-      expect(producer.consumers).toEqual([outlet])
+      expect(producer.consumers).toEqual([downstream])
       await world.pass('20s')
       expect(producer.consumers).toEqual([])
-      expect(await outlet?.closed).toMatchObject({ code: 103 })
+      expect(await downstream?.closed).toMatchObject({ code: 103 })
       expect(await inlet?.closed).toMatchObject({ code: 103 })
       heal()
       await sending
@@ -168,7 +168,7 @@ describe('while its connection is away', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('100ms')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
       await cut(scene, a, b)
       const before = world.sim.clock.monotonic()
@@ -176,7 +176,7 @@ describe('while its connection is away', () => {
       expect(world.sim.clock.monotonic()).toBe(before)
       expect(await inlet?.closed).toMatchObject({ code: 102 })
       await world.pass('30s')
-      expect(await outlet?.closed).toMatchObject({ code: 103 })
+      expect(await downstream?.closed).toMatchObject({ code: 103 })
     }))
 
   test('a producer that closes delivers what was sent to a consumer that is back within 2 s', () =>
@@ -202,13 +202,13 @@ describe('while its connection is away', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('100ms')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
       const heal = await cut(scene, a, b, () => producer.send(1))
       const before = world.sim.clock.monotonic()
       await producer.close()
       expect(world.sim.clock.monotonic() - before).toBe(2000)
-      expect(await outlet?.closed).toMatchObject({ code: 204 })
+      expect(await downstream?.closed).toMatchObject({ code: 204 })
       heal()
       expect(await inlet?.closed).toMatchObject({ code: 10404 })
     }))
@@ -238,13 +238,13 @@ describe('while its connection is away', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('100ms')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
       const heal = await cut(scene, a, b)
       open = false
       heal()
       expect(await inlet?.closed).toMatchObject({ code: 10403 })
-      expect(await outlet?.closed).toMatchObject({ code: 10403 })
+      expect(await downstream?.closed).toMatchObject({ code: 10403 })
     }))
 
   test('a consumer node that restarts is given up as soon as it is heard of', () =>
@@ -254,13 +254,13 @@ describe('while its connection is away', () => {
       const consumer = b.streams.consume(Numbers)
       await consumer.when.subscribed()
       await world.pass('100ms')
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       world.sim.crash(b.endpoint)
       await producer.send(1)
       await world.pass('10s')
-      expect(outlet?.state).toBe('connecting')
+      expect(downstream?.state).toBe('connecting')
       const again = world.nodeOn(await world.sim.restart(b.endpoint))
-      expect(await outlet?.closed).toMatchObject({ code: 103 })
+      expect(await downstream?.closed).toMatchObject({ code: 103 })
       const anew = again.streams.consume(Numbers)
       await anew.when.subscribed()
       await producer.send(2)
@@ -290,7 +290,7 @@ describe('with a node of the first release, which cannot resume, a lost connecti
     scenario(async ({ world, a, c }) => {
       const producer = a.streams.produce(Numbers)
       await world.pass('100ms')
-      const link = createLink(await c.endpoint.open(a.endpoint.id, PROTOCOL), { clock: c.endpoint.clock })
+      const link = createLink(await c.endpoint.open(a.endpoint.id, STREAMS_PROTOCOL), { clock: c.endpoint.clock })
       const got: number[][] = []
       link.onMessage((message) => got.push([...message]))
       link.send(
@@ -308,9 +308,9 @@ describe('with a node of the first release, which cannot resume, a lost connecti
       link.send(encodeCredit({ items: 2, bytes: 2 }))
       await world.pass('100ms')
       expect(got).toEqual([[2, 2], [0], [1], [2], [3], [4], [5]])
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       world.sim.breakConnection(a.endpoint, c.endpoint)
-      expect(await outlet?.closed).toMatchObject({ code: 103 })
+      expect(await downstream?.closed).toMatchObject({ code: 103 })
       expect(producer.isOnline).toBe(false)
     }))
 
@@ -319,7 +319,7 @@ describe('with a node of the first release, which cannot resume, a lost connecti
       await a.streams.close()
       const links: Link[] = []
       const got: number[][] = []
-      a.endpoint.handle(PROTOCOL, (stream) => {
+      a.endpoint.handle(STREAMS_PROTOCOL, (stream) => {
         const link = createLink(stream, { clock: a.endpoint.clock })
         links.push(link)
         link.onMessage((message) => {

@@ -143,11 +143,11 @@ describe('lagging', () => {
       const fast = b.streams.consume(Numbers, { bufferSize: 16 })
       const slow = c.streams.consume(Numbers, { bufferSize: 16 })
       await producer.when.online()
-      const outlet = producer.consumers.find(({ peerId }) => peerId === c.endpoint.id)
+      const downstream = producer.consumers.find(({ peerId }) => peerId === c.endpoint.id)
       const [inlet] = slow.producers
       const { got } = collect(fast)
       for (const n of range(0, 33)) await producer.send(n)
-      expect(await outlet?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
+      expect(await downstream?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
       expect(await inlet?.closed).toMatchObject({ code: 10413, name: 'TooSlow' })
       expect(slow.stats.datums).toBe(0)
       expect(await take(slow, 16)).toEqual(range(0, 16)) // what had arrived is still there
@@ -160,13 +160,13 @@ describe('lagging', () => {
       const producer = a.streams.produce(Numbers, { bufferSize: 2 })
       const consumer = b.streams.consume(Numbers, { bufferSize: 2 })
       await producer.when.online()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       for (const n of range(0, 4)) await producer.send(n)
       const waiting = producer.send(4)
       await world.pass('9s')
-      expect(outlet?.state).toBe('connected')
+      expect(downstream?.state).toBe('connected')
       await world.pass('2s')
-      expect(await outlet?.closed).toMatchObject({ code: 10413 })
+      expect(await downstream?.closed).toMatchObject({ code: 10413 })
       await waiting // for the next subscription, which has a queue of its own
       expect(await take(consumer, 3)).toEqual([0, 1, 4])
     }))

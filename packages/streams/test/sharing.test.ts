@@ -53,14 +53,14 @@ describe('consumers of one stream on one node', () => {
       const idle = b.streams.consume(Numbers, { bufferSize: 8 })
       const busy = b.streams.consume(Numbers, { bufferSize: 8 })
       await Promise.all([idle.when.subscribed(), busy.when.subscribed()])
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [channel] = idle.producers
       const sending = (async () => {
         for (const n of range(0, 100)) await producer.send(n)
       })()
       expect(await take(busy, 100)).toEqual(range(0, 100))
       await sending
-      expect(outlet?.state).toBe('connected')
+      expect(downstream?.state).toBe('connected')
       if (lagging === 'drop') {
         expect(idle.stats.dropped).toBe(92)
         expect(busy.stats.dropped).toBe(0)
@@ -103,15 +103,15 @@ describe('consumers of one stream on one node', () => {
       await first.when.subscribed()
       a.discovery.addTags('ok')
       await second.when.subscribed()
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       await first.close()
       await producer.send(1)
       expect(await second.receive()).toBe(1)
-      expect(outlet?.state).toBe('connected')
+      expect(downstream?.state).toBe('connected')
       a.discovery.removeTags('ok')
       await second.when.unsubscribed()
       await world.pass('1s')
-      expect(await outlet?.closed).toMatchObject({ code: 10403, name: 'NotAllowed' })
+      expect(await downstream?.closed).toMatchObject({ code: 10403, name: 'NotAllowed' })
       expect(producer.consumers).toEqual([])
     }))
 

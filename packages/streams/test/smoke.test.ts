@@ -14,19 +14,19 @@ describe('one producer and one consumer', () => {
       })()
       expect(await take(consumer, 5000)).toEqual(range(0, 5000))
       await sending
-      const [outlet] = producer.consumers
+      const [downstream] = producer.consumers
       const [inlet] = consumer.producers
-      expect(outlet).toMatchObject({ peerId: b.endpoint.id, state: 'connected' })
+      expect(downstream).toMatchObject({ peerId: b.endpoint.id, state: 'connected' })
       expect(inlet).toMatchObject({ peerId: a.endpoint.id, state: 'connected' })
       await producer.close()
-      expect(await outlet?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
+      expect(await downstream?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
       expect(await inlet?.closed).toMatchObject({ code: 204, name: 'GracefulShutdown' })
-      expect([outlet?.state, inlet?.state]).toEqual(['terminated', 'terminated'])
+      expect([downstream?.state, inlet?.state]).toEqual(['terminated', 'terminated'])
       expect(producer.consumers).toEqual([])
       expect(producer.stats).toMatchObject({ datums: 5000, dropped: 0 })
       expect(consumer.stats).toMatchObject({ datums: 5000, dropped: 0 })
       expect(consumer.stats.bytes).toBe(producer.stats.bytes)
-      expect(outlet?.stats).toMatchObject({ datums: 5000, bytes: consumer.stats.bytes })
+      expect(downstream?.stats).toMatchObject({ datums: 5000, bytes: consumer.stats.bytes })
       expect(inlet?.stats).toMatchObject({ datums: 5000, bytes: consumer.stats.bytes })
     }))
 

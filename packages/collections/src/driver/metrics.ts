@@ -7,7 +7,7 @@ const PREFIX = 'mosaik.collections'
 /** Names of the gauges, as in the README's table. */
 const NAMES: Record<CollectionKind, string> = { map: 'map', vec: 'vec', set: 'set', cell: 'cell', once: 'once', 'priority-queue': 'depq' }
 
-export interface MetersInit {
+export interface ReplicaMetricsInit {
   readonly metrics: Metrics
   readonly network: NetworkId
   readonly group: GroupId
@@ -18,14 +18,14 @@ export interface MetersInit {
 }
 
 /** What one replica counts. */
-export class ReplicaMeters {
+export class ReplicaMetrics {
   readonly #metrics: MetricsScope
   readonly #size: Gauge
   readonly #syncs: Counter
   readonly #misfits: Counter
   readonly #displaced: Counter
 
-  constructor({ metrics: given, network, group, store, name, kind }: MetersInit) {
+  constructor({ metrics: given, network, group, store, name, kind }: ReplicaMetricsInit) {
     const metrics = metricsScope(given)
     this.#metrics = metrics
     const labels = { network: shortId(network), group: shortId(group), store: shortId(store) }

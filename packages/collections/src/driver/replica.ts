@@ -2,12 +2,12 @@ import { closedError, createBroadcast, mapWatch, MosaikError, sleep } from '@mos
 import type { Broadcast, Clock, Logger, WaitOptions, WatchSource } from '@mosaik/core'
 import type { ApplyContext, Group, GroupEvent, LineageId } from '@mosaik/raft'
 import type { Part } from '../logic/values/element.ts'
-import { History } from '../logic/lineage-graph.ts'
+import { LineageGraph } from '../logic/lineage-graph.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
-import type { AppliedWrite, CollectionMachine, Command, MachineObserver, Reply } from '../machines/types.ts'
+import type { AppliedWrite, CollectionMachine, CollectionCommand, MachineObserver, CollectionReply } from '../machines/types.ts'
 import type { Change, Displaced, Lagged, Version } from '../types/index.ts'
 import type { DisplacedLog, DisplacedSummary } from './displaced-values.ts'
-import type { ReplicaMeters } from './metrics.ts'
+import type { ReplicaMetrics } from './metrics.ts'
 
 /** Changes kept for readers that fall behind. */
 const BACKLOG = 4_096
@@ -21,26 +21,26 @@ export interface ReplicaInit<State> {
   /** The name in logs, which other nodes can read through inspect. It is the short id for a collection with a secret. */
   readonly publicName: string
   readonly machine: CollectionMachine<State>
-  readonly group: Group<Command, unknown, unknown, Reply>
+  readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   readonly clock: Clock
   readonly logger: Logger
-  readonly meters: ReplicaMeters
+  readonly metrics: ReplicaMetrics
   readonly displaced: DisplacedLog
 }
 
 /** A collection on this node, whatever the number of its handles: the state, what changes it, and how current it is. */
 export class Replica<State> {
   readonly machine: CollectionMachine<State>
-  readonly group: Group<Command, unknown, unknown, Reply>
+  readonly group: Group<CollectionCommand, unknown, unknown, CollectionReply>
   readonly #init: ReplicaInit<State>
-  readonly #history = new History()
+  readonly #lineages = new LineageGraph()
   /** Each reader makes its own of a change. */
   readonly #changes: Broadcast<() => Change> = createBroadcast({ backlog: BACKLOG })
   /** Set whenever something that is waited for may have come true. */
-  readonly #news: WatchSource<number>
+  readonly #wakeups: WatchSource<number>
   readonly #ending = new AbortController()
   readonly #observer: MachineObserver = {
-    replacing: () => this.#init.meters.syncStarted(),
+    replacing: () => this.#init.metrics.syncStarted(),
     replaced: (dropped, displaced = []) => this.#onReplaced(dropped, displaced),
     misfit: (part, reason) => this.#onMisfit(part, reason),
   }
@@ -59,11 +59,11 @@ export class Replica<State> {
     this.#init = init
     this.machine = init.machine
     this.group = init.group
-    this.#news = mapWatch(init.group.position, () => ++this.#ticks)
-    this.#news.listen(() => this.#onPosition())
-    this.#news.until(() => false).catch((error: unknown) => this.#end(error as Error))
+    this.#wakeups = mapWatch(init.group.position, () => ++this.#ticks)
+    this.#wakeups.listen(() => this.#onPosition())
+    this.#wakeups.until(() => false).catch((error: unknown) => this.#end(error as Error))
     init.machine.observe(this.#observer)
-    void this.#followHistory(init.group.events())
+    void this.#followLineages(init.group.events())
     this.#keepCurrent(this.#ending.signal).catch(() => {}) // ended with the group, which everyone else is told of
   }
 
@@ -96,13 +96,13 @@ export class Replica<State> {
 
   /** `holds` is asked whenever something has happened. Rejects with why the replica has ended, and `signal.reason`. */
   async until(holds: () => boolean, wait?: WaitOptions): Promise<void> {
-    await this.#news.until(holds, wait)
+    await this.#wakeups.until(holds, wait)
   }
 
   /** Rejects `ERR_SUPERSEDED`, too. */
   async reaches(version: Version, wait?: WaitOptions): Promise<void> {
     const compare = (): 'reached' | 'ahead' | 'never' =>
-      this.#history.compare(version, { lineage: this.group.lineage, index: this.group.position.value.index })
+      this.#lineages.compare(version, { lineage: this.group.lineage, index: this.group.position.value.index })
     for (;;) {
       await this.until(() => compare() !== 'ahead', wait)
       if (compare() === 'reached') return
@@ -129,16 +129,16 @@ export class Replica<State> {
 
   #onApplied(write: () => AppliedWrite, { index }: ApplyContext): void {
     if (index <= this.group.position.value.index) return // a member that has fetched stamps applies entries again
-    this.#tellReset()
+    this.#publishReset()
     const lineage = this.group.lineage ?? NO_LINEAGE
     this.#changes.publish(() => ({ type: 'write', version: { lineage, index }, ...write() }))
   }
 
   #onReplaced(dropped: number, displaced: readonly (() => Displaced)[]): void {
-    const { logger, meters, publicName: name } = this.#init
+    const { logger, metrics, publicName: name } = this.#init
     if (dropped > 0) logger.warn('collection %s: %d items of a snapshot or merge did not belong to it and were left out', name, dropped)
     if (displaced.length > 0) {
-      meters.displaced(displaced.length)
+      metrics.displaced(displaced.length)
       this.#init.displaced.add(displaced)
       if (this.#readers > 0) this.#displaced = this.#displaced.concat(displaced)
     }
@@ -146,8 +146,8 @@ export class Replica<State> {
   }
 
   #onMisfit(part: Part, reason: string): void {
-    const { logger, meters, publicName: name } = this.#init
-    meters.misfit()
+    const { logger, metrics, publicName: name } = this.#init
+    metrics.misfit()
     if (this.#misfits.has(part)) return
     this.#misfits.add(part)
     logger.warn(
@@ -159,11 +159,11 @@ export class Replica<State> {
   }
 
   #onPosition(): void {
-    this.#init.meters.size(this.machine.size)
-    this.#tellReset()
+    this.#init.metrics.size(this.machine.size)
+    this.#publishReset()
   }
 
-  #tellReset(): void {
+  #publishReset(): void {
     if (!this.#isReplaced) return
     this.#isReplaced = false
     const { version } = this
@@ -173,15 +173,15 @@ export class Replica<State> {
     this.#changes.publish(() => ({ type: 'reset', version: { ...version }, ...(displaced.length > 0 && { displaced: copies() }) }))
   }
 
-  #tell(): void {
-    this.#news.set(++this.#ticks)
+  #wake(): void {
+    this.#wakeups.set(++this.#ticks)
   }
 
-  async #followHistory(events: AsyncIterable<GroupEvent>): Promise<void> {
+  async #followLineages(events: AsyncIterable<GroupEvent>): Promise<void> {
     for await (const event of events) {
       if (event.type !== 'lineage') continue
-      this.#history.entered(event.lineage, event.parent, event.fork)
-      this.#tell()
+      this.#lineages.entered(event.lineage, event.parent, event.fork)
+      this.#wake()
     }
   }
 
@@ -199,10 +199,10 @@ export class Replica<State> {
         continue
       }
       this.#isCaughtUp = true
-      this.#tell()
+      this.#wake()
       await group.when.offline({ signal })
       this.#isCaughtUp = false
-      this.#tell()
+      this.#wake()
     }
   }
 
@@ -210,10 +210,10 @@ export class Replica<State> {
     if (this.#ended !== undefined) return
     this.#ended = error
     this.#isCaughtUp = false
-    this.#news.close(error)
+    this.#wakeups.close(error)
     this.#changes.close()
     this.machine.observe(undefined)
-    this.#init.meters.close()
+    this.#init.metrics.close()
     this.#ending.abort(error)
   }
 }

@@ -14,7 +14,7 @@ export function watchMissingWrites<Handle>(prototype: object, report: (handle: H
 }
 
 /** The next step for a program that has called a missing write. A writer's class adds its writes, and nothing else, to the reader's. */
-export function adviceFor(handle: object, isWriter: boolean): string {
+export function missingWriteHint(handle: object, isWriter: boolean): string {
   if (!isWriter) return 'a reader cannot write, so open it with collections.writer()'
   const writes = Object.getOwnPropertyNames(Object.getPrototypeOf(handle)).filter((name) => name !== 'constructor')
   return `its writes are ${writes.join(', ')}`

@@ -11,7 +11,7 @@ interface Origin {
 }
 
 /** Which histories a replica has seen, and how they go on from each other: so it can tell which versions it has. */
-export class History {
+export class LineageGraph {
   /** Undefined for one that goes on from none, as far as was told. */
   readonly #known = new Map<LineageId, Origin | undefined>()
 

@@ -1,16 +1,16 @@
 import type { Datum } from '@mosaik/core'
 import type { SnapshotReceiver, SnapshotSource } from '@mosaik/raft'
-import { invalid } from '../logic/invalid.ts'
+import { invalidDatum } from '../logic/invalid.ts'
 import { keyTextOfBytes } from '../logic/keys/key-text.ts'
 import { NO_STAMP, type PackedStamp } from '../logic/stamps/stamp-table.ts'
 import { Stamper } from '../logic/stamps/stamper.ts'
-import { createTree, type Tree } from '../logic/structures/key-tree.ts'
-import { one, optional } from '../logic/values/argument.ts'
+import { createKeyTree, type KeyTree } from '../logic/structures/key-tree.ts'
+import { one, optionalOne } from '../logic/values/argument.ts'
 import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameElement } from '../logic/values/element.ts'
 import { expectedOrNone } from '../logic/values/lookup.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
 import { createMachine, method, type Method } from './machine.ts'
-import { type Keyed, mergeableKeyed, treeDraft } from './merge/by-key.ts'
+import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { CellState, CollectionKind, CollectionMachine, MachineOptions } from './types.ts'
 
 /** The key of the only item. */
@@ -19,9 +19,9 @@ const KEY_TEXT = keyTextOfBytes(KEY)
 
 /** A value or none. Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
-  return single('cell', options, elementOf(type), (state, stamper, element) => ({
+  return singleValueMachine('cell', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => write(state, stamper, value, true)),
-    compareExchange: method([expectedOrNone(element, () => state.value), optional('next', element)], (expected, next) => {
+    compareExchange: method([expectedOrNone(element, () => state.value), optionalOne('next', element)], (expected, next) => {
       const { value } = state
       const isExpected = value === undefined || expected === undefined ? value === expected : sameElement(element, value, expected)
       if (!isExpected) return stamper.refuse()
@@ -34,7 +34,7 @@ export function cellMachine<T>(options: MachineOptions, type?: Datum<T>): Collec
 
 /** None, then one for good. Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<CellState<T>> {
-  return single('once', options, elementOf(type), (state, stamper, element) => ({
+  return singleValueMachine('once', options, elementOf(type), (state, stamper, element) => ({
     write: method([one('value', element)], (value) => {
       if (state.value !== undefined) return stamper.refuse()
       write(state, stamper, value, false)
@@ -44,7 +44,7 @@ export function onceMachine<T>(options: MachineOptions, type?: Datum<T>): Collec
 }
 
 /** Returns the previous value. */
-function write<T>(state: Single<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
+function write<T>(state: CellValue<T>, stamper: Stamper, value: T | undefined, isPlain: boolean): T | undefined {
   const previous = state.value
   stamper.drop(state.stamp)
   state.value = value
@@ -52,7 +52,7 @@ function write<T>(state: Single<T>, stamper: Stamper, value: T | undefined, isPl
   return previous
 }
 
-class Single<T> implements CellState<T> {
+class CellValue<T> implements CellState<T> {
   value: T | undefined
   stamp: PackedStamp = NO_STAMP
   readonly #element: Element<T>
@@ -74,13 +74,13 @@ class Single<T> implements CellState<T> {
   }
 }
 
-function single<T>(
+function singleValueMachine<T>(
   kind: CollectionKind,
   options: MachineOptions,
   element: Element<T>,
-  methodsOf: (state: Single<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
+  methodsOf: (state: CellValue<T>, stamper: Stamper, element: Element<T>) => Record<string, Method>,
 ): CollectionMachine<CellState<T>> {
-  const state = new Single(element)
+  const state = new CellValue(element)
   const stamper = new Stamper()
   return createMachine<CellState<T>>(options, {
     kind,
@@ -97,9 +97,9 @@ function single<T>(
 }
 
 /** A cell merges as a map with one key. */
-function keyedOf<T>(state: Single<T>, element: Element<T>): Keyed<T> {
-  const tree = (): Tree<T> => {
-    const entries = createTree<T>()
+function keyedOf<T>(state: CellValue<T>, element: Element<T>): KeyedKind<T> {
+  const tree = (): KeyTree<T> => {
+    const entries = createKeyTree<T>()
     if (state.value !== undefined) entries.set(KEY_TEXT, state.value, state.stamp)
     return entries
   }
@@ -112,7 +112,7 @@ function keyedOf<T>(state: Single<T>, element: Element<T>): Keyed<T> {
       }),
     encode: (value) => encodeElement(element, value),
     decode: (text, bytes, misfit) => {
-      if (text !== KEY_TEXT) throw invalid('the key of a cell must be empty', text)
+      if (text !== KEY_TEXT) throw invalidDatum('the key of a cell must be empty', text)
       return decodeElement(element, bytes, misfit)
     },
     displaced: (_, kept, value) => ({ key: undefined, kept: element.copy(kept as T), value: element.copy(value) }),
@@ -125,7 +125,7 @@ function sourceOf<T>(value: T | undefined, element: Element<T>): SnapshotSource 
 }
 
 function receiverOf<T>(
-  state: Single<T>,
+  state: CellValue<T>,
   element: Element<T>,
   replaced: (dropped: number) => void,
   misfit: ReportMisfit,

@@ -3,9 +3,9 @@ import { findValue, keyOfText, keyText } from '../logic/keys/key-text.ts'
 import { afterPriority, priorityText } from '../logic/keys/order.ts'
 import type { PackedStamp } from '../logic/stamps/stamp-table.ts'
 import { Stamper } from '../logic/stamps/stamper.ts'
-import { createTree, type Tree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
+import { createKeyTree, type KeyTree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
-import { type Argument, list, many, one, optional, tuples } from '../logic/values/argument.ts'
+import { type Argument, asArray, many, one, optionalOne, tuples } from '../logic/values/argument.ts'
 import {
   type Element,
   elementOf,
@@ -17,8 +17,8 @@ import {
 } from '../logic/values/element.ts'
 import { comparand, expectedValue, keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
-import { type Keyed, mergeableKeyed } from './merge/by-key.ts'
-import type { CollectionMachine, Entry, MachineOptions, PriorityQueueState, PriorityQueueTypes, PriorityRange } from './types.ts'
+import { type KeyedKind, mergeableKeyed } from './merge/by-key.ts'
+import type { CollectionMachine, QueueEntry, MachineOptions, PriorityQueueState, PriorityQueueTypes, RangeArgument } from './types.ts'
 
 interface Elements<P, K, V> {
   readonly priority: Element<P>
@@ -48,8 +48,8 @@ export function priorityQueueMachine<P, K, V>(
     size: () => state.size,
     source: () => treeSource(state.trees.byKey, (slot) => slotData(slot, elements)),
     receiver: (replaced, misfit, stamps) => {
-      const aside = new TwoTrees<P, V>()
-      return treeReceiver<Slot<P, V>>(
+      const aside = new QueueIndexes<P, V>()
+      return treeReceiver<QueueSlot<P, V>>(
         (_, text, bytes, stamp) => aside.set(decodeSlot(text, bytes, elements, misfit), stamp),
         (_, dropped) => {
           state.trees = aside
@@ -62,10 +62,10 @@ export function priorityQueueMachine<P, K, V>(
 }
 
 /** An entry's priority counts as a part of its value. */
-function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): Keyed<Slot<P, V>> {
+function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>): KeyedKind<QueueSlot<P, V>> {
   const { capacity = Number.POSITIVE_INFINITY } = state
   const keyOf = (text: string): K => elements.key.valueOf(keyOfText(text))
-  const copy = ({ priority, text, value }: Slot<P, V>): Entry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
+  const copy = ({ priority, text, value }: QueueSlot<P, V>): QueueEntry<P, K, V> => [priority, keyOf(text), elements.value.copy(value)]
   return {
     tree: () => state.trees.byKey,
     draft: () => {
@@ -74,7 +74,7 @@ function keyedOf<P, K, V>(state: TreeQueue<P, K, V>, elements: Elements<P, K, V>
         tree: trees.byKey,
         set: (_, slot, stamp) => void trees.set(slot, stamp),
         delete: (text) => void trees.take(text),
-        surplus: () => (trees.byKey.size > capacity ? trees.lowest()?.text : undefined),
+        excess: () => (trees.byKey.size > capacity ? trees.lowest()?.text : undefined),
         commit: () => void (state.trees = trees),
       }
     },
@@ -100,7 +100,7 @@ class QueueWriter<P, K, V> {
     this.stamper.drop(trees.byKey.droppedStamp)
   }
 
-  take(text: string): Slot<P, V> | undefined {
+  take(text: string): QueueSlot<P, V> | undefined {
     const { trees } = this.state
     const slot = trees.take(text)
     this.stamper.drop(trees.byKey.droppedStamp)
@@ -113,7 +113,7 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
   const { capacity = Number.POSITIVE_INFINITY } = state
   const text = (k: K): string => keyText(key.dataOf(k))
   const put = keyToPut(key, () => state.trees.byKey)
-  const add = (p: P, at: string, v: V): Slot<P, V> | undefined => {
+  const add = (p: P, at: string, v: V): QueueSlot<P, V> | undefined => {
     writer.put(p, at, v)
     const lowest = state.size > capacity ? state.trees.lowest() : undefined
     return lowest && writer.take(lowest.text)
@@ -130,7 +130,7 @@ function addMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, valu
 
 function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, value }: Elements<P, K, V>): Record<string, Method> {
   const { state, stamper } = writer
-  const find = (k: K): Slot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
+  const find = (k: K): QueueSlot<P, V> | undefined => state.trees.byKey.get(keyText(key.dataOf(k)))
   const found = keyToFind(key, () => state.trees.byKey)
   const expectation = expectedValue(value, (at) => state.trees.byKey.get(at())?.value)
   return {
@@ -146,7 +146,7 @@ function updateMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key, v
       writer.put(slot.priority, slot.text, v)
       return true
     }),
-    compareExchangeValue: method([one('key', found), expectation, optional('next', value)], (k, expected, next) => {
+    compareExchangeValue: method([one('key', found), expectation, optionalOne('next', value)], (k, expected, next) => {
       const slot = find(k)
       if (slot === undefined || !sameElement(value, slot.value, expected)) return stamper.refuse()
       if (next === undefined) writer.take(slot.text)
@@ -160,7 +160,7 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
   const { state, stamper } = writer
   const text = (k: K): string => keyText(key.dataOf(k))
   const found = keyToFind(key, () => state.trees.byKey)
-  const pop = (slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
+  const pop = (slot: QueueSlot<P, V> | undefined): QueueEntry<P, K, V> | undefined => state.entry(slot && writer.take(slot.text))
   return {
     remove: method([one('key', found)], (k) => state.entry(writer.take(text(k)))),
     removeMany: method([many('keys', found)], (keys) => {
@@ -171,7 +171,7 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
     removeRange: method([range(comparand(priority))], ({ from, to, fromExclusive = false, toInclusive = false }) => {
       const low = from === undefined ? '' : fromExclusive ? afterPriority(from) : priorityText(from)
       const high = to === undefined ? undefined : toInclusive ? afterPriority(to) : priorityText(to)
-      const slots: Slot<P, V>[] = []
+      const slots: QueueSlot<P, V>[] = []
       for (const [order, slot] of state.trees.byOrder.entries(low)) {
         if (high !== undefined && order >= high) break
         slots.push(slot)
@@ -184,23 +184,23 @@ function removeMethods<P, K, V>(writer: QueueWriter<P, K, V>, { priority, key }:
     clear: method([], () => {
       const { size } = state
       stamper.dropAll(state.trees.byKey.columns())
-      state.trees = new TwoTrees()
+      state.trees = new QueueIndexes()
       return size
     }),
   }
 }
 
 /** Travels as both bounds, each a list of none or one, and whether they are as they are by default. */
-function range<P>(priority: Element<P>): Argument<PriorityRange<P>> {
-  const bound = optional('bound', priority)
+function range<P>(priority: Element<P>): Argument<RangeArgument<P>> {
+  const bound = optionalOne('bound', priority)
   return {
     name: 'range',
     accept: (value) => {
-      const { from, to, fromExclusive, toInclusive } = (value ?? {}) as PriorityRange<P>
+      const { from, to, fromExclusive, toInclusive } = (value ?? {}) as RangeArgument<P>
       return [bound.accept(from), bound.accept(to), fromExclusive === true, toInclusive === true]
     },
     receive: (data) => {
-      const [from, to, fromExclusive, toInclusive] = list(data, 'range', 4, 4)
+      const [from, to, fromExclusive, toInclusive] = asArray(data, 'range', 4, 4)
       return {
         from: bound.receive(from as CanonicalValue),
         to: bound.receive(to as CanonicalValue),
@@ -218,12 +218,12 @@ function range<P>(priority: Element<P>): Argument<PriorityRange<P>> {
   }
 }
 
-function slotData<P, K, V>(slot: Slot<P, V>, { priority, value }: Elements<P, K, V>): CanonicalValue {
+function slotData<P, K, V>(slot: QueueSlot<P, V>, { priority, value }: Elements<P, K, V>): CanonicalValue {
   return [priority.dataOf(slot.priority), value.dataOf(slot.value)]
 }
 
-function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): Slot<P, V> {
-  const [priority, value] = list(decodeCanonical(bytes), 'entry', 2, 2)
+function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements<P, K, V>, misfit: ReportMisfit): QueueSlot<P, V> {
+  const [priority, value] = asArray(decodeCanonical(bytes), 'entry', 2, 2)
   receiveElement(elements.key, keyOfText(text), misfit)
   const received = receiveElement(elements.priority, priority as CanonicalValue, misfit)
   const order = orderText(received, text)
@@ -231,11 +231,15 @@ function decodeSlot<P, K, V>(text: string, bytes: Uint8Array, elements: Elements
 }
 
 /** Of entries as results. */
-function entryElement<P, K, V>({ priority, key, value }: Elements<P, K, V>): Pick<Element<Entry<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
+function entryElement<P, K, V>({
+  priority,
+  key,
+  value,
+}: Elements<P, K, V>): Pick<Element<QueueEntry<P, K, V>>, 'dataOf' | 'valueOf' | 'copy'> {
   return {
     dataOf: ([p, k, v]) => [priority.dataOf(p), key.dataOf(k), value.dataOf(v)],
     valueOf: (data) => {
-      const [p, k, v] = list(data, 'entry', 3, 3) as [CanonicalValue, CanonicalValue, CanonicalValue]
+      const [p, k, v] = asArray(data, 'entry', 3, 3) as [CanonicalValue, CanonicalValue, CanonicalValue]
       return [priority.valueOf(p), key.valueOf(k), value.valueOf(v)]
     },
     copy: ([p, k, v]) => [p, key.copy(k), value.copy(v)],
@@ -243,7 +247,7 @@ function entryElement<P, K, V>({ priority, key, value }: Elements<P, K, V>): Pic
 }
 
 /** What both trees hold of an entry. Never changed: views share it. */
-interface Slot<P, V> {
+interface QueueSlot<P, V> {
   readonly priority: P
   /** Of the key. */
   readonly text: string
@@ -258,28 +262,28 @@ function orderText(priority: unknown, text: string): string {
 }
 
 /** The same slots twice: by their keys, and by their priorities with the keys behind. Only `byKey` has stamps. Of a view nobody changes either. */
-class TwoTrees<P, V> {
-  readonly byKey: Tree<Slot<P, V>>
-  readonly byOrder: Tree<Slot<P, V>>
+class QueueIndexes<P, V> {
+  readonly byKey: KeyTree<QueueSlot<P, V>>
+  readonly byOrder: KeyTree<QueueSlot<P, V>>
 
-  constructor(byKey: Tree<Slot<P, V>> = createTree(), byOrder: Tree<Slot<P, V>> = createTree()) {
+  constructor(byKey: KeyTree<QueueSlot<P, V>> = createKeyTree(), byOrder: KeyTree<QueueSlot<P, V>> = createKeyTree()) {
     this.byKey = byKey
     this.byOrder = byOrder
   }
 
-  clone(): TwoTrees<P, V> {
-    return new TwoTrees(this.byKey.clone(), this.byOrder.clone())
+  clone(): QueueIndexes<P, V> {
+    return new QueueIndexes(this.byKey.clone(), this.byOrder.clone())
   }
 
   /** Returns what was there. */
-  put(priority: P, text: string, value: V, stamp: PackedStamp): Slot<P, V> | undefined {
+  put(priority: P, text: string, value: V, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const previous = this.byKey.get(text)
     const order = previous?.priority === priority ? previous.order : orderText(priority, text)
     return this.set({ priority, text, order, value }, stamp)
   }
 
   /** Like `put`, for a slot that exists. */
-  set(slot: Slot<P, V>, stamp: PackedStamp): Slot<P, V> | undefined {
+  set(slot: QueueSlot<P, V>, stamp: PackedStamp): QueueSlot<P, V> | undefined {
     const { text, order } = slot
     const previous = this.byKey.set(text, slot, stamp)
     if (previous !== undefined && previous.order !== order) this.byOrder.delete(previous.order)
@@ -287,23 +291,23 @@ class TwoTrees<P, V> {
     return previous
   }
 
-  take(text: string): Slot<P, V> | undefined {
+  take(text: string): QueueSlot<P, V> | undefined {
     const slot = this.byKey.delete(text)
     if (slot !== undefined) this.byOrder.delete(slot.order)
     return slot
   }
 
-  lowest(): Slot<P, V> | undefined {
+  lowest(): QueueSlot<P, V> | undefined {
     return this.byOrder.first()
   }
 
-  highest(): Slot<P, V> | undefined {
+  highest(): QueueSlot<P, V> | undefined {
     return this.byOrder.last()
   }
 }
 
 class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
-  trees: TwoTrees<P, V> = new TwoTrees()
+  trees: QueueIndexes<P, V> = new QueueIndexes()
   readonly capacity: number | undefined
   readonly #key: Element<K>
   readonly #value: Element<V>
@@ -331,29 +335,29 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
     return this.#find(key)?.priority
   }
 
-  min(): Entry<P, K, V> | undefined {
+  min(): QueueEntry<P, K, V> | undefined {
     const slot = this.trees.lowest()
     return slot && this.#read(slot)
   }
 
-  max(): Entry<P, K, V> | undefined {
+  max(): QueueEntry<P, K, V> | undefined {
     const slot = this.trees.highest()
     return slot && this.#read(slot)
   }
 
-  ascending(): Generator<Entry<P, K, V>, undefined> {
+  ascending(): Generator<QueueEntry<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().values())
   }
 
-  descending(): Generator<Entry<P, K, V>, undefined> {
+  descending(): Generator<QueueEntry<P, K, V>, undefined> {
     return this.#entries(this.trees.byOrder.clone().valuesDown())
   }
 
-  [Symbol.iterator](): Generator<Entry<P, K, V>, undefined> {
+  [Symbol.iterator](): Generator<QueueEntry<P, K, V>, undefined> {
     return this.ascending()
   }
 
-  snapshot(): readonly Entry<P, K, V>[] {
+  snapshot(): readonly QueueEntry<P, K, V>[] {
     const slots = this.trees.byOrder.clone()
     return lazyArray((array) => {
       for (const entry of this.#entries(slots.values())) array.push(entry)
@@ -361,19 +365,19 @@ class TreeQueue<P, K, V> implements PriorityQueueState<P, K, V> {
   }
 
   /** With the value that the state itself has: not for readers. */
-  entry(slot: Slot<P, V> | undefined): Entry<P, K, V> | undefined {
+  entry(slot: QueueSlot<P, V> | undefined): QueueEntry<P, K, V> | undefined {
     return slot && [slot.priority, this.#key.valueOf(keyOfText(slot.text)), slot.value]
   }
 
-  #read({ priority, text, value }: Slot<P, V>): Entry<P, K, V> {
+  #read({ priority, text, value }: QueueSlot<P, V>): QueueEntry<P, K, V> {
     return [priority, this.#key.valueOf(keyOfText(text)), this.#value.copy(value)]
   }
 
-  #find(key: K): Slot<P, V> | undefined {
+  #find(key: K): QueueSlot<P, V> | undefined {
     return findValue(this.#key, key, this.trees.byKey)
   }
 
-  *#entries(slots: Iterable<Slot<P, V>>): Generator<Entry<P, K, V>, undefined> {
+  *#entries(slots: Iterable<QueueSlot<P, V>>): Generator<QueueEntry<P, K, V>, undefined> {
     for (const slot of slots) yield this.#read(slot)
   }
 }

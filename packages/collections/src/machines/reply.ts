@@ -1,21 +1,21 @@
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue, Codec } from '@mosaik/core'
 import type { Element } from '../logic/values/element.ts'
-import type { Outcome, Reply } from './types.ts'
+import type { WriteOutcome, CollectionReply } from './types.ts'
 
 /** Between results and plain data. */
 export type ResultElement = Pick<Element<never>, 'dataOf'> & Pick<Element<unknown>, 'valueOf'> & { copy(value: never): unknown }
 
-export function replyOf(result: unknown): Reply {
-  return typeof result === 'object' && result !== null ? { result } : (result as Reply)
+export function replyOf(result: unknown): CollectionReply {
+  return typeof result === 'object' && result !== null ? { result } : (result as CollectionReply)
 }
 
-export function outcomeOf(reply: Reply): Outcome {
+export function outcomeOf(reply: CollectionReply): WriteOutcome {
   return typeof reply === 'object' && reply !== null ? reply : { result: reply }
 }
 
 /** `{}` is no result; numbers and booleans are as they are. */
-export function replyCodec(element: ResultElement): Codec<Reply> {
+export function replyCodec(element: ResultElement): Codec<CollectionReply> {
   return {
     encode: (reply) => {
       const outcome = outcomeOf(reply)

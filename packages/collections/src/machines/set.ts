@@ -1,20 +1,20 @@
 import { type Datum, showAs } from '@mosaik/core'
 import { findKeyText, hasKey, keyOfText, keyText } from '../logic/keys/key-text.ts'
 import { Stamper } from '../logic/stamps/stamper.ts'
-import { createTree, NO_BYTES, type Tree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
+import { createKeyTree, NO_BYTES, type KeyTree, treeReceiver, treeSource } from '../logic/structures/key-tree.ts'
 import { many, one } from '../logic/values/argument.ts'
 import { type Element, keyElementOf, receiveElement } from '../logic/values/element.ts'
 import { keyToFind, keyToPut } from '../logic/values/lookup.ts'
 import { createMachine, method, type Method } from './machine.ts'
-import { type Keyed, mergeableKeyed, treeDraft } from './merge/by-key.ts'
+import { type KeyedKind, mergeableKeyed, treeDraft } from './merge/by-key.ts'
 import type { CollectionMachine, MachineOptions, SetState } from './types.ts'
 
 /** Throws `ERR_INVALID_OPTION` for a type that is none. */
 export function setMachine<T>(options: MachineOptions, type?: Datum<T>): CollectionMachine<SetState<T>> {
   const element = keyElementOf(type, 'value')
-  const state = new TreeSet<T>(createTree(), element)
+  const state = new TreeSet<T>(createKeyTree(), element)
   const stamper = new Stamper()
-  const keyed: Keyed<undefined> = {
+  const keyed: KeyedKind<undefined> = {
     tree: () => state.tree,
     draft: () => treeDraft(state.tree, (tree) => (state.tree = tree)),
     encode: () => NO_BYTES,
@@ -73,7 +73,7 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
     clear: method([], () => {
       const { size } = state.tree
       stamper.dropAll(state.tree.columns())
-      state.tree = createTree()
+      state.tree = createKeyTree()
       return size
     }),
   }
@@ -81,10 +81,10 @@ function methodsOf<T>(state: TreeSet<T>, stamper: Stamper, element: Element<T>):
 
 /** Elements as the keys of a tree. Iterators go over the state of their call, whatever is written meanwhile. */
 class TreeSet<T> implements SetState<T> {
-  tree: Tree<undefined>
+  tree: KeyTree<undefined>
   readonly #element: Element<T>
 
-  constructor(tree: Tree<undefined>, element: Element<T>) {
+  constructor(tree: KeyTree<undefined>, element: Element<T>) {
     this.tree = tree
     this.#element = element
   }
@@ -187,7 +187,7 @@ class TreeSet<T> implements SetState<T> {
 
 showAs(TreeSet, (set) => new Set(set))
 
-function* elementsOf<T>(tree: Tree<undefined>, element: Element<T>): Generator<T, undefined> {
+function* elementsOf<T>(tree: KeyTree<undefined>, element: Element<T>): Generator<T, undefined> {
   for (const text of tree.keys()) yield element.valueOf(keyOfText(text))
 }
 

@@ -4,16 +4,16 @@ import type { ReportMisfit } from '../logic/values/element.ts'
 import type { Displaced } from '../types/collection.ts'
 
 /** One write as it travels, and as a `superseded` event of the group hands it back: the method and the arguments of the writer. */
-export interface Command {
+export interface CollectionCommand {
   readonly method: string
   readonly args: readonly unknown[]
 }
 
 /** `refused`: it is no command of this collection, whatever the schemas, so nothing has changed on any member. Says why. */
-export type Outcome = { readonly result: unknown } | { readonly refused: string }
+export type WriteOutcome = { readonly result: unknown } | { readonly refused: string }
 
 /** The outcome of a command; a result that is no object stands for itself: groups keep that as it is, and objects as bytes. */
-export type Reply = Outcome | null | boolean | number | bigint | string | undefined
+export type CollectionReply = WriteOutcome | null | boolean | number | bigint | string | undefined
 
 /** What a write did: its method, its arguments by name, and its result as the writer gets it. */
 export interface AppliedWrite {
@@ -49,7 +49,7 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
  * One replica. Its command codec throws `ERR_INVALID_DATUM` for arguments that do not fit, before anything is sent; what arrives and is
  * no command is replied to with `refused`. Nothing that arrives makes it throw, and no schema decides what is applied.
  */
-export interface CollectionMachine<State> extends MergingStateMachine<Command, unknown, unknown, Reply> {
+export interface CollectionMachine<State> extends MergingStateMachine<CollectionCommand, unknown, unknown, CollectionReply> {
   readonly kind: CollectionKind
   /** Reads of what has been applied here; always the same object. */
   readonly state: State
@@ -119,9 +119,9 @@ export interface CellState<T> {
   snapshot(): T | undefined
 }
 
-export type Entry<P, K, V> = readonly [priority: P, key: K, value: V]
+export type QueueEntry<P, K, V> = readonly [priority: P, key: K, value: V]
 
-export interface PriorityRange<P> {
+export interface RangeArgument<P> {
   readonly from?: P | undefined
   readonly to?: P | undefined
   readonly fromExclusive?: boolean | undefined
@@ -133,16 +133,16 @@ export interface PriorityRange<P> {
  * `compareExchangeValue(key, expected, next)`, `remove(key)`, `removeMany(keys)`, `removeRange(range)`, `popMin()`, `popMax()`, `clear()`.
  * Entries of one priority are in the order of their keys.
  */
-export interface PriorityQueueState<P, K, V> extends Iterable<Entry<P, K, V>> {
+export interface PriorityQueueState<P, K, V> extends Iterable<QueueEntry<P, K, V>> {
   readonly size: number
   readonly capacity: number | undefined
   has(key: K): boolean
   get(key: K): V | undefined
   priorityOf(key: K): P | undefined
-  min(): Entry<P, K, V> | undefined
-  max(): Entry<P, K, V> | undefined
-  ascending(): IterableIterator<Entry<P, K, V>>
-  descending(): IterableIterator<Entry<P, K, V>>
+  min(): QueueEntry<P, K, V> | undefined
+  max(): QueueEntry<P, K, V> | undefined
+  ascending(): IterableIterator<QueueEntry<P, K, V>>
+  descending(): IterableIterator<QueueEntry<P, K, V>>
   /** Ascending. O(1); its first use copies the entries. */
-  snapshot(): readonly Entry<P, K, V>[]
+  snapshot(): readonly QueueEntry<P, K, V>[]
 }

@@ -3,7 +3,7 @@ import type { SnapshotItem, SnapshotReceiver, SnapshotSource } from '@mosaik/raf
 import { Stamper } from '../logic/stamps/stamper.ts'
 import { lazyArray } from '../logic/structures/lazy-array.ts'
 import { Sequence, SequenceBuilder } from '../logic/structures/sequence.ts'
-import { integer, many, one } from '../logic/values/argument.ts'
+import { integerArgument, many, one } from '../logic/values/argument.ts'
 import { decodeElement, type Element, elementOf, encodeElement, type ReportMisfit, sameAs } from '../logic/values/element.ts'
 import { firstIndex, indexKey } from '../wire/index-key.ts'
 import type { StampReader } from '../wire/stamped-state.ts'
@@ -46,12 +46,12 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
     }),
     popBack: method([], () => take(state, stamper, state.length - 1)),
     popFront: method([], () => take(state, stamper, 0)),
-    truncate: method([integer('length')], (length) => {
-      const surplus = length < 0 ? 0 : Math.max(0, state.length - length)
-      if (surplus === 0) return 0
+    truncate: method([integerArgument('length')], (length) => {
+      const excess = length < 0 ? 0 : Math.max(0, state.length - length)
+      if (excess === 0) return 0
       stamper.dropAll(state.sequence.columns(length))
       state.sequence = state.sequence.take(length)
-      return surplus
+      return excess
     }),
     clear: method([], () => {
       const { length } = state
@@ -64,20 +64,20 @@ function endMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element
 
 function indexMethods<T>(state: SequenceVec<T>, stamper: Stamper, element: Element<T>): Record<string, Method> {
   return {
-    insert: method([integer('index'), one('value', element)], (index, value) => {
+    insert: method([integerArgument('index'), one('value', element)], (index, value) => {
       if (index !== state.length && !state.has(index)) return stamper.refuse()
       state.sequence = state.sequence.insert(index, value, stamper.stamp(false))
       return true
     }),
-    remove: method([integer('index')], (index) => take(state, stamper, index)),
-    set: method([integer('index'), one('value', element)], (index, value) => {
+    remove: method([integerArgument('index')], (index) => take(state, stamper, index)),
+    set: method([integerArgument('index'), one('value', element)], (index, value) => {
       const previous = state.held(index)
       if (previous === undefined) return void stamper.refuse()
       stamper.drop(state.sequence.stampAt(index))
       state.sequence = state.sequence.with(index, value, stamper.stamp(false))
       return previous
     }),
-    swap: method([integer('i'), integer('j')], (i, j) => {
+    swap: method([integerArgument('i'), integerArgument('j')], (i, j) => {
       const [a, b] = [state.held(i), state.held(j)]
       if (a === undefined || b === undefined) return stamper.refuse()
       const { sequence } = state

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import { canonical, decodeCanonical, isBytes } from '@mosaik/core'
-import { invalid } from '../logic/invalid.ts'
+import { invalidDatum } from '../logic/invalid.ts'
 import { bytesOfKeyText, keyTextAt } from '../logic/keys/key-text.ts'
-import { MAX_OFFSET, type Stamp, type WriteId } from '../logic/stamps/stamp-table.ts'
-import { list } from '../logic/values/argument.ts'
+import { MAX_OFFSET, type EntryStamp, type WriteId } from '../logic/stamps/stamp-table.ts'
+import { asArray } from '../logic/values/argument.ts'
 
 // A record is the canonical list [sessions, integers, bytes]; docs/protocol/collections.md has the layout. An item of stamps is a record
 // whose entries have neither keys nor values.
@@ -19,7 +19,7 @@ const FLAG_RANGE = 32
 const INTEGER_BYTES = 9
 
 export interface RecordEntry {
-  readonly stamp: Stamp
+  readonly stamp: EntryStamp
   /** The last swap of a Vec's element. */
   readonly swap: WriteId | undefined
   /** Text of the key. Undefined in a Vec. */
@@ -76,7 +76,7 @@ export class RecordWriter {
 }
 
 /** Returns undefined for a malformed record. */
-export function readRecord(record: Uint8Array): RecordEntry[] | undefined {
+export function readMergeRecord(record: Uint8Array): RecordEntry[] | undefined {
   try {
     return new RecordReader(record).entries()
   } catch {
@@ -93,10 +93,10 @@ class RecordReader {
   #bytesRead = 0
 
   constructor(record: Uint8Array) {
-    const [sessions = null, integers = null, bytes] = list(decodeCanonical(record), 'record', 3, 3)
-    if (!isBytes(bytes)) throw invalid('a record must end with bytes', bytes)
-    this.#sessions = list(sessions, 'sessions')
-    this.#integers = list(integers, 'integers')
+    const [sessions = null, integers = null, bytes] = asArray(decodeCanonical(record), 'record', 3, 3)
+    if (!isBytes(bytes)) throw invalidDatum('a record must end with bytes', bytes)
+    this.#sessions = asArray(sessions, 'sessions')
+    this.#integers = asArray(integers, 'integers')
     this.#bytes = bytes
     this.#buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   }
@@ -104,7 +104,7 @@ class RecordReader {
   entries(): RecordEntry[] {
     const entries: RecordEntry[] = []
     while (this.#integersRead < this.#integers.length) entries.push(this.#entry())
-    if (this.#bytesRead < this.#bytes.length) throw invalid('a record has bytes after its last entry', this.#bytes)
+    if (this.#bytesRead < this.#bytes.length) throw invalidDatum('a record has bytes after its last entry', this.#bytes)
     return entries
   }
 
@@ -129,13 +129,13 @@ class RecordReader {
   #integer(max: number = Number.MAX_SAFE_INTEGER): number {
     const value = this.#integers[this.#integersRead++]
     if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max) return value
-    throw invalid(`a record needs an integer from 0 to ${max}`, value)
+    throw invalidDatum(`a record needs an integer from 0 to ${max}`, value)
   }
 
   #session(index: number): string {
     const session = this.#sessions[index]
     if (typeof session === 'string') return session
-    throw invalid(`a record has no session ${index}`, session)
+    throw invalidDatum(`a record has no session ${index}`, session)
   }
 }
 

@@ -1,8 +1,8 @@
 import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
 import { NO_STAMP, packContent, type PackedStamp, StampTable } from '../logic/stamps/stamp-table.ts'
-import { type Columns, Cursor } from '../logic/structures/cursor.ts'
+import { type Columns, LeafCursor } from '../logic/structures/cursor.ts'
 import { firstIndex, indexKey } from './index-key.ts'
-import { contentNumber, readRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
+import { contentNumber, readMergeRecord, type RecordEntry, RecordWriter } from './merge-records.ts'
 
 /** Entries whose stamps make one item. The item has 80 KiB if each has a session of its own, and usually 6 KiB. */
 const STAMPS_PER_ITEM = 1_024
@@ -18,7 +18,7 @@ export function stampSource(view: EntryView<unknown>, table: StampTable): Snapsh
   const count = Math.ceil(view.size / STAMPS_PER_ITEM)
   function* items(from?: Uint8Array): Generator<SnapshotItem, void, undefined> {
     const first = firstIndex(from)
-    const cursor = new Cursor(view.columns(), first * STAMPS_PER_ITEM)
+    const cursor = new LeafCursor(view.columns(), first * STAMPS_PER_ITEM)
     for (let index = first; index < count; index++) {
       const writer = new RecordWriter()
       for (; !cursor.isDone && writer.count < STAMPS_PER_ITEM; cursor.next()) writer.add(entryAt(cursor, table))
@@ -30,7 +30,7 @@ export function stampSource(view: EntryView<unknown>, table: StampTable): Snapsh
 
 export function* recordsOf<V>(view: EntryView<V>, table: StampTable, encode: (value: V) => Uint8Array): Generator<Uint8Array, void> {
   let writer = new RecordWriter()
-  for (const cursor = new Cursor(view.columns()); !cursor.isDone; cursor.next()) {
+  for (const cursor = new LeafCursor(view.columns()); !cursor.isDone; cursor.next()) {
     const key: string | undefined = cursor.key
     const value = encode(cursor.value)
     if (writer.count > 0 && writer.size + (key?.length ?? 0) + value.length > RECORD_BYTES) {
@@ -42,7 +42,7 @@ export function* recordsOf<V>(view: EntryView<V>, table: StampTable, encode: (va
   if (writer.count > 0) yield writer.finish()
 }
 
-function entryAt({ stamp, swap }: Cursor<unknown>, table: StampTable, key?: string, value?: Uint8Array): RecordEntry {
+function entryAt({ stamp, swap }: LeafCursor<unknown>, table: StampTable, key?: string, value?: Uint8Array): RecordEntry {
   return { stamp: table.unpack(stamp), swap: swap === NO_STAMP ? undefined : table.unpack(swap), key, value }
 }
 
@@ -67,7 +67,7 @@ export class StampReader {
     const at = this.#position % STAMPS_PER_ITEM
     if (at === 0) {
       const item = this.#items[this.#position / STAMPS_PER_ITEM]
-      this.#entries = (item && readRecord(item[1])) ?? []
+      this.#entries = (item && readMergeRecord(item[1])) ?? []
     }
     this.#position++
     if (at === this.#entries.length) this.dropped++

@@ -1,6 +1,6 @@
 import { uniqueId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { History } from '../../src/logic/lineage-graph.ts'
+import { LineageGraph } from '../../src/logic/lineage-graph.ts'
 
 const [A, B, C, D] = ['a', 'b', 'c', 'd'].map((name) => uniqueId(name)) as [
   ReturnType<typeof uniqueId>,
@@ -11,18 +11,18 @@ const [A, B, C, D] = ['a', 'b', 'c', 'd'].map((name) => uniqueId(name)) as [
 
 describe('a version', () => {
   it('of the own history is reached by number', () => {
-    const history = new History()
+    const history = new LineageGraph()
     history.entered(A)
     const here = { lineage: A, index: 5 }
     expect([4, 5, 6].map((index) => history.compare({ lineage: A, index }, here))).toEqual(['reached', 'reached', 'ahead'])
   })
 
   it('from before the first write is reached everywhere', () => {
-    expect(new History().compare({ lineage: uniqueId('0'.repeat(64)), index: 0 }, { lineage: undefined, index: 0 })).toBe('reached')
+    expect(new LineageGraph().compare({ lineage: uniqueId('0'.repeat(64)), index: 0 }, { lineage: undefined, index: 0 })).toBe('reached')
   })
 
   it('of an ancestor counts up to the fork, and up to the lowest of several', () => {
-    const history = new History()
+    const history = new LineageGraph()
     history.entered(A)
     history.entered(B, A, 10)
     history.entered(C, B, 7)
@@ -39,7 +39,7 @@ describe('a version', () => {
   })
 
   it('of a history that has lost never comes; of one never heard of it may', () => {
-    const history = new History()
+    const history = new LineageGraph()
     history.entered(A)
     history.entered(B, A, 10)
     history.entered(D, A, 4)
@@ -51,7 +51,7 @@ describe('a version', () => {
   })
 
   it('is judged by the newest lineages only', () => {
-    const history = new History()
+    const history = new LineageGraph()
     history.entered(A)
     for (let i = 0; i < 1_024; i++) history.entered(uniqueId(`later ${i}`))
     expect(history.compare({ lineage: A, index: 1 }, { lineage: uniqueId('later 1023'), index: 1 })).toBe('ahead')

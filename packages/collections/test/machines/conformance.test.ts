@@ -3,7 +3,7 @@ import type { Prng } from '@mosaik/core'
 import { stateMachineSuite } from '@mosaik/raft/testing'
 import { describe, it } from 'vitest'
 import { cellMachine, mapMachine, onceMachine, priorityQueueMachine, setMachine, vecMachine } from '../../src/machines/index.ts'
-import type { CollectionMachine, Command } from '../../src/machines/index.ts'
+import type { CollectionMachine, CollectionCommand } from '../../src/machines/index.ts'
 
 type Draw<T> = (prng: Prng) => T
 
@@ -46,7 +46,7 @@ const maybe = (draw: Draw<unknown>): Draw<unknown> => (prng) => (below(prng, 3) 
 const some = (draw: Draw<unknown>): Draw<unknown> => (prng) => Array.from({ length: below(prng, 6) }, () => draw(prng)) // prettier-ignore
 const tuple = (...draws: Draw<unknown>[]): Draw<unknown> => (prng) => draws.map((draw) => draw(prng)) // prettier-ignore
 
-function commands(methods: Readonly<Record<string, readonly Draw<unknown>[]>>): Draw<Command> {
+function commands(methods: Readonly<Record<string, readonly Draw<unknown>[]>>): Draw<CollectionCommand> {
   const names = Object.keys(methods)
   return (prng) => {
     const method = of(prng, names)

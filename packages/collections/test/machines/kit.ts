@@ -1,7 +1,7 @@
 import { datumCodec, uniqueId } from '@mosaik/core'
 import type { ApplyContext, SnapshotItem } from '@mosaik/raft'
 import { outcomeOf } from '../../src/machines/index.ts'
-import type { AppliedWrite, CollectionMachine, Command, Outcome, Reply } from '../../src/machines/index.ts'
+import type { AppliedWrite, CollectionMachine, CollectionCommand, WriteOutcome, CollectionReply } from '../../src/machines/index.ts'
 
 export const id = uniqueId('machines')
 
@@ -30,7 +30,7 @@ export class Replica<State> {
     return this.machine.state
   }
 
-  get codecs(): { command: ReturnType<typeof datumCodec<Command>>; reply: ReturnType<typeof datumCodec<Reply>> } {
+  get codecs(): { command: ReturnType<typeof datumCodec<CollectionCommand>>; reply: ReturnType<typeof datumCodec<CollectionReply>> } {
     return { command: datumCodec(this.machine.codecs?.command), reply: datumCodec(this.machine.codecs?.reply) }
   }
 
@@ -38,7 +38,7 @@ export class Replica<State> {
     return this.codecs.command.encode({ method, args })
   }
 
-  deliver(bytes: Uint8Array): Outcome {
+  deliver(bytes: Uint8Array): WriteOutcome {
     const context: ApplyContext = { index: ++this.#index, offset: 0, term: 1, groupId: uniqueId('g') as ApplyContext['groupId'], networkId: uniqueId('n') as ApplyContext['networkId'] } // prettier-ignore
     const { reply } = this.codecs
     return outcomeOf(reply.decode(reply.encode(this.machine.apply(this.codecs.command.decode(bytes), context))))

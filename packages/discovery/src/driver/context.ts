@@ -1,22 +1,22 @@
 import { type ByteStream, type Clock, CloseReasons, createLink, type Endpoint, type Logger, type Scope, type Watch } from '@mosaik/core'
 import type { DiscoveryConfig } from '../config.ts'
-import type { Keeper } from './catalog/catalog-state.ts'
-import type { Intake } from './catalog/statement-ingress.ts'
-import type { Meters } from './metrics.ts'
+import type { CatalogState } from './catalog/catalog-state.ts'
+import type { StatementIngress } from './catalog/statement-ingress.ts'
+import type { DiscoveryMetrics } from './metrics.ts'
 
 /** What every driver of one node shares. */
-export interface NodeContext {
+export interface DiscoveryContext {
   readonly endpoint: Endpoint
   readonly config: DiscoveryConfig
-  readonly keeper: Keeper
-  readonly intake: Intake
-  readonly meters: Meters
+  readonly state: CatalogState
+  readonly ingress: StatementIngress
+  readonly metrics: DiscoveryMetrics
   readonly log: Logger
   readonly scope: Scope
 }
 
 /** Hands on the present value and every later one, until the watch ends or the signal aborts. Never rejects. */
-export async function follow<T>(watch: Watch<T>, signal: AbortSignal, each: (value: T) => void): Promise<void> {
+export async function forEachValue<T>(watch: Watch<T>, signal: AbortSignal, each: (value: T) => void): Promise<void> {
   while (!signal.aborted) {
     each(watch.value)
     try {
@@ -28,6 +28,6 @@ export async function follow<T>(watch: Watch<T>, signal: AbortSignal, each: (val
 }
 
 /** Ends a stream with `TooManyRequests`. */
-export function turnAway(stream: ByteStream, clock: Clock): void {
+export function refuseStream(stream: ByteStream, clock: Clock): void {
   createLink(stream, { clock, maxMessageBytes: 0 }).abort(CloseReasons.TooManyRequests)
 }

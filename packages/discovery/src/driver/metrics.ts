@@ -2,10 +2,10 @@ import { shortId } from '@mosaik/core'
 import type { Counter, Gauge, Metrics, NetworkId } from '@mosaik/core'
 
 /** Why a statement was not taken. */
-export type Refusal = 'malformed' | 'signature' | 'network' | 'future' | 'stale' | 'full'
+export type StatementRefusal = 'malformed' | 'signature' | 'network' | 'future' | 'stale' | 'full'
 
 /** The metrics of discovery, each with the label `network` (10 digits of its id). */
-export interface Meters {
+export interface DiscoveryMetrics {
   readonly catalogSize: Gauge
   /** Entries of peers that nobody reaches. */
   readonly unreachable: Gauge
@@ -20,7 +20,7 @@ export interface Meters {
   /** Announced statements whose details nobody would give; the next comparison brings them. */
   readonly unfetched: Counter
   /** Inbound exchanges turned away because too many were open. */
-  readonly turnedAway: Counter
+  readonly inboundRefused: Counter
   /** Exchanges in which the two clocks turned out to be too far apart. */
   readonly skewed: Counter
   /** Messages on lost peers: told here, and received. */
@@ -33,10 +33,10 @@ export interface Meters {
   readonly bytesReceived: Counter
   readonly announced: Counter
   readonly dials: Counter
-  refused(reason: Refusal): Counter
+  refused(reason: StatementRefusal): Counter
 }
 
-export function createMeters(metrics: Metrics, networkId: NetworkId): Meters {
+export function createDiscoveryMetrics(metrics: Metrics, networkId: NetworkId): DiscoveryMetrics {
   const network = shortId(networkId)
   const counter = (name: string): Counter => metrics.counter(`mosaik.discovery.${name}`, { network })
   const gauge = (name: string): Gauge => metrics.gauge(`mosaik.discovery.${name}`, { network })
@@ -51,7 +51,7 @@ export function createMeters(metrics: Metrics, networkId: NetworkId): Meters {
     syncsFailed: counter('catalog.syncs.failed'),
     fetches: counter('catalog.fetches'),
     unfetched: counter('catalog.fetches.given_up'),
-    turnedAway: counter('inbound.refused'),
+    inboundRefused: counter('inbound.refused'),
     skewed: counter('clock.skewed'),
     lossesTold: counter('losses.told'),
     lossesHeard: counter('losses.heard'),

@@ -12,60 +12,60 @@ import {
 } from '@mosaik/core'
 import type { DiscoveryConfig } from '../config.ts'
 import { sample } from '../logic/schedule.ts'
-import { MAX_ADDRESSES } from '../wire/limits.ts'
+import { MAX_ENTRY_ADDRESSES } from '../wire/limits.ts'
 import { PING_PROTOCOL, SYNC_PROTOCOL } from '../wire/protocols.ts'
 import { Announcer } from './catalog/announcer.ts'
-import { Keeper } from './catalog/catalog-state.ts'
-import { Intake } from './catalog/statement-ingress.ts'
-import { follow, type NodeContext } from './context.ts'
+import { CatalogState } from './catalog/catalog-state.ts'
+import { StatementIngress } from './catalog/statement-ingress.ts'
+import { forEachValue, type DiscoveryContext } from './context.ts'
 import { Connector } from './dial/connector.ts'
-import { Meeting } from './dial/rendezvous-client.ts'
-import { Lookout } from './failure-detection/failure-detector.ts'
-import { createMeters } from './metrics.ts'
-import { Pinger } from './rtt-pinger.ts'
-import { Reconciler } from './sync/anti-entropy.ts'
-import { Puller } from './sync/details-fetcher.ts'
+import { RendezvousClient } from './dial/rendezvous-client.ts'
+import { PeerFailureDetector } from './failure-detection/failure-detector.ts'
+import { createDiscoveryMetrics } from './metrics.ts'
+import { RttPinger } from './rtt-pinger.ts'
+import { AntiEntropy } from './sync/anti-entropy.ts'
+import { DetailsFetcher } from './sync/details-fetcher.ts'
 import { Syncer } from './sync/syncer.ts'
 
 /** Everything that runs for one node's discovery, wired together and ended together. */
 export class DiscoveryNode {
-  readonly keeper: Keeper
-  readonly intake: Intake
-  readonly pinger: Pinger
+  readonly state: CatalogState
+  readonly ingress: StatementIngress
+  readonly pinger: RttPinger
   readonly connector: Connector
   readonly isHidden: boolean
-  readonly #node: NodeContext
+  readonly #node: DiscoveryContext
   readonly #scope: Scope
   readonly #announcer: Announcer
   readonly #syncer: Syncer
-  readonly #lookout: Lookout
-  readonly #meeting: Meeting
+  readonly #failureDetector: PeerFailureDetector
+  readonly #rendezvousClient: RendezvousClient
   #serving = false
   readonly #closing = createClosing()
 
   constructor(endpoint: Endpoint, config: DiscoveryConfig) {
     const log = componentLogger(endpoint.logger, 'mosaik:discovery')
     this.isHidden = config.hidden
-    const meters = createMeters(endpoint.metrics, endpoint.networkId)
-    this.keeper = new Keeper(endpoint, config, meters, log)
-    this.intake = new Intake(endpoint, this.keeper, config, meters, log)
+    const metrics = createDiscoveryMetrics(endpoint.metrics, endpoint.networkId)
+    this.state = new CatalogState(endpoint, config, metrics, log)
+    this.ingress = new StatementIngress(endpoint, this.state, config, metrics, log)
     this.#scope = createScope({ onError: (error) => log.error('a task of discovery failed: %o', error) })
-    const node: NodeContext = { endpoint, config, keeper: this.keeper, intake: this.intake, meters, log, scope: this.#scope }
+    const node: DiscoveryContext = { endpoint, config, state: this.state, ingress: this.ingress, metrics, log, scope: this.#scope }
     this.#node = node
     const neighbours = (): ReadonlySet<PeerId> => this.#announcer.neighbours
     this.#syncer = new Syncer(node, {
-      onUnfetched: (head, from) => puller.want(head, from),
-      onToldDeparture: (head) => this.#announcer.announce({ head, details: undefined }),
-      onComparing: (peer) => this.#lookout.tell(peer),
+      onUnfetched: (head, from) => fetcher.want(head, from),
+      onDirectDeparture: (head) => this.#announcer.announce({ head, details: undefined }),
+      onComparing: (peer) => this.#failureDetector.sendSuspicionsTo(peer),
     })
-    const puller = new Puller(node, this.#syncer)
-    const reconciler = new Reconciler(node, this.#syncer, neighbours)
+    const fetcher = new DetailsFetcher(node, this.#syncer)
+    const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
-    this.pinger = new Pinger(node)
+    this.pinger = new RttPinger(node)
     this.#announcer = new Announcer(node) // refuses a second discovery, before anything else joins a topic
-    this.#lookout = new Lookout(node, neighbours)
-    this.#meeting = new Meeting(node, this.connector)
-    this.#wire(puller, reconciler)
+    this.#failureDetector = new PeerFailureDetector(node, neighbours)
+    this.#rendezvousClient = new RendezvousClient(node, this.connector)
+    this.#wire(fetcher, antiEntropy)
   }
 
   /** Serves, listens and looks for others from now on. */
@@ -75,13 +75,13 @@ export class DiscoveryNode {
       log.warn('announceInterval is too long for purgeAfter: peers with the same options remove this node between two announcements')
     this.#serve(SYNC_PROTOCOL, (stream) => this.#syncer.accept(stream))
     this.#serve(PING_PROTOCOL, (stream) => this.pinger.accept(stream))
-    this.#lookout.start((protocol, accept) => this.#serve(protocol, accept))
+    this.#failureDetector.start((protocol, accept) => this.#serve(protocol, accept))
     this.#serving = true
     this.#announcer.start()
     this.pinger.start()
-    this.#scope.spawn((signal) => follow(endpoint.addressesWatch, signal, (addresses) => this.#setAddresses(addresses)))
+    this.#scope.spawn((signal) => forEachValue(endpoint.addressesWatch, signal, (addresses) => this.#setAddresses(addresses)))
     this.connector.start()
-    await this.#meeting.start()
+    await this.#rendezvousClient.start()
   }
 
   /** Compares catalogs with whoever is at an address, or with a peer. */
@@ -100,56 +100,56 @@ export class DiscoveryNode {
   }
 
   async #close(): Promise<void> {
-    if (this.#serving) await sayFarewell(this.#node, this.#announcer, this.#syncer, this.#announcer.neighbours)
-    this.keeper.close()
+    if (this.#serving) await announceLeave(this.#node, this.#announcer, this.#syncer, this.#announcer.neighbours)
+    this.state.close()
     await this.#scope.close(new MosaikError('ERR_CLOSED', 'discovery was closed'))
   }
 
-  #wire(puller: Puller, reconciler: Reconciler): void {
-    const { keeper, connector, pinger } = this
+  #wire(fetcher: DetailsFetcher, antiEntropy: AntiEntropy): void {
+    const { state, connector, pinger } = this
     const announcer = this.#announcer
-    const lookout = this.#lookout
-    keeper.onOwnChange = () => announcer.announceOwn()
-    keeper.onLost = (entry) => connector.lostSight(entry.peerId, entry.addresses)
-    keeper.onChange = (change) => {
+    const failureDetector = this.#failureDetector
+    state.onOwnChange = () => announcer.announceOwn()
+    state.onExpired = (entry) => connector.expired(entry.peerId, entry.addresses)
+    state.onChange = (change) => {
       if (change.type !== 'updated') connector.changed() // most changes are renewals, and a plan looks at everyone
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
-        reconciler.discovered()
+        antiEntropy.discovered()
         connector.discovered()
       }
       if (change.type !== 'departed') return
       pinger.departed(change.peerId)
-      lookout.departed(change.peerId)
+      failureDetector.departed(change.peerId)
     }
-    connector.onDialled = (peer) => reconciler.dialled(peer)
-    connector.onUndialable = (peer) => lookout.undialable(peer)
-    this.intake.onTaken = (head, isNews) => {
-      puller.arrived(head)
-      lookout.arrived(head)
-      if (isNews) reconciler.news()
+    connector.onDialled = (peer) => antiEntropy.dialled(peer)
+    connector.onUndialable = (peer) => failureDetector.undialable(peer)
+    this.ingress.onAccepted = (head, isNews) => {
+      fetcher.arrived(head)
+      failureDetector.arrived(head)
+      if (isNews) antiEntropy.news()
       if (head.details === undefined) connector.forget(head.peerId)
     }
-    this.#syncer.onCompared = (peer, news) => reconciler.compared(peer, news)
-    announcer.onUnfetched = (head, from) => puller.want(head, from)
-    announcer.onCompany = () => reconciler.settleIn()
+    this.#syncer.onCompared = (peer, news) => antiEntropy.compared(peer, news)
+    announcer.onUnfetched = (head, from) => fetcher.want(head, from)
+    announcer.onFirstNeighbour = () => antiEntropy.syncAfterJoining()
     announcer.onNeighbour = (peer) => {
-      connector.met(peer)
-      lookout.met(peer)
-      reconciler.greet(peer)
+      connector.neighbourAdded(peer)
+      failureDetector.neighbourAdded(peer)
+      antiEntropy.syncWithNewNeighbour(peer)
     }
     announcer.onNeighbours = (neighbours) => {
       connector.changed()
-      lookout.changed(neighbours)
+      failureDetector.changed(neighbours)
     }
     announcer.onTick = () => {
-      keeper.expire()
-      this.intake.reclaim()
-      reconciler.tick()
-      lookout.prune()
+      state.expire()
+      this.ingress.reclaim()
+      antiEntropy.tick()
+      failureDetector.prune()
       connector.probe()
       connector.changed()
-      connector.tidy((peer) => pinger.isProbed(peer))
+      connector.releaseIdle((peer) => pinger.isProbed(peer))
     }
   }
 
@@ -161,7 +161,7 @@ export class DiscoveryNode {
 
   #setAddresses(addresses: readonly string[]): void {
     try {
-      this.keeper.changeOwn((own, now) => own.setAddresses(addresses.slice(0, MAX_ADDRESSES), now))
+      this.state.changeOwn((own, now) => own.setAddresses(addresses.slice(0, MAX_ENTRY_ADDRESSES), now))
     } catch (error) {
       this.#node.log.warn("this node's entry keeps its old addresses: %s", error instanceof Error ? error.message : error)
     }
@@ -169,22 +169,22 @@ export class DiscoveryNode {
 }
 
 /** How long a departing node waits until its neighbours have heard it. */
-const FAREWELL_MS = 500
+const LEAVE_TIMEOUT_MS = 500
 /** Neighbours that are told one by one; the others hear it by gossip. */
-const TOLD = 16
+const DIRECT_RECIPIENTS = 16
 
 /** Says goodbye: announces the departure, and makes sure that some neighbours really have it before the node goes. */
-async function sayFarewell(node: NodeContext, announcer: Announcer, syncer: Syncer, neighbours: ReadonlySet<PeerId>): Promise<void> {
+async function announceLeave(node: DiscoveryContext, announcer: Announcer, syncer: Syncer, neighbours: ReadonlySet<PeerId>): Promise<void> {
   const { clock, prng } = node.endpoint
-  const statement = node.keeper.farewell()
+  const statement = node.state.signDeparture()
   if (neighbours.size === 0 || node.config.hidden) return
   announcer.announce(statement)
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `not every neighbour has confirmed the departure within ${FAREWELL_MS} ms`)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `not every neighbour has confirmed the departure within ${LEAVE_TIMEOUT_MS} ms`)
   try {
     await deadline(
       clock,
-      FAREWELL_MS,
-      (signal) => Promise.allSettled(sample([...neighbours], TOLD, prng).map((peer) => syncer.tell(peer, statement, signal))),
+      LEAVE_TIMEOUT_MS,
+      (signal) => Promise.allSettled(sample([...neighbours], DIRECT_RECIPIENTS, prng).map((peer) => syncer.push(peer, statement, signal))),
       late,
       { signal: node.scope.signal },
     )

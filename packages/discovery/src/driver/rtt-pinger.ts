@@ -13,7 +13,7 @@ import { jittered } from '../logic/schedule.ts'
 import type { MeasureOptions } from '../types.ts'
 import { MAX_PING_BYTES, MAX_PINGS } from '../wire/limits.ts'
 import { PING_PROTOCOL } from '../wire/protocols.ts'
-import { type NodeContext, turnAway } from './context.ts'
+import { type DiscoveryContext, refuseStream } from './context.ts'
 
 const INBOUND = { total: 128, perPeer: 2 }
 /** An inbound ping link may last this long. */
@@ -25,8 +25,8 @@ const PROBE_JITTER = 0.5
 const NOTHING = new Uint8Array(0)
 
 /** Answers pings, and measures round-trip times of those peers that somebody wants to know them of. */
-export class Pinger {
-  readonly #node: NodeContext
+export class RttPinger {
+  readonly #node: DiscoveryContext
   readonly #gate = createInboundGate(INBOUND)
   /** Peers whose round-trip time was asked for. */
   readonly #interesting = new Set<PeerId>()
@@ -34,7 +34,7 @@ export class Pinger {
   readonly #queue = new Set<PeerId>()
   #probing = false
 
-  constructor(node: NodeContext) {
+  constructor(node: DiscoveryContext) {
     this.#node = node
   }
 
@@ -43,14 +43,14 @@ export class Pinger {
   }
 
   rtt(peer: PeerId): number | undefined {
-    return this.#node.keeper.rtts.get(peer, this.#node.endpoint.clock.monotonic())
+    return this.#node.state.rtts.get(peer, this.#node.endpoint.clock.monotonic())
   }
 
   /** Measures at once unless a sample is there; from now on this peer is probed in the background. */
   async measure(peer: PeerId, { signal, once = false }: MeasureOptions = {}): Promise<number | undefined> {
     signal?.throwIfAborted()
     if (!once) {
-      if (this.#node.keeper.store.entryOf(peer) !== undefined) this.#interesting.add(peer)
+      if (this.#node.state.store.entryOf(peer) !== undefined) this.#interesting.add(peer)
       this.#probe()
     }
     const known = this.rtt(peer)
@@ -88,7 +88,7 @@ export class Pinger {
   accept(stream: ByteStream): void {
     const { clock } = this.#node.endpoint
     const leave = this.#gate.enter(stream.peerId)
-    if (leave === undefined) return turnAway(stream, clock)
+    if (leave === undefined) return refuseStream(stream, clock)
     const link = createLink(stream, { clock, maxMessageBytes: MAX_PING_BYTES })
     const cancel = clock.after(LINK_MS, () => link.abort(CloseReasons.Timeout))
     const forget = this.#node.scope.add(() => link.abort(CloseReasons.GracefulShutdown))
@@ -114,7 +114,7 @@ export class Pinger {
         })
         for (const peer of this.#interesting) this.#queue.add(peer)
         if (this.#node.config.maxRtt !== undefined) {
-          for (const { entry } of this.#node.keeper.store.held())
+          for (const { entry } of this.#node.state.store.held())
             if (entry !== undefined && entry.peerId !== this.#node.endpoint.id) this.#queue.add(entry.peerId)
         }
         this.#drain()
@@ -138,14 +138,14 @@ export class Pinger {
     probe = deadline(this.#node.endpoint.clock, PROBE_MS, (signal) => this.#roundTrip(peer, signal), late, {
       signal: this.#node.scope.signal,
     })
-      .then((sample) => this.#node.keeper.rtts.sample(peer, sample, this.#node.endpoint.clock.monotonic()))
+      .then((sample) => this.#node.state.rtts.sample(peer, sample, this.#node.endpoint.clock.monotonic()))
       .catch((error: unknown) => {
         this.#node.log.debug('ping %s: %s', peer, error instanceof Error ? error.message : error)
         return undefined
       })
       .finally(() => {
         this.#inFlight.delete(peer)
-        this.#node.keeper.touch(peer) // whoever decides by round-trip times looks again
+        this.#node.state.touch(peer) // whoever decides by round-trip times looks again
         this.#drain()
       })
     this.#inFlight.set(peer, probe)

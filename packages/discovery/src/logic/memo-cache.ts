@@ -7,7 +7,7 @@ const MAX_PER_PEER = 8
  * A cache of the latest results of a pure function; the oldest is evicted first. The nodes of one process share it, so a message is decoded
  * and stored once however many of them receive it. Only for public data.
  */
-export class Recent<V> {
+export class MemoCache<V> {
   readonly #limit: number
   readonly #results = new Map<string, { readonly value: V; readonly peer: PeerId | undefined }>()
   /** Keys of each peer's results, the oldest first. */

@@ -5,7 +5,7 @@ const ENOUGH = 4
 /** With more connections than this it gives those up again. In between it leaves things as they are. */
 const MANY = 5
 const RING = 2 ** 32
-const PLACE_DIGITS = 8
+const POSITION_DIGITS = 8
 /** The far neighbour is at least this part of the ring away, either way. */
 const NEAR = RING / 16
 
@@ -28,13 +28,13 @@ export function wantedNeighbours(
   avoid: (peerId: PeerId) => boolean,
   connected: ReadonlySet<PeerId>,
 ): PeerId[] {
-  const self = placeOf(selfKey)
+  const self = positionOf(selfKey)
   const candidates: PeerId[] = []
   const distances: number[] = []
   for (const { peerId, key } of peers) {
     if (avoid(peerId)) continue
     candidates.push(peerId)
-    distances.push((placeOf(key) - self + RING) % RING)
+    distances.push((positionOf(key) - self + RING) % RING)
   }
   /** The nearest one that is at least so far away. Not sorted: every node looks after each change of the catalog. */
   const nearest = (least: number, except?: PeerId): PeerId | undefined => {
@@ -50,12 +50,12 @@ export function wantedNeighbours(
     }
     return found
   }
-  const far = (digits: number): PeerId | undefined => nearest(NEAR + (placeOf(selfKey.slice(digits)) / RING) * (RING - 2 * NEAR))
+  const far = (digits: number): PeerId | undefined => nearest(NEAR + (positionOf(selfKey.slice(digits)) / RING) * (RING - 2 * NEAR))
   const next = nearest(0)
   if (next === undefined) return []
   const wanted = new Set([next])
   let count = connected.size + (connected.has(next) ? 0 : 1)
-  for (const peer of [far(PLACE_DIGITS), nearest(0, next), far(2 * PLACE_DIGITS)]) {
+  for (const peer of [far(POSITION_DIGITS), nearest(0, next), far(2 * POSITION_DIGITS)]) {
     if (peer === undefined || wanted.has(peer)) continue
     const isThere = connected.has(peer)
     if (isThere ? count > MANY : count >= ENOUGH) continue
@@ -66,10 +66,10 @@ export function wantedNeighbours(
 }
 
 /** Where a key stands on the ring, 0 to 1. */
-export function placeOnRing(key: string): number {
-  return placeOf(key) / RING
+export function ringPosition(key: string): number {
+  return positionOf(key) / RING
 }
 
-function placeOf(key: string): number {
-  return Number.parseInt(key.slice(0, PLACE_DIGITS), 16)
+function positionOf(key: string): number {
+  return Number.parseInt(key.slice(0, POSITION_DIGITS), 16)
 }

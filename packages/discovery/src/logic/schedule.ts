@@ -5,7 +5,7 @@ const PEERS_AT_FULL_RATE = 5
 /** An entry is renewed at least this many times before it would become stale, whatever the size of the network. */
 const RENEWALS_PER_LIFETIME = 2
 /** So many nodes renew their entries at one moment. Were they more, others would notice how long those take to be checked. */
-const TOGETHER = 8
+const RENEWALS_PER_SLOT = 8
 
 /** Uniform in `ms` × [1 − jitter, 1 + jitter]. */
 export function jittered(ms: number, jitter: number, prng: Prng): number {
@@ -26,20 +26,26 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
  * lifetime, up to 8 at once: what is said at one moment travels together, and wakes an idle process once. Undefined in smaller networks. `place` tells
  * the nodes apart, 0 to 1.
  */
-export function nextTurn(updatedAt: number, interval: number, purgeAfter: number, peers: number, place: number): number | undefined {
+export function nextRenewalSlot(
+  updatedAt: number,
+  interval: number,
+  purgeAfter: number,
+  peers: number,
+  position: number,
+): number | undefined {
   const period = purgeAfter / RENEWALS_PER_LIFETIME
   if (interval > period / 4 || renewAfter(interval, purgeAfter, peers) < period / 2) return undefined
-  const groups = Math.ceil(peers / TOGETHER)
-  const offset = (Math.floor(place * groups) * period) / groups
+  const groups = Math.ceil(peers / RENEWALS_PER_SLOT)
+  const offset = (Math.floor(position * groups) * period) / groups
   // An entry that has changed just before its turn may skip it.
   return Math.ceil((updatedAt + period / 4 - offset) / period) * period + offset
 }
 
 /** In quiet times catalogs are compared at every so many announce intervals. */
-const CALM_INTERVALS = 8
+const IDLE_SYNC_INTERVALS = 8
 
 /** Which announce intervals catalogs are compared at: the first, second, fourth and eighth after news, then every eighth. */
-export class CalmCounter {
+export class SyncBackoff {
   #intervals = 0
 
   /** Something has changed that not everyone may have heard of. */
@@ -50,7 +56,7 @@ export class CalmCounter {
   /** Another interval is over. True: it is time to compare. */
   tick(): boolean {
     this.#intervals++
-    return this.#intervals % CALM_INTERVALS === 0 || (this.#intervals & (this.#intervals - 1)) === 0
+    return this.#intervals % IDLE_SYNC_INTERVALS === 0 || (this.#intervals & (this.#intervals - 1)) === 0
   }
 }
 

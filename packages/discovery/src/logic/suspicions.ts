@@ -1,7 +1,7 @@
 /** Told to a peer, it has this long to say that it is there, ms: the way there and back through a large network. */
-export const OBJECTION_MS = 2000
+export const REFUTATION_MS = 2000
 /** Losses that a node remembers, as many as entries. Above it those go first that came too early, then the oldest. */
-const MAX_LOSSES = 16_384
+const MAX_SUSPICIONS = 16_384
 /** Time for which a loss waits for the statement that it names, ms. */
 const EARLY_MS = 10 * 60_000
 
@@ -9,7 +9,7 @@ const EARLY_MS = 10 * 60_000
  * Somebody lost the connection to a peer and could not reach it again. It holds for as long as the peer has said nothing later than this
  * statement, so a peer that is there ends it by renewing its entry.
  */
-export interface Loss {
+export interface Suspicion {
   /** Of the peer. */
   readonly key: string
   /** First digits of the id of the latest statement that the reporter had of it. */
@@ -19,24 +19,24 @@ export interface Loss {
 }
 
 /** A loss as a neighbour reports it. */
-export interface ReportedLoss extends Loss {
+export interface ReportedSuspicion extends Suspicion {
   /** How long the neighbour has known of it, ms. */
   readonly age: number
 }
 
 /** `news`: to be passed on. `early`: kept until the statement that it names arrives. `void`: the peer has said something later, or it is known. */
-export type LossOutcome = 'news' | 'early' | 'void'
+export type SuspicionOutcome = 'news' | 'early' | 'void'
 
-interface Held extends Loss {
+interface Held extends Suspicion {
   /** Monotonic. */
-  readonly heardAt: number
+  readonly receivedAt: number
   /** Monotonic time at which it is believed, unless the peer objects. */
   readonly dueAt: number
-  isBelieved: boolean
+  isConfirmed: boolean
 }
 
 /** What this node has heard of peers that others cannot reach. `latest` gives the id of the latest statement of a peer. */
-export class Losses {
+export class Suspicions {
   readonly #latest: (key: string) => string | undefined
   readonly #held = new Map<string, Held>()
 
@@ -45,13 +45,13 @@ export class Losses {
   }
 
   /** `grace`: how long the peer may still object, ms. */
-  add({ key, statement, since }: Loss, now: number, grace: number = OBJECTION_MS, age = 0): LossOutcome {
+  add({ key, statement, since }: Suspicion, now: number, grace: number = REFUTATION_MS, age = 0): SuspicionOutcome {
     const isCurrent = this.#isCurrent({ key, statement })
     const known = this.#held.get(key)
     if (known !== undefined && (known.statement === statement || (!isCurrent && this.#isCurrent(known)))) return 'void'
     this.#held.delete(key)
-    this.#held.set(key, { key, statement, since, heardAt: now - age, dueAt: now + grace, isBelieved: false })
-    if (this.#held.size > MAX_LOSSES) this.#makeRoom()
+    this.#held.set(key, { key, statement, since, receivedAt: now - age, dueAt: now + grace, isConfirmed: false })
+    if (this.#held.size > MAX_SUSPICIONS) this.#makeRoom()
     return isCurrent ? 'news' : 'early'
   }
 
@@ -77,30 +77,30 @@ export class Losses {
   }
 
   /** Those that nobody has objected to in time, once each. */
-  due(now: number): Loss[] {
-    const due = [...this.#held.values()].filter((held) => !held.isBelieved && held.dueAt <= now && this.#isCurrent(held))
-    for (const held of due) held.isBelieved = true
+  due(now: number): Suspicion[] {
+    const due = [...this.#held.values()].filter((held) => !held.isConfirmed && held.dueAt <= now && this.#isCurrent(held))
+    for (const held of due) held.isConfirmed = true
     return due
   }
 
   /** The loss of this peer, if nobody has objected to it in time. */
-  believed(key: string): Loss | undefined {
+  confirmed(key: string): Suspicion | undefined {
     const held = this.#held.get(key)
-    return held?.isBelieved === true && this.#isCurrent(held) ? held : undefined
+    return held?.isConfirmed === true && this.#isCurrent(held) ? held : undefined
   }
 
   /** When the next one may be due; undefined when none is. */
   nextDue(): number | undefined {
-    const waiting = [...this.#held.values()].filter((held) => !held.isBelieved && this.#isCurrent(held))
+    const waiting = [...this.#held.values()].filter((held) => !held.isConfirmed && this.#isCurrent(held))
     return waiting.length === 0 ? undefined : Math.min(...waiting.map(({ dueAt }) => dueAt))
   }
 
   /** Everything that holds now, for a neighbour; of these keys, or of all. */
-  report(now: number, keys?: Iterable<string>): ReportedLoss[] {
+  report(now: number, keys?: Iterable<string>): ReportedSuspicion[] {
     const chosen = keys === undefined ? this.#held.values() : [...keys].flatMap((key) => this.#held.get(key) ?? [])
     return [...chosen]
       .filter((held) => this.#isCurrent(held))
-      .map(({ key, statement, since, heardAt }) => ({ key, statement, since, age: now - heardAt }))
+      .map(({ key, statement, since, receivedAt }) => ({ key, statement, since, age: now - receivedAt }))
   }
 
   #makeRoom(): void {
@@ -109,7 +109,7 @@ export class Losses {
     this.#held.delete(early?.key ?? (oldest as string))
   }
 
-  #isCurrent({ key, statement }: Pick<Loss, 'key' | 'statement'>): boolean {
+  #isCurrent({ key, statement }: Pick<Suspicion, 'key' | 'statement'>): boolean {
     return this.#latest(key)?.startsWith(statement) === true
   }
 }

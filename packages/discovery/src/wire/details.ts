@@ -15,8 +15,8 @@ import type { PeerId, Ticket, UniqueId } from '@mosaik/core'
 import { freezeDetails } from '../logic/catalog/entry.ts'
 import type { Details, EncodedDetails } from '../logic/catalog/statement.ts'
 import { ABOUT, aboutTicket, readAbout } from './about.ts'
-import { MAX_ADDRESSES, MAX_DETAILS_BYTES, MAX_GROUPS, MAX_STREAMS, MAX_TAGS, MAX_TICKET_BYTES, MAX_TICKETS } from './limits.ts'
-import { asBytes, asFixed, asList, malformed } from './primitives.ts'
+import { MAX_ENTRY_ADDRESSES, MAX_DETAILS_BYTES, MAX_GROUPS, MAX_ENTRY_STREAMS, MAX_TAGS, MAX_TICKET_BYTES, MAX_TICKETS } from './limits.ts'
+import { asBytes, asFixed, asList, malformedError } from './primitives.ts'
 
 const DOMAIN = uniqueId('mosaik/discovery/details/1')
 const HINT_BYTES = 8
@@ -42,14 +42,14 @@ export function encodeDetails(details: Details): EncodedDetails {
 
 /** Throws `ERR_PROTOCOL` for anything that `encodeDetails` would not have made for this peer. */
 export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails {
-  if (bytes.length > MAX_DETAILS_BYTES) throw malformed('details: too large')
+  if (bytes.length > MAX_DETAILS_BYTES) throw malformedError('details: too large')
   const [addresses, tags, streams, groups, tickets, hints] = asList(decodeCanonical(bytes), 'details', 5, 6)
-  const streamIds = splitIds(asBytes(streams, 'streams', MAX_STREAMS * ID_BYTES, ID_BYTES), 'streams')
+  const streamIds = splitIds(asBytes(streams, 'streams', MAX_ENTRY_STREAMS * ID_BYTES, ID_BYTES), 'streams')
   const groupIds = splitIds(asBytes(groups, 'groups', MAX_GROUPS * ID_BYTES, ID_BYTES), 'groups')
   const all = asTickets(asList(tickets, 'tickets', 0, MAX_TICKETS))
   const about = all.find((ticket) => ticket.class === ABOUT)
   const details = freezeDetails({
-    addresses: asList(addresses, 'addresses', 0, MAX_ADDRESSES).map((text) => asAddress(text, peerId)),
+    addresses: asList(addresses, 'addresses', 0, MAX_ENTRY_ADDRESSES).map((text) => asAddress(text, peerId)),
     tags: splitIds(asBytes(tags, 'tags', MAX_TAGS * ID_BYTES, ID_BYTES), 'tags'),
     streams: streamIds,
     groups: groupIds,
@@ -62,9 +62,9 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
 
 /** Throws `ERR_TOO_LARGE` when an entry of the own making is over a limit. */
 export function checkLimits(details: Details): void {
-  checkCount('addresses', details.addresses.length, MAX_ADDRESSES)
+  checkCount('addresses', details.addresses.length, MAX_ENTRY_ADDRESSES)
   checkCount('tags', details.tags.size, MAX_TAGS)
-  checkCount('streams', details.streams.size, MAX_STREAMS)
+  checkCount('streams', details.streams.size, MAX_ENTRY_STREAMS)
   checkCount('groups', details.groups.size, MAX_GROUPS)
   checkCount('tickets', details.tickets.length, MAX_TICKETS)
   for (const ticket of details.tickets) checkCount('bytes of one ticket', ticket.data.length, MAX_TICKET_BYTES)
@@ -98,9 +98,9 @@ export function detailsId(bytes: Uint8Array): UniqueId {
 }
 
 function asAddress(value: unknown, peerId: PeerId): string {
-  if (!isAddress(value)) throw malformed('address')
+  if (!isAddress(value)) throw malformedError('address')
   const { peerId: named } = splitAddress(value)
-  if (named !== undefined && named !== peerId) throw malformed('address of another peer')
+  if (named !== undefined && named !== peerId) throw malformedError('address of another peer')
   return value
 }
 
@@ -110,7 +110,7 @@ function asTickets(values: readonly unknown[]): Ticket[] {
     return createTicket(idFromBytes(asFixed(cls, 'ticket class', ID_BYTES)), asBytes(data, 'ticket data', MAX_TICKET_BYTES))
   })
   for (let i = 1; i < tickets.length; i++)
-    if (byId(tickets[i - 1] as Ticket, tickets[i] as Ticket) >= 0) throw malformed('order of tickets')
+    if (byId(tickets[i - 1] as Ticket, tickets[i] as Ticket) >= 0) throw malformedError('order of tickets')
   return tickets
 }
 
@@ -144,7 +144,7 @@ function splitHints(bytes: Uint8Array, groups: readonly UniqueId[]): (readonly [
   const hex = Buffer.from(bytes).toString('hex')
   const all = groups.map((group, i) => [group, hex.slice(i * NO_HINT.length, (i + 1) * NO_HINT.length)] as const)
   const hints = all.filter(([, hint]) => hint !== NO_HINT)
-  if (hints.length === 0) throw malformed('hints: there are none')
+  if (hints.length === 0) throw malformedError('hints: there are none')
   return hints
 }
 
@@ -153,7 +153,7 @@ function splitIds(bytes: Uint8Array, what: string): UniqueId[] {
   for (let at = 0; at < bytes.length; at += ID_BYTES) {
     const id = idFromBytes(bytes.subarray(at, at + ID_BYTES))
     const last = ids.at(-1)
-    if (last !== undefined && last >= id) throw malformed(`order of ${what}`)
+    if (last !== undefined && last >= id) throw malformedError(`order of ${what}`)
     ids.push(id)
   }
   return ids

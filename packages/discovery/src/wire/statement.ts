@@ -14,10 +14,10 @@ import {
   verify,
 } from '@mosaik/core'
 import type { EncodedDetails, Head, Statement } from '../logic/catalog/statement.ts'
-import { Recent } from '../logic/memo-cache.ts'
+import { MemoCache } from '../logic/memo-cache.ts'
 import { decodeDetails, detailsId } from './details.ts'
 import { MAX_ANNOUNCED_BYTES, MAX_DETAILS_BYTES, MAX_HEAD_BYTES } from './limits.ts'
-import { asBytes, asFixed, asList, asTime, malformed, toLatin1 } from './primitives.ts'
+import { asBytes, asFixed, asList, asTime, malformedError, toLatin1 } from './primitives.ts'
 
 const FORMAT = 1
 const DOMAIN = uniqueId('mosaik/discovery/head/1')
@@ -29,11 +29,11 @@ interface ReadHead {
   readonly network: UniqueId
 }
 
-const heads = new Recent<ReadHead>(RECENT)
+const heads = new MemoCache<ReadHead>(RECENT)
 /** Those whose signature has been checked: what costs most here. */
 const genuine = new WeakSet<Head>()
 /** Short ones. */
-const allDetails = new Recent<EncodedDetails>(RECENT)
+const allDetails = new MemoCache<EncodedDetails>(RECENT)
 
 /** Stands for the network in heads, so that they do not reveal its id. */
 export function networkMark(networkId: NetworkId): UniqueId {
@@ -83,8 +83,8 @@ export function forgetStatements(peerId: PeerId): void {
 
 function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   const [format, network, peerId, startedAt, updatedAt, details] = asList(decodeCanonical(bytes), 'head', 6)
-  if (format !== FORMAT) throw malformed('head: unknown format')
-  if (!isPeerId(peerId)) throw malformed('peer id')
+  if (format !== FORMAT) throw malformedError('head: unknown format')
+  if (!isPeerId(peerId)) throw malformedError('peer id')
   const head = {
     peerId,
     startedAt: asTime(startedAt, 'startedAt'),
@@ -111,7 +111,7 @@ export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const known = allDetails.get(name)
   if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
   const details = decodeDetails(new Uint8Array(bytes), head.peerId)
-  if (details.id !== head.details) throw malformed('details: not the ones that were signed')
+  if (details.id !== head.details) throw malformedError('details: not the ones that were signed')
   return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
@@ -153,6 +153,6 @@ export function encodeAnnouncement(head: Head, details?: EncodedDetails): Uint8A
 /** Throws `ERR_PROTOCOL`. */
 export function decodeAnnouncement(bytes: Uint8Array): WireStatement {
   const [head, signature, details] = decodeStatement(bytes)
-  if (details !== null && details.length > MAX_ANNOUNCED_BYTES) throw malformed('announcement: its details are too long')
+  if (details !== null && details.length > MAX_ANNOUNCED_BYTES) throw malformedError('announcement: its details are too long')
   return [head, signature, details]
 }

@@ -1,17 +1,17 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import { KEY_DIGITS } from '../logic/catalog/statement.ts'
-import type { ReportedLoss } from '../logic/suspicions.ts'
-import { MAX_LOSSES_TOLD } from './limits.ts'
+import type { ReportedSuspicion } from '../logic/suspicions.ts'
+import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
 import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
 /** First bytes of the id of a statement. */
 const STATEMENT_BYTES = 8
 const STATEMENT_DIGITS = 2 * STATEMENT_BYTES
-const LOSS_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4
+const SUSPICION_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4
 const MAX_AGE = 2 ** 32 - 1
 /** Largest message. */
-export const MAX_LOSS_MESSAGE_BYTES: number = MAX_LOSSES_TOLD * LOSS_BYTES + 64
+export const MAX_SUSPICION_MESSAGE_BYTES: number = MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES + 64
 
 /** First digits of the id of a statement, as losses name it. */
 export function abbreviated(statementId: string): string {
@@ -19,31 +19,31 @@ export function abbreviated(statementId: string): string {
 }
 
 /** `[losses]`, each: key (16 bytes), first 8 bytes of the statement's id, since (u64, ms), age (u32, ms); big-endian. */
-export function encodeLosses(losses: readonly ReportedLoss[]): Uint8Array {
-  const bytes = new Uint8Array(losses.length * LOSS_BYTES)
+export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint8Array {
+  const bytes = new Uint8Array(suspicions.length * SUSPICION_BYTES)
   const view = new DataView(bytes.buffer)
-  for (const [i, { key, statement, since, age }] of losses.entries()) {
-    const at = i * LOSS_BYTES
+  for (const [i, { key, statement, since, age }] of suspicions.entries()) {
+    const at = i * SUSPICION_BYTES
     bytes.set(fromHex(key + statement), at)
     view.setBigUint64(at + KEY_BYTES + STATEMENT_BYTES, BigInt(Math.floor(since)))
-    view.setUint32(at + LOSS_BYTES - 4, Math.min(MAX_AGE, Math.max(0, Math.floor(age))))
+    view.setUint32(at + SUSPICION_BYTES - 4, Math.min(MAX_AGE, Math.max(0, Math.floor(age))))
   }
   return canonical([bytes])
 }
 
 /** Further items of the list are a later version's. Throws `ERR_PROTOCOL`. */
-export function decodeLosses(message: Uint8Array): ReportedLoss[] {
+export function decodeSuspicions(message: Uint8Array): ReportedSuspicion[] {
   const [list] = asList(decodeCanonical(message), 'losses', 1, Number.POSITIVE_INFINITY)
-  const bytes = asBytes(list, 'losses', MAX_LOSSES_TOLD * LOSS_BYTES, LOSS_BYTES)
+  const bytes = asBytes(list, 'losses', MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES, SUSPICION_BYTES)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  return Array.from({ length: bytes.length / LOSS_BYTES }, (_, i) => {
-    const at = i * LOSS_BYTES
+  return Array.from({ length: bytes.length / SUSPICION_BYTES }, (_, i) => {
+    const at = i * SUSPICION_BYTES
     const digits = toHex(bytes.subarray(at, at + KEY_BYTES + STATEMENT_BYTES))
     return {
       key: digits.slice(0, KEY_DIGITS),
       statement: digits.slice(KEY_DIGITS),
       since: asTime(Number(view.getBigUint64(at + KEY_BYTES + STATEMENT_BYTES)), 'since'),
-      age: view.getUint32(at + LOSS_BYTES - 4),
+      age: view.getUint32(at + SUSPICION_BYTES - 4),
     }
   })
 }

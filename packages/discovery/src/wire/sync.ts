@@ -1,9 +1,9 @@
 import { canonical, decodeCanonical, ID_BYTES, idFromBytes, toBytes, type UniqueId } from '@mosaik/core'
 import { KEY_DIGITS } from '../logic/catalog/statement.ts'
-import { ABBREVIATED_DIGITS, type SummaryItem, type Wanted } from '../logic/sync/delta.ts'
+import { ABBREVIATED_DIGITS, type SummaryItem, type WantedStatement } from '../logic/sync/delta.ts'
 import { BUCKET_HASH_BYTES, BUCKETS } from '../logic/sync/digest.ts'
-import { MAX_DEPARTED, MAX_FETCH, MAX_PEERS, PAGE_STATEMENTS } from './limits.ts'
-import { asBytes, asFixed, asFlag, asList, asTime, fromHex, malformed, toHex } from './primitives.ts'
+import { MAX_TOMBSTONES, MAX_FETCH, MAX_CATALOG_PEERS, PAGE_STATEMENTS } from './limits.ts'
+import { asBytes, asFixed, asFlag, asList, asTime, fromHex, malformedError, toHex } from './primitives.ts'
 import { asWireStatement, type WireStatement } from './statement.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
@@ -12,7 +12,7 @@ const TIME_BYTES = 8
 const ITEM_BYTES = KEY_BYTES + 2 * TIME_BYTES + 2 * ABBREVIATED_BYTES
 const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
 /** A catalog at its limits, and this node's entry. */
-const MAX_ITEMS = MAX_PEERS + MAX_DEPARTED + 1
+const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 export type SyncMessage =
   /** Opens a comparison: the own clock and the root of the own catalog. */
@@ -25,11 +25,11 @@ export type SyncMessage =
   | {
       readonly type: 'statements'
       readonly more: boolean
-      readonly wanted: readonly Wanted[]
+      readonly wanted: readonly WantedStatement[]
       readonly statements: readonly WireStatement[]
     }
   /** Opens a fetch of single peers' statements. */
-  | { readonly type: 'fetch'; readonly wanted: readonly Wanted[] }
+  | { readonly type: 'fetch'; readonly wanted: readonly WantedStatement[] }
 
 export function encodeSync(message: SyncMessage): Uint8Array {
   switch (message.type) {
@@ -80,7 +80,7 @@ export function decodeSync(bytes: Uint8Array): SyncMessage {
       return { type: 'fetch', wanted: splitWanted(wanted, MAX_FETCH) }
     }
     default:
-      throw malformed('sync message: unknown type')
+      throw malformedError('sync message: unknown type')
   }
 }
 
@@ -132,13 +132,13 @@ function splitItems(value: unknown): SummaryItem[] {
 }
 
 /** Each: key (16 bytes), first 8 bytes of the digest of the details that are here already. */
-function joinWanted(wanted: readonly Wanted[]): Uint8Array {
+function joinWanted(wanted: readonly WantedStatement[]): Uint8Array {
   return fromHex(wanted.map(({ key, details }) => key + details).join(''))
 }
 
-function splitWanted(value: unknown, max: number): Wanted[] {
+function splitWanted(value: unknown, max: number): WantedStatement[] {
   const bytes = asBytes(value, 'wanted', max * WANTED_BYTES, WANTED_BYTES)
-  const wanted: Wanted[] = []
+  const wanted: WantedStatement[] = []
   for (let at = 0; at < bytes.length; at += WANTED_BYTES) {
     wanted.push({ key: toHex(bytes.subarray(at, at + KEY_BYTES)), details: toHex(bytes.subarray(at + KEY_BYTES, at + WANTED_BYTES)) })
   }

@@ -77,8 +77,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'goodbye-not-sent',
     file: 'discovery/src/driver/node.ts',
-    find: 'if (this.#serving) await sayFarewell(',
-    replacement: 'if (false) await sayFarewell(',
+    find: 'if (this.#serving) await announceLeave(',
+    replacement: 'if (false) await announceLeave(',
     invariant: 'goodbyes-are-heard',
     seed: 2,
   },
@@ -109,8 +109,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'former-subscriber-gets-items',
     file: 'streams/src/driver/consumer/subscription.ts',
-    find: 'this.#setMembers(this.#members.filter((other) => other !== member))',
-    replacement: 'if (this.#members.length === 1) this.#setMembers([])',
+    find: 'this.#setSubscribers(this.#subscribers.filter((other) => other !== subscriber))',
+    replacement: 'if (this.#subscribers.length === 1) this.#setSubscribers([])',
     invariant: 'in-order-once',
     seed: 1,
   },
@@ -133,7 +133,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'close-does-not-drain',
     file: 'streams/src/driver/producer/producer.ts',
-    find: 'await Promise.race([outlet.drained(), timeout.promise])',
+    find: 'await Promise.race([downstream.drained(), timeout.promise])',
     replacement: '',
     invariant: 'close-delivers-first',
     seed: 2,
@@ -149,8 +149,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'changed-entry-not-judged',
     file: 'streams/src/driver/producer/producer.ts',
-    find: 'outlet.channel.entry = entry\n      this.#judge(outlet)',
-    replacement: 'outlet.channel.entry = entry',
+    find: 'downstream.channel.entry = entry\n      this.#checkPeer(downstream)',
+    replacement: 'downstream.channel.entry = entry',
     invariant: 'rules-hold',
     seed: 2,
   },
@@ -165,7 +165,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'aborted-receive-swallows-item',
     file: 'streams/src/driver/consumer/item-queue.ts',
-    find: 'this.#takers.delete(taker)\n        reject(signal?.reason)',
+    find: 'this.#waiters.delete(waiter)\n        reject(signal?.reason)',
     replacement: 'reject(signal?.reason)',
     invariant: 'nothing-lost-in-reading',
     seed: 1,

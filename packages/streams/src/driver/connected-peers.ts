@@ -11,11 +11,11 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import { resolveCondition } from '../config.ts'
-import { type Condition, type Countable, isMet, progress } from '../logic/condition.ts'
+import { type Condition, type Countable, isMet, describeProgress } from '../logic/condition.ts'
 import { CONDITION_WAIT } from '../option-names.ts'
 import type { PeerCondition, When } from '../types.ts'
 
-export interface PresenceOptions {
+export interface ConnectedPeersOptions {
   /** `producer of x`, for messages. */
   readonly what: string
   readonly onlineWhen: Condition
@@ -28,15 +28,15 @@ export interface PresenceOptions {
  * Who is connected to an end, and what holds because of it. Nothing runs here: whoever changes a channel says so, and
  * waits are decided at that moment.
  */
-export class Presence {
+export class ConnectedPeers {
   readonly when: When
-  readonly #options: PresenceOptions
+  readonly #options: ConnectedPeersOptions
   readonly #changes: WatchSource<number> = createWatch(0)
   readonly #online: WatchSource<boolean>
   #onlineSince: number | undefined
   #leaving = false
 
-  constructor(options: PresenceOptions) {
+  constructor(options: ConnectedPeersOptions) {
     this.#options = options
     this.#online = createWatch(false)
     const { onlineWhen, logger } = options
@@ -103,7 +103,7 @@ export class Presence {
 
   async #explained(state: string, condition: Condition, wait: Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
     const { what, channels } = this.#options
-    await explained(wait, signal, () => `waited for the ${what} ${state}; ${progress(condition, channels())}`)
+    await explained(wait, signal, () => `waited for the ${what} ${state}; ${describeProgress(condition, channels())}`)
   }
 
   #test(condition: PeerCondition): () => boolean {

@@ -2,16 +2,16 @@ import { shortId, warnWhenLate } from '@mosaik/core'
 import type { CloseReason, PeerId } from '@mosaik/core'
 import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
-import type { Rules } from '../config.ts'
+import type { PeerRules } from '../config.ts'
 import type { PeerView } from '../types.ts'
 import { StreamCloseReasons } from '../wire/protocol.ts'
 import type { ChannelContext } from './channel.ts'
 import { StreamMetrics } from './metrics.ts'
-import { Search } from './redialer.ts'
+import { Redialer } from './redialer.ts'
 import { TicketRefusals } from './ticket-refusals.ts'
 
 /** What rules and tickets say of a peer: fine until then (ms since the epoch), or refused with this. */
-export type Judgement =
+export type AdmissionDecision =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
@@ -19,16 +19,16 @@ export type Judgement =
 const SYNC_MS = 10_000
 
 /** One node's discovery as streams use it. */
-export class NodeContext extends PeerContext implements ChannelContext {
+export class StreamsContext extends PeerContext implements ChannelContext {
   readonly metrics: StreamMetrics
   readonly ticketRefusals: TicketRefusals
-  readonly search: Search
+  readonly redialer: Redialer
 
   constructor(discovery: Discovery) {
     super(discovery, 'mosaik:streams', SYNC_MS)
     this.metrics = new StreamMetrics(this.endpoint.metrics, shortId(this.endpoint.networkId))
     this.ticketRefusals = new TicketRefusals(this.logger, this.metrics)
-    this.search = new Search(this.endpoint)
+    this.redialer = new Redialer(this.endpoint)
   }
 
   rttOf(peerId: PeerId): number | undefined {
@@ -40,16 +40,16 @@ export class NodeContext extends PeerContext implements ChannelContext {
   }
 
   /** Does this peer satisfy every rule and every validator now? A rule that throws says no. Tells of tickets that it refuses. */
-  judge(rules: Rules, entry: PeerEntry): Judgement {
-    return this.#decide(rules, entry, (error) => this.ticketRefusals.tell(rules, entry, error))
+  checkPeer(rules: PeerRules, entry: PeerEntry): AdmissionDecision {
+    return this.#decide(rules, entry, (error) => this.ticketRefusals.report(rules, entry, error))
   }
 
   /** The same for a question that decides nothing yet. */
-  allows(rules: Rules, entry: PeerEntry): boolean {
+  allows(rules: PeerRules, entry: PeerEntry): boolean {
     return this.#decide(rules, entry, () => {}).allowed
   }
 
-  #decide(rules: Rules, entry: PeerEntry, onTickets: (error: unknown) => void): Judgement {
+  #decide(rules: PeerRules, entry: PeerEntry, onTickets: (error: unknown) => void): AdmissionDecision {
     if (rules.require.length > 0) {
       const view = this.viewOf(entry)
       for (const rule of rules.require) {
@@ -70,18 +70,18 @@ export class NodeContext extends PeerContext implements ChannelContext {
   }
 
   /** Warns when something is waited for in vain; `what` says what, or undefined: nothing any more. Returns what ends that. */
-  whenLate(what: () => string | undefined): () => void {
+  warnIfLate(what: () => string | undefined): () => void {
     const { clock, logger } = this.endpoint
     return warnWhenLate({ clock, logger, isAlone: () => this.discovery.catalog.value.size === 0, what })
   }
 
   /** Sees to it that the round trip has been measured (at most 1 s) and is measured again from time to time, if any rule might ask for it. */
-  async measured(rules: Rules, peerId: PeerId): Promise<void> {
+  async measured(rules: PeerRules, peerId: PeerId): Promise<void> {
     if (rules.require.length === 0 || peerId === this.endpoint.id) return
     await this.discovery.measureRtt(peerId).catch((error: unknown) => this.logger.debug('no round trip to %s: %o', peerId, error))
   }
 }
 
-function refused(detail: string): Judgement {
+function refused(detail: string): AdmissionDecision {
   return { allowed: false, reason: { ...StreamCloseReasons.NotAllowed, detail } }
 }

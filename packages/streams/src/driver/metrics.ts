@@ -97,7 +97,7 @@ export class StreamMetrics {
  * Counts items and their bytes, and tells the counters when the turn is over or somebody looks: calls for each would cost
  * as much as the item.
  */
-export class Tally {
+export class BatchedCounter {
   readonly #node: Pick<Endpoint, 'clock' | 'metrics'>
   readonly #itemCounters: readonly Counter[]
   readonly #byteCounters: readonly Counter[]
@@ -113,14 +113,14 @@ export class Tally {
 
   add(bytes: number): void {
     if (this.#items === 0) {
-      this.#node.clock.turn(this.#tell)
-      this.#cancel = this.#node.metrics.beforeText?.(this.#tell)
+      this.#node.clock.turn(this.#report)
+      this.#cancel = this.#node.metrics.beforeText?.(this.#report)
     }
     this.#items += 1
     this.#bytes += bytes
   }
 
-  readonly #tell = (): void => {
+  readonly #report = (): void => {
     if (this.#items === 0) return
     this.#cancel?.()
     for (const counter of this.#itemCounters) counter.add(this.#items)

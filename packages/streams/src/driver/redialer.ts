@@ -2,14 +2,14 @@ import { backoff } from '@mosaik/core'
 import type { Endpoint, PeerId } from '@mosaik/core'
 
 /** Pauses between attempts to reach a peer whose connection was lost, ms. */
-export const COME_BACK = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
+export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
 /** Peers dialled at once; another one is dialled after its next pause. */
 const MAX_DIALS = 8
 
 /**
  * Dials peers whose connections were lost. They dial, too; but when this node has moved, or is behind a NAT, only it knows a way.
  */
-export class Search {
+export class Redialer {
   readonly #endpoint: Endpoint
   readonly #dialling = new Set<PeerId>()
 
@@ -21,7 +21,7 @@ export class Search {
   start(peer: PeerId): () => void {
     const { clock, connections, prng } = this.#endpoint
     const over = new AbortController()
-    const pauses = backoff(COME_BACK, prng)
+    const pauses = backoff(REDIAL_PAUSES, prng)
     let cancel = (): void => {}
     const next = (): void => {
       cancel = clock.after(pauses.next().value, () => {

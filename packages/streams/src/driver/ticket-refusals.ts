@@ -1,6 +1,6 @@
 import type { Logger, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Rules } from '../config.ts'
+import type { PeerRules } from '../config.ts'
 import { sameContent } from '../logic/entry-equality.ts'
 import type { StreamMetrics } from './metrics.ts'
 
@@ -8,9 +8,9 @@ import type { StreamMetrics } from './metrics.ts'
 const MAX_NAMES = 64
 
 /** What was told of one peer, for as long as its entry says the same. */
-interface Told {
+interface Reported {
   readonly entry: PeerEntry
-  readonly names: WeakMap<Rules, string>
+  readonly names: WeakMap<PeerRules, string>
 }
 
 /**
@@ -20,7 +20,7 @@ interface Told {
 export class TicketRefusals {
   readonly #logger: Logger
   readonly #metrics: StreamMetrics
-  readonly #told = new Map<PeerId, Told>()
+  readonly #reported = new Map<PeerId, Reported>()
   readonly #names = new Set<string>()
 
   constructor(logger: Logger, metrics: StreamMetrics) {
@@ -28,9 +28,9 @@ export class TicketRefusals {
     this.#metrics = metrics
   }
 
-  tell(rules: Rules, entry: PeerEntry, error: unknown): void {
+  report(rules: PeerRules, entry: PeerEntry, error: unknown): void {
     const name = refusalName(error)
-    const { names } = this.#toldOf(entry)
+    const { names } = this.#reportedFor(entry)
     if (names.get(rules) === name) return
     names.set(rules, name)
     this.#metrics.ticketsRefused(this.#bounded(name)).add()
@@ -39,14 +39,14 @@ export class TicketRefusals {
 
   /** The peer has left. */
   forget(peerId: PeerId): void {
-    this.#told.delete(peerId)
+    this.#reported.delete(peerId)
   }
 
-  #toldOf(entry: PeerEntry): Told {
-    const known = this.#told.get(entry.peerId)
-    const told = known !== undefined && sameContent(known.entry, entry) ? known : { entry, names: new WeakMap<Rules, string>() }
-    this.#told.set(entry.peerId, told)
-    return told
+  #reportedFor(entry: PeerEntry): Reported {
+    const known = this.#reported.get(entry.peerId)
+    const reported = known !== undefined && sameContent(known.entry, entry) ? known : { entry, names: new WeakMap<PeerRules, string>() }
+    this.#reported.set(entry.peerId, reported)
+    return reported
   }
 
   #bounded(name: string): string {

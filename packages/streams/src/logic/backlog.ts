@@ -1,6 +1,6 @@
 import { createSlabAllocator } from '@mosaik/core'
 import type { SlabAllocator } from '@mosaik/core'
-import { Ring } from './ring-buffer.ts'
+import { RingBuffer } from './ring-buffer.ts'
 
 /**
  * A subscription's items at its producer, in order: first those that were sent and are kept until the consumer node has confirmed
@@ -8,7 +8,7 @@ import { Ring } from './ring-buffer.ts'
  */
 export class Backlog {
   /** Items and their numbers. */
-  readonly #ring = new Ring<Uint8Array>()
+  readonly #ring = new RingBuffer<Uint8Array>()
   readonly #slabs: SlabAllocator | undefined
   #keeps: boolean
   #bytes = 0

@@ -25,7 +25,7 @@ export function isMet(condition: Condition, channels: Iterable<Countable>, onThr
 }
 
 /** What is waited for, and how far it is. */
-export function progress(condition: Condition, channels: Iterable<Countable>): string {
+export function describeProgress(condition: Condition, channels: Iterable<Countable>): string {
   let found = 0
   for (const { connected, peer } of channels) if (connected && counts(condition, peer, () => {})) found++
   const kind = condition.tags.length > 0 || condition.where !== undefined ? 'matching peers' : 'peers'

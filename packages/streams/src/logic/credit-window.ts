@@ -1,5 +1,5 @@
 /** Room, or leave to send: so many items and so many encoded bytes. */
-export interface Room {
+export interface Capacity {
   readonly items: number
   readonly bytes: number
 }
@@ -8,7 +8,7 @@ export interface Room {
  * What a producer may still send: granted by the consumer node and spent item by item. The same account is kept at both
  * ends; at the granting end it decides when granting more is worth a message.
  */
-export class Window {
+export class CreditWindow {
   #items = 0
   #bytes = 0
 
@@ -20,7 +20,7 @@ export class Window {
     return this.#bytes
   }
 
-  grant(more: Room): void {
+  grant(more: Capacity): void {
     this.#items += more.items
     this.#bytes += more.bytes
   }
@@ -35,12 +35,12 @@ export class Window {
   }
 
   /** Nothing to grant while more than three quarters of this are outstanding: the producer is not held up. */
-  isAmple(whole: Room): boolean {
+  isAmple(whole: Capacity): boolean {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
 
   /** What is missing so that `room` is granted in all; undefined for nothing. Credit given is never taken back. */
-  missing(room: Room): Room | undefined {
+  missing(room: Capacity): Capacity | undefined {
     const items = Math.max(0, room.items - this.#items)
     const bytes = Math.max(0, room.bytes - this.#bytes)
     return items === 0 && bytes === 0 ? undefined : { items, bytes }
@@ -48,7 +48,7 @@ export class Window {
 }
 
 /** The room that counts for a producer with several readers behind one subscription: the fastest one's, or the slowest one's when it waits for everyone. */
-export function commonRoom(rooms: readonly Room[], waits: boolean): Room {
+export function commonCapacity(rooms: readonly Capacity[], waits: boolean): Capacity {
   const pick = waits ? Math.min : Math.max
   if (rooms.length === 0) return { items: 0, bytes: 0 }
   return { items: pick(...rooms.map((room) => room.items)), bytes: pick(...rooms.map((room) => room.bytes)) }

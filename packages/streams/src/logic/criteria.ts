@@ -4,7 +4,7 @@ import { isBytes, MosaikError } from '@mosaik/core'
 export const MAX_FIELDS = 64
 export const MAX_CHOICES = 256
 export const MAX_DEPTH = 8
-export const MAX_NODES = 1024
+export const MAX_CRITERIA_VALUES = 1024
 
 /** Does this datum match? Never throws. */
 export type Matcher = (datum: unknown) => boolean
@@ -22,7 +22,7 @@ export function compileCriteria(criteria: unknown): Matcher {
   if (!isRecord(criteria)) throw refuse('criteria are an object of fields and rules')
   const fields = Object.entries(criteria)
   if (fields.length > MAX_FIELDS) throw refuse(`${fields.length} fields, at most ${MAX_FIELDS} are allowed`)
-  const budget = { nodes: MAX_NODES }
+  const budget = { nodes: MAX_CRITERIA_VALUES }
   const tests = fields.map(([field, rule]): readonly [string, Test] => [field, compileRule(field, rule, budget)])
   return (datum) => {
     if (typeof datum !== 'object' || datum === null) return tests.length === 0
@@ -102,7 +102,7 @@ function sameAmount(a: number | bigint, b: number | bigint): boolean {
 /** Spends the budget of nodes and refuses what is nested too deeply, or is of no kind that can be compared. */
 function measure(value: unknown, budget: { nodes: number }, depth: number): void {
   budget.nodes -= 1
-  if (budget.nodes < 0) throw refuse(`more than ${MAX_NODES} values`)
+  if (budget.nodes < 0) throw refuse(`more than ${MAX_CRITERIA_VALUES} values`)
   if (depth > MAX_DEPTH) throw refuse(`nested deeper than ${MAX_DEPTH}`)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
   if (!Array.isArray(value) && !isRecord(value))

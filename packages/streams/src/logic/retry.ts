@@ -1,8 +1,8 @@
 /** How long a connection must have lasted for the past to be forgotten. */
-export const STABLE_MS = 5_000
+export const STABLE_CONNECTION_MS = 5_000
 
 /** What a consumer remembers of its attempts at one producer. */
-export class Retry {
+export class RetrySchedule {
   readonly #delays: () => Iterator<number>
   readonly #giveUpAfter: number
   #current: Iterator<number> | undefined
@@ -19,7 +19,7 @@ export class Retry {
    * where `mayGiveUp`.
    */
   failed(now: number, connectedAt: number | undefined, mayGiveUp = true): number | undefined {
-    if (connectedAt !== undefined && now - connectedAt >= STABLE_MS) this.reset()
+    if (connectedAt !== undefined && now - connectedAt >= STABLE_CONNECTION_MS) this.reset()
     if (this.#current === undefined) {
       this.#current = this.#delays()
       this.#since = now

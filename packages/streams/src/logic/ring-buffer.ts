@@ -2,7 +2,7 @@
  * A queue of items with a number beside each, first in, first out. It grows by doubling and lets go of what it held
  * when it runs empty after having been large. No object is made per item.
  */
-export class Ring<T> {
+export class RingBuffer<T> {
   #items: (T | undefined)[] = new Array<T | undefined>(SMALLEST)
   #numbers: Float64Array = new Float64Array(SMALLEST)
   #head = 0

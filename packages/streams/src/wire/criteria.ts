@@ -3,7 +3,7 @@ import { compileCriteria, type Matcher, MAX_DEPTH } from '../logic/criteria.ts'
 import { MAX_CRITERIA_BYTES } from './protocol.ts'
 
 /** Criteria ready to be sent. Two with the same `key` ask for the same. */
-export interface Where {
+export interface EncodedCriteria {
   readonly bytes: Uint8Array
   readonly key: string
 }
@@ -12,7 +12,7 @@ export interface Where {
  * Checks what the application asks for. No criteria and empty ones are the same. Throws `ERR_INVALID_OPTION`, also for a value that is
  * undefined: a condition that was meant to hold would silently match everything.
  */
-export function resolveWhere(where: unknown): Where | undefined {
+export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined
   const missing = pathOfUndefined(where, 'where')
   if (missing !== undefined) {

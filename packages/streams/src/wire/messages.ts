@@ -72,15 +72,15 @@ export function encodeSubscribe(message: Subscribe): Uint8Array {
 /** Throws `ERR_PROTOCOL`. */
 export function decodeSubscribe(bytes: Uint8Array): Subscribe {
   if (bytes[0] !== Kind.Resume) return readSubscribe(bytes)
-  if (bytes.length < RESUME_HEAD) throw violation(`a resume of ${bytes.length} bytes`)
+  if (bytes.length < RESUME_HEAD) throw protocolViolation(`a resume of ${bytes.length} bytes`)
   const resume = { id: idFromBytes(bytes.slice(1, 1 + ID)), received: readCount(viewOf(bytes), 1 + ID) }
   return { ...readSubscribe(bytes.subarray(RESUME_HEAD)), resume }
 }
 
 function readSubscribe(bytes: Uint8Array): Subscribe {
-  if (bytes[0] !== Kind.Subscribe) throw violation(`the first message is of kind ${bytes[0]}, not a subscribe (1)`)
+  if (bytes[0] !== Kind.Subscribe) throw protocolViolation(`the first message is of kind ${bytes[0]}, not a subscribe (1)`)
   const criteria = bytes.length - SUBSCRIBE_HEAD
-  if (criteria < 0 || criteria > MAX_CRITERIA_BYTES) throw violation(`a subscribe of ${bytes.length} bytes`)
+  if (criteria < 0 || criteria > MAX_CRITERIA_BYTES) throw protocolViolation(`a subscribe of ${bytes.length} bytes`)
   const view = viewOf(bytes)
   return {
     proof: idFromBytes(bytes.slice(1, 1 + ID)),
@@ -99,7 +99,7 @@ export function encodeStart(lagging: Lagging): Uint8Array {
 /** Throws `ERR_PROTOCOL`. */
 export function decodeStart(bytes: Uint8Array): Lagging {
   const policy = POLICIES[bytes[1] ?? POLICIES.length]
-  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw violation('the first message is not a start')
+  if (bytes.length !== 2 || bytes[0] !== Kind.Start || policy === undefined) throw protocolViolation('the first message is not a start')
   return policy
 }
 
@@ -118,7 +118,7 @@ export function encodeCredit(credit: Credit): Uint8Array {
 export function decodeCredit(bytes: Uint8Array): Credit {
   const confirms = bytes.length === CONFIRMING_CREDIT_BYTES
   if ((!confirms && bytes.length !== CREDIT_BYTES) || bytes[0] !== Kind.Credit)
-    throw violation('after its subscribe a consumer sends nothing but credit')
+    throw protocolViolation('after its subscribe a consumer sends nothing but credit')
   const view = viewOf(bytes)
   const credit = readCredit(view, 1)
   return confirms ? { ...credit, received: readCount(view, CREDIT_BYTES) } : credit
@@ -133,7 +133,7 @@ function readCount(view: DataView, at: number): number {
 function readCredit(view: DataView, at: number): Credit {
   const items = view.getUint32(at)
   const bytes = view.getUint32(at + 4)
-  if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw violation(`a credit of ${items} items and ${bytes} bytes`)
+  if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation(`a credit of ${items} items and ${bytes} bytes`)
   return { items, bytes }
 }
 
@@ -153,9 +153,9 @@ export function encodeNotice(dropped: number): Uint8Array {
 
 /** How many items were dropped; 0 stands for an empty item. Throws `ERR_PROTOCOL`. */
 export function decodeNotice(bytes: Uint8Array): number {
-  if (bytes.length !== NOTICE_BYTES) throw violation(`a notice of ${bytes.length} bytes`)
+  if (bytes.length !== NOTICE_BYTES) throw protocolViolation(`a notice of ${bytes.length} bytes`)
   const dropped = viewOf(bytes).getBigUint64(0)
-  if (dropped > Number.MAX_SAFE_INTEGER) throw violation('a notice of more drops than there can be')
+  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice of more drops than there can be')
   return Number(dropped)
 }
 
@@ -169,7 +169,7 @@ export function decodeKept(bytes: Uint8Array): UniqueId | undefined {
   return bytes.length === ID ? idFromBytes(bytes) : undefined
 }
 
-export function violation(what: string): MosaikError {
+export function protocolViolation(what: string): MosaikError {
   return new MosaikError('ERR_PROTOCOL', what)
 }
 

@@ -1,10 +1,10 @@
 import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import type { Element } from '../values/element.ts'
-import { invalid } from '../invalid.ts'
+import { invalidDatum } from '../invalid.ts'
 import { numberOfText, numberText } from './order.ts'
 import type { SortedTree } from '../structures/sorted-tree.ts'
-import { bytesBehind, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './latin1.ts'
+import { prefixedBytes, bytesOfLatin1, latin1, utf8Latin1, utf8OfLatin1 } from './latin1.ts'
 
 // The text of a key: what trees are ordered by and compare. Each character is one byte (latin1). Its bytes in a snapshot begin with a
 // letter that says what it is, and order as the texts do. A text is its own, since putting a letter in front of each would cost as much as
@@ -37,13 +37,13 @@ export function keyOfText(text: string): CanonicalValue {
     case OTHER:
       return decodeCanonical(bytesOfLatin1(text.slice(2)))
     default:
-      throw invalid('what was sent is no key', text)
+      throw invalidDatum('what was sent is no key', text)
   }
 }
 
 /** The key of an item. */
 export function bytesOfKeyText(text: string): Uint8Array {
-  return isPlain(text) ? bytesBehind(TEXT_BYTE, text) : bytesOfLatin1(text.slice(1))
+  return isPlain(text) ? prefixedBytes(TEXT_BYTE, text) : bytesOfLatin1(text.slice(1))
 }
 
 /** Writes `bytesOfKeyText` to `target`, as far as it fits. Returns the offset of its end. */

@@ -1,4 +1,4 @@
-import { invalid } from '../invalid.ts'
+import { invalidDatum } from '../invalid.ts'
 
 const BEYOND_ASCII = /[^\0-\x7f]/
 /** Shorter texts are gone through letter by letter: to call something for them would cost more. */
@@ -14,7 +14,7 @@ export function bytesOfLatin1(text: string): Uint8Array {
 }
 
 /** A byte, and one for each character. */
-export function bytesBehind(first: number, text: string): Uint8Array {
+export function prefixedBytes(first: number, text: string): Uint8Array {
   const { length } = text
   const bytes = Buffer.allocUnsafe(length + 1)
   bytes[0] = first
@@ -26,7 +26,7 @@ export function bytesBehind(first: number, text: string): Uint8Array {
 /** The UTF-8 bytes of a text, as characters. What is ASCII stays what it is. Throws `ERR_INVALID_DATUM` for lone surrogates. */
 export function utf8Latin1(text: string): string {
   if (isAscii(text)) return text
-  if (!text.isWellFormed()) throw invalid('its text has a lone surrogate', text)
+  if (!text.isWellFormed()) throw invalidDatum('its text has a lone surrogate', text)
   return Buffer.from(text, 'utf8').toString('latin1')
 }
 
@@ -34,7 +34,7 @@ export function utf8Latin1(text: string): string {
 export function utf8OfLatin1(text: string): string {
   if (isAscii(text)) return text
   const found = Buffer.from(text, 'latin1').toString('utf8')
-  if (utf8Latin1(found) !== text) throw invalid('what was sent is no UTF-8', text)
+  if (utf8Latin1(found) !== text) throw invalidDatum('what was sent is no UTF-8', text)
   return found
 }
 

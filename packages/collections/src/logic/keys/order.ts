@@ -1,4 +1,4 @@
-import { invalid } from '../invalid.ts'
+import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 import { latin1, utf8Latin1 } from './latin1.ts'
 
@@ -17,12 +17,9 @@ const ESCAPED = '\0\xff'
 
 const view = new DataView(new ArrayBuffer(NUMBER_LENGTH))
 
-/** What has an order: every bigint before every number, and those before text, which is ordered by its UTF-8 bytes. */
-export type Priority = number | bigint | string
-
 /** Eight characters that order as the number does; -0 is 0. Throws `ERR_INVALID_DATUM` for NaN. */
 export function numberText(value: number): string {
-  if (Number.isNaN(value)) throw invalid('NaN cannot be a key or a priority: it has no order', value, REFUSALS.nanOrder)
+  if (Number.isNaN(value)) throw invalidDatum('NaN cannot be a key or a priority: it has no order', value, REFUSALS.nanOrder)
   view.setFloat64(0, value === 0 ? 0 : value)
   const high = view.getInt32(0)
   const low = view.getUint32(4)
@@ -32,7 +29,7 @@ export function numberText(value: number): string {
 }
 
 export function numberOfText(text: string): number {
-  if (text.length !== NUMBER_LENGTH) throw invalid('what was sent is no number', text)
+  if (text.length !== NUMBER_LENGTH) throw invalidDatum('what was sent is no number', text)
   for (let i = 0; i < NUMBER_LENGTH; i++) view.setUint8(i, text.charCodeAt(i))
   const high = view.getInt32(0)
   if (high < 0) {
@@ -42,7 +39,7 @@ export function numberOfText(text: string): number {
     view.setInt32(4, ~view.getInt32(4))
   }
   const value = view.getFloat64(0)
-  if (Number.isNaN(value)) throw invalid('what was sent is no number', text)
+  if (Number.isNaN(value)) throw invalidDatum('what was sent is no number', text)
   return value
 }
 
@@ -51,7 +48,7 @@ export function priorityText(value: unknown): string {
   if (typeof value === 'number') return NUMBER + numberText(value)
   if (typeof value === 'bigint') return BIGINT + bigintText(value)
   if (typeof value === 'string') return TEXT + utf8Latin1(value).replaceAll(END, ESCAPED) + END
-  throw invalid('a priority must be a number, a bigint or text', value, REFUSALS.priority)
+  throw invalidDatum('a priority must be a number, a bigint or text', value, REFUSALS.priority)
 }
 
 /** Behind everything that begins with the text of a priority, and before that of any higher one. */
@@ -66,7 +63,7 @@ function bigintText(value: bigint): string {
   let hex = magnitude === 0n ? '' : magnitude.toString(16)
   if (hex.length % 2 === 1) hex = `0${hex}`
   const bytes = Buffer.from(hex, 'hex')
-  if (bytes.length > MAX_BIGINT_BYTES) throw invalid(`a bigint has more than ${MAX_BIGINT_BYTES} bytes`, value)
+  if (bytes.length > MAX_BIGINT_BYTES) throw invalidDatum(`a bigint has more than ${MAX_BIGINT_BYTES} bytes`, value)
   if (isNegative) for (let i = 0; i < bytes.length; i++) bytes[i] = 255 - (bytes[i] as number)
   return String.fromCharCode(isNegative ? 127 - bytes.length : 128 + bytes.length) + latin1(bytes)
 }

@@ -5,7 +5,7 @@ export interface WriteId {
 }
 
 /** What an entry keeps of the write that stored it. */
-export interface Stamp extends WriteId {
+export interface EntryStamp extends WriteId {
   /** Position of a Vec's element among the values of its command. 0 in other kinds. */
   readonly offset: number
   /** Whether the write did not depend on the previous value. Such a write wins a conflict. */
@@ -77,7 +77,7 @@ export class StampTable {
     return id * BLOCK_RANGE + ((((low << offsetBits) | offset) << 1) | (isPlain ? 1 : 0))
   }
 
-  unpack(packed: PackedStamp): Stamp {
+  unpack(packed: PackedStamp): EntryStamp {
     const isContent = packed < 0
     const { session, firstNumber, offsetBits } = isContent ? NO_BLOCK : (this.#blocks[Math.floor(packed / BLOCK_RANGE)] as Block)
     const bits = isContent ? 0 : packed & (BLOCK_RANGE - 1)

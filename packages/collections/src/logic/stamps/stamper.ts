@@ -1,5 +1,5 @@
 import type { Coverage } from '@mosaik/raft'
-import type { Tree } from '../structures/key-tree.ts'
+import type { KeyTree } from '../structures/key-tree.ts'
 import { NO_STAMP, type PackedStamp, type StampColumns, StampTable } from './stamp-table.ts'
 
 /** Content stamps that one command covers at most. Each takes a range of its own, and a coverage keeps no more ranges. */
@@ -56,14 +56,14 @@ export class Stamper {
   }
 
   /** Writes an entry. Returns the previous value. */
-  set<V>(tree: Tree<V>, key: string, value: V, isPlain: boolean = true): V | undefined {
+  set<V>(tree: KeyTree<V>, key: string, value: V, isPlain: boolean = true): V | undefined {
     const previous = tree.set(key, value, this.stamp(isPlain))
     this.drop(tree.droppedStamp)
     return previous
   }
 
   /** Removes an entry. Returns its value. */
-  delete<V>(tree: Tree<V>, key: string): V | undefined {
+  delete<V>(tree: KeyTree<V>, key: string): V | undefined {
     const previous = tree.delete(key)
     this.drop(tree.droppedStamp)
     return previous

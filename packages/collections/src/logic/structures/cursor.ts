@@ -10,7 +10,7 @@ export interface Columns<V> extends StampColumns {
 const END: Columns<never> = { values: [], stamps: [] }
 
 /** Walks over the entries of leaves without allocating for each. The leaves must not change meanwhile. */
-export class Cursor<V> {
+export class LeafCursor<V> {
   readonly #leaves: Iterator<Columns<V>, undefined>
   #leaf: Columns<V> = END
   #at: number

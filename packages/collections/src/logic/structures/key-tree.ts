@@ -12,9 +12,9 @@ const LENGTHS_BYTES = 8
 type Packed = ReturnType<NonNullable<SnapshotSource['packItems']>>
 
 /** Ordered by the texts of keys. */
-export type Tree<V> = SortedTree<V>
+export type KeyTree<V> = SortedTree<V>
 
-export function createTree<V>(): Tree<V> {
+export function createKeyTree<V>(): KeyTree<V> {
   return new SortedTree<V>()
 }
 
@@ -22,7 +22,7 @@ export function createTree<V>(): Tree<V> {
 type DataOf<V> = ((value: V) => CanonicalValue) | undefined
 
 /** The items of a tree as it is now. */
-export function treeSource<V>(tree: Tree<V>, dataOf: DataOf<V>): SnapshotSource {
+export function treeSource<V>(tree: KeyTree<V>, dataOf: DataOf<V>): SnapshotSource {
   const now = tree.clone()
   return {
     count: now.size,
@@ -31,7 +31,7 @@ export function treeSource<V>(tree: Tree<V>, dataOf: DataOf<V>): SnapshotSource 
   }
 }
 
-function* itemsOf<V>(tree: Tree<V>, dataOf: DataOf<V>, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
+function* itemsOf<V>(tree: KeyTree<V>, dataOf: DataOf<V>, from: Uint8Array | undefined): Generator<SnapshotItem, void, undefined> {
   for (const [{ keys, values }, start] of tree.leaves(firstText(from))) {
     for (let i = start; i < keys.length; i++) {
       yield [bytesOfKeyText(keys[i] as string), dataOf === undefined ? NO_BYTES : canonicalPooled(dataOf(values[i] as V))]
@@ -39,7 +39,7 @@ function* itemsOf<V>(tree: Tree<V>, dataOf: DataOf<V>, from: Uint8Array | undefi
   }
 }
 
-function packItems<V>(tree: Tree<V>, dataOf: DataOf<V>, from: Uint8Array, target: Uint8Array, maxItems: number): Packed {
+function packItems<V>(tree: KeyTree<V>, dataOf: DataOf<V>, from: Uint8Array, target: Uint8Array, maxItems: number): Packed {
   const view = new DataView(target.buffer, target.byteOffset, target.length)
   let length = 0
   let count = 0
@@ -64,11 +64,11 @@ function firstText(from: Uint8Array | undefined): string | undefined {
 
 /** Builds a tree aside. `put` adds one item to it, and throws for one that is none: it is left out, as such a write is refused. */
 export function treeReceiver<V>(
-  put: (tree: Tree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
-  replace: (tree: Tree<V>, dropped: number) => void,
+  put: (tree: KeyTree<V>, text: string, bytes: Uint8Array, stamp: PackedStamp) => void,
+  replace: (tree: KeyTree<V>, dropped: number) => void,
   stamps?: { next(item: SnapshotItem): PackedStamp },
 ): SnapshotReceiver {
-  const aside = createTree<V>()
+  const aside = createKeyTree<V>()
   let dropped = 0
   return {
     add: (items) => {

@@ -1,6 +1,6 @@
 import { NO_STAMP, type PackedStamp } from '../stamps/stamp-table.ts'
 import type { Columns } from './cursor.ts'
-import { Node } from './tree-node.ts'
+import { TreeNode } from './tree-node.ts'
 
 /**
  * A B+ tree of texts with one byte for each character, in their order. A clone costs nothing: what is changed later is copied then. Either all values are
@@ -10,7 +10,7 @@ export class SortedTree<V> {
   /** Stamp of the entry that the last `set` or `delete` replaced or removed, or `NO_STAMP`. */
   droppedStamp: PackedStamp = NO_STAMP
   #owner: object = {}
-  #root: Node<V> = new Node(this.#owner, [], [])
+  #root: TreeNode<V> = new TreeNode(this.#owner, [], [])
   #size = 0
   #previous: V | undefined
 
@@ -59,7 +59,7 @@ export class SortedTree<V> {
     const root = (this.#root = this.#editable(this.#root))
     const right = this.#put(root, key, value, stamp)
     if (right !== undefined) {
-      this.#root = new Node(this.#owner, [root.keys.at(-1) as string, right.keys.at(-1) as string], [], [root, right])
+      this.#root = new TreeNode(this.#owner, [root.keys.at(-1) as string, right.keys.at(-1) as string], [], [root, right])
       this.#root.measure()
     }
     const previous = this.#previous
@@ -76,21 +76,21 @@ export class SortedTree<V> {
     const previous = leaf.values[at]
     let root = this.#editable(this.#root)
     this.#take(root, key)
-    while (root.children?.length === 1) root = root.children[0] as Node<V>
-    this.#root = root.keys.length === 0 ? new Node(this.#owner, [], []) : root // one that has been emptied expects keys like those that it had
+    while (root.children?.length === 1) root = root.children[0] as TreeNode<V>
+    this.#root = root.keys.length === 0 ? new TreeNode(this.#owner, [], []) : root // one that has been emptied expects keys like those that it had
     this.#size--
     return previous
   }
 
   first(): V | undefined {
     let node = this.#root
-    while (node.children !== undefined) node = node.children[0] as Node<V>
+    while (node.children !== undefined) node = node.children[0] as TreeNode<V>
     return node.values[0]
   }
 
   last(): V | undefined {
     let node = this.#root
-    while (node.children !== undefined) node = node.children.at(-1) as Node<V>
+    while (node.children !== undefined) node = node.children.at(-1) as TreeNode<V>
     return node.values.at(-1)
   }
 
@@ -102,7 +102,7 @@ export class SortedTree<V> {
   }
 
   /** As `entries`, many at a time: those of each leaf from a place on. */
-  *leaves(from?: string): Generator<readonly [leaf: Pick<Node<V>, 'keys' | 'values'>, first: number], undefined> {
+  *leaves(from?: string): Generator<readonly [leaf: Pick<TreeNode<V>, 'keys' | 'values'>, first: number], undefined> {
     let first = from
     for (const leaf of leavesOf(this.#root, from)) {
       yield [leaf, first === undefined ? 0 : leaf.lowerBound(first)]
@@ -128,14 +128,14 @@ export class SortedTree<V> {
   }
 
   /** Where the key is, if it is anywhere. */
-  #leafOf(key: string): Node<V> | undefined {
-    let node: Node<V> | undefined = this.#root
+  #leafOf(key: string): TreeNode<V> | undefined {
+    let node: TreeNode<V> | undefined = this.#root
     while (node?.children !== undefined) node = node.children[node.find(key)]
     return node
   }
 
   /** Puts an entry below an editable node. Its key and the keys there share their first `common` characters. Returns the upper half if the node was split. */
-  #put(node: Node<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): Node<V> | undefined {
+  #put(node: TreeNode<V>, key: string, value: V, stamp: PackedStamp | undefined, common: number = 0): TreeNode<V> | undefined {
     node.widen(key, common)
     let at = node.find(key)
     if (node.children === undefined) {
@@ -151,7 +151,7 @@ export class SortedTree<V> {
       at--
       node.raise(key)
     }
-    const child = (node.children[at] = this.#editable(node.children[at] as Node<V>))
+    const child = (node.children[at] = this.#editable(node.children[at] as TreeNode<V>))
     const right = this.#put(child, key, value, stamp, node.skip)
     if (right === undefined) return undefined
     node.insertBehind(at, right)
@@ -159,31 +159,31 @@ export class SortedTree<V> {
   }
 
   /** Removes a key that is below a node, which may be changed. */
-  #take(node: Node<V>, key: string): void {
+  #take(node: TreeNode<V>, key: string): void {
     const at = node.find(key)
     if (node.children === undefined) return node.remove(at)
-    const child = (node.children[at] = this.#editable(node.children[at] as Node<V>))
+    const child = (node.children[at] = this.#editable(node.children[at] as TreeNode<V>))
     this.#take(child, key)
     node.join(at, this.#editable)
   }
 
-  readonly #editable = (node: Node<V>): Node<V> => (node.owner === this.#owner ? node : node.copy(this.#owner))
+  readonly #editable = (node: TreeNode<V>): TreeNode<V> => (node.owner === this.#owner ? node : node.copy(this.#owner))
 }
 
-function stampAt<V>(leaf: Node<V> | undefined, at: number | undefined, key: string): PackedStamp {
+function stampAt<V>(leaf: TreeNode<V> | undefined, at: number | undefined, key: string): PackedStamp {
   return at !== undefined && leaf?.keys[at] === key ? (leaf.stamps[at] ?? NO_STAMP) : NO_STAMP
 }
 
-function* leavesOf<V>(node: Node<V>, from?: string): Generator<Node<V>, undefined> {
+function* leavesOf<V>(node: TreeNode<V>, from?: string): Generator<TreeNode<V>, undefined> {
   if (node.children === undefined) {
     yield node
     return
   }
   const first = from === undefined ? 0 : node.lowerBound(from)
-  for (let i = first; i < node.children.length; i++) yield* leavesOf(node.children[i] as Node<V>, i === first ? from : undefined)
+  for (let i = first; i < node.children.length; i++) yield* leavesOf(node.children[i] as TreeNode<V>, i === first ? from : undefined)
 }
 
-function* leavesDown<V>(node: Node<V>): Generator<Node<V>, undefined> {
+function* leavesDown<V>(node: TreeNode<V>): Generator<TreeNode<V>, undefined> {
   if (node.children === undefined) yield node
-  else for (let i = node.children.length - 1; i >= 0; i--) yield* leavesDown(node.children[i] as Node<V>)
+  else for (let i = node.children.length - 1; i >= 0; i--) yield* leavesDown(node.children[i] as TreeNode<V>)
 }

@@ -15,29 +15,29 @@ const SIGN = 0x8000_0000
  *
  * Of a branch, `keys` are upper bounds: of what is in the child at the same place, and behind what is in the one before.
  */
-export class Node<V> {
+export class TreeNode<V> {
   /** Who may change it; for everyone else it stays as it is. */
   readonly owner: object
   readonly keys: string[]
   /** Of a leaf. Stays empty when all are undefined. */
   readonly values: V[]
   /** Undefined in a leaf. */
-  readonly children: Node<V>[] | undefined
+  readonly children: TreeNode<V>[] | undefined
   heads: number[] = []
   /** Characters that all keys below have in common: it may be more of them. */
   skip = 0
   /** Stamps of a leaf's entries. Stays empty in a tree without stamps. */
   stamps: PackedStamp[] = []
 
-  constructor(owner: object, keys: string[], values: V[], children?: Node<V>[]) {
+  constructor(owner: object, keys: string[], values: V[], children?: TreeNode<V>[]) {
     this.owner = owner
     this.keys = keys
     this.values = values
     this.children = children
   }
 
-  copy(owner: object): Node<V> {
-    const copy = new Node(owner, this.keys.slice(), this.values.slice(), this.children?.slice())
+  copy(owner: object): TreeNode<V> {
+    const copy = new TreeNode(owner, this.keys.slice(), this.values.slice(), this.children?.slice())
     copy.heads = this.heads.slice()
     copy.skip = this.skip
     copy.stamps = this.stamps.slice()
@@ -117,19 +117,19 @@ export class Node<V> {
   }
 
   /** After the child at this place has split. */
-  insertBehind(at: number, right: Node<V>): void {
-    const children = this.children as Node<V>[]
-    this.#insertKey(at, (children[at] as Node<V>).keys.at(-1) as string)
+  insertBehind(at: number, right: TreeNode<V>): void {
+    const children = this.children as TreeNode<V>[]
+    this.#insertKey(at, (children[at] as TreeNode<V>).keys.at(-1) as string)
     children.splice(at + 1, 0, right)
   }
 
   /** Its upper part where it has become too large. Where it grows at an end, what was there stays whole: so what is only appended to fills its nodes. */
-  split(grownAt: number): Node<V> | undefined {
+  split(grownAt: number): TreeNode<V> | undefined {
     const { keys, values, children, heads } = this
     const { length } = keys
     if (length <= WIDTH) return undefined
     const middle = grownAt >= length - 2 ? length - 1 : length >> 1
-    const right = new Node(this.owner, keys.splice(middle), values.splice(middle), children?.splice(middle))
+    const right = new TreeNode(this.owner, keys.splice(middle), values.splice(middle), children?.splice(middle))
     right.heads = heads.splice(middle)
     right.skip = this.skip
     right.stamps = this.stamps.slice(middle)
@@ -140,9 +140,9 @@ export class Node<V> {
   }
 
   /** Joins the child at this place, which may be changed, with a neighbour, when it has few keys and that has room. */
-  join(at: number, editable: (node: Node<V>) => Node<V>): void {
-    const children = this.children as Node<V>[]
-    const { length } = (children[at] as Node<V>).keys
+  join(at: number, editable: (node: TreeNode<V>) => TreeNode<V>): void {
+    const children = this.children as TreeNode<V>[]
+    const { length } = (children[at] as TreeNode<V>).keys
     if (length === 0) return this.remove(at)
     if (length >= FEW) return
     for (const left of [at - 1, at]) {
@@ -156,11 +156,11 @@ export class Node<V> {
     }
   }
 
-  #append({ keys, values, children, stamps }: Node<V>): void {
+  #append({ keys, values, children, stamps }: TreeNode<V>): void {
     this.keys.push(...keys)
     this.values.push(...values)
     this.stamps = this.stamps.concat(stamps)
-    this.children?.push(...(children as Node<V>[]))
+    this.children?.push(...(children as TreeNode<V>[]))
     this.measure()
   }
 
@@ -188,7 +188,7 @@ export class Node<V> {
   }
 
   get #firstKey(): string | undefined {
-    return this.children === undefined ? this.keys[0] : (this.children[0] as Node<V>).#firstKey
+    return this.children === undefined ? this.keys[0] : (this.children[0] as TreeNode<V>).#firstKey
   }
 
   #skipTo(length: number): void {

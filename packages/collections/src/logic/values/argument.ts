@@ -1,6 +1,6 @@
 import type { CanonicalValue } from '@mosaik/core'
 import type { Element, ReportMisfit } from './element.ts'
-import { invalid } from '../invalid.ts'
+import { invalidDatum } from '../invalid.ts'
 import { REFUSALS } from '../refusals.ts'
 
 /** One argument of a method, between the writer and what travels. Both directions throw `ERR_INVALID_DATUM`. */
@@ -21,13 +21,13 @@ export function one<T>(name: string, element: Element<T>): Argument<T> {
 }
 
 /** Travels as a list of none or one. */
-export function optional<T>(name: string, element: Element<T>): Argument<T | undefined> {
+export function optionalOne<T>(name: string, element: Element<T>): Argument<T | undefined> {
   const { inspect } = element
   return {
     name,
     accept: (value) => (value === undefined ? [] : [element.accept(value)]),
     receive: (data) => {
-      const [value] = list(data, name, 0, 1)
+      const [value] = asArray(data, name, 0, 1)
       return value === undefined ? undefined : element.receive(value)
     },
     inspect: inspect && ((value, report) => value !== undefined && inspect(value, report)),
@@ -40,7 +40,7 @@ export function many<T>(name: string, element: Element<T>): Argument<readonly T[
   return {
     name,
     accept: (values) => Array.from(values as Iterable<unknown>, (value) => element.accept(value)),
-    receive: (data) => list(data, name).map((value) => element.receive(value)),
+    receive: (data) => asArray(data, name).map((value) => element.receive(value)),
     inspect: inspect && ((values, report) => values.forEach((value) => inspect(value, report))),
     copy: (values) => values.map((value) => element.copy(value)),
   }
@@ -56,12 +56,12 @@ export function tuples<T extends readonly unknown[]>(
     name,
     accept: (entries) =>
       Array.from(entries as Iterable<unknown>, (entry) => {
-        if (!Array.isArray(entry) || entry.length !== length) throw invalid(`each of the ${name} is an array of ${length}`, entry)
+        if (!Array.isArray(entry) || entry.length !== length) throw invalidDatum(`each of the ${name} is an array of ${length}`, entry)
         return elements.map((element, i) => element.accept(entry[i]))
       }),
     receive: (data) =>
-      list(data, name).map((entry) => {
-        const values = list(entry, name, length, length)
+      asArray(data, name).map((entry) => {
+        const values = asArray(entry, name, length, length)
         return elements.map((element, i) => element.receive(values[i] as CanonicalValue)) as unknown as T
       }),
     inspect: elements.some(({ inspect }) => inspect !== undefined)
@@ -72,15 +72,15 @@ export function tuples<T extends readonly unknown[]>(
 }
 
 /** A whole number, in range or not. */
-export function integer(name: string): Argument<number> {
+export function integerArgument(name: string): Argument<number> {
   const check = (value: unknown): number => {
     if (Number.isSafeInteger(value)) return value as number
-    throw invalid(`${name} must be an integer`, value, REFUSALS.integer(name))
+    throw invalidDatum(`${name} must be an integer`, value, REFUSALS.integer(name))
   }
   return { name, accept: check, receive: check, inspect: undefined, copy: (value) => value }
 }
 
-export function list(data: CanonicalValue, name: string, min = 0, max: number = Number.POSITIVE_INFINITY): readonly CanonicalValue[] {
+export function asArray(data: CanonicalValue, name: string, min = 0, max: number = Number.POSITIVE_INFINITY): readonly CanonicalValue[] {
   if (Array.isArray(data) && data.length >= min && data.length <= max) return data as readonly CanonicalValue[]
-  throw invalid(REFUSALS.list(name, max === min ? min : undefined), data)
+  throw invalidDatum(REFUSALS.list(name, max === min ? min : undefined), data)
 }

@@ -1,7 +1,7 @@
 import { canonical, canonicalPooled, decodeCanonical, isBytes, MosaikError } from '@mosaik/core'
 import type { CanonicalValue, Codec, Datum } from '@mosaik/core'
 import { copyOf } from './copy.ts'
-import { invalid, reasonOf } from '../invalid.ts'
+import { invalidDatum, failureMessage } from '../invalid.ts'
 import { priorityText } from '../keys/order.ts'
 import { REFUSALS } from '../refusals.ts'
 import { Schema } from './schema.ts'
@@ -76,15 +76,15 @@ function ofSchema<T>(schema: Schema, part: Part, isIdentity: boolean): Element<T
 /** Its bytes stand for the value, so that equal values must have equal bytes, and the same ones again after a way there and back. */
 function ofCodec<T>(codec: Codec<T>): Element<T> {
   const receive = (data: CanonicalValue): T => {
-    if (!isBytes(data)) throw invalid(REFUSALS.noBytes, data)
+    if (!isBytes(data)) throw invalidDatum(REFUSALS.noBytes, data)
     const { value, again } = readWith(codec, data)
-    if (!isSame(again, data)) throw invalid(REFUSALS.otherBytes, data)
+    if (!isSame(again, data)) throw invalidDatum(REFUSALS.otherBytes, data)
     return value
   }
   return {
     accept: (value) => {
       const data = guarded(present(value, value), () => codec.encode(value as T))
-      if (!isBytes(data)) throw invalid('the codec did not answer a Uint8Array', value)
+      if (!isBytes(data)) throw invalidDatum('the codec did not answer a Uint8Array', value)
       receive(data)
       return data
     },
@@ -112,12 +112,12 @@ function guarded<R>(datum: unknown, run: () => R): R {
   try {
     return run()
   } catch (cause) {
-    throw new MosaikError('ERR_INVALID_DATUM', `the value does not fit: ${reasonOf(cause)}`, { cause, datum })
+    throw new MosaikError('ERR_INVALID_DATUM', `the value does not fit: ${failureMessage(cause)}`, { cause, datum })
   }
 }
 
 function present<T>(value: T, datum: unknown): T {
-  if (value === undefined) throw invalid('undefined cannot be stored', datum)
+  if (value === undefined) throw invalidDatum('undefined cannot be stored', datum)
   return value
 }
 
@@ -167,7 +167,7 @@ export function decodeElement<T>(element: Element<T>, bytes: Uint8Array, report:
 export function keyElementOf<K>(datum: Datum<K> | undefined, part: Part = 'key'): Element<K> {
   const element = elementOf(datum, part, true)
   const ordered = (data: CanonicalValue): CanonicalValue => {
-    if (Number.isNaN(data)) throw invalid('NaN cannot be a key: it equals nothing', data, REFUSALS.nanKey)
+    if (Number.isNaN(data)) throw invalidDatum('NaN cannot be a key: it equals nothing', data, REFUSALS.nanKey)
     return data
   }
   return { ...element, accept: (value) => ordered(element.accept(value)), receive: (data) => element.receive(ordered(data)) }

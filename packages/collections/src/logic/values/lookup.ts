@@ -1,6 +1,6 @@
 import type { CanonicalValue } from '@mosaik/core'
 import { keyText, tryKeyText } from '../keys/key-text.ts'
-import { type Argument, one, optional } from './argument.ts'
+import { type Argument, one, optionalOne } from './argument.ts'
 import type { Element } from './element.ts'
 
 // Arguments that name something stored. The writer translates them into the stored data before it sends the command, and members compare
@@ -65,7 +65,10 @@ export function expectedValue<T>(element: Element<T>, current: (text: () => stri
 /** Like `expectedValue`, where undefined stands for no value. */
 export function expectedOrNone<T>(element: Element<T>, current: (text: () => string) => T | undefined): Argument<T | undefined> {
   const { accept } = expectedValue(element, current)
-  return { ...optional('expected', element), accept: (value, args, command) => (value === undefined ? [] : [accept(value, args, command)]) }
+  return {
+    ...optionalOne('expected', element),
+    accept: (value, args, command) => (value === undefined ? [] : [accept(value, args, command)]),
+  }
 }
 
 function isStored(key: unknown, keys: Keys): boolean {

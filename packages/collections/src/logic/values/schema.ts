@@ -1,7 +1,7 @@
 import { canonical, decodeCanonical, MosaikError, validateDatum, validateDecoded, withBuffers } from '@mosaik/core'
 import type { CanonicalValue, StandardSchemaV1 } from '@mosaik/core'
 import { copyOf } from './copy.ts'
-import { invalid, reasonOf } from '../invalid.ts'
+import { invalidDatum, failureMessage } from '../invalid.ts'
 import { completed, hasBytes, hasDatesOrBytes, isCopyOf, isSameData, unconverted } from './compare.ts'
 
 /**
@@ -43,7 +43,7 @@ export class Schema {
       return undefined
     } catch (cause) {
       this.#hasRejectedStored = true
-      return this.#storesRejected ? undefined : reasonOf(cause)
+      return this.#storesRejected ? undefined : failureMessage(cause)
     }
   }
 
@@ -108,7 +108,7 @@ export class Schema {
 
   #output(value: unknown): unknown {
     const output = validateDatum(this.#schema, value)
-    if (output === undefined) throw invalid('undefined cannot be stored', value)
+    if (output === undefined) throw invalidDatum('undefined cannot be stored', value)
     return output
   }
 

@@ -1,17 +1,17 @@
 import type { PreparedMerge, Steps } from '@mosaik/raft'
 import { bytesOfKeyText } from '../../logic/keys/key-text.ts'
 import { NO_STAMP, packContent, type PackedStamp, type StampTable, type WriteId } from '../../logic/stamps/stamp-table.ts'
-import { Cursor } from '../../logic/structures/cursor.ts'
-import type { Tree } from '../../logic/structures/key-tree.ts'
+import { LeafCursor } from '../../logic/structures/cursor.ts'
+import type { KeyTree } from '../../logic/structures/key-tree.ts'
 import type { ReportMisfit } from '../../logic/values/element.ts'
 import type { Displaced } from '../../types/collection.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
-import { type Merge, type Mergeable, Pace } from './context.ts'
+import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
 /** A kind whose entries have keys. A cell has one key. */
-export interface Keyed<V> {
+export interface KeyedKind<V> {
   /** The current entries. */
-  tree(): Tree<V>
+  tree(): KeyTree<V>
   draft(): Draft<V>
   readonly encode: (value: V) => Uint8Array
   /** Throws for a key or value that is not of this collection. */
@@ -22,15 +22,15 @@ export interface Keyed<V> {
 
 /** A copy of the current entries that can be edited, and then made the state. */
 export interface Draft<V> {
-  readonly tree: Tree<V>
+  readonly tree: KeyTree<V>
   set(text: string, value: V, stamp: PackedStamp): void
   delete(text: string): void
   /** The key to evict next, while the entries exceed a capacity. */
-  surplus?(): string | undefined
+  excess?(): string | undefined
   commit(): void
 }
 
-export function treeDraft<V>(current: Tree<V>, commit: (tree: Tree<V>) => void): Draft<V> {
+export function treeDraft<V>(current: KeyTree<V>, commit: (tree: KeyTree<V>) => void): Draft<V> {
   const tree = current.clone()
   return {
     tree,
@@ -40,7 +40,7 @@ export function treeDraft<V>(current: Tree<V>, commit: (tree: Tree<V>) => void):
   }
 }
 
-export function mergeableKeyed<V>(kind: Keyed<V>): Mergeable<V> {
+export function mergeableKeyed<V>(kind: KeyedKind<V>): Mergeable<V> {
   return {
     view: () => kind.tree().clone(),
     encode: kind.encode,
@@ -53,18 +53,18 @@ export function mergeableKeyed<V>(kind: Keyed<V>): Mergeable<V> {
   }
 }
 
-function* restamp<V>(kind: Keyed<V>): Steps<void> {
-  const [draft, pace] = [kind.draft(), new Pace()]
-  for (const cursor = new Cursor(kind.tree().clone().columns()); !cursor.isDone; cursor.next()) {
+function* restamp<V>(kind: KeyedKind<V>): Steps<void> {
+  const [draft, budget] = [kind.draft(), new StepBudget()]
+  for (const cursor = new LeafCursor(kind.tree().clone().columns()); !cursor.isDone; cursor.next()) {
     const { key, value } = cursor
     const bytes = kind.encode(value)
     draft.tree.set(key, value, packContent(contentNumber(bytesOfKeyText(key), bytes)))
-    if (pace.isDue(key.length + bytes.length)) yield
+    if (budget.isDue(key.length + bytes.length)) yield
   }
   draft.commit()
 }
 
-function holds<V>(kind: Keyed<V>, tree: Tree<V>, table: StampTable, { key, stamp, value }: RecordEntry): boolean {
+function holds<V>(kind: KeyedKind<V>, tree: KeyTree<V>, table: StampTable, { key, stamp, value }: RecordEntry): boolean {
   if (key === undefined || value === undefined) return false
   const packed = tree.stampOf(key)
   return packed !== NO_STAMP && isSameWrite(table.unpack(packed), stamp) && Buffer.compare(kind.encode(tree.get(key) as V), value) === 0
@@ -76,19 +76,19 @@ function isSameWrite(a: WriteId, b: WriteId): boolean {
 
 /** Walks over both states in the order of their keys, and edits a draft where the result differs from the continuing state. */
 class KeyedMerge<V> {
-  readonly #kind: Keyed<V>
-  readonly #merge: Merge
-  readonly #before: Tree<V>
-  readonly #ours: Cursor<V>
+  readonly #kind: KeyedKind<V>
+  readonly #merge: MergeContext
+  readonly #before: KeyTree<V>
+  readonly #ours: LeafCursor<V>
   readonly #draft: Draft<V>
   /** Keys whose entry in the draft differs from the one before. */
   #changes = 0
 
-  constructor(kind: Keyed<V>, merge: Merge) {
+  constructor(kind: KeyedKind<V>, merge: MergeContext) {
     this.#kind = kind
     this.#merge = merge
     this.#before = kind.tree().clone()
-    this.#ours = new Cursor(this.#before.columns())
+    this.#ours = new LeafCursor(this.#before.columns())
     this.#draft = kind.draft()
   }
 
@@ -105,23 +105,23 @@ class KeyedMerge<V> {
         previous = key
         for (; !ours.isDone && ours.key < key; ours.next()) {
           this.#onlyOurs()
-          if (merge.pace.isDue()) yield
+          if (merge.budget.isDue()) yield
         }
         if (!ours.isDone && ours.key === key) {
           this.#both(key, theirs)
           ours.next()
         } else if (!this.#isNew(theirs) || !this.#adopt(key, theirs)) merge.drop(theirs.stamp)
-        if (merge.pace.isDue()) yield
+        if (merge.budget.isDue()) yield
       }
-      if (merge.pace.isDue(record.length)) yield
+      if (merge.budget.isDue(record.length)) yield
     }
     for (; !ours.isDone; ours.next()) {
       this.#onlyOurs()
-      if (merge.pace.isDue()) yield
+      if (merge.budget.isDue()) yield
     }
-    for (let key = draft.surplus?.(); key !== undefined; key = draft.surplus?.()) {
+    for (let key = draft.excess?.(); key !== undefined; key = draft.excess?.()) {
       this.#evict(key)
-      if (merge.pace.isDue()) yield
+      if (merge.budget.isDue()) yield
     }
     return { isChanged: this.#changes > 0, commit: () => draft.commit() }
   }
@@ -134,7 +134,7 @@ class KeyedMerge<V> {
     const stamp = this.#merge.table.unpack(this.#ours.stamp)
     if (this.#merge.keepsLone(stamp)) return
     this.#draft.delete(this.#ours.key)
-    this.#merge.pace.countEdit()
+    this.#merge.budget.countEdit()
     this.#merge.drop(stamp)
     this.#changes++
   }
@@ -164,7 +164,7 @@ class KeyedMerge<V> {
     const decoded = this.#decode(key, value as Uint8Array)
     if (decoded === undefined) return false
     this.#draft.set(key, decoded.value, this.#merge.table.pack(stamp.session, stamp.number, 0, stamp.isPlain))
-    this.#merge.pace.countEdit()
+    this.#merge.budget.countEdit()
     this.#changes++
     return true
   }
@@ -181,7 +181,7 @@ class KeyedMerge<V> {
     this.#displace(key, undefined, tree.get(key) as V)
     this.#merge.drop(this.#merge.table.unpack(stamp))
     this.#draft.delete(key)
-    this.#merge.pace.countEdit()
+    this.#merge.budget.countEdit()
   }
 
   #displace(key: string, kept: V | undefined, value: V): void {

@@ -3,9 +3,9 @@ import type { StampTable, WriteId } from '../../logic/stamps/stamp-table.ts'
 import type { Stamper } from '../../logic/stamps/stamper.ts'
 import type { Part, ReportMisfit } from '../../logic/values/element.ts'
 import type { Displaced } from '../../types/collection.ts'
-import { readRecord, type RecordEntry, RecordWriter } from '../../wire/merge-records.ts'
+import { readMergeRecord, type RecordEntry, RecordWriter } from '../../wire/merge-records.ts'
 import { type EntryView, recordsOf, stampSource } from '../../wire/stamped-state.ts'
-import type { Command, MachineObserver, Reply } from '../types.ts'
+import type { CollectionCommand, MachineObserver, CollectionReply } from '../types.ts'
 
 const STEP_ENTRIES = 2_000
 /** Editing a tree takes about as long as comparing this many entries. */
@@ -21,11 +21,11 @@ export interface Mergeable<V> {
   /** Returns for each entry whether the current state holds its value under the same stamp. */
   holds(entries: readonly RecordEntry[], table: StampTable): readonly boolean[]
   /** The result's `commit` only replaces the entries. */
-  merge(records: Iterable<Uint8Array>, merge: Merge): Steps<PreparedMerge>
+  merge(records: Iterable<Uint8Array>, merge: MergeContext): Steps<PreparedMerge>
 }
 
 /** Cuts long work into steps. */
-export class Pace {
+export class StepBudget {
   #entries = 0
   #bytes = 0
 
@@ -44,8 +44,8 @@ export class Pace {
 }
 
 /** One merge: its inputs, and what it reports if it is committed. */
-export class Merge {
-  readonly pace: Pace = new Pace()
+export class MergeContext {
+  readonly budget: StepBudget = new StepBudget()
   readonly table: StampTable
   /** Each function returns a copy. */
   readonly displaced: (() => Displaced)[] = []
@@ -62,7 +62,7 @@ export class Merge {
 
   /** Returns no entries for a malformed record. */
   read(record: Uint8Array): readonly RecordEntry[] {
-    const entries = readRecord(record)
+    const entries = readMergeRecord(record)
     if (entries === undefined) this.leaveOut()
     return entries ?? []
   }
@@ -118,7 +118,7 @@ export function mergingOf<V>(
   entries: Mergeable<V>,
   stamper: Stamper,
   observer: () => MachineObserver | undefined,
-): Omit<StateMerging<Command, Reply>, 'apply' | 'receiver'> {
+): Omit<StateMerging<CollectionCommand, CollectionReply>, 'apply' | 'receiver'> {
   return {
     restamp: () => entries.restamp(),
     stamps: () => stampSource(entries.view(), stamper.table),
@@ -127,7 +127,7 @@ export function mergingOf<V>(
       return { [Symbol.iterator]: () => recordsOf(view, table, (value) => entries.encode(value)) }
     },
     abridge: (record) => {
-      const found = readRecord(record)
+      const found = readMergeRecord(record)
       if (found === undefined) return record // the merge reports it
       const isHeld = entries.holds(found, stamper.table)
       const writer = new RecordWriter()
@@ -135,7 +135,7 @@ export function mergingOf<V>(
       return writer.finish()
     },
     *merge(records, coverages) {
-      const merge = new Merge(stamper.table, coverages)
+      const merge = new MergeContext(stamper.table, coverages)
       const prepared = yield* entries.merge(records, merge)
       const commit = (): void => {
         prepared.commit()

@@ -1,11 +1,11 @@
 import type { PreparedMerge, Steps } from '@mosaik/raft'
-import { NO_STAMP, packContent, type PackedStamp, type Stamp, type StampTable } from '../../logic/stamps/stamp-table.ts'
-import { Cursor } from '../../logic/structures/cursor.ts'
+import { NO_STAMP, packContent, type PackedStamp, type EntryStamp, type StampTable } from '../../logic/stamps/stamp-table.ts'
+import { LeafCursor } from '../../logic/structures/cursor.ts'
 import { type Sequence, SequenceBuilder } from '../../logic/structures/sequence.ts'
 import { decodeElement, type Element, encodeElement } from '../../logic/values/element.ts'
 import { indexKey } from '../../wire/index-key.ts'
 import { contentNumber, type RecordEntry } from '../../wire/merge-records.ts'
-import { type Merge, type Mergeable, Pace } from './context.ts'
+import { type MergeContext, type Mergeable, StepBudget } from './context.ts'
 
 // An element's packed stamp includes its offset, so it serves as the element's key. It also determines the value.
 
@@ -39,19 +39,19 @@ export function mergeableVec<T>(state: VecStorage<T>, element: Element<T>): Merg
   }
 }
 
-function keyOf({ session, number, offset }: Stamp, table: StampTable): PackedStamp {
+function keyOf({ session, number, offset }: EntryStamp, table: StampTable): PackedStamp {
   return table.pack(session, number, offset, false)
 }
 
 function* restamp<T>(state: VecStorage<T>, element: Element<T>): Steps<void> {
-  const [builder, counts, pace, firstKey] = [new SequenceBuilder<T>(), new NumberMap(), new Pace(), indexKey(0)]
+  const [builder, counts, budget, firstKey] = [new SequenceBuilder<T>(), new NumberMap(), new StepBudget(), indexKey(0)]
   for (const value of state.sequence) {
     const bytes = encodeElement(element, value)
     const first = contentNumber(firstKey, bytes)
     const count = counts.get(first) ?? 0
     counts.set(first, count + 1)
     builder.push(value, packContent(count === 0 ? first : contentNumber(indexKey(count), bytes)), NO_STAMP)
-    if (pace.isDue(bytes.length)) yield
+    if (budget.isDue(bytes.length)) yield
   }
   state.sequence = builder.finish()
 }
@@ -97,7 +97,7 @@ interface Run {
 class VecMerge<T> {
   readonly #state: VecStorage<T>
   readonly #element: Element<T>
-  readonly #merge: Merge
+  readonly #merge: MergeContext
   readonly #ours: Sequence<T>
   readonly #indexByKey = new NumberMap()
   /** `LONE`, `SHARED` or `SWAPPED`, by index. */
@@ -110,7 +110,7 @@ class VecMerge<T> {
   /** Index after the last of our elements that the incoming state has listed so far. */
   #reached = 0
 
-  constructor(state: VecStorage<T>, element: Element<T>, merge: Merge) {
+  constructor(state: VecStorage<T>, element: Element<T>, merge: MergeContext) {
     this.#state = state
     this.#element = element
     this.#merge = merge
@@ -119,21 +119,21 @@ class VecMerge<T> {
   }
 
   *run(records: Iterable<Uint8Array>): Steps<PreparedMerge> {
-    const { pace } = this.#merge
-    for (let index = 0, cursor = new Cursor(this.#ours.columns()); !cursor.isDone; index++, cursor.next()) {
+    const { budget } = this.#merge
+    for (let index = 0, cursor = new LeafCursor(this.#ours.columns()); !cursor.isDone; index++, cursor.next()) {
       this.#indexByKey.set(cursor.stamp, index)
-      if (pace.isDue()) yield
+      if (budget.isDue()) yield
     }
     for (const record of records) {
       for (const theirs of this.#merge.read(record)) {
         this.#read(theirs)
-        if (pace.isDue()) yield
+        if (budget.isDue()) yield
       }
-      if (pace.isDue(record.length)) yield
+      if (budget.isDue(record.length)) yield
     }
     const merged = yield* this.#interleave()
     const state = this.#state
-    return { isChanged: yield* differ(this.#ours, merged, pace), commit: () => void (state.sequence = merged) }
+    return { isChanged: yield* differ(this.#ours, merged, budget), commit: () => void (state.sequence = merged) }
   }
 
   #read({ stamp, swap, key: text, value }: RecordEntry): void {
@@ -164,7 +164,7 @@ class VecMerge<T> {
   *#interleave(): Steps<Sequence<T>> {
     const merge = this.#merge
     const merged = new SequenceBuilder<T>()
-    const [ours, placed] = [new Cursor(this.#ours.columns()), new Cursor(this.#placed.finish().columns())]
+    const [ours, placed] = [new LeafCursor(this.#ours.columns()), new LeafCursor(this.#placed.finish().columns())]
     this.#runs.push({ before: this.#ours.length, length: this.#placed.length - this.#inRuns })
     let index = 0
     for (const { before, length } of this.#runs) {
@@ -172,11 +172,11 @@ class VecMerge<T> {
         if (this.#marks[index] === SHARED || (this.#marks[index] === LONE && this.#keepsLone(ours.stamp))) {
           merged.push(ours.value, ours.stamp, ours.swap)
         }
-        if (merge.pace.isDue()) yield
+        if (merge.budget.isDue()) yield
       }
       for (let i = 0; i < length; i++, placed.next()) {
         merged.push(placed.value, placed.stamp, placed.swap)
-        if (merge.pace.isDue()) yield
+        if (merge.budget.isDue()) yield
       }
     }
     return merged.finish()
@@ -190,11 +190,11 @@ class VecMerge<T> {
   }
 }
 
-function* differ<T>(first: Sequence<T>, second: Sequence<T>, pace: Pace): Steps<boolean> {
+function* differ<T>(first: Sequence<T>, second: Sequence<T>, budget: StepBudget): Steps<boolean> {
   if (first.length !== second.length) return true
-  for (const [a, b] = [new Cursor(first.columns()), new Cursor(second.columns())]; !a.isDone; a.next(), b.next()) {
+  for (const [a, b] = [new LeafCursor(first.columns()), new LeafCursor(second.columns())]; !a.isDone; a.next(), b.next()) {
     if (a.stamp !== b.stamp || a.swap !== b.swap) return true
-    if (pace.isDue()) yield
+    if (budget.isDue()) yield
   }
   return false
 }

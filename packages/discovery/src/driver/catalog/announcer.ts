@@ -1,11 +1,11 @@
 import { type Endpoint, type GossipTopic, type GossipVerdict, MosaikError, type PeerId, sleep } from '@mosaik/core'
 import { type Head, keyOf, type Statement } from '../../logic/catalog/statement.ts'
-import { placeOnRing } from '../../logic/ring-neighbours.ts'
-import { jittered, nextTurn, renewAfter } from '../../logic/schedule.ts'
+import { ringPosition } from '../../logic/ring-neighbours.ts'
+import { jittered, nextRenewalSlot, renewAfter } from '../../logic/schedule.ts'
 import { MAX_ANNOUNCED_BYTES } from '../../wire/limits.ts'
 import { announceTopic } from '../../wire/protocols.ts'
 import { decodeAnnouncement, encodeAnnouncement, isOf, type WireStatement } from '../../wire/statement.ts'
-import { follow, type NodeContext } from '../context.ts'
+import { forEachValue, type DiscoveryContext } from '../context.ts'
 
 /** Whatever the jitter, this node's entry is not announced more often than this by the clock alone. */
 const MIN_TICK_MS = 5
@@ -20,28 +20,28 @@ export class Announcer {
   /** Called with a genuine head whose details are missing here. */
   onUnfetched: (head: Head, from: PeerId) => void = () => {}
   /** Called when there is a neighbour again, or for the first time. */
-  onCompany: () => void = () => {}
+  onFirstNeighbour: () => void = () => {}
   onNeighbour: (peer: PeerId) => void = () => {}
   onNeighbours: (neighbours: ReadonlySet<PeerId>) => void = () => {}
   /** Called once per announce interval. */
   onTick: () => void = () => {}
-  readonly #node: NodeContext
+  readonly #node: DiscoveryContext
   readonly #topic: GossipTopic
   #known: ReadonlySet<PeerId> = new Set()
   /** Monotonic time of the latest announcement of this node's entry, the one that is due included. */
   #ownAt = Number.NEGATIVE_INFINITY
-  readonly #place: number
-  #cancelTurn = (): void => {}
+  readonly #position: number
+  #cancelRenewal = (): void => {}
   /** Details that have gone along: renewals do without. */
-  #told: string | undefined
+  #announcedDetails: string | undefined
 
-  constructor(node: NodeContext) {
+  constructor(node: DiscoveryContext) {
     const { endpoint } = node
     this.#node = node
-    this.#place = placeOnRing(keyOf(endpoint.id))
+    this.#position = ringPosition(keyOf(endpoint.id))
     this.#topic = join(endpoint, (data, from) => this.#receive(data, from))
     node.scope.add(() => this.#topic.leave())
-    node.scope.add(() => this.#cancelTurn())
+    node.scope.add(() => this.#cancelRenewal())
   }
 
   get neighbours(): ReadonlySet<PeerId> {
@@ -50,31 +50,31 @@ export class Announcer {
 
   start(): void {
     const { scope } = this.#node
-    scope.spawn((signal) => follow(this.#topic.neighbours, signal, (neighbours) => this.#meet(neighbours)))
+    scope.spawn((signal) => forEachValue(this.#topic.neighbours, signal, (neighbours) => this.#updateNeighbours(neighbours)))
     scope.spawn((signal) => this.#tick(signal))
   }
 
   /** The own entry has changed. What it says when its turn comes is what is announced. */
   announceOwn(): void {
-    const { config, endpoint, keeper, scope } = this.#node
+    const { config, endpoint, state, scope } = this.#node
     if (config.hidden) return
     const now = endpoint.clock.monotonic()
     if (this.#ownAt > now) return
     const wait = Math.max(0, this.#ownAt + GAP_MS - now)
     this.#ownAt = now + wait
-    if (wait === 0) return this.announce(keeper.statement())
+    if (wait === 0) return this.announce(state.statement())
     const cancel = endpoint.clock.after(wait, () => {
       forget()
-      this.announce(keeper.statement())
+      this.announce(state.statement())
     })
     const forget = scope.add(cancel)
   }
 
   announce({ head, details }: Statement): void {
-    this.#node.meters.announced.add()
-    const isNew = details !== undefined && details.id !== this.#told && details.bytes.length <= MAX_ANNOUNCED_BYTES
+    this.#node.metrics.announced.add()
+    const isNew = details !== undefined && details.id !== this.#announcedDetails && details.bytes.length <= MAX_ANNOUNCED_BYTES
     this.#topic.publish(encodeAnnouncement(head, isNew ? details : undefined))
-    if (isNew) this.#told = details.id
+    if (isNew) this.#announcedDetails = details.id
   }
 
   #receive(data: Uint8Array, from: PeerId): GossipVerdict {
@@ -82,19 +82,19 @@ export class Announcer {
     try {
       wire = decodeAnnouncement(data)
     } catch (error) {
-      this.#node.meters.refused('malformed').add()
+      this.#node.metrics.refused('malformed').add()
       this.#node.log.debug('refused an announcement from %s: %s', from, MosaikError.is(error) ? error.message : error)
       return 'reject'
     }
     const [bytes, signature, details] = wire
-    const { outcome, head } = this.#node.intake.receive([bytes, signature], details)
+    const { outcome, head } = this.#node.ingress.receive([bytes, signature], details)
     switch (outcome) {
       case 'unfetched':
         this.onUnfetched(head as Head, from)
         return 'accept'
       case 'taken':
       case 'same': // learned another way already; others may not have it yet
-        return details === null || isOf(head as Head, details) ? 'accept' : this.#falseDetails()
+        return details === null || isOf(head as Head, details) ? 'accept' : this.#rejectDetails()
       case 'invalid':
         return 'reject'
       case 'older':
@@ -104,20 +104,20 @@ export class Announcer {
   }
 
   /** Nothing here looked at them. Passed on, they would be held against this node by whoever does. */
-  #falseDetails(): GossipVerdict {
-    this.#node.meters.refused('malformed').add()
+  #rejectDetails(): GossipVerdict {
+    this.#node.metrics.refused('malformed').add()
     return 'reject'
   }
 
-  #meet(neighbours: ReadonlySet<PeerId>): void {
+  #updateNeighbours(neighbours: ReadonlySet<PeerId>): void {
     const before = this.#known
     this.#known = neighbours
-    this.#node.meters.neighbours.set(neighbours.size)
+    this.#node.metrics.neighbours.set(neighbours.size)
     // What was said while nobody listened is lost, and gossip takes the same words only once.
     if (before.size === 0 && neighbours.size > 0) {
-      this.#told = undefined
+      this.#announcedDetails = undefined
       this.#renew()
-      this.onCompany()
+      this.onFirstNeighbour()
     }
     this.onNeighbours(neighbours)
     for (const peer of neighbours) if (!before.has(peer)) this.onNeighbour(peer)
@@ -135,22 +135,22 @@ export class Announcer {
 
   /** Renews this node's entry if it is time, or waits for the moment at which everybody does. */
   #renewInTime(): void {
-    this.#cancelTurn()
-    const { config, endpoint, keeper } = this.#node
+    this.#cancelRenewal()
+    const { config, endpoint, state } = this.#node
     const { announceInterval: interval, purgeAfter } = config
-    const { livePeers } = keeper.store
-    const { updatedAt } = keeper.own.version
+    const { livePeers } = state.store
+    const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
-    const turn = nextTurn(updatedAt, interval, purgeAfter, livePeers, this.#place)
+    const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
     // Without a turn: due before the next tick would come too late.
-    const wait = (turn ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
+    const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
     // Negative after the clock was set back: then it is due, too.
     if (wait <= 0 || now < updatedAt) this.#renew()
-    else if (turn !== undefined && wait <= 2 * interval) this.#cancelTurn = endpoint.clock.after(wait, () => this.#renewInTime())
+    else if (slot !== undefined && wait <= 2 * interval) this.#cancelRenewal = endpoint.clock.after(wait, () => this.#renewInTime())
   }
 
   #renew(): void {
-    this.#node.keeper.changeOwn((own, now) => {
+    this.#node.state.changeOwn((own, now) => {
       own.renew(now)
       return true
     })

@@ -10,17 +10,17 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import type { DiscoveryConfig } from '../../config.ts'
-import { aboutOf, shown } from '../../logic/catalog/about.ts'
+import { aboutOf, displayText } from '../../logic/catalog/about.ts'
 import { OwnEntry } from '../../logic/catalog/own-entry.ts'
 import { Snapshot } from '../../logic/catalog/snapshot.ts'
 import { type Details, type EncodedDetails, forgetKey, type Statement } from '../../logic/catalog/statement.ts'
-import { type Change, Store } from '../../logic/catalog/store.ts'
+import { type StoreChange, Store } from '../../logic/catalog/store.ts'
 import { RttTable } from '../../logic/rtt.ts'
 import type { About, Catalog, PeerEntry } from '../../types.ts'
 import { checkLimits, encodeDetails } from '../../wire/details.ts'
-import { MAX_ADDRESSES, MAX_CATALOG_BYTES, MAX_DEPARTED, MAX_PEERS } from '../../wire/limits.ts'
+import { MAX_ENTRY_ADDRESSES, MAX_CATALOG_BYTES, MAX_TOMBSTONES, MAX_CATALOG_PEERS } from '../../wire/limits.ts'
 import { forgetStatements, networkMark, signStatement } from '../../wire/statement.ts'
-import type { Meters } from '../metrics.ts'
+import type { DiscoveryMetrics } from '../metrics.ts'
 
 /** A round-trip time is unknown again after this many probe intervals without an answer. */
 const RTT_LIFETIMES = 4
@@ -29,20 +29,20 @@ const RTT_LIFETIMES = 4
  * Owns what is known: the store, this node's entry and the round-trip times. Everything that changes them passes here and
  * becomes events at once, and one new picture of the catalog per turn.
  */
-export class Keeper {
+export class CatalogState {
   readonly store: Store
   readonly own: OwnEntry
   readonly rtts: RttTable
   readonly mark: UniqueId
-  readonly events: Broadcast<Change>
+  readonly events: Broadcast<StoreChange>
   /** Called at the end of a turn in which this node's entry changed. */
   onOwnChange: () => void = () => {}
   /** Called when a peer's entry expired: it may still be out there. */
-  onLost: (entry: PeerEntry) => void = () => {}
-  onChange: (change: Change) => void = () => {}
+  onExpired: (entry: PeerEntry) => void = () => {}
+  onChange: (change: StoreChange) => void = () => {}
   readonly #endpoint: Endpoint
   readonly #config: DiscoveryConfig
-  readonly #meters: Meters
+  readonly #metrics: DiscoveryMetrics
   readonly #log: Logger
   readonly #catalog: WatchSource<Catalog>
   #snapshot: Snapshot
@@ -56,23 +56,28 @@ export class Keeper {
   #hasLeft = false
   #closed = false
 
-  constructor(endpoint: Endpoint, config: DiscoveryConfig, meters: Meters, log: Logger) {
+  constructor(endpoint: Endpoint, config: DiscoveryConfig, metrics: DiscoveryMetrics, log: Logger) {
     const { id: peerId, networkId, clock } = endpoint
     this.#endpoint = endpoint
     this.#config = config
-    this.#meters = meters
+    this.#metrics = metrics
     this.#log = log
     this.mark = networkMark(networkId)
-    this.store = new Store(peerId, networkId, { ...config, maxPeers: MAX_PEERS, maxDeparted: MAX_DEPARTED, maxBytes: MAX_CATALOG_BYTES })
+    this.store = new Store(peerId, networkId, {
+      ...config,
+      maxPeers: MAX_CATALOG_PEERS,
+      maxDeparted: MAX_TOMBSTONES,
+      maxBytes: MAX_CATALOG_BYTES,
+    })
     this.store.onDropped = (dropped) => {
       forgetStatements(dropped)
       forgetKey(dropped)
     }
-    const initial = { addresses: endpoint.addresses.slice(0, MAX_ADDRESSES), tags: config.tags, about: aboutThis(endpoint, config) }
+    const initial = { addresses: endpoint.addresses.slice(0, MAX_ENTRY_ADDRESSES), tags: config.tags, about: aboutThis(endpoint, config) }
     const rules = { maxTimeDrift: config.maxTimeDrift, checkLimits, names: config.about?.names === true }
     this.own = new OwnEntry({ peerId, networkId }, initial, clock.now(), rules)
     this.rtts = new RttTable(config.rttProbeInterval * RTT_LIFETIMES)
-    this.events = createBroadcast<Change>({ backlog: config.eventsBacklog })
+    this.events = createBroadcast<StoreChange>({ backlog: config.eventsBacklog })
     this.#snapshot = Snapshot.alone(this.own.entry)
     this.#catalog = createWatch<Catalog>(this.#snapshot)
     this.statement()
@@ -82,7 +87,7 @@ export class Keeper {
   get catalog(): WatchSource<Catalog> {
     if (!this.#closed) {
       this.expire()
-      this.show()
+      this.publishSnapshot()
     }
     return this.#catalog
   }
@@ -103,7 +108,7 @@ export class Keeper {
   }
 
   /** The last word: this node has departed. */
-  farewell(): Statement {
+  signDeparture(): Statement {
     this.#hasLeft = true
     this.own.renew(this.#endpoint.clock.now())
     return this.#sign(undefined)
@@ -117,14 +122,14 @@ export class Keeper {
   }
 
   /** Puts a change of the store before everyone. */
-  commit(change: Change | undefined): void {
+  commit(change: StoreChange | undefined): void {
     if (change === undefined) return this.#armPurge() // The departure of an unknown peer expires, too.
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
     if (change.type === 'departed') {
       this.rtts.forget(peerId)
       this.#endpoint.departed?.(peerId)
     }
-    this.#meters[change.type].add()
+    this.#metrics[change.type].add()
     this.#log.debug('%s %s', change.type, peerId)
     this.events.publish(change)
     this.touch(peerId)
@@ -158,7 +163,7 @@ export class Keeper {
   }
 
   close(): void {
-    this.show()
+    this.publishSnapshot()
     this.#closed = true
     this.#timer?.cancel()
     this.events.close()
@@ -168,7 +173,7 @@ export class Keeper {
   #purge(): void {
     for (const entry of this.store.purge(this.#endpoint.clock.now())) {
       this.#log.info('%s has not been heard of for %d ms and is removed', entry.peerId, this.#config.purgeAfter)
-      this.onLost(entry)
+      this.onExpired(entry)
       this.commit({ type: 'departed', peerId: entry.peerId })
     }
     this.#armPurge()
@@ -192,21 +197,21 @@ export class Keeper {
   #flush(): void {
     this.#flushing = false
     if (this.#closed) return
-    this.show()
+    this.publishSnapshot()
     if (!this.#ownChanged) return
     this.#ownChanged = false
     this.onOwnChange()
   }
 
   /** Makes the new picture, if there is anything new. */
-  show(): void {
+  publishSnapshot(): void {
     const me = this.own.entry
     if (this.#changed.size === 0 && me === this.#snapshot.me) return
     const changes = [...this.#changed].map((peerId) => [peerId, this.isVisible(peerId) ? this.store.entryOf(peerId) : undefined] as const)
     this.#changed.clear()
     this.#snapshot = this.#snapshot.next(me, changes)
-    this.#meters.catalogSize.set(this.#snapshot.size)
-    this.#meters.unreachable.set(this.store.unreachablePeers)
+    this.#metrics.catalogSize.set(this.#snapshot.size)
+    this.#metrics.unreachable.set(this.store.unreachablePeers)
     this.#catalog.set(this.#snapshot)
   }
 
@@ -228,7 +233,7 @@ export class Keeper {
 
 function aboutThis({ program }: Endpoint, { about }: DiscoveryConfig): About {
   if (about === undefined) return aboutOf({})
-  const text = (value: string | undefined): string | undefined => (value === undefined || value === '' ? undefined : shown(value))
+  const text = (value: string | undefined): string | undefined => (value === undefined || value === '' ? undefined : displayText(value))
   return aboutOf({
     label: text(about.label ?? program?.label),
     version: text(about.version ?? program?.version),

@@ -1,9 +1,9 @@
 import { compareBytes, type Endpoint, type Logger, MosaikError, type PeerId } from '@mosaik/core'
 import { type AdmissionRules, isFuture } from '../../logic/catalog/admission.ts'
-import { compareVersions, type EncodedDetails, type Head } from '../../logic/catalog/statement.ts'
+import { compareStatementVersions, type EncodedDetails, type Head } from '../../logic/catalog/statement.ts'
 import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHead } from '../../wire/statement.ts'
-import type { Meters, Refusal } from '../metrics.ts'
-import type { Keeper } from './catalog-state.ts'
+import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
+import type { CatalogState } from './catalog-state.ts'
 
 /** Two nodes that use one key would otherwise overtake each other without end. */
 const RECLAIM_MS = 1000
@@ -13,22 +13,22 @@ const MAX_WARNED = 1024
  * What became of a statement: it was taken; it was known; it is overtaken; it is genuine and newer, but its details are
  * missing; it does not hold here (another network, dated too far off, no room); it is nothing that an honest peer sends.
  */
-export type Outcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused' | 'invalid'
+export type IngressOutcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused' | 'invalid'
 
-export interface Received {
-  readonly outcome: Outcome
+export interface IngressResult {
+  readonly outcome: IngressOutcome
   /** Undefined when it could not be read. Verified when the outcome is taken or unfetched. */
   readonly head: Head | undefined
 }
 
 /** The one gateway for statements: gossip, sync and `feed` all come in here. Nothing unsigned or untimely gets past it. */
-export class Intake {
+export class StatementIngress {
   /** Called with every head that was taken, and whether it is more than a renewal. */
-  onTaken: (head: Head, isNews: boolean) => void = () => {}
+  onAccepted: (head: Head, isNews: boolean) => void = () => {}
   readonly #endpoint: Endpoint
-  readonly #keeper: Keeper
+  readonly #state: CatalogState
   readonly #rules: AdmissionRules
-  readonly #meters: Meters
+  readonly #metrics: DiscoveryMetrics
   readonly #log: Logger
   /** Peers whose untimely entries have been reported. */
   readonly #warned = new Set<PeerId>()
@@ -36,27 +36,27 @@ export class Intake {
   /** The latest date at which another run of this key was seen, while it is later than the own one. */
   #contested: number | undefined
 
-  constructor(endpoint: Endpoint, keeper: Keeper, rules: AdmissionRules, meters: Meters, log: Logger) {
+  constructor(endpoint: Endpoint, state: CatalogState, rules: AdmissionRules, metrics: DiscoveryMetrics, log: Logger) {
     this.#endpoint = endpoint
-    this.#keeper = keeper
+    this.#state = state
     this.#rules = rules
-    this.#meters = meters
+    this.#metrics = metrics
     this.#log = log
   }
 
-  receive(wire: WireHead, details: Uint8Array | null): Received {
+  receive(wire: WireHead, details: Uint8Array | null): IngressResult {
     let decoded: DecodedHead
     try {
-      decoded = decodeHead(wire, this.#keeper.mark)
+      decoded = decodeHead(wire, this.#state.mark)
     } catch (error) {
       return { outcome: this.#invalid('malformed', error), head: undefined }
     }
-    return { outcome: this.#judge(decoded, details), head: decoded.head }
+    return { outcome: this.#check(decoded, details), head: decoded.head }
   }
 
   /** The clock of `peer` is `ms` ahead of the one here, more than is allowed. Reported once. */
   reportSkew(peer: PeerId, ms: number): void {
-    this.#meters.skewed.add()
+    this.#metrics.skewed.add()
     if (!this.#warnOnce(peer)) return
     this.#log.warn('the clock of %s is %d ms %s the clock here; check both', peer, Math.abs(Math.round(ms)), ms > 0 ? 'ahead of' : 'behind')
   }
@@ -68,16 +68,16 @@ export class Intake {
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
     const contested = this.#contested
-    this.#keeper.changeOwn((own, now) => {
+    this.#state.changeOwn((own, now) => {
       if (own.overtake(contested, now, now + this.#rules.maxTimeDrift)) this.#contested = undefined
       return true
     })
   }
 
-  #judge({ head, foreign }: DecodedHead, details: Uint8Array | null): Outcome {
+  #check({ head, foreign }: DecodedHead, details: Uint8Array | null): IngressOutcome {
     if (foreign) return this.#refuse('network')
-    const { store } = this.#keeper
-    const verdict = store.judge(head, this.#endpoint.clock.now())
+    const { store } = this.#state
+    const verdict = store.check(head, this.#endpoint.clock.now())
     switch (verdict) {
       case 'same':
         return this.#hasKnownSignature(head) || verifyHead(head) ? 'same' : this.#invalid('signature')
@@ -100,13 +100,13 @@ export class Intake {
     }
   }
 
-  #admit(head: Head, details: Uint8Array | null): Outcome {
-    return verifyHead(head) ? this.#take(head, details) : this.#invalid('signature')
+  #admit(head: Head, details: Uint8Array | null): IngressOutcome {
+    return verifyHead(head) ? this.#accept(head, details) : this.#invalid('signature')
   }
 
-  #take(head: Head, bytes: Uint8Array | null): Outcome {
+  #accept(head: Head, bytes: Uint8Array | null): IngressOutcome {
     let details: EncodedDetails | undefined
-    const before = this.#keeper.store.get(head.peerId)?.statement
+    const before = this.#state.store.get(head.peerId)?.statement
     const known = before?.details
     if (head.details !== undefined) {
       if (known?.id === head.details) details = known
@@ -119,20 +119,20 @@ export class Intake {
         }
       }
     }
-    const change = this.#keeper.store.put({ head, details })
+    const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
     // A renewal has the addresses that the endpoint knows already. After a restart of the peer the endpoint may have forgotten them.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
-    this.#keeper.commit(change)
-    this.onTaken(head, known?.id !== head.details)
+    this.#state.commit(change)
+    this.onAccepted(head, known?.id !== head.details)
     return 'taken'
   }
 
   /** What others show of this node is never taken; but when it is later than what this node says now, this node must speak up. */
-  #own(head: Head): Outcome {
-    const own = this.#keeper.statement().head
-    const order = compareVersions(head, own)
+  #own(head: Head): IngressOutcome {
+    const own = this.#state.statement().head
+    const order = compareStatementVersions(head, own)
     if (order <= 0) return order === 0 ? 'same' : 'older'
     if (isFuture(head, this.#endpoint.clock.now(), this.#rules)) return this.#refuse('future')
     if (!verifyHead(head)) return this.#invalid('signature')
@@ -169,17 +169,17 @@ export class Intake {
 
   /** A known head under another signature must not be passed on as if it had been checked. */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
-    const known = this.#keeper.store.get(peerId)?.statement.head.signature
+    const known = this.#state.store.get(peerId)?.statement.head.signature
     return known !== undefined && compareBytes(known, signature) === 0
   }
 
-  #refuse(reason: Refusal): Outcome {
-    this.#meters.refused(reason).add()
+  #refuse(reason: StatementRefusal): IngressOutcome {
+    this.#metrics.refused(reason).add()
     return 'refused'
   }
 
-  #invalid(reason: Refusal, error?: unknown): Outcome {
-    this.#meters.refused(reason).add()
+  #invalid(reason: StatementRefusal, error?: unknown): IngressOutcome {
+    this.#metrics.refused(reason).add()
     this.#log.debug('refused a statement: %s', MosaikError.is(error) ? error.message : reason)
     return 'invalid'
   }

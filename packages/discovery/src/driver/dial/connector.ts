@@ -10,18 +10,18 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import { keyOf } from '../../logic/catalog/statement.ts'
-import { Rush } from '../../logic/join-burst.ts'
-import { AddressBook, type Lost } from '../../logic/redial-book.ts'
+import { JoinBurst } from '../../logic/join-burst.ts'
+import { RedialBook, type RedialTargets } from '../../logic/redial-book.ts'
 import { type RingPeer, wantedNeighbours } from '../../logic/ring-neighbours.ts'
 import { sample } from '../../logic/schedule.ts'
-import { follow, type NodeContext } from '../context.ts'
-import { Dialler } from './dial-queue.ts'
-import { isPeerSetName, NameDialer } from './dns-name-dialer.ts'
+import { forEachValue, type DiscoveryContext } from '../context.ts'
+import { DialQueue } from './dial-queue.ts'
+import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
 
 /** Addresses taken from one find. */
 const MAX_HINTS = 8
 /** A lonely node tries again after 1 s, then less often, but always within 10 s. */
-const LONELY = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
+const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
 /** Peers tried in one lonely round, of those met before and of the others each, besides all bootstrap addresses. */
 const KNOWN_PER_ROUND = 4
 /** Changes of the catalog and of connections are gathered before neighbours are chosen anew. */
@@ -38,10 +38,10 @@ const MAX_NAMES = 128
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * While many peers arrive, each less than `ebbMs` after the last, the ring changes faster than neighbours can be dialled. A node with
+ * While many peers arrive, each less than `quietMs` after the last, the ring changes faster than neighbours can be dialled. A node with
  * `connections` then dials no neighbour, and a node with fewer dials only the next one on the ring, for `longestMs` at most.
  */
-const GROWTH = { ebbMs: 2000, longestMs: 60_000, connections: 2 }
+const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
 /** Keeps this node connected: dials what it is told, the neighbours it should have, and what it lost when it is lonely. */
 export class Connector {
@@ -49,34 +49,36 @@ export class Connector {
   onDialled: (peer: PeerId) => Promise<void> = () => Promise.resolve()
   /** Called with a peer that this node has dialled in vain. */
   onUndialable: (peer: PeerId) => void = () => {}
-  readonly #node: NodeContext
+  readonly #node: DiscoveryContext
   readonly #neighbours: () => ReadonlySet<PeerId>
-  readonly #dialler: Dialler
-  readonly #book: AddressBook
+  readonly #dialQueue: DialQueue
+  readonly #book: RedialBook
   readonly #selfKey: string
   readonly #failed = new Map<PeerId, { readonly until: number; readonly pause: number }>()
   readonly #failures = createAllowance(FAILURES.burst, FAILURES.everyMs)
-  readonly #growth = new Rush(GROWTH.ebbMs, GROWTH.longestMs)
-  readonly #lonely: WatchSource<boolean> = createWatch(true)
+  readonly #growth = new JoinBurst(GROWTH.quietMs, GROWTH.longestMs)
+  readonly #isolated: WatchSource<boolean> = createWatch(true)
   /** Connected peers that nothing here needed when last looked at. */
   #idle: ReadonlySet<PeerId> = new Set()
   /** Bootstrap addresses whose first dial and comparison of catalogs are pending. */
   readonly #firstDials = new Set<string>()
-  readonly #names = new Map<string, NameDialer>()
+  readonly #names = new Map<string, DnsNameDialer>()
   #planned = false
   /** Whom this node wanted as neighbours, and of whom it chose: everybody is looked at for that. */
-  #lastWanted: { readonly census: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] } | undefined
+  #lastWanted:
+    | { readonly membershipVersion: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] }
+    | undefined
   /** Cancels the timer for the next time at which neighbours are chosen anew. */
   #retry: () => void = () => {}
 
-  constructor(node: NodeContext, neighbours: () => ReadonlySet<PeerId>) {
+  constructor(node: DiscoveryContext, neighbours: () => ReadonlySet<PeerId>) {
     this.#node = node
     this.#neighbours = neighbours
-    this.#book = new AddressBook(node.config.bootstrap.filter((address) => !this.#isName(address) && !this.#isOwn(address)))
+    this.#book = new RedialBook(node.config.bootstrap.filter((address) => !this.#isName(address) && !this.#isOwn(address)))
     this.#selfKey = keyOf(node.endpoint.id)
-    this.#dialler = new Dialler(node)
-    this.#dialler.onReached = (to, peer) => this.#reached(to, peer)
-    this.#dialler.onUnreachable = (to) => {
+    this.#dialQueue = new DialQueue(node)
+    this.#dialQueue.onReached = (to, peer) => this.#reached(to, peer)
+    this.#dialQueue.onUnreachable = (to) => {
       this.#firstDials.delete(to)
       if (!isPeerId(to)) return
       this.#avoid(to)
@@ -84,8 +86,8 @@ export class Connector {
     }
   }
 
-  get isLonely(): boolean {
-    return this.#lonely.value
+  get isIsolated(): boolean {
+    return this.#isolated.value
   }
 
   get isBootstrapping(): boolean {
@@ -94,12 +96,12 @@ export class Connector {
 
   start(): void {
     this.#node.scope.add(() => this.#retry())
-    this.#node.scope.spawn((signal) => follow(this.#node.endpoint.connections, signal, () => this.changed()))
+    this.#node.scope.spawn((signal) => forEachValue(this.#node.endpoint.connections, signal, () => this.changed()))
     this.#node.scope.spawn((signal) => this.#redial(signal))
     for (const address of new Set(this.#node.config.bootstrap)) if (this.#isName(address)) this.#followName(address)
     for (const address of this.#lost().bootstrap) {
       this.#firstDials.add(address)
-      this.#dialler.dial(address)
+      this.#dialQueue.dial(address)
     }
   }
 
@@ -108,7 +110,7 @@ export class Connector {
     if (this.#isOwn(address)) return
     if (this.#isName(address) && this.#names.size < MAX_NAMES) return this.#followName(address)
     this.#book.remember(undefined, [address])
-    this.#dialler.dial(address)
+    this.#dialQueue.dial(address)
   }
 
   #isName(address: string): boolean {
@@ -122,36 +124,36 @@ export class Connector {
   #followName(name: string): void {
     const known = this.#names.get(name)
     if (known !== undefined) return known.refresh()
-    const dialer = new NameDialer(this.#node, name, {
-      isAlone: () => this.isLonely,
+    const dialer = new DnsNameDialer(this.#node, name, {
+      isAlone: () => this.isIsolated,
       isMissing: (peer) => this.#isMissing(peer),
       onReached: (peer) => {
-        this.#dialler.reportAnswer(name)
+        this.#dialQueue.reportAnswer(name)
         this.#failed.delete(peer)
         return this.onDialled(peer)
       },
-      onUnreachable: (error) => this.#dialler.reportFailure(name, error),
+      onUnreachable: (error) => this.#dialQueue.reportFailure(name, error),
     })
     this.#names.set(name, dialer)
     this.#node.scope.spawn((signal) => dialer.run(signal))
   }
 
   /** Somebody who may be in the network, found by other means. A hint: tried, not remembered. */
-  meet(addresses: readonly string[]): void {
+  dialFound(addresses: readonly string[]): void {
     const { endpoint } = this.#node
     const usable = addresses.filter(isAddress).slice(0, MAX_HINTS)
     const peer = splitAddress(usable[0] ?? '').peerId
     if (peer === undefined || !usable.every((address) => splitAddress(address).peerId === peer)) {
-      for (const address of usable) this.#dialler.dial(address)
-    } else if (peer !== endpoint.id && !this.#neighbours().has(peer) && (this.isLonely || !this.#isListed(peer, usable))) {
+      for (const address of usable) this.#dialQueue.dial(address)
+    } else if (peer !== endpoint.id && !this.#neighbours().has(peer) && (this.isIsolated || !this.#isListed(peer, usable))) {
       endpoint.learn(peer, usable)
-      this.#dialler.dial(peer)
+      this.#dialQueue.dial(peer)
     }
   }
 
   /** Whether the catalog has this peer at one of these addresses: others have met it, or it has been here. */
   #isListed(peer: PeerId, addresses: readonly string[]): boolean {
-    const listed = this.#node.keeper.store.get(peer)?.entry?.addresses ?? []
+    const listed = this.#node.state.store.get(peer)?.entry?.addresses ?? []
     return addresses.some((address) => listed.includes(address))
   }
 
@@ -161,8 +163,8 @@ export class Connector {
   }
 
   /** Somebody who has become a neighbour. */
-  met(peer: PeerId): void {
-    this.#book.met(peer)
+  neighbourAdded(peer: PeerId): void {
+    this.#book.neighbourAdded(peer)
   }
 
   /** A peer has entered the catalog. */
@@ -171,8 +173,8 @@ export class Connector {
   }
 
   /** Somebody whose entry has expired, and who may still be out there. */
-  lostSight(peer: PeerId, addresses: readonly string[]): void {
-    this.#book.lostSight(peer, addresses)
+  expired(peer: PeerId, addresses: readonly string[]): void {
+    this.#book.expired(peer, addresses)
   }
 
   /** Somebody who said goodbye. */
@@ -185,12 +187,12 @@ export class Connector {
   probe(): void {
     const { prng } = this.#node.endpoint
     const { bootstrap, known, heardOf } = this.#lost()
-    for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialler.dial(address)
+    for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
   }
 
   /** The catalog, the neighbours or the connections have changed. */
   changed(): void {
-    this.#lonely.set(this.#neighbours().size === 0 || this.#node.keeper.store.livePeers === 0)
+    this.#isolated.set(this.#neighbours().size === 0 || this.#node.state.store.livePeers === 0)
     if (this.#planned) return
     this.#planned = true
     const { clock, prng } = this.#node.endpoint
@@ -206,24 +208,25 @@ export class Connector {
    * Gives up connections that are neither to neighbours that this node wants nor in use: they were made for one question, or
    * to whoever was a neighbour in a smaller network. Twice seen idle, and only while this node has the neighbours it wants.
    */
-  tidy(isNeeded: (peer: PeerId) => boolean): void {
-    const { endpoint, keeper } = this.#node
+  releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
+    const { endpoint, state } = this.#node
     const connected = endpoint.connections.value
     const wanted = new Set(this.#wanted(endpoint.clock.monotonic()))
     const isSettled = [...wanted].every((peer) => connected.has(peer))
-    const idle = [...connected].filter((peer) => !wanted.has(peer) && !isNeeded(peer) && keeper.store.entryOf(peer) !== undefined)
+    const idle = [...connected].filter((peer) => !wanted.has(peer) && !isNeeded(peer) && state.store.entryOf(peer) !== undefined)
     if (isSettled) for (const peer of idle) if (this.#idle.has(peer)) endpoint.release(peer)
     this.#idle = new Set(idle)
   }
 
   #wanted(now: number): readonly PeerId[] {
     const connected = this.#node.endpoint.connections.value
-    const { census } = this.#node.keeper.store
+    const { membershipVersion } = this.#node.state.store
     const last = this.#lastWanted
-    if (last !== undefined && this.#failed.size === 0 && last.census === census && last.connected === connected) return last.wanted
+    if (last !== undefined && this.#failed.size === 0 && last.membershipVersion === membershipVersion && last.connected === connected)
+      return last.wanted
     const isAvoided = (peer: PeerId): boolean => (this.#failed.get(peer)?.until ?? 0) > now
     const wanted = wantedNeighbours(this.#selfKey, this.#peers(), isAvoided, connected)
-    this.#lastWanted = this.#failed.size === 0 ? { census, connected, wanted } : undefined
+    this.#lastWanted = this.#failed.size === 0 ? { membershipVersion, connected, wanted } : undefined
     return wanted
   }
 
@@ -235,7 +238,7 @@ export class Connector {
     const wanted = growingMs > 0 ? this.#wanted(now).slice(0, 1) : this.#wanted(now)
     const missing = wanted.filter((peer) => !connected.has(peer))
     const allowedAt = this.#failures.nextAt()
-    if (allowedAt <= now) for (const peer of missing) this.#dialler.dial(peer)
+    if (allowedAt <= now) for (const peer of missing) this.#dialQueue.dial(peer)
     const retryAt = missing.length > 0 && allowedAt > now ? allowedAt : Number.POSITIVE_INFINITY
     this.#planAgain(now, growingMs > 0 ? Math.min(retryAt, now + growingMs) : retryAt)
   }
@@ -243,7 +246,7 @@ export class Connector {
   /** At `next`, or when the first of those who are passed over may be tried again. */
   #planAgain(now: number, next: number): void {
     for (const [peer, { until }] of this.#failed) {
-      if (this.#node.keeper.store.get(peer)?.entry === undefined) this.#failed.delete(peer)
+      if (this.#node.state.store.get(peer)?.entry === undefined) this.#failed.delete(peer)
       else if (until > now) next = Math.min(next, until)
     }
     this.#retry()
@@ -253,34 +256,34 @@ export class Connector {
   async #redial(signal: AbortSignal): Promise<void> {
     const { clock, prng } = this.#node.endpoint
     for (;;) {
-      await this.#lonely.until((lonely) => lonely, { signal })
-      for (const pause of backoff(LONELY, prng)) {
+      await this.#isolated.until((isolated) => isolated, { signal })
+      for (const pause of backoff(REDIAL_BACKOFF, prng)) {
         await sleep(clock, pause, { signal })
-        if (!this.#lonely.value) break
+        if (!this.#isolated.value) break
         const { bootstrap, known, heardOf } = this.#lost()
         const others = [...heardOf, ...Array.from(this.#peers(), ({ peerId }) => peerId)]
         for (const to of [...bootstrap, ...sample(known, KNOWN_PER_ROUND, prng), ...sample(others, KNOWN_PER_ROUND, prng)])
-          this.#dialler.dial(to)
+          this.#dialQueue.dial(to)
       }
     }
   }
 
   /** Everyone in the catalog. */
   *#peers(): Generator<RingPeer> {
-    const { endpoint, keeper } = this.#node
-    for (const { key, entry } of keeper.store.held())
+    const { endpoint, state } = this.#node
+    for (const { key, entry } of state.store.held())
       if (entry !== undefined && entry.peerId !== endpoint.id) yield { key, peerId: entry.peerId }
   }
 
   /** Where somebody may be who is missing: from the catalog, and for a lonely node also from its neighbours. */
-  #lost(): Lost {
+  #lost(): RedialTargets {
     return this.#book.lost((peer) => this.#isMissing(peer))
   }
 
   #isMissing(peer: PeerId): boolean {
-    const { endpoint, keeper } = this.#node
+    const { endpoint, state } = this.#node
     if (peer === endpoint.id) return false
-    return keeper.store.get(peer)?.entry === undefined || (this.isLonely && !this.#neighbours().has(peer))
+    return state.store.get(peer)?.entry === undefined || (this.isIsolated && !this.#neighbours().has(peer))
   }
 
   #reached(to: string, peer: PeerId): void {

@@ -1,16 +1,16 @@
 import { isSecretMismatch, MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
-import type { NodeContext } from '../context.ts'
+import type { DiscoveryContext } from '../context.ts'
 
 const CONCURRENCY = 8
 const MAX_WAITING = 256
 
 /** Dials addresses and peers, a few at a time, each once however often it is asked for meanwhile. */
-export class Dialler {
+export class DialQueue {
   /** `to` was an address of `peer`, or its id. */
   onReached: (to: string, peer: PeerId) => void = () => {}
   onUnreachable: (to: string) => void = () => {}
-  readonly #node: NodeContext
+  readonly #node: DiscoveryContext
   readonly #waiting = new Set<string>()
   readonly #dialling = new Set<string>()
   /** Bootstrap addresses that were reported not to work. */
@@ -18,7 +18,7 @@ export class Dialler {
   /** Bootstrap addresses that have worked. */
   readonly #proven = new Set<string>()
 
-  constructor(node: NodeContext) {
+  constructor(node: DiscoveryContext) {
     this.#node = node
   }
 
@@ -45,8 +45,8 @@ export class Dialler {
   }
 
   async #connect(to: string, signal: AbortSignal): Promise<void> {
-    const { endpoint, meters } = this.#node
-    meters.dials.add()
+    const { endpoint, metrics } = this.#node
+    metrics.dials.add()
     try {
       const peer = await endpoint.connect(to, { signal })
       this.reportAnswer(to)

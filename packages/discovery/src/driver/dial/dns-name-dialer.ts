@@ -1,7 +1,7 @@
 import { dialAddresses, MosaikError, sleep, splitAddress } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import { jittered, sample } from '../../logic/schedule.ts'
-import type { NodeContext } from '../context.ts'
+import type { DiscoveryContext } from '../context.ts'
 
 /** Pause between two lookups, ms. It doubles from `first` up to `alone` while this node is alone, otherwise up to `connected`. */
 const PAUSE_MS = { first: 250, alone: 2500, connected: 15_000 }
@@ -20,7 +20,7 @@ export function isPeerSetName(address: string): boolean {
   return dialAddresses(address)[0].startsWith('/dns') && !address.includes('/p2p/')
 }
 
-export interface NameDialerHooks {
+export interface DnsNameDialerHooks {
   isAlone(): boolean
   /** Whether a peer should be dialled again. */
   isMissing(peer: PeerId): boolean
@@ -31,10 +31,10 @@ export interface NameDialerHooks {
 }
 
 /** Resolves one DNS name again and again, and dials those of its addresses at which this node knows no peer. */
-export class NameDialer {
-  readonly #node: NodeContext
+export class DnsNameDialer {
+  readonly #node: DiscoveryContext
   readonly #name: string
-  readonly #hooks: NameDialerHooks
+  readonly #hooks: DnsNameDialerHooks
   readonly #dialling = new Set<string>()
   /** Addresses of the first lookup whose first dial is in progress. */
   readonly #firstDials = new Set<string>()
@@ -49,7 +49,7 @@ export class NameDialer {
   #hasLookedUp = false
   #isBootstrapped = false
 
-  constructor(node: NodeContext, name: string, hooks: NameDialerHooks) {
+  constructor(node: DiscoveryContext, name: string, hooks: DnsNameDialerHooks) {
     this.#node = node
     this.#name = name
     this.#hooks = hooks
@@ -115,8 +115,8 @@ export class NameDialer {
 
   /** @param isReplica whether the name also lists this node */
   async #dial(address: string, isReplica: boolean, signal: AbortSignal): Promise<void> {
-    const { endpoint, log, meters } = this.#node
-    meters.dials.add()
+    const { endpoint, log, metrics } = this.#node
+    metrics.dials.add()
     try {
       const peer = await endpoint.connect(address, { signal })
       await this.#onAnswer(address, peer)

@@ -2,22 +2,22 @@ import { deadline, deriveId, MosaikError, sleep } from '@mosaik/core'
 import type { RendezvousSession, UniqueId } from '@mosaik/core'
 import { jittered } from '../../logic/schedule.ts'
 import type { Connector } from './connector.ts'
-import type { NodeContext } from '../context.ts'
+import type { DiscoveryContext } from '../context.ts'
 
 /** Pause between rounds while there is nobody, ms. */
-const LONELY_MS = 5000
+const ISOLATED_MS = 5000
 const JITTER = 1 / 3
 /** One round of publishing or of looking may take this long. */
 const ROUND_MS = 30_000
 const MAX_FOUND = 20
 
 /** Meets first peers without knowing any: on the local network, and in a distributed table under a key of the network's. */
-export class Meeting {
-  readonly #node: NodeContext
+export class RendezvousClient {
+  readonly #node: DiscoveryContext
   readonly #connector: Connector
   readonly #key: UniqueId
 
-  constructor(node: NodeContext, connector: Connector) {
+  constructor(node: DiscoveryContext, connector: Connector) {
     this.#node = node
     this.#connector = connector
     this.#key = deriveId(node.endpoint.networkId, 'rendezvous')
@@ -30,38 +30,38 @@ export class Meeting {
     const { dht } = config
     scope.add(rendezvous.onLocalPeer((addresses) => this.#found(addresses)))
     if (dht === undefined) return
-    const session = await rendezvous.join(dht.table)
-    scope.add(() => session.close())
-    scope.spawn((signal) => this.#publish(session, dht.interval, signal))
-    scope.spawn((signal) => this.#look(session, dht.interval, signal))
+    const joined = await rendezvous.join(dht.table)
+    scope.add(() => joined.close())
+    scope.spawn((signal) => this.#publish(joined, dht.interval, signal))
+    scope.spawn((signal) => this.#lookUp(joined, dht.interval, signal))
   }
 
-  async #publish(session: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
+  async #publish(dht: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
     for (;;) {
-      const done = await this.#round('publishing in the table', signal, (inner) => session.provide(this.#key, { signal: inner }))
-      await this.#pause(done ? interval : LONELY_MS, signal)
+      const done = await this.#round('publishing in the table', signal, (inner) => dht.provide(this.#key, { signal: inner }))
+      await this.#pause(done ? interval : ISOLATED_MS, signal)
     }
   }
 
-  async #look(session: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
+  async #lookUp(dht: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#round('looking into the table', signal, async (inner) => {
         let count = 0
-        for await (const addresses of session.find(this.#key, { signal: inner })) {
+        for await (const addresses of dht.find(this.#key, { signal: inner })) {
           this.#found(addresses)
           if (++count >= MAX_FOUND) break
         }
       })
       // Long pauses are taken in short steps: a node that becomes lonely looks again soon.
-      for (let rest = interval; rest > 0; rest -= LONELY_MS) {
-        await this.#pause(Math.min(LONELY_MS, rest), signal)
-        if (this.#connector.isLonely) break
+      for (let rest = interval; rest > 0; rest -= ISOLATED_MS) {
+        await this.#pause(Math.min(ISOLATED_MS, rest), signal)
+        if (this.#connector.isIsolated) break
       }
     }
   }
 
   #found(addresses: readonly string[]): void {
-    this.#connector.meet(addresses)
+    this.#connector.dialFound(addresses)
   }
 
   async #pause(ms: number, signal: AbortSignal): Promise<void> {

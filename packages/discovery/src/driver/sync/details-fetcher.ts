@@ -1,9 +1,9 @@
 import type { PeerId } from '@mosaik/core'
 import { detailsOf } from '../../logic/sync/delta.ts'
-import { Pulls } from '../../logic/sync/fetch-queue.ts'
+import { FetchQueue } from '../../logic/sync/fetch-queue.ts'
 import type { Head } from '../../logic/catalog/statement.ts'
 import { MAX_FETCH } from '../../wire/limits.ts'
-import type { NodeContext } from '../context.ts'
+import type { DiscoveryContext } from '../context.ts'
 import type { Syncer } from './syncer.ts'
 
 const CONCURRENCY = 8
@@ -11,13 +11,13 @@ const CONCURRENCY = 8
 const GATHER_MS = 10
 
 /** Fetches the details of what was announced. */
-export class Puller {
-  readonly #node: NodeContext
+export class DetailsFetcher {
+  readonly #node: DiscoveryContext
   readonly #syncer: Syncer
-  readonly #pulls = new Pulls(CONCURRENCY, MAX_FETCH)
+  readonly #queue = new FetchQueue(CONCURRENCY, MAX_FETCH)
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
 
-  constructor(node: NodeContext, syncer: Syncer) {
+  constructor(node: DiscoveryContext, syncer: Syncer) {
     this.#node = node
     this.#syncer = syncer
     node.scope.add(() => this.#timer?.cancel())
@@ -25,16 +25,16 @@ export class Puller {
 
   /** A genuine head whose details are missing here. */
   want(head: Head, from: PeerId): void {
-    const { endpoint, meters } = this.#node
+    const { endpoint, metrics } = this.#node
     // Nobody is dialled for this: what is announced must not decide where everyone connects to.
     const sources = endpoint.connections.value.has(head.peerId) ? [from, head.peerId] : [from]
     const now = endpoint.clock.monotonic()
-    if (this.#pulls.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)
-    else meters.unfetched.add()
+    if (this.#queue.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)
+    else metrics.unfetched.add()
   }
 
   arrived(head: Head): void {
-    this.#pulls.arrived(head)
+    this.#queue.arrived(head)
   }
 
   #wakeAt(at: number): void {
@@ -50,24 +50,24 @@ export class Puller {
 
   #fetch(): void {
     const { clock } = this.#node.endpoint
-    for (let next = this.#pulls.take(clock.monotonic()); next !== undefined; next = this.#pulls.take(clock.monotonic())) {
+    for (let next = this.#queue.take(clock.monotonic()); next !== undefined; next = this.#queue.take(clock.monotonic())) {
       const { source, keys } = next
       if (!this.#node.scope.spawn(() => this.#fetchFrom(source, keys))) return
     }
-    const due = this.#pulls.nextDue()
+    const due = this.#queue.nextDue()
     if (due !== undefined && due > clock.monotonic()) this.#wakeAt(due)
   }
 
   async #fetchFrom(source: PeerId, keys: readonly string[]): Promise<void> {
-    const { keeper, log, meters, endpoint } = this.#node
-    const wanted = keys.map((key) => ({ key, details: detailsOf(keeper.store.byKey(key)) }))
+    const { state, log, metrics, endpoint } = this.#node
+    const wanted = keys.map((key) => ({ key, details: detailsOf(state.store.byKey(key)) }))
     try {
       await this.#syncer.fetch(source, wanted)
     } catch (error) {
       log.debug('%s', error instanceof Error ? error.message : error)
     }
-    const givenUp = this.#pulls.settle(source, endpoint.clock.monotonic())
-    if (givenUp > 0) meters.unfetched.add(givenUp)
+    const givenUp = this.#queue.settle(source, endpoint.clock.monotonic())
+    if (givenUp > 0) metrics.unfetched.add(givenUp)
     this.#fetch()
   }
 }

@@ -8,36 +8,36 @@ import {
   type Link,
   MosaikError,
 } from '@mosaik/core'
-import type { Parcel, Wanted } from '../../logic/sync/delta.ts'
+import type { OutgoingStatement, WantedStatement } from '../../logic/sync/delta.ts'
 import { MAX_SYNC_MESSAGE_BYTES, PAGE_BYTES, PAGE_STATEMENTS } from '../../wire/limits.ts'
 import { ClockSkew } from '../../wire/protocols.ts'
 import { toWire, type WireStatement } from '../../wire/statement.ts'
 import { decodeSync, encodeSync, type SyncMessage } from '../../wire/sync.ts'
-import type { Meters } from '../metrics.ts'
+import type { DiscoveryMetrics } from '../metrics.ts'
 
 /** How long the other side may take for its next message. */
-const SILENCE_MS = 10_000
+const IDLE_TIMEOUT_MS = 10_000
 
 type Page = Extract<SyncMessage, { type: 'statements' }>
 
 /** One exchange of the sync protocol over one link, in typed messages. */
-export class Conversation {
+export class SyncStream {
   readonly link: Link
   readonly #clock: Clock
-  readonly #meters: Meters
+  readonly #metrics: DiscoveryMetrics
   readonly #signal: AbortSignal
 
-  constructor(stream: ByteStream, clock: Clock, meters: Meters, signal: AbortSignal) {
+  constructor(stream: ByteStream, clock: Clock, metrics: DiscoveryMetrics, signal: AbortSignal) {
     this.#clock = clock
-    this.#meters = meters
+    this.#metrics = metrics
     this.#signal = signal
-    this.link = createLink(stream, { clock, maxMessageBytes: MAX_SYNC_MESSAGE_BYTES, firstMessageMs: SILENCE_MS })
+    this.link = createLink(stream, { clock, maxMessageBytes: MAX_SYNC_MESSAGE_BYTES, firstMessageMs: IDLE_TIMEOUT_MS })
   }
 
   async send(message: SyncMessage): Promise<void> {
     const bytes = encodeSync(message)
-    this.#meters.messagesSent.add()
-    this.#meters.bytesSent.add(bytes.length)
+    this.#metrics.messagesSent.add()
+    this.#metrics.bytesSent.add(bytes.length)
     if (this.link.send(bytes) || this.link.ended !== undefined) return
     await new Promise<void>((resolve) => {
       this.link.onReady = resolve
@@ -47,12 +47,12 @@ export class Conversation {
 
   /** The next message, which must be of one of these types. */
   async receive<T extends SyncMessage['type']>(...types: readonly T[]): Promise<Extract<SyncMessage, { type: T }>> {
-    const cancel = this.#clock.after(SILENCE_MS, () =>
-      this.link.abort({ ...CloseReasons.Timeout, detail: `no message within ${SILENCE_MS} ms` }),
+    const cancel = this.#clock.after(IDLE_TIMEOUT_MS, () =>
+      this.link.abort({ ...CloseReasons.Timeout, detail: `no message within ${IDLE_TIMEOUT_MS} ms` }),
     )
     try {
       const bytes = await this.link.receive({ signal: this.#signal })
-      this.#meters.bytesReceived.add(bytes.length)
+      this.#metrics.bytesReceived.add(bytes.length)
       const message = decodeSync(bytes)
       if (!(types as readonly string[]).includes(message.type))
         throw new MosaikError('ERR_PROTOCOL', `${message.type} instead of ${types.join(' or ')}`)
@@ -64,13 +64,13 @@ export class Conversation {
 
   /** The other side has the last word: waits until it has ended the link, but not for long. */
   async finished(): Promise<void> {
-    const cancel = this.#clock.after(SILENCE_MS, () => this.link.abort(CloseReasons.Timeout))
+    const cancel = this.#clock.after(IDLE_TIMEOUT_MS, () => this.link.abort(CloseReasons.Timeout))
     await this.link.closed
     cancel()
   }
 
   /** Sends statements in pages; the last one says what is wanted in return. */
-  async sendPages(parcels: readonly Parcel[], wanted: readonly Wanted[] = []): Promise<void> {
+  async sendPages(parcels: readonly OutgoingStatement[], wanted: readonly WantedStatement[] = []): Promise<void> {
     let statements: WireStatement[] = []
     let size = 0
     for (const { statement, withDetails } of parcels) {
@@ -92,7 +92,7 @@ export class Conversation {
     take: (statements: readonly WireStatement[]) => void,
     maxStatements: number,
     first?: Page,
-  ): Promise<readonly Wanted[]> {
+  ): Promise<readonly WantedStatement[]> {
     let page = first ?? (await this.receive('statements'))
     let count = 0
     for (;;) {

@@ -10,11 +10,11 @@ import {
   sleep,
 } from '@mosaik/core'
 import type { Statement } from '../../logic/catalog/statement.ts'
-import type { Wanted } from '../../logic/sync/delta.ts'
+import type { WantedStatement } from '../../logic/sync/delta.ts'
 import { SYNC_PROTOCOL } from '../../wire/protocols.ts'
-import { type NodeContext, turnAway } from '../context.ts'
-import { Exchange, type ExchangeHooks } from './sync-protocol.ts'
-import { Conversation, explain, reasonFor } from './sync-stream.ts'
+import { type DiscoveryContext, refuseStream } from '../context.ts'
+import { SyncProtocol, type SyncHooks } from './sync-protocol.ts'
+import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 
 /** A whole exchange, however much there is to say. */
 const EXCHANGE_MS = 60_000
@@ -32,15 +32,15 @@ interface Run {
 export class Syncer {
   /** Called after a comparison, begun by either side, with the number of third peers it brought news of. */
   onCompared: (peer: PeerId, news: number) => void = () => {}
-  readonly #node: NodeContext
-  readonly #exchange: Exchange
+  readonly #node: DiscoveryContext
+  readonly #protocol: SyncProtocol
   readonly #gate = createInboundGate(INBOUND)
   readonly #running = new Map<PeerId, Run>()
   #asked = 0
 
-  constructor(node: NodeContext, hooks: ExchangeHooks) {
+  constructor(node: DiscoveryContext, hooks: SyncHooks) {
     this.#node = node
-    this.#exchange = new Exchange(node, hooks)
+    this.#protocol = new SyncProtocol(node, hooks)
   }
 
   /** A comparison that begins after this call; callers who ask meanwhile share it. */
@@ -70,21 +70,21 @@ export class Syncer {
     return this.#running.has(peer)
   }
 
-  async fetch(peer: PeerId, wanted: readonly Wanted[]): Promise<void> {
-    this.#node.meters.fetches.add()
-    await this.#converse('fetching entries from', peer, (talk) => this.#exchange.fetch(talk, peer, wanted))
+  async fetch(peer: PeerId, wanted: readonly WantedStatement[]): Promise<void> {
+    this.#node.metrics.fetches.add()
+    await this.#runOutbound('fetching entries from', peer, (sync) => this.#protocol.fetch(sync, peer, wanted))
   }
 
-  async tell(peer: PeerId, statement: Statement, signal: AbortSignal): Promise<void> {
-    await this.#converse('telling', peer, (talk) => this.#exchange.tell(talk, statement), signal)
+  async push(peer: PeerId, statement: Statement, signal: AbortSignal): Promise<void> {
+    await this.#runOutbound('telling', peer, (sync) => this.#protocol.push(sync, statement), signal)
   }
 
   /** Serves one inbound stream, in a task of its own. */
   accept(stream: ByteStream): void {
     const leave = this.#gate.enter(stream.peerId)
     if (leave === undefined) {
-      this.#node.meters.turnedAway.add()
-      turnAway(stream, this.#node.endpoint.clock)
+      this.#node.metrics.inboundRefused.add()
+      refuseStream(stream, this.#node.endpoint.clock)
       return
     }
     const started = this.#node.scope.spawn(async (signal) => {
@@ -109,14 +109,14 @@ export class Syncer {
     const { clock, prng } = this.#node.endpoint
     for (let left = ATTEMPTS - 1; ; left--) {
       try {
-        const news = await this.#converse('comparing catalogs with', peer, (talk) => this.#exchange.compare(talk, peer))
-        this.#node.meters.syncs.add()
+        const news = await this.#runOutbound('comparing catalogs with', peer, (sync) => this.#protocol.compare(sync, peer))
+        this.#node.metrics.syncs.add()
         this.onCompared(peer, news)
         return
       } catch (error) {
         const isBusy = MosaikError.is(error) && (error.value as CloseReason | undefined)?.code === CloseReasons.TooManyRequests.code
         if (!isBusy || left === 0) {
-          this.#node.meters.syncsFailed.add()
+          this.#node.metrics.syncsFailed.add()
           throw error
         }
       }
@@ -124,18 +124,18 @@ export class Syncer {
     }
   }
 
-  async #converse<T>(
+  async #runOutbound<T>(
     what: string,
     peer: PeerId,
-    work: (talk: Conversation) => Promise<T>,
+    work: (sync: SyncStream) => Promise<T>,
     signal: AbortSignal = this.#node.scope.signal,
   ): Promise<T> {
     const { endpoint } = this.#node
     const stream = await endpoint.open(peer, SYNC_PROTOCOL, { signal })
     try {
-      return await this.#within(stream, what, signal, async (talk) => {
-        const result = await work(talk)
-        void talk.link.close(CloseReasons.Success)
+      return await this.#within(stream, what, signal, async (sync) => {
+        const result = await work(sync)
+        void sync.link.close(CloseReasons.Success)
         return result
       })
     } catch (error) {
@@ -146,9 +146,9 @@ export class Syncer {
   async #serve(stream: ByteStream, signal: AbortSignal): Promise<void> {
     const { peerId } = stream
     try {
-      const news = await this.#within(stream, 'answering', signal, async (talk) => {
-        const count = await this.#exchange.answer(talk, peerId)
-        await talk.finished()
+      const news = await this.#within(stream, 'answering', signal, async (sync) => {
+        const count = await this.#protocol.answer(sync, peerId)
+        await sync.finished()
         return count
       })
       if (news !== undefined) this.onCompared(peerId, news)
@@ -159,7 +159,7 @@ export class Syncer {
   }
 
   /** Runs one side of an exchange; whatever ends it early ends the link with the reason. */
-  async #within<T>(stream: ByteStream, what: string, signal: AbortSignal, work: (talk: Conversation) => Promise<T>): Promise<T> {
+  async #within<T>(stream: ByteStream, what: string, signal: AbortSignal, work: (sync: SyncStream) => Promise<T>): Promise<T> {
     const { clock } = this.#node.endpoint
     if (signal.aborted) {
       stream.abort()
@@ -170,13 +170,13 @@ export class Syncer {
       clock,
       EXCHANGE_MS,
       async (inner) => {
-        const talk = new Conversation(stream, clock, this.#node.meters, inner)
-        const onAbort = (): void => talk.link.abort(reasonFor(inner.reason))
+        const sync = new SyncStream(stream, clock, this.#node.metrics, inner)
+        const onAbort = (): void => sync.link.abort(reasonFor(inner.reason))
         inner.addEventListener('abort', onAbort, { once: true })
         try {
-          return await work(talk)
+          return await work(sync)
         } catch (error) {
-          talk.link.abort(reasonFor(error))
+          sync.link.abort(reasonFor(error))
           throw error
         } finally {
           inner.removeEventListener('abort', onAbort)

@@ -3,7 +3,7 @@ import type { UniqueId } from '@mosaik/core'
 import type { About, ReadableName } from '../../types.ts'
 
 /** UTF-16 units of a label, a version or a name. */
-export const MAX_TEXT = 64
+export const MAX_ABOUT_TEXT = 64
 export const MAX_KIND = 16
 /** Names that an entry carries; further streams and groups have none. */
 export const MAX_NAMES = 256
@@ -24,7 +24,7 @@ export function rename(about: About | undefined, id: UniqueId, name: ReadableNam
 }
 
 /** Text for people: one line without control characters, of at most `max` units. What is longer ends in an ellipsis. */
-export function shown(text: string, max: number = MAX_TEXT): string {
+export function displayText(text: string, max: number = MAX_ABOUT_TEXT): string {
   const line = singleLine(text.slice(0, max + 1)).toWellFormed()
   return line.length > max ? `${line.slice(0, max - 1).toWellFormed()}…` : line
 }

@@ -1,4 +1,4 @@
-import { compareVersions, type Version } from './statement.ts'
+import { compareStatementVersions, type StatementVersion } from './statement.ts'
 
 /** How far from the own clock a statement may be dated, ms. */
 export interface AdmissionRules {
@@ -13,20 +13,25 @@ export interface AdmissionRules {
  * - `same`, `older`: known already, or overtaken (by a departure too: nothing resurrects what has departed);
  * - `future`, `stale`: dated too far ahead of the own clock, or behind it.
  */
-export type Verdict = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
+export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
 /** Whether a statement is dated too far ahead. For one that was admitted, this means that the local clock has been set back since. */
-export function isFuture({ updatedAt }: Pick<Version, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
+export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now: number, rules: AdmissionRules): boolean {
   return updatedAt > now + rules.maxTimeDrift
 }
 
 /** The one rule for statements from every source: gossip, sync and `feed`. */
-export function admit(candidate: Version, known: Version | undefined, now: number, rules: AdmissionRules): Verdict {
+export function admit(
+  candidate: StatementVersion,
+  known: StatementVersion | undefined,
+  now: number,
+  rules: AdmissionRules,
+): AdmissionResult {
   if (isFuture(candidate, now, rules)) return 'future'
   if (candidate.updatedAt < now - rules.purgeAfter) return 'stale'
   if (known === undefined) return 'new'
   // A node whose clock is set back starts a new run. Within one run, dates are always in order.
   if (candidate.startedAt !== known.startedAt && isFuture(known, now, rules)) return 'newer'
-  const order = compareVersions(candidate, known)
+  const order = compareStatementVersions(candidate, known)
   return order > 0 ? 'newer' : order === 0 ? 'same' : 'older'
 }

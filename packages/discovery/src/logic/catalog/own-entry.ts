@@ -1,7 +1,7 @@
 import { createTicket, uniqueId } from '@mosaik/core'
 import type { GroupId, NetworkId, PeerId, StreamId, Tag, Ticket, UniqueId } from '@mosaik/core'
 import type { About, Advertisement, PeerEntry } from '../../types.ts'
-import { MAX_KIND, rename, shown } from './about.ts'
+import { MAX_KIND, rename, displayText } from './about.ts'
 import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
@@ -22,7 +22,7 @@ export interface OwnRules {
   readonly names?: boolean
 }
 
-export interface OwnBeginning {
+export interface OwnInitialState {
   readonly addresses: readonly string[]
   readonly tags: readonly string[]
   readonly about?: About | undefined
@@ -45,7 +45,7 @@ export class OwnEntry {
   #published = false
   #entry: PeerEntry | undefined
 
-  constructor(identity: OwnIdentity, initial: OwnBeginning, now: number, rules: OwnRules) {
+  constructor(identity: OwnIdentity, initial: OwnInitialState, now: number, rules: OwnRules) {
     this.#identity = identity
     this.#rules = rules
     this.#startedAt = Math.floor(now)
@@ -145,8 +145,8 @@ export class OwnEntry {
 
   #changeAdvertised(what: Advertisement, isOffered: boolean, now: number): boolean {
     const isNamed = isOffered && what.name !== undefined && this.#rules.names !== false
-    const kind = 'stream' in what ? 'stream' : shown(what.kind ?? 'group', MAX_KIND)
-    const name = isNamed ? Object.freeze({ kind, name: shown(what.name) }) : undefined
+    const kind = 'stream' in what ? 'stream' : displayText(what.kind ?? 'group', MAX_KIND)
+    const name = isNamed ? Object.freeze({ kind, name: displayText(what.name) }) : undefined
     const about = rename(this.#details.about, 'stream' in what ? what.stream : what.group, name)
     if ('stream' in what) return this.#change({ streams: withOrWithout(this.#details.streams, what.stream, isOffered), about }, now)
     const groups = withOrWithout(this.#details.groups, what.group, isOffered)

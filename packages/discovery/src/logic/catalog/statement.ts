@@ -1,7 +1,7 @@
 import { uniqueId } from '@mosaik/core'
 import type { GroupId, PeerId, StreamId, Tag, Ticket, UniqueId } from '@mosaik/core'
 import type { About } from '../../types.ts'
-import { Recent } from '../memo-cache.ts'
+import { MemoCache } from '../memo-cache.ts'
 
 /** What a peer says of itself besides its version. Immutable; shared by every version that says the same. */
 export interface Details {
@@ -22,7 +22,7 @@ export interface EncodedDetails extends Details {
 }
 
 /** Which of two statements of one peer is the later one. */
-export interface Version {
+export interface StatementVersion {
   readonly startedAt: number
   readonly updatedAt: number
   /** Digest of the head's bytes: orders what two clones of one key say at the same moment, so that everyone settles on one. */
@@ -30,7 +30,7 @@ export interface Version {
 }
 
 /** The signed part of a statement, small enough to be announced. Without details the peer has departed. */
-export interface Head extends Version {
+export interface Head extends StatementVersion {
   readonly id: UniqueId
   readonly peerId: PeerId
   readonly details: UniqueId | undefined
@@ -49,7 +49,7 @@ export interface Statement {
 /**
  * Total order of what one peer says: the later `updatedAt` wins, between runs as within one. Negative when `a` is older.
  */
-export function compareVersions(a: Version, b: Version): number {
+export function compareStatementVersions(a: StatementVersion, b: StatementVersion): number {
   if (a.updatedAt !== b.updatedAt) return a.updatedAt - b.updatedAt
   if (a.startedAt !== b.startedAt) return a.startedAt - b.startedAt
   return a.id === b.id ? 0 : a.id < b.id ? -1 : 1
@@ -58,7 +58,7 @@ export function compareVersions(a: Version, b: Version): number {
 /** Hex digits of a key: 16 bytes. */
 export const KEY_DIGITS = 32
 /** Hashes are slow, and every message asks for one. */
-const keys = new Recent<string>(4096)
+const keys = new MemoCache<string>(4096)
 
 /** Where a peer stands in digests and on the ring: the first 16 bytes, in hex, of the hash of its id's text. */
 export function keyOf(peerId: PeerId): string {

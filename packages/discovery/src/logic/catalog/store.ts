@@ -1,7 +1,7 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
 import type { DiscoveryEvent, PeerEntry } from '../../types.ts'
 import { type CatalogDigest, createDigest } from '../sync/digest.ts'
-import { type AdmissionRules, admit, isFuture, type Verdict } from './admission.ts'
+import { type AdmissionRules, admit, isFuture, type AdmissionResult } from './admission.ts'
 import { signedEntry } from './entry.ts'
 import { type Head, keyOf, type Statement } from './statement.ts'
 
@@ -15,7 +15,7 @@ export interface StoreRules extends AdmissionRules {
 }
 
 /** A change of the catalog, as `events()` tells it. */
-export type Change = Exclude<DiscoveryEvent, { type: 'lagged' }>
+export type StoreChange = Exclude<DiscoveryEvent, { type: 'lagged' }>
 
 export interface Held {
   readonly key: string
@@ -25,7 +25,7 @@ export interface Held {
 }
 
 /** A verdict, or: `own` says something about this node, `full` would exceed a limit. */
-export type StoreVerdict = Verdict | 'own' | 'full'
+export type StoreAdmission = AdmissionResult | 'own' | 'full'
 
 /**
  * Who is in the network: for every peer the latest thing it said (its entry or its departure), and entries inserted
@@ -36,7 +36,7 @@ export class Store {
   /** No entry of others becomes stale before this moment. */
   nextExpiry: number = Number.POSITIVE_INFINITY
   /** Grows whenever a signed entry comes or goes. */
-  census = 0
+  membershipVersion = 0
   /** Called when the last statement of a peer has been removed. */
   onDropped: (peerId: PeerId) => void = () => {}
   readonly #self: PeerId
@@ -89,7 +89,7 @@ export class Store {
     return this.#held.values()
   }
 
-  judge(head: Head, now: number): StoreVerdict {
+  check(head: Head, now: number): StoreAdmission {
     if (head.peerId === this.#self) return 'own'
     const known = this.#held.get(head.peerId)
     const verdict = admit(head, known?.statement.head, now, this.#rules)
@@ -97,7 +97,7 @@ export class Store {
   }
 
   /** Takes a statement that was judged new or newer. False: it would exceed the limit on bytes. */
-  put(statement: Statement): Change | undefined | false {
+  put(statement: Statement): StoreChange | undefined | false {
     const { head, details } = statement
     const before = this.#held.get(head.peerId)
     const growth = (details?.bytes.length ?? 0) - (before?.statement.details?.bytes.length ?? 0)
@@ -117,7 +117,7 @@ export class Store {
   }
 
   /** Notes since when nobody reaches a peer, or that it can be reached. Its next statement says the latter, too. */
-  markUnreachable(peerId: PeerId, since: number | undefined): Change | undefined {
+  markUnreachable(peerId: PeerId, since: number | undefined): StoreChange | undefined {
     const held = this.#held.get(peerId)
     if (held?.entry === undefined || peerId === this.#self || held.entry.unreachableSince === since) return undefined
     const { unreachableSince: _, ...reachable } = held.entry
@@ -163,7 +163,7 @@ export class Store {
   }
 
   /** An entry by hand. False for self, where a signed entry stands, and over the limit. */
-  insert(entry: PeerEntry): Change | false {
+  insert(entry: PeerEntry): StoreChange | false {
     const { peerId } = entry
     if (peerId === this.#self || this.#held.get(peerId)?.entry !== undefined) return false
     const known = this.#unsigned.has(peerId)
@@ -173,12 +173,12 @@ export class Store {
   }
 
   /** Takes an inserted entry out again. */
-  remove(peerId: PeerId): Change | undefined {
+  remove(peerId: PeerId): StoreChange | undefined {
     return this.#unsigned.delete(peerId) ? { type: 'departed', peerId } : undefined
   }
 
-  clearUnsigned(): Change[] {
-    const changes = [...this.#unsigned.keys()].map((peerId): Change => ({ type: 'departed', peerId }))
+  clearUnsigned(): StoreChange[] {
+    const changes = [...this.#unsigned.keys()].map((peerId): StoreChange => ({ type: 'departed', peerId }))
     this.#unsigned.clear()
     return changes
   }
@@ -194,7 +194,7 @@ export class Store {
     const key = before?.key ?? keyOf(head.peerId)
     const entry = details && signedEntry(head, this.#networkId, details)
     const held: Held = { key, statement, entry }
-    if ((before?.entry === undefined) !== (entry === undefined)) this.census++
+    if ((before?.entry === undefined) !== (entry === undefined)) this.membershipVersion++
     this.#held.set(head.peerId, held)
     this.#byKey.set(key, held)
     this.#unreachable.delete(head.peerId)
@@ -204,7 +204,7 @@ export class Store {
 
   #drop(held: Held): void {
     const { peerId } = held.statement.head
-    if (held.entry !== undefined) this.census++
+    if (held.entry !== undefined) this.membershipVersion++
     this.#held.delete(peerId)
     this.#byKey.delete(held.key)
     this.#unreachable.delete(peerId)

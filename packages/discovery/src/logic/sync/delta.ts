@@ -1,5 +1,5 @@
 import { type AdmissionRules, admit, isFuture } from '../catalog/admission.ts'
-import { compareVersions, type Statement } from '../catalog/statement.ts'
+import { compareStatementVersions, type Statement } from '../catalog/statement.ts'
 import type { Held, Store } from '../catalog/store.ts'
 
 /** Hex digits of the abbreviated digests in a summary. */
@@ -19,20 +19,20 @@ export interface SummaryItem {
 }
 
 /** Someone whose statement is asked for, and the details that are here already. */
-export interface Wanted {
+export interface WantedStatement {
   readonly key: string
   readonly details: string
 }
 
 /** A statement to send, with or without its details. */
-export interface Parcel {
+export interface OutgoingStatement {
   readonly statement: Statement
   readonly withDetails: boolean
 }
 
 export interface Delta {
-  readonly send: readonly Parcel[]
-  readonly want: readonly Wanted[]
+  readonly send: readonly OutgoingStatement[]
+  readonly want: readonly WantedStatement[]
 }
 
 function summarize(held: Held): SummaryItem {
@@ -53,14 +53,14 @@ export function deltaOf(
   now: number,
   rules: AdmissionRules,
 ): Delta {
-  const send: Parcel[] = []
-  const want: Wanted[] = []
+  const send: OutgoingStatement[] = []
+  const want: WantedStatement[] = []
   const unseen = new Map(theirs.map((item) => [item.key, item]))
   for (const held of heldIn(store, buckets)) {
     const other = unseen.get(held.key)
     unseen.delete(held.key)
     const mine = summarize(held)
-    const order = other === undefined ? 1 : compareVersions(mine, other)
+    const order = other === undefined ? 1 : compareStatementVersions(mine, other)
     // A statement that is misdated by this node's clock is still sent, since the other node judges it by its own.
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
     if (other === undefined || !isAdmissible(other, now, rules)) continue
@@ -72,8 +72,8 @@ export function deltaOf(
 }
 
 /** What can be answered to someone who asks for these. */
-export function parcelsFor(store: Store, wanted: Iterable<Wanted>): Parcel[] {
-  const parcels: Parcel[] = []
+export function statementsFor(store: Store, wanted: Iterable<WantedStatement>): OutgoingStatement[] {
+  const parcels: OutgoingStatement[] = []
   for (const { key, details } of wanted) {
     const held = store.byKey(key)
     if (held !== undefined) parcels.push({ statement: held.statement, withDetails: detailsOf(held) !== details })

@@ -1,6 +1,6 @@
 import { deriveId, toBytes, uniqueId } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
-import { Recent } from '../memo-cache.ts'
+import { MemoCache } from '../memo-cache.ts'
 
 /** Keys are spread over this many buckets by their first byte. */
 export const BUCKETS = 256
@@ -8,7 +8,7 @@ export const BUCKETS = 256
 export const BUCKET_HASH_BYTES = 8
 const ROOT_DOMAIN = uniqueId('mosaik/discovery/catalog/1')
 const BUCKET_DOMAIN = uniqueId('mosaik/discovery/bucket/1')
-const hashes = new Recent<Uint8Array>(1024)
+const hashes = new MemoCache<Uint8Array>(1024)
 
 /**
  * What a catalog holds, in two sizes: one root hash (equal catalogs need no more), and a hash per bucket that says

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import { compareVersions, type Head, keyOf } from '../catalog/statement.ts'
+import { compareStatementVersions, type Head, keyOf } from '../catalog/statement.ts'
 
 const MAX_WANTS = 4096
 const MAX_SOURCES = 3
@@ -22,7 +22,7 @@ interface Want {
  * who handed the announcement over and at its author; one fetch per source at a time, a few at once. What did not come
  * after some attempts comes with the next comparison of catalogs.
  */
-export class Pulls {
+export class FetchQueue {
   readonly #wants = new Map<string, Want>()
   readonly #busy = new Map<PeerId, readonly string[]>()
   readonly #concurrency: number
@@ -42,7 +42,7 @@ export class Pulls {
       this.#wants.set(key, { head, sources: [...new Set(sources)], attempts: 0, due: now })
       return true
     }
-    if (compareVersions(head, want.head) > 0) want.head = head
+    if (compareStatementVersions(head, want.head) > 0) want.head = head
     for (const source of sources) if (want.sources.length < MAX_SOURCES && !want.sources.includes(source)) want.sources.push(source)
     return true
   }
@@ -84,7 +84,7 @@ export class Pulls {
     if (this.#wants.size === 0) return
     const key = keyOf(head.peerId)
     const want = this.#wants.get(key)
-    if (want !== undefined && compareVersions(head, want.head) >= 0) this.#wants.delete(key)
+    if (want !== undefined && compareStatementVersions(head, want.head) >= 0) this.#wants.delete(key)
   }
 
   /** When something that waits for a later attempt is due; undefined when nothing does. */

@@ -15,23 +15,23 @@ import {
   type Watch,
 } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { ConsumerSettings, DefinitionParts } from '../../config.ts'
+import type { ConsumerSettings, StreamDefinitionParts } from '../../config.ts'
 import type { ChannelInfo, Consumer, PeerCondition, Received, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
 import { StreamCloseReasons } from '../../wire/protocol.ts'
-import { Presence } from '../connected-peers.ts'
-import type { NodeContext } from '../context.ts'
-import { type ConsumerMetrics, Tally } from '../metrics.ts'
+import { ConnectedPeers } from '../connected-peers.ts'
+import type { StreamsContext } from '../context.ts'
+import { type ConsumerMetrics, BatchedCounter } from '../metrics.ts'
 import { receivingStream, type ReceivingStream } from '../web-streams.ts'
 import { END, ItemQueue } from './item-queue.ts'
-import type { Subscriptions } from './subscription-pool.ts'
-import { Lane, type LaneHost } from './upstream.ts'
+import type { SubscriptionPool } from './subscription-pool.ts'
+import { Upstream, type UpstreamHost } from './upstream.ts'
 
 export interface ConsumerParts {
-  readonly context: NodeContext
+  readonly context: StreamsContext
   readonly definition: StreamDef<unknown>
-  readonly parts: DefinitionParts
+  readonly parts: StreamDefinitionParts
   readonly settings: ConsumerSettings
-  readonly subscriptions: Subscriptions
+  readonly subscriptions: SubscriptionPool
   readonly onClose: () => void
 }
 
@@ -42,20 +42,20 @@ const INVALID_WARNING_MS = 60_000
 const MAX_REASON = 500
 
 /** The consumer a user holds, and what the node's roster tells it. */
-export class StreamConsumer implements Consumer<unknown>, LaneHost {
+export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   readonly id: StreamDef<unknown>['id']
   readonly when: When
-  readonly context: NodeContext
+  readonly context: StreamsContext
   readonly stream: StreamDef<unknown>['id']
   readonly settings: ConsumerSettings
-  readonly subscriptions: Subscriptions
+  readonly subscriptions: SubscriptionPool
   readonly #name: string
   readonly #codec: Codec<unknown>
   readonly #metrics: ConsumerMetrics
-  readonly #presence: Presence
-  readonly #lanes = new Map<PeerId, Lane>()
+  readonly #connectedPeers: ConnectedPeers
+  readonly #upstreams = new Map<PeerId, Upstream>()
   readonly #queue: ItemQueue
-  readonly #arrived: Tally
+  readonly #arrived: BatchedCounter
   readonly #onClose: () => void
   #datums = 0
   #bytes = 0
@@ -67,7 +67,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   readonly #faults = new Set<number>()
   #readable: ReceivingStream | undefined
   /** Until the first producer is there. */
-  readonly #stopSearch: () => void
+  readonly #cancelLateWarning: () => void
   /** Why a producer has refused this consumer, the last time. */
   #refusal = ''
   readonly #closing = createClosing()
@@ -83,22 +83,22 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
     this.#onClose = onClose
     this.#metrics = context.metrics.consumer(this.id, definition.name)
     this.#metrics.active.add(1)
-    this.#arrived = new Tally(context.endpoint, this.#metrics.allItems, this.#metrics.allBytes)
-    const taken = new Tally(context.endpoint, this.#metrics.items, this.#metrics.bytes)
+    this.#arrived = new BatchedCounter(context.endpoint, this.#metrics.allItems, this.#metrics.allBytes)
+    const taken = new BatchedCounter(context.endpoint, this.#metrics.items, this.#metrics.bytes)
     this.#queue = new ItemQueue((bytes) => {
       this.#datums += 1
       this.#bytes += bytes
       taken.add(bytes)
     })
-    this.#presence = new Presence({
+    this.#connectedPeers = new ConnectedPeers({
       what: `consumer of ${definition.name}`,
       clock: context.clock,
       logger: context.logger,
       onlineWhen: settings.onlineWhen,
       channels: () => this.#channels(),
     })
-    this.when = this.#presence.when
-    this.#stopSearch = context.whenLate(
+    this.when = this.#connectedPeers.when
+    this.#cancelLateWarning = context.warnIfLate(
       () =>
         `the consumer of ${this.#name} has found no producer for 10 s${this.#refusal}; producers need the same name and version in defineStream, and another node, or includeLocal here`,
     )
@@ -109,12 +109,12 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   }
 
   get isOnline(): boolean {
-    return this.#presence.isOnline
+    return this.#connectedPeers.isOnline
   }
 
   get stats(): Stats {
     const invalid = this.#invalid
-    return { datums: this.#datums, bytes: this.#bytes, dropped: this.#dropped + invalid, invalid, uptime: this.#presence.uptime }
+    return { datums: this.#datums, bytes: this.#bytes, dropped: this.#dropped + invalid, invalid, uptime: this.#connectedPeers.uptime }
   }
 
   get producers(): readonly ChannelInfo[] {
@@ -135,7 +135,7 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
   }
 
   condition(condition: PeerCondition): Watch<boolean> {
-    return this.#presence.condition(condition)
+    return this.#connectedPeers.condition(condition)
   }
 
   receive(options?: WaitOptions): Promise<unknown> {
@@ -178,30 +178,30 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
 
   onEntry(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (this.#closing.hasBegun || (peerId === this.context.endpoint.id && !this.settings.includeLocal)) return
-    const lane = this.#lanes.get(peerId) ?? this.#newLane(peerId, entry)
-    if (lane === undefined) return
-    lane.update(entry)
-    this.#presence.update()
+    const upstream = this.#upstreams.get(peerId) ?? this.#newUpstream(peerId, entry)
+    if (upstream === undefined) return
+    upstream.update(entry)
+    this.#connectedPeers.update()
   }
 
-  onOwnNews(): void {
-    for (const lane of this.#lanes.values()) lane.ownNews()
+  onOwnEntryChanged(): void {
+    for (const upstream of this.#upstreams.values()) upstream.ownEntryChanged()
   }
 
   onCatalog(): void {
-    for (const lane of this.#lanes.values()) lane.reviewRtt()
+    for (const upstream of this.#upstreams.values()) upstream.reviewRtt()
   }
 
   onConnected(peerId: PeerId): void {
-    this.#lanes.get(peerId)?.connected()
+    this.#upstreams.get(peerId)?.connected()
   }
 
-  deliver(bytes: Uint8Array, lane: Lane): void {
+  deliver(bytes: Uint8Array, upstream: Upstream): void {
     const value = this.#codec.decode(bytes)
     if (this.isClosed) return
-    lane.count(bytes.length)
+    upstream.count(bytes.length)
     this.#arrived.add(bytes.length)
-    this.#queue.push(value, bytes.length, lane)
+    this.#queue.push(value, bytes.length, upstream)
   }
 
   onInvalid(error: unknown, peerId: PeerId): void {
@@ -257,35 +257,35 @@ export class StreamConsumer implements Consumer<unknown>, LaneHost {
 
   onChannel(connected: -1 | 0 | 1): void {
     if (connected !== 0) this.#metrics.producers.add(connected)
-    if (connected > 0) this.#stopSearch()
-    if (!this.#closing.hasBegun) this.#presence.update()
+    if (connected > 0) this.#cancelLateWarning()
+    if (!this.#closing.hasBegun) this.#connectedPeers.update()
   }
 
-  forget(lane: Lane): void {
-    if (this.#lanes.get(lane.peerId) === lane) this.#lanes.delete(lane.peerId)
+  forget(upstream: Upstream): void {
+    if (this.#upstreams.get(upstream.peerId) === upstream) this.#upstreams.delete(upstream.peerId)
   }
 
-  #newLane(peerId: PeerId, entry: PeerEntry | undefined): Lane | undefined {
+  #newUpstream(peerId: PeerId, entry: PeerEntry | undefined): Upstream | undefined {
     if (entry === undefined || !entry.streams.has(this.id)) return undefined
-    const lane = new Lane(this, peerId)
-    this.#lanes.set(peerId, lane)
-    return lane
+    const upstream = new Upstream(this, peerId)
+    this.#upstreams.set(peerId, upstream)
+    return upstream
   }
 
-  *#channels(): Generator<NonNullable<Lane['channel']>, void, undefined> {
-    for (const { channel } of this.#lanes.values()) if (channel !== undefined) yield channel
+  *#channels(): Generator<NonNullable<Upstream['channel']>, void, undefined> {
+    for (const { channel } of this.#upstreams.values()) if (channel !== undefined) yield channel
   }
 
   async #close(reason: CloseReason): Promise<void> {
     this.#onClose()
-    this.#stopSearch()
-    this.#presence.leave()
+    this.#cancelLateWarning()
+    this.#connectedPeers.leave()
     this.#queue.close(closedError(`the consumer of ${this.#name}`))
     this.#readable?.end()
-    const lanes = [...this.#lanes.values()]
-    const stopped = lanes.map((lane) => lane.stop(reason))
-    this.#lanes.clear()
-    this.#presence.close()
+    const upstreams = [...this.#upstreams.values()]
+    const stopped = upstreams.map((upstream) => upstream.stop(reason))
+    this.#upstreams.clear()
+    this.#connectedPeers.close()
     this.#metrics.active.add(-1)
     this.#metrics.close()
     await Promise.all(stopped)

@@ -1,9 +1,9 @@
 import { MosaikError } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
-import { ANSWER_MS, PENDING } from '../../wire/protocol.ts'
+import { HANDSHAKE_TIMEOUT_MS, PENDING_HANDSHAKES } from '../../wire/protocol.ts'
 
 /** Half of what a producer's node admits, because it may still be checking subscribes that this node has abandoned. */
-const MAX_HANDSHAKES = PENDING.perPeer / 2
+const MAX_HANDSHAKES = PENDING_HANDSHAKES.perPeer / 2
 
 interface PeerHandshakes {
   running: number
@@ -49,9 +49,9 @@ export class HandshakeLimiter {
       }
       const start = (): void => (leave(), resolve())
       const onAbort = (): void => (leave(), reject(signal.reason))
-      const cancel = this.#clock.after(ANSWER_MS, () => {
+      const cancel = this.#clock.after(HANDSHAKE_TIMEOUT_MS, () => {
         leave()
-        reject(new MosaikError('ERR_TIMEOUT', `waited ${ANSWER_MS / 1000} s behind other subscribes to this peer`))
+        reject(new MosaikError('ERR_TIMEOUT', `waited ${HANDSHAKE_TIMEOUT_MS / 1000} s behind other subscribes to this peer`))
       })
       signal.addEventListener('abort', onAbort)
       waiting.add(start)

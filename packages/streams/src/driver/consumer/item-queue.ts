@@ -1,8 +1,8 @@
-import { Ring } from '../../logic/ring-buffer.ts'
-import type { Lane } from './upstream.ts'
+import { RingBuffer } from '../../logic/ring-buffer.ts'
+import type { Upstream } from './upstream.ts'
 
 /** Someone who waits for an item. */
-interface Taker {
+interface Waiter {
   /** The iteration that it is a step of. */
   readonly iteration?: object
   /** There is one: take it, or leave it. */
@@ -16,9 +16,9 @@ export const END: IteratorResult<unknown, undefined> = Object.freeze({ done: tru
 /** What has arrived for a consumer and its application has not taken, of all producers in the order of arrival. Bounded by the lanes. */
 export class ItemQueue {
   /** Values, and their encoded sizes. */
-  readonly #values = new Ring<unknown>()
-  readonly #lanes = new Ring<Lane>()
-  readonly #takers = new Set<Taker>()
+  readonly #values = new RingBuffer<unknown>()
+  readonly #upstreams = new RingBuffer<Upstream>()
+  readonly #waiters = new Set<Waiter>()
   readonly #onTaken: (bytes: number) => void
   #closed: Error | undefined
 
@@ -32,27 +32,27 @@ export class ItemQueue {
 
   /** Whoever asks now gets an item now. */
   get isServable(): boolean {
-    return this.#values.size > 0 && this.#takers.size === 0
+    return this.#values.size > 0 && this.#waiters.size === 0
   }
 
   get closed(): Error | undefined {
     return this.#closed
   }
 
-  push(value: unknown, bytes: number, lane: Lane): void {
+  push(value: unknown, bytes: number, upstream: Upstream): void {
     if (this.#closed !== undefined) return
     this.#values.push(value, bytes)
-    this.#lanes.push(lane, 0)
-    if (this.#takers.size > 0) this.#serve()
+    this.#upstreams.push(upstream, 0)
+    if (this.#waiters.size > 0) this.#serve()
   }
 
   /** The oldest item; there must be one. */
   take(): unknown {
     const bytes = this.#values.firstNumber()
-    const lane = this.#lanes.shift()
+    const upstream = this.#upstreams.shift()
     const value = this.#values.shift()
     this.#onTaken(bytes)
-    lane.taken(bytes)
+    upstream.taken(bytes)
     return value
   }
 
@@ -69,16 +69,16 @@ export class ItemQueue {
     if (this.#closed !== undefined) return Promise.resolve(END)
     if (this.isServable) return Promise.resolve({ done: false, value: this.take() })
     return new Promise((resolve) => {
-      this.#takers.add({ iteration, onItem: () => resolve({ done: false, value: this.take() }), onClose: () => resolve(END) })
+      this.#waiters.add({ iteration, onItem: () => resolve({ done: false, value: this.take() }), onClose: () => resolve(END) })
     })
   }
 
   /** Ends the steps of an iteration that wait, so that they swallow no item. */
   leave(iteration: object): void {
-    for (const taker of this.#takers) {
-      if (taker.iteration !== iteration) continue
-      this.#takers.delete(taker)
-      taker.onClose()
+    for (const waiter of this.#waiters) {
+      if (waiter.iteration !== iteration) continue
+      this.#waiters.delete(waiter)
+      waiter.onClose()
     }
   }
 
@@ -94,32 +94,32 @@ export class ItemQueue {
     if (this.#closed !== undefined) return
     this.#closed = reason
     this.#values.clear()
-    this.#lanes.clear()
-    for (const taker of this.#takers) taker.onClose(reason)
-    this.#takers.clear()
+    this.#upstreams.clear()
+    for (const waiter of this.#waiters) waiter.onClose(reason)
+    this.#waiters.clear()
   }
 
   #wait<R>(result: () => R, signal: AbortSignal | undefined): Promise<R> {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => {
-        this.#takers.delete(taker)
+        this.#waiters.delete(waiter)
         reject(signal?.reason)
       }
       const done = (): void => signal?.removeEventListener('abort', onAbort)
-      const taker: Taker = {
+      const waiter: Waiter = {
         onItem: () => (done(), resolve(result())),
         onClose: (reason) => (done(), reject(reason)),
       }
       signal?.addEventListener('abort', onAbort, { once: true })
-      this.#takers.add(taker)
+      this.#waiters.add(waiter)
     })
   }
 
   #serve(): void {
-    for (const taker of this.#takers) {
+    for (const waiter of this.#waiters) {
       if (this.#values.size === 0) return
-      this.#takers.delete(taker)
-      taker.onItem()
+      this.#waiters.delete(waiter)
+      waiter.onItem()
     }
   }
 }

@@ -1,6 +1,6 @@
 import { webFaces } from '@mosaik/core'
 import type { ByteSink, ByteStream, Clock, PeerId, WebFaces } from '@mosaik/core'
-import { PROTOCOL } from '../../wire/protocol.ts'
+import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 
 /** Bytes on the way at which `send` answers false. */
 const HIGH_WATER_BYTES = 256 * 1024
@@ -19,7 +19,7 @@ export function localPair(self: PeerId, clock: Clock): { readonly dialer: ByteSt
 
 class LocalStream implements ByteStream {
   readonly peerId: PeerId
-  readonly protocol: string = PROTOCOL
+  readonly protocol: string = STREAMS_PROTOCOL
   readonly direction: 'inbound' | 'outbound'
   other!: LocalStream
   readonly #clock: Clock

@@ -1,31 +1,31 @@
 import type { ByteStream, PeerId, StreamId } from '@mosaik/core'
-import type { Where } from '../../wire/criteria.ts'
-import { PROTOCOL } from '../../wire/protocol.ts'
-import type { NodeContext } from '../context.ts'
+import type { EncodedCriteria } from '../../wire/criteria.ts'
+import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
+import type { StreamsContext } from '../context.ts'
 import { HandshakeLimiter } from './handshake-limiter.ts'
 import { localPair } from './local-pair.ts'
-import { type Member, Subscription } from './subscription.ts'
+import { type Subscriber, Subscription } from './subscription.ts'
 
 /** The subscriptions of a node, one for each producer, stream and criteria. */
-export class Subscriptions {
-  readonly #context: NodeContext
+export class SubscriptionPool {
+  readonly #context: StreamsContext
   readonly #acceptLocal: (stream: ByteStream) => void
   readonly #handshakes: HandshakeLimiter
   readonly #live = new Map<string, Subscription>()
 
   /** `acceptLocal` takes the producer's end of a stream from this node to itself. */
-  constructor(context: NodeContext, acceptLocal: (stream: ByteStream) => void) {
+  constructor(context: StreamsContext, acceptLocal: (stream: ByteStream) => void) {
     this.#context = context
     this.#acceptLocal = acceptLocal
     this.#handshakes = new HandshakeLimiter(context.clock)
   }
 
   /** Joins the subscription there is, or begins one. */
-  join(member: Member, producer: PeerId, stream: StreamId, where: Where | undefined): Subscription {
+  join(subscriber: Subscriber, producer: PeerId, stream: StreamId, where: EncodedCriteria | undefined): Subscription {
     const key = `${producer} ${stream} ${where?.key ?? ''}`
     const live = this.#live.get(key)
     if (live !== undefined) {
-      live.join(member)
+      live.join(subscriber)
       return live
     }
     const started: Subscription = new Subscription({
@@ -40,7 +40,7 @@ export class Subscriptions {
       },
     })
     this.#live.set(key, started)
-    started.join(member)
+    started.join(subscriber)
     void started.run()
     return started
   }
@@ -50,7 +50,7 @@ export class Subscriptions {
     if (producer !== endpoint.id) {
       const entry = this.#context.entryOf(producer)
       if (entry !== undefined) endpoint.learn(producer, entry.addresses)
-      return endpoint.open(producer, PROTOCOL, { signal })
+      return endpoint.open(producer, STREAMS_PROTOCOL, { signal })
     }
     const { dialer, acceptor } = localPair(endpoint.id, clock)
     this.#acceptLocal(acceptor)

@@ -11,25 +11,25 @@ import {
   type StreamId,
   type UniqueId,
 } from '@mosaik/core'
-import { commonRoom, type Room, Window } from '../../logic/credit-window.ts'
+import { commonCapacity, type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
-import type { Where } from '../../wire/criteria.ts'
-import { CAN_RESUME, decodeKept, decodeNotice, decodeStart, encodeCredit, encodeSubscribe, violation } from '../../wire/messages.ts'
-import { ANSWER_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
-import type { NodeContext } from '../context.ts'
-import { COME_BACK } from '../redialer.ts'
+import type { EncodedCriteria } from '../../wire/criteria.ts'
+import { CAN_RESUME, decodeKept, decodeNotice, decodeStart, encodeCredit, encodeSubscribe, protocolViolation } from '../../wire/messages.ts'
+import { HANDSHAKE_TIMEOUT_MS, KEEP_MS, MAX_DATUM_BYTES, StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
+import type { StreamsContext } from '../context.ts'
+import { REDIAL_PAUSES } from '../redialer.ts'
 import type { HandshakeLimiter } from './handshake-limiter.ts'
 
 /** One of the consumers behind a subscription. */
-export interface Member {
+export interface Subscriber {
   /** What its queue still takes of this producer. */
-  readonly room: Room
+  readonly room: Capacity
   /** The same when it is empty. */
   readonly bufferSize: number
-  /** From now on it gets every item; after `onAway` those that it has missed first. */
+  /** From now on it gets every item; after `onSuspended` those that it has missed first. */
   onStart(): void
   /** The connection was lost, and the producer keeps what comes. `onStart` or `onEnded` follows. */
-  onAway(): void
+  onSuspended(): void
   /** An item; the bytes are valid during the call, and must not be changed. The member decides what to do when it has no room. */
   onItem(bytes: Uint8Array, lagging: Lagging): void
   /** Items that the producer dropped here; under `disconnect` those since it cut this subscription off. */
@@ -39,10 +39,10 @@ export interface Member {
 }
 
 export interface SubscriptionOptions {
-  readonly context: NodeContext
+  readonly context: StreamsContext
   readonly producer: PeerId
   readonly stream: StreamId
-  readonly where: Where | undefined
+  readonly where: EncodedCriteria | undefined
   readonly handshakes: HandshakeLimiter
   /** Opens a byte stream to the producer. */
   readonly open: (signal: AbortSignal) => Promise<ByteStream>
@@ -66,10 +66,10 @@ const EMPTY: Uint8Array = new Uint8Array(0)
 export class Subscription {
   readonly #options: SubscriptionOptions
   /** Replaced, never changed. */
-  #members: readonly Member[] = []
+  #subscribers: readonly Subscriber[] = []
   /** The room that counts when all queues are empty. */
-  #whole: Room = { items: 0, bytes: 0 }
-  #window = new Window()
+  #whole: Capacity = { items: 0, bytes: 0 }
+  #window = new CreditWindow()
   /** Undefined while there is none. */
   #link: Link | undefined
   readonly #opening = new AbortController()
@@ -104,18 +104,18 @@ export class Subscription {
     return this.#started && !this.#over
   }
 
-  join(member: Member): void {
-    this.#setMembers([...this.#members, member])
+  join(subscriber: Subscriber): void {
+    this.#setSubscribers([...this.#subscribers, subscriber])
     if (this.isConnected) {
-      member.onStart()
+      subscriber.onStart()
       this.roomChanged()
     }
   }
 
   /** A member that needs this no longer. The last one ends it, for the producer too. Answers the reason that holds in the end. */
-  async leave(member: Member, reason: CloseReason): Promise<CloseReason> {
-    this.#setMembers(this.#members.filter((other) => other !== member))
-    if (this.#members.length > 0 || this.#over) {
+  async leave(subscriber: Subscriber, reason: CloseReason): Promise<CloseReason> {
+    this.#setSubscribers(this.#subscribers.filter((other) => other !== subscriber))
+    if (this.#subscribers.length > 0 || this.#over) {
       this.roomChanged()
       return reason
     }
@@ -139,26 +139,26 @@ export class Subscription {
     const { clock, prng } = this.#options.context
     let loss: Ending | undefined
     let until = 0
-    let pauses = backoff(COME_BACK, prng)
+    let pauses = backoff(REDIAL_PAUSES, prng)
     for (;;) {
-      const ending = await this.#converse()
+      const ending = await this.#runConnection()
       this.#link = undefined
       if (this.#over) return
       if (this.#started) {
         loss = ending
         until = clock.monotonic() + KEEP_MS
-        pauses = backoff(COME_BACK, prng)
+        pauses = backoff(REDIAL_PAUSES, prng)
       }
       const isDecided = !ending.lost && ending.reason.code !== CloseReasons.TooManyRequests.code
       if (isDecided && ending.reason.code !== StreamCloseReasons.NotKept.code) return this.#end(ending)
       if (isDecided || this.#id === undefined || clock.monotonic() >= until) return this.#end(loss ?? ending)
-      if (this.#started) this.#away()
+      if (this.#started) this.#suspend()
       await this.#pause(pauses.next().value)
     }
   }
 
   /** One connection, from opening it to its end. */
-  async #converse(): Promise<Ending> {
+  async #runConnection(): Promise<Ending> {
     const { context, producer, handshakes, open } = this.#options
     const { clock, metrics } = context.endpoint
     try {
@@ -169,7 +169,7 @@ export class Subscription {
         throw this.#opening.signal.reason
       }
       // What is under way is bounded by the credit for items, so the link's own need never hold up the producer.
-      const limits = { maxMessageBytes: MAX_DATUM_BYTES, windowBytes: WINDOW_BYTES, firstMessageMs: ANSWER_MS }
+      const limits = { maxMessageBytes: MAX_DATUM_BYTES, windowBytes: WINDOW_BYTES, firstMessageMs: HANDSHAKE_TIMEOUT_MS }
       const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
       link.send(this.#subscribe(producer))
@@ -183,9 +183,9 @@ export class Subscription {
     }
   }
 
-  #away(): void {
+  #suspend(): void {
     this.#started = false
-    for (const member of this.#members) member.onAway()
+    for (const subscriber of this.#subscribers) subscriber.onSuspended()
   }
 
   #pause(ms: number): Promise<void> {
@@ -208,11 +208,11 @@ export class Subscription {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
     // Whatever the producer's policy turns out to be, nobody gets more than it has room for.
-    const credit = commonRoom(
-      this.#members.map(({ room }) => room),
+    const credit = commonCapacity(
+      this.#subscribers.map(({ room }) => room),
       true,
     )
-    this.#window = new Window()
+    this.#window = new CreditWindow()
     this.#window.grant(credit)
     this.#escaped = false
     return encodeSubscribe({
@@ -234,7 +234,7 @@ export class Subscription {
       if (id !== undefined) return this.#onKept(id)
       const dropped = decodeNotice(message)
       if (dropped === 0) return this.#onItem(EMPTY)
-      for (const member of this.#members) member.onDropped(dropped, this.#lagging as Lagging)
+      for (const subscriber of this.#subscribers) subscriber.onDropped(dropped, this.#lagging as Lagging)
       return
     }
     if (message.length === 0) this.#escaped = true
@@ -245,24 +245,25 @@ export class Subscription {
     this.#endHandshake()
     this.#started = true
     this.#lagging = lagging
-    this.#setMembers(this.#members)
+    this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
     // Nothing is lost on the way within a node.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
-    for (const member of this.#members) member.onStart()
+    for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()
   }
 
   #onKept(id: UniqueId): void {
-    if (this.#lagging !== 'wait' || this.#id !== undefined) throw violation('a subscription is named once, by a producer that waits')
+    if (this.#lagging !== 'wait' || this.#id !== undefined)
+      throw protocolViolation('a subscription is named once, by a producer that waits')
     this.#id = id
   }
 
   #onItem(bytes: Uint8Array): void {
-    if (!this.#window.allows(bytes.length)) throw violation('more items than there was credit for')
+    if (!this.#window.allows(bytes.length)) throw protocolViolation('more items than there was credit for')
     this.#window.spend(bytes.length)
     this.#received += 1
-    for (const member of this.#members) member.onItem(bytes, this.#lagging as Lagging)
+    for (const subscriber of this.#subscribers) subscriber.onItem(bytes, this.#lagging as Lagging)
     if (this.#owing) this.#considerGrant()
   }
 
@@ -276,17 +277,17 @@ export class Subscription {
     this.#granting = false
     if (!this.isConnected) return
     this.#owing = false
-    const rooms = this.#members.map(({ room }) => room)
-    const missing = this.#window.missing(commonRoom(rooms, this.#lagging === 'wait'))
+    const rooms = this.#subscribers.map(({ room }) => room)
+    const missing = this.#window.missing(commonCapacity(rooms, this.#lagging === 'wait'))
     if (missing === undefined) return
     this.#window.grant(missing)
     this.#link?.send(encodeCredit(this.#id === undefined ? missing : { ...missing, received: this.#received }))
   }
 
-  #setMembers(members: readonly Member[]): void {
-    this.#members = members
-    this.#whole = commonRoom(
-      members.map(({ bufferSize }) => ({ items: bufferSize, bytes: WINDOW_BYTES })),
+  #setSubscribers(subscribers: readonly Subscriber[]): void {
+    this.#subscribers = subscribers
+    this.#whole = commonCapacity(
+      subscribers.map(({ bufferSize }) => ({ items: bufferSize, bytes: WINDOW_BYTES })),
       this.#lagging === 'wait',
     )
   }
@@ -294,9 +295,9 @@ export class Subscription {
   #end({ reason, lost }: Ending): void {
     this.#over = true
     this.#options.onEnded()
-    const members = this.#members
-    this.#setMembers([])
-    for (const member of members) member.onEnded(reason, lost)
+    const subscribers = this.#subscribers
+    this.#setSubscribers([])
+    for (const subscriber of subscribers) subscriber.onEnded(reason, lost)
   }
 }
 

@@ -3,25 +3,25 @@ import type { CloseReason, PeerId, StreamId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { ConsumerSettings } from '../../config.ts'
 import { sameContent } from '../../logic/entry-equality.ts'
-import type { Retry } from '../../logic/retry.ts'
-import type { Room } from '../../logic/credit-window.ts'
+import type { RetrySchedule } from '../../logic/retry.ts'
+import type { Capacity } from '../../logic/credit-window.ts'
 import type { Lagging } from '../../types.ts'
 import { StreamCloseReasons, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
-import type { NodeContext } from '../context.ts'
-import type { Member, Subscription } from './subscription.ts'
-import type { Subscriptions } from './subscription-pool.ts'
+import type { StreamsContext } from '../context.ts'
+import type { Subscriber, Subscription } from './subscription.ts'
+import type { SubscriptionPool } from './subscription-pool.ts'
 
 /** The consumer that lanes lead to. */
-export interface LaneHost {
-  readonly context: NodeContext
+export interface UpstreamHost {
+  readonly context: StreamsContext
   readonly stream: StreamId
   readonly settings: ConsumerSettings
-  readonly subscriptions: Subscriptions
+  readonly subscriptions: SubscriptionPool
   /** Rules and codecs are the application's: they may have closed it. */
   readonly isClosed: boolean
   /** Decodes and queues an item. Throws what is wrong with it. */
-  deliver(bytes: Uint8Array, lane: Lane): void
+  deliver(bytes: Uint8Array, upstream: Upstream): void
   /** An item could not be decoded, or does not fit the schema. */
   onInvalid(error: unknown, peerId: PeerId): void
   /** Items of this producer were missed. */
@@ -31,7 +31,7 @@ export interface LaneHost {
   /** A channel was made, connected, or ended. `connected` is the difference in how many are. */
   onChannel(connected: -1 | 0 | 1): void
   /** Nothing keeps this lane any more. */
-  forget(lane: Lane): void
+  forget(upstream: Upstream): void
 }
 
 /**
@@ -44,12 +44,12 @@ export interface LaneHost {
 type Phase = 'idle' | 'measuring' | 'joined' | 'waiting' | 'dormant'
 
 /** One consumer's way to one producer: whether it wants it, its place behind a subscription, and what it remembers of failures. */
-export class Lane implements Member {
+export class Upstream implements Subscriber {
   readonly peerId: PeerId
   readonly bufferSize: number
   channel: Channel | undefined
-  readonly #host: LaneHost
-  readonly #retry: Retry
+  readonly #host: UpstreamHost
+  readonly #retry: RetrySchedule
   #phase: Phase = 'idle'
   #entry: PeerEntry | undefined
   #subscription: Subscription | undefined
@@ -70,14 +70,14 @@ export class Lane implements Member {
   #cancelRetry: () => void = () => {}
   #cancelExpiry: () => void = () => {}
 
-  constructor(host: LaneHost, peerId: PeerId) {
+  constructor(host: UpstreamHost, peerId: PeerId) {
     this.#host = host
     this.peerId = peerId
     this.bufferSize = host.settings.bufferSize
     this.#retry = host.settings.retry(host.context.prng)
   }
 
-  get room(): Room {
+  get room(): Capacity {
     return { items: Math.max(0, this.bufferSize - this.#queued), bytes: Math.max(0, WINDOW_BYTES - this.#queuedBytes) }
   }
 
@@ -95,7 +95,7 @@ export class Lane implements Member {
   }
 
   /** The own entry says something new: who refused it may accept it. */
-  ownNews(): void {
+  ownEntryChanged(): void {
     this.#consider(true)
   }
 
@@ -139,7 +139,7 @@ export class Lane implements Member {
     this.#host.onChannel(1)
   }
 
-  onAway(): void {
+  onSuspended(): void {
     this.channel?.suspend()
     this.#host.onChannel(-1)
   }
@@ -208,10 +208,10 @@ export class Lane implements Member {
     if (this.#phase === 'measuring') return
     if (!this.#measured && settings.rules.require.length > 0) return void this.#measure()
     this.#cancelExpiry()
-    const judgement = context.judge(settings.rules, entry)
+    const decision = context.checkPeer(settings.rules, entry)
     if (this.#host.isClosed) return
-    if (!judgement.allowed) return void this.stop(judgement.reason)
-    this.#cancelExpiry = context.atExpiry(judgement.until, () => this.#consider(false))
+    if (!decision.allowed) return void this.stop(decision.reason)
+    this.#cancelExpiry = context.atExpiry(decision.until, () => this.#consider(false))
     if (news) {
       this.#synced = false
       this.#retry.reset()

@@ -10,11 +10,11 @@ import {
   type PeerId,
 } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Rules } from '../../config.ts'
+import type { PeerRules } from '../../config.ts'
 import { readWhere } from '../../wire/criteria.ts'
 import { decodeSubscribe, type Subscribe } from '../../wire/messages.ts'
-import { MAX_REQUEST_BYTES, PENDING, StreamCloseReasons } from '../../wire/protocol.ts'
-import type { NodeContext } from '../context.ts'
+import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, StreamCloseReasons } from '../../wire/protocol.ts'
+import type { StreamsContext } from '../context.ts'
 import { type StreamProducer, subscriptionKey } from './producer.ts'
 
 /** Thrown inside an admission to end it with a reason. */
@@ -30,12 +30,12 @@ class Refusal extends Error {
 }
 
 /** Judges who wants to subscribe, each on its own and within limits, and hands those who may to their producer. */
-export class Acceptor {
-  readonly #context: NodeContext
+export class SubscriptionAcceptor {
+  readonly #context: StreamsContext
   readonly #producerOf: (subscribe: Subscribe) => StreamProducer | undefined
-  readonly #pending = createInboundGate(PENDING)
+  readonly #pending = createInboundGate(PENDING_HANDSHAKES)
 
-  constructor(context: NodeContext, producerOf: (subscribe: Subscribe) => StreamProducer | undefined) {
+  constructor(context: StreamsContext, producerOf: (subscribe: Subscribe) => StreamProducer | undefined) {
     this.#context = context
     this.#producerOf = producerOf
   }
@@ -43,7 +43,7 @@ export class Acceptor {
   /** Takes an inbound stream. Never throws; whatever happens ends in a subscription or a close frame. */
   accept(stream: ByteStream): void {
     const { clock, endpoint } = this.#context
-    const link = createLink(stream, { clock, maxMessageBytes: MAX_REQUEST_BYTES, metrics: endpoint.metrics })
+    const link = createLink(stream, { clock, maxMessageBytes: MAX_SUBSCRIBE_BYTES, metrics: endpoint.metrics })
     const leave = this.#pending.enter(link.peerId)
     if (leave === undefined) {
       this.#context.metrics.rejected.add()
@@ -69,13 +69,13 @@ export class Acceptor {
     // From here on nothing waits: what was judged is what is registered, and later changes find it there.
     if (link.ended !== undefined) return
     const entry = this.#known(link.peerId)
-    const judgement = this.#context.judge(rules, entry)
+    const decision = this.#context.checkPeer(rules, entry)
     if (this.#offered(link, subscribe) !== producer) throw new Refusal(StreamCloseReasons.StreamNotFound, 'its producer was just closed')
-    if (!judgement.allowed) {
-      producer.dismiss(link.peerId, subscribe, judgement.reason)
-      throw new Refusal(judgement.reason, undefined, producer)
+    if (!decision.allowed) {
+      producer.dismiss(link.peerId, subscribe, decision.reason)
+      throw new Refusal(decision.reason, undefined, producer)
     }
-    const admitted = producer.admit({ link, entry, subscribe, matches, until: judgement.until })
+    const admitted = producer.admit({ link, entry, subscribe, matches, until: decision.until })
     if (!admitted) throw new Refusal(StreamCloseReasons.NotKept, undefined, producer)
     this.#context.metrics.accepted.add()
   }
@@ -98,7 +98,7 @@ export class Acceptor {
   }
 
   /** Would the caller be refused by an entry that is older than what it has? */
-  #isOutdated(peerId: PeerId, { version }: Subscribe, rules: Rules): boolean {
+  #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)
     return peerId !== this.#context.endpoint.id && entry.updatedAt < version && !this.#context.allows(rules, entry)
   }

@@ -2,41 +2,50 @@ import { type CloseReason, CloseReasons, idFromBytes, type Link, type Logger, ty
 import type { PeerEntry } from '@mosaik/discovery'
 import { Backlog } from '../../logic/backlog.ts'
 import type { Countable } from '../../logic/condition.ts'
-import { type Room, Window } from '../../logic/credit-window.ts'
+import { type Capacity, CreditWindow } from '../../logic/credit-window.ts'
 import type { Matcher } from '../../logic/criteria.ts'
-import { STABLE_MS } from '../../logic/retry.ts'
+import { STABLE_CONNECTION_MS } from '../../logic/retry.ts'
 import type { Lagging, PeerView } from '../../types.ts'
-import { type Credit, decodeCredit, encodeKept, encodeNotice, encodeStart, ESCAPE, type Resume, violation } from '../../wire/messages.ts'
+import {
+  type Credit,
+  decodeCredit,
+  encodeKept,
+  encodeNotice,
+  encodeStart,
+  ESCAPE,
+  type Resume,
+  protocolViolation,
+} from '../../wire/messages.ts'
 import { KEEP_MS, MAX_CREDIT_ITEMS, WINDOW_BYTES } from '../../wire/protocol.ts'
 import { Channel } from '../channel.ts'
-import type { NodeContext } from '../context.ts'
-import { type ProducerMetrics, Tally } from '../metrics.ts'
-import type { Place } from './fanout.ts'
-import { Grace } from './grace-period.ts'
+import type { StreamsContext } from '../context.ts'
+import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
+import type { HasRoom } from './fanout.ts'
+import { GracePeriod } from './grace-period.ts'
 
 /** Whoever fills outlets. */
-export interface OutletHost {
+export interface DownstreamHost {
   /** A waiting send may be taken now: there is room, or the grace is spent. */
   onRoom(): void
   /** Its connection was lost; it waits for its consumer node. */
-  onAway(): void
+  onSuspended(): void
   /** It is over; `unsent` items were still queued. Called once. */
-  onEnded(outlet: Outlet, reason: CloseReason, unsent: number): void
+  onEnded(downstream: Downstream, reason: CloseReason, unsent: number): void
 }
 
 /** Items that wait for a consumer node that is away, besides `WINDOW_BYTES`; then sends wait. */
-const AWAY_ITEMS = 65_536
+const SUSPENDED_ITEMS = 65_536
 
-export interface OutletOptions {
-  readonly context: NodeContext
-  readonly host: OutletHost
+export interface DownstreamOptions {
+  readonly context: StreamsContext
+  readonly host: DownstreamHost
   readonly metrics: ProducerMetrics
   readonly link: Link
   readonly entry: PeerEntry
   /** Which subscription of its peer this is: one of the same key takes its place. */
   readonly key: string
   readonly matches: Matcher | undefined
-  readonly credit: Room
+  readonly credit: Capacity
   readonly bufferSize: number
   readonly lagging: Lagging
   /** Items that this consumer has missed since it was cut off for being slow. */
@@ -50,28 +59,28 @@ export interface OutletOptions {
  * Where the producer waits for its consumers, it outlives its link: it keeps what the consumer node has not confirmed, and for
  * `KEEP_MS` after a loss the node can resume it.
  */
-export class Outlet implements Place, Countable {
+export class Downstream implements HasRoom, Countable {
   readonly channel: Channel
   readonly key: string
   readonly matches: Matcher | undefined
   /** Whether the consumer is on the producer's node. */
   readonly isLocal: boolean
-  readonly grace: Grace
+  readonly grace: GracePeriod
   /** Cancels the expiry timer of its tickets. */
   cancelExpiry: () => void = () => {}
   /** The round trip that `require` has seen. */
   seenRtt: number | undefined
-  readonly #host: OutletHost
+  readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
   readonly #logger: Logger
-  readonly #tally: Tally
-  readonly #context: NodeContext
+  readonly #sentCounter: BatchedCounter
+  readonly #context: StreamsContext
   readonly #lagging: Lagging
   readonly #bufferSize: number
   readonly #backlog: Backlog
   /** Undefined while its consumer node is away. */
   #link: Link | undefined
-  #window = new Window()
+  #window = new CreditWindow()
   /** What the consumer node can resume it by, once it has said that it can. */
   #id: UniqueId | undefined
   #stopWaiting: () => void = () => {}
@@ -83,13 +92,13 @@ export class Outlet implements Place, Countable {
   #over = false
   readonly #drainWaits: (() => void)[] = []
 
-  constructor(options: OutletOptions) {
+  constructor(options: DownstreamOptions) {
     const { context, link, entry } = options
     this.#context = context
     this.#host = options.host
     this.#metrics = options.metrics
     this.#logger = context.logger
-    this.#tally = new Tally(context.endpoint, this.#metrics.items, this.#metrics.bytes)
+    this.#sentCounter = new BatchedCounter(context.endpoint, this.#metrics.items, this.#metrics.bytes)
     this.#lagging = options.lagging
     this.#backlog = new Backlog(options.lagging === 'wait', options.lagging === 'wait' && options.matches === undefined)
     this.#bufferSize = options.bufferSize
@@ -99,11 +108,11 @@ export class Outlet implements Place, Countable {
     this.channel = new Channel(context, entry)
     this.channel.queued = () => this.#backlog.waiting
     this.isLocal = entry.peerId === context.endpoint.id
-    this.grace = new Grace({
+    this.grace = new GracePeriod({
       clock: context.clock,
       sent: this.channel,
       // A consumer that was cut off must not delay the others each time it returns.
-      from: context.clock.monotonic() + (options.missed > 0 ? STABLE_MS : 0),
+      from: context.clock.monotonic() + (options.missed > 0 ? STABLE_CONNECTION_MS : 0),
       rtt: () => context.rttOf(entry.peerId),
       onSpent: () => this.#host.onRoom(),
     })
@@ -115,7 +124,7 @@ export class Outlet implements Place, Countable {
   /** While its consumer node is away there is more: a process that was killed does not come back, and must not hold up the others. */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
-    return waiting < this.#bufferSize || (this.#link === undefined && waiting < AWAY_ITEMS && bytes < WINDOW_BYTES)
+    return waiting < this.#bufferSize || (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
   }
 
   /** Not while its consumer node is away: the process may have been killed, and then another consumer should get what is sent. */
@@ -157,7 +166,7 @@ export class Outlet implements Place, Countable {
     this.#backlog.confirm(received)
     this.#backlog.rewind()
     this.#expected = received
-    this.#window = new Window()
+    this.#window = new CreditWindow()
     this.#logger.info('%s is back; %d items wait for it', this.channel.peerId, this.#backlog.waiting)
     this.#attach(link, credit)
     this.#pump()
@@ -165,7 +174,7 @@ export class Outlet implements Place, Countable {
   }
 
   /** Ends it if its consumer node is away. */
-  endIfAway(reason: CloseReason): void {
+  endIfSuspended(reason: CloseReason): void {
     if (this.#link === undefined) this.#end(reason)
   }
 
@@ -220,13 +229,13 @@ export class Outlet implements Place, Countable {
     this.#linkReady = false
     channel.suspend()
     this.#logger.info('lost %s (%s); its subscription is kept for %d s', channel.peerId, reason.detail ?? reason.name, KEEP_MS / 1000)
-    const stopSearch = this.#context.search.start(channel.peerId)
+    const stopRedialing = this.#context.redialer.start(channel.peerId)
     const cancelEnd = this.#context.clock.after(KEEP_MS, () => this.#end(reason))
     this.#stopWaiting = () => {
-      stopSearch()
+      stopRedialing()
       cancelEnd()
     }
-    this.#host.onAway()
+    this.#host.onSuspended()
   }
 
   /** `closed`: the reason that holds in the end, where the other side has a say. */
@@ -247,7 +256,7 @@ export class Outlet implements Place, Countable {
   #onCredit(credit: Credit): void {
     const { items, bytes, received } = credit
     if (received !== undefined) {
-      if (this.#id === undefined || received > this.#expected) throw violation(`a credit that confirms ${received} items`)
+      if (this.#id === undefined || received > this.#expected) throw protocolViolation(`a credit that confirms ${received} items`)
       this.#backlog.confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
@@ -263,13 +272,13 @@ export class Outlet implements Place, Countable {
     this.#send(encodeKept(this.#id))
   }
 
-  #grant(credit: Room): void {
+  #grant(credit: Capacity): void {
     const { sent, sentBytes } = this.#backlog
     this.#window.grant(credit)
     const { items, bytes } = this.#window
-    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw violation('more credit than anyone may give')
+    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation('more credit than anyone may give')
     // An honest node may owe one confirmation, while it does not know yet that it is to confirm.
-    if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES) throw violation('credit without confirmation')
+    if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES) throw protocolViolation('credit without confirmation')
   }
 
   #pump(): void {
@@ -280,7 +289,7 @@ export class Outlet implements Place, Countable {
       this.#write(this.#backlog.shift(), number)
     }
     if (this.#backlog.waiting === 0) {
-      if (this.#expected !== this.#next) this.#tellDrops(this.#next)
+      if (this.#expected !== this.#next) this.#reportDrops(this.#next)
       for (const resolve of this.#drainWaits.splice(0)) resolve()
     }
     if (this.hasRoom) this.grace.stop()
@@ -288,7 +297,7 @@ export class Outlet implements Place, Countable {
   }
 
   #write(bytes: Uint8Array, number: number): void {
-    if (number !== this.#expected) this.#tellDrops(number)
+    if (number !== this.#expected) this.#reportDrops(number)
     this.#expected = number + 1
     this.#window.spend(bytes.length)
     if (bytes.length > 0) this.#send(bytes)
@@ -298,10 +307,10 @@ export class Outlet implements Place, Countable {
     }
     this.channel.datums += 1
     this.channel.bytes += bytes.length
-    this.#tally.add(bytes.length)
+    this.#sentCounter.add(bytes.length)
   }
 
-  #tellDrops(next: number): void {
+  #reportDrops(next: number): void {
     this.#send(ESCAPE)
     this.#send(encodeNotice(next - this.#expected))
     this.#expected = next

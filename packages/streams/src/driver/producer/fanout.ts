@@ -1,8 +1,8 @@
 import { type Clock, closedError, type Codec, createSlabAllocator, MosaikError } from '@mosaik/core'
 import type { Lagging, Sent } from '../../types.ts'
 import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
-import type { Outlet } from './downstream.ts'
-import { Absences } from './missed-items.ts'
+import type { Downstream } from './downstream.ts'
+import { MissedItems } from './missed-items.ts'
 
 /** A consumer that alone holds up a waiting `send` for so long is cut off under `disconnect`. */
 export const STALL_MS = 10_000
@@ -42,10 +42,10 @@ export class Fanout {
   datums = 0
   bytes = 0
   dropped = 0
-  readonly absences: Absences = new Absences()
+  readonly missedItems: MissedItems = new MissedItems()
   readonly #options: FanoutOptions
   /** Replaced, never changed: whoever goes through it is not disturbed. */
-  #outlets: readonly Outlet[] = []
+  #downstreams: readonly Downstream[] = []
   /** Some of them do not want everything. */
   #selective = false
   readonly #waiting = new Set<Waiting>()
@@ -59,18 +59,19 @@ export class Fanout {
     this.#options = options
   }
 
-  get outlets(): readonly Outlet[] {
-    return this.#outlets
+  get downstreams(): readonly Downstream[] {
+    return this.#downstreams
   }
 
-  add(outlet: Outlet): void {
-    this.#setOutlets([...this.#outlets, outlet])
+  add(downstream: Downstream): void {
+    this.#setDownstreams([...this.#downstreams, downstream])
   }
 
   /** `missed`: items that its consumer was too slow for. It will be told when it is back, with those that it misses until then. */
-  remove(outlet: Outlet, missed?: number): void {
-    if (missed !== undefined) this.absences.begin(outlet.key, { peerId: outlet.channel.peerId, matches: outlet.matches, missed })
-    this.#setOutlets(this.#outlets.filter((other) => other !== outlet))
+  remove(downstream: Downstream, missed?: number): void {
+    if (missed !== undefined)
+      this.missedItems.begin(downstream.key, { peerId: downstream.channel.peerId, matches: downstream.matches, missed })
+    this.#setDownstreams(this.#downstreams.filter((other) => other !== downstream))
   }
 
   send(datum: unknown, signal: AbortSignal | undefined): Promise<void> {
@@ -115,7 +116,7 @@ export class Fanout {
   }
 
   /** What sends wait for. */
-  obstacle(): string {
+  describeBlocker(): string {
     const { what, isOnline } = this.#options
     return `the ${what} ${isOnline() ? 'has consumers without room' : 'has too few consumers'}`
   }
@@ -132,46 +133,46 @@ export class Fanout {
 
   /** False: it has to wait. Otherwise it is in every queue where it belongs, and whoever had no room lags. */
   #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
-    const outlets = this.#outlets
-    const matching = this.#selective ? outlets.filter((outlet) => outlet.matches?.(datum) ?? true) : outlets
+    const downstreams = this.#downstreams
+    const matching = this.#selective ? downstreams.filter((downstream) => downstream.matches?.(datum) ?? true) : downstreams
     if (!mayTake(this.#options.lagging, matching)) return false
     if (canWait && matching.length > 1 && this.#waitsInGrace(matching)) return false
     if (matching.length === 0) {
-      this.absences.count(datum)
+      this.missedItems.count(datum)
       this.#options.undelivered(datum)
       return true
     }
     // Under `wait` every outlet keeps the item until it is confirmed, so it is adopted once for all of them.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
-    for (const outlet of matching) if (!outlet.push(item)) this.#lag(outlet)
-    this.absences.count(datum) // also for those that have just been cut off
+    for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
+    this.missedItems.count(datum) // also for those that have just been cut off
     this.datums += 1
     this.bytes += bytes.length
     return true
   }
 
   /** Whether a send waits for consumers without room although another has room. Under `drop` any remote consumer sets the pace. */
-  #waitsInGrace(matching: readonly Outlet[]): boolean {
+  #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false
-    for (const outlet of matching) {
-      if (outlet.hasRoom) continue
+    for (const downstream of matching) {
+      if (downstream.hasRoom) continue
       if (this.#options.lagging === 'drop' && matching.some(({ hasRoom, isLocal }) => hasRoom && !isLocal)) return false
-      if (outlet.grace.wait()) waits = true
+      if (downstream.grace.wait()) waits = true
     }
     return waits
   }
 
-  #setOutlets(outlets: readonly Outlet[]): void {
-    this.#outlets = outlets
-    this.#selective = outlets.some((outlet) => outlet.matches !== undefined)
+  #setDownstreams(downstreams: readonly Downstream[]): void {
+    this.#downstreams = downstreams
+    this.#selective = downstreams.some((downstream) => downstream.matches !== undefined)
   }
 
-  #lag(outlet: Outlet): void {
+  #lag(downstream: Downstream): void {
     if (this.#options.lagging === 'drop') {
       this.dropped += 1
-      return outlet.miss()
+      return downstream.miss()
     }
-    void outlet.end({ ...StreamCloseReasons.TooSlow, detail: 'its queue was full when a datum was sent' })
+    void downstream.end({ ...StreamCloseReasons.TooSlow, detail: 'its queue was full when a datum was sent' })
   }
 
   #wait(datum: unknown, bytes: Uint8Array, signal: AbortSignal | undefined): Promise<void> {
@@ -218,9 +219,9 @@ export class Fanout {
 
   #cutStalled(): void {
     for (const { datum } of this.#waiting) {
-      const stalled = this.#outlets.filter((outlet) => !outlet.hasRoom && (outlet.matches?.(datum) ?? true))
+      const stalled = this.#downstreams.filter((downstream) => !downstream.hasRoom && (downstream.matches?.(datum) ?? true))
       const reason = { ...StreamCloseReasons.TooSlow, detail: `no room for ${STALL_MS / 1000} s while a send waited` }
-      for (const outlet of stalled) void outlet.end(reason)
+      for (const downstream of stalled) void downstream.end(reason)
       break
     }
     this.settle()
@@ -233,7 +234,7 @@ export class Fanout {
   }
 
   #overflow(datum: unknown): MosaikError {
-    const message = `${this.#waiting.size} sends wait already: ${this.obstacle()}; await each send, or use trySend`
+    const message = `${this.#waiting.size} sends wait already: ${this.describeBlocker()}; await each send, or use trySend`
     return new MosaikError('ERR_OFFLINE', message, { datum })
   }
 
@@ -243,7 +244,7 @@ export class Fanout {
 }
 
 /** Where a datum may go. */
-export interface Place {
+export interface HasRoom {
   readonly hasRoom: boolean
 }
 
@@ -251,10 +252,10 @@ export interface Place {
  * May a datum be taken now, when these are the consumers it matches? Under `wait` all of them need room, otherwise one
  * is enough and the others lag. A datum that matches nobody may always be taken.
  */
-export function mayTake(lagging: Lagging, matching: readonly Place[]): boolean {
+export function mayTake(lagging: Lagging, matching: readonly HasRoom[]): boolean {
   const needsAll = lagging === 'wait'
-  for (const place of matching) {
-    if (place.hasRoom !== needsAll) return !needsAll
+  for (const consumer of matching) {
+    if (consumer.hasRoom !== needsAll) return !needsAll
   }
   return needsAll || matching.length === 0
 }

@@ -5,7 +5,7 @@ export const GRACE_MS = 500
 /** A consumer that has received this many items or bytes gets the full time again. */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
-export interface GraceOptions {
+export interface GracePeriodOptions {
   readonly clock: Clock
   /** Live counts of what was sent to the consumer. */
   readonly sent: { readonly datums: number; readonly bytes: number }
@@ -19,13 +19,13 @@ export interface GraceOptions {
  * Limits how long sends wait for a consumer with a full queue. In a burst the nearest consumer gets room first, and the others are one round
  * trip behind without being slow. Only waiting counts, since a producer that keeps its event loop busy receives no credit.
  */
-export class Grace {
-  readonly #options: GraceOptions
+export class GracePeriod {
+  readonly #options: GracePeriodOptions
   #spentMs = 0
   #renewedAt = { datums: 0, bytes: 0 }
   #waiting: { readonly since: number; readonly cancel: () => void } | undefined
 
-  constructor(options: GraceOptions) {
+  constructor(options: GracePeriodOptions) {
     this.#options = options
   }
 

@@ -11,7 +11,7 @@ interface Absence {
 }
 
 /** Counts what consumers miss that were cut off for being slow, until they are back, so that they can be told. */
-export class Absences {
+export class MissedItems {
   readonly #absent = new Map<string, Absence>()
 
   /** The subscription of this key was cut off, and with it so many items that waited. */

@@ -1,15 +1,15 @@
 import { CloseReasons, createClosing, explained, showAs, traced, waitNames, warnUnknownOptions } from '@mosaik/core'
 import type { CloseReason, Link, PeerId, UniqueId, Watch } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { DefinitionParts, ProducerSettings } from '../../config.ts'
-import type { NodeContext } from '../context.ts'
+import type { StreamDefinitionParts, ProducerSettings } from '../../config.ts'
+import type { StreamsContext } from '../context.ts'
 import { Fanout, TAKEN } from './fanout.ts'
 import type { ProducerMetrics } from '../metrics.ts'
-import { Outlet, SUPERSEDED } from './downstream.ts'
+import { Downstream, SUPERSEDED } from './downstream.ts'
 import { sendingStream } from '../web-streams.ts'
 import type { Matcher } from '../../logic/criteria.ts'
 import type { ChannelInfo, PeerCondition, Producer, Sent, Stats, StreamDef, StreamDescription, When } from '../../types.ts'
-import { Presence } from '../connected-peers.ts'
+import { ConnectedPeers } from '../connected-peers.ts'
 import type { Subscribe } from '../../wire/messages.ts'
 import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons } from '../../wire/protocol.ts'
 
@@ -19,9 +19,9 @@ export const DRAIN_MS = 2_000
 const HANG_UP_MS = 1_500
 
 export interface ProducerParts {
-  readonly context: NodeContext
+  readonly context: StreamsContext
   readonly definition: StreamDef<unknown>
-  readonly parts: DefinitionParts
+  readonly parts: StreamDefinitionParts
   readonly settings: ProducerSettings
   /** It is no longer offered; `done` when everything was delivered. */
   readonly onClose: (done: Promise<void>) => void
@@ -45,18 +45,18 @@ export class StreamProducer implements Producer<unknown> {
   readonly when: When
   readonly settings: ProducerSettings
   readonly #name: string
-  readonly #context: NodeContext
+  readonly #context: StreamsContext
   readonly #metrics: ProducerMetrics
-  readonly #presence: Presence
+  readonly #connectedPeers: ConnectedPeers
   readonly #fanout: Fanout
   readonly #onClose: (done: Promise<void>) => void
   readonly #withdraw: () => void
   #writable: WritableStream<unknown> | undefined
   readonly #closing = createClosing()
   /** Set while a send has waited for consumers. */
-  #stopSearch: (() => void) | undefined
+  #cancelLateWarning: (() => void) | undefined
   /** Somebody has been told that a consumer has another definition. */
-  #hasToldTypes = false
+  #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
 
   constructor({ context, definition, parts, settings, onClose }: ProducerParts) {
@@ -74,37 +74,37 @@ export class StreamProducer implements Producer<unknown> {
       codec: parts.codec,
       lagging: settings.lagging,
       clock,
-      isOnline: () => this.#presence.isOnline,
+      isOnline: () => this.#connectedPeers.isOnline,
       undelivered: (datum) => this.#undelivered(datum),
     })
-    this.#presence = new Presence({
+    this.#connectedPeers = new ConnectedPeers({
       what,
       clock,
       logger,
       onlineWhen: settings.onlineWhen,
-      channels: () => this.#fanout.outlets,
+      channels: () => this.#fanout.downstreams,
     })
-    this.when = this.#presence.when
+    this.when = this.#connectedPeers.when
     this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // may throw: the entry has limits
     context.metrics.producers.add(1)
   }
 
   get isOnline(): boolean {
-    return this.#presence.isOnline
+    return this.#connectedPeers.isOnline
   }
 
   get stats(): Stats {
     const { datums, bytes, dropped } = this.#fanout
-    return { datums, bytes, dropped, uptime: this.#presence.uptime }
+    return { datums, bytes, dropped, uptime: this.#connectedPeers.uptime }
   }
 
   get consumers(): readonly ChannelInfo[] {
-    return this.#fanout.outlets.map((outlet) => outlet.channel.info)
+    return this.#fanout.downstreams.map((downstream) => downstream.channel.info)
   }
 
   describe(): StreamDescription {
     const { id, isOnline, stats } = this
-    const peers = this.#fanout.outlets.map((outlet) => outlet.channel.info)
+    const peers = this.#fanout.downstreams.map((downstream) => downstream.channel.info)
     return { id, name: this.#name, role: 'producer', isOnline, stats, bufferSize: this.settings.bufferSize, peers }
   }
 
@@ -121,7 +121,7 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   condition(condition: PeerCondition): Watch<boolean> {
-    return this.#presence.condition(condition)
+    return this.#connectedPeers.condition(condition)
   }
 
   send(datum: unknown, options?: { readonly signal?: AbortSignal }): Promise<void> {
@@ -129,8 +129,8 @@ export class StreamProducer implements Producer<unknown> {
     const { signal } = options ?? {}
     const sent = this.#fanout.send(datum, signal)
     if (sent === TAKEN) return sent
-    if (!this.isOnline && this.#fanout.isWaiting) this.#stopSearch ??= this.#context.whenLate(() => this.#lack())
-    const wait = signal === undefined ? sent : explained(sent, signal, () => `waited to send; ${this.#fanout.obstacle()}`)
+    if (!this.isOnline && this.#fanout.isWaiting) this.#cancelLateWarning ??= this.#context.warnIfLate(() => this.#describeStall())
+    const wait = signal === undefined ? sent : explained(sent, signal, () => `waited to send; ${this.#fanout.describeBlocker()}`)
     return traced(wait, this.send)
   }
 
@@ -151,19 +151,19 @@ export class StreamProducer implements Producer<unknown> {
 
   /** Ends all subscriptions without waiting for their queues, which can no longer be delivered. */
   cutOff(): void {
-    for (const outlet of this.#fanout.outlets) void outlet.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
+    for (const downstream of this.#fanout.downstreams) void downstream.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
   }
 
   /** Does it keep a subscription by this name? Also while it closes. */
   keeps(id: UniqueId): boolean {
-    return this.#fanout.outlets.some((outlet) => outlet.isKeptAs(id))
+    return this.#fanout.downstreams.some((downstream) => downstream.isKeptAs(id))
   }
 
   /** Is there a place for this subscription? One that it takes over does not count. */
   hasCapacity(peerId: PeerId, key: string): 'yes' | 'no' | 'too many of this peer' {
-    const others = this.#fanout.outlets.filter((outlet) => outlet.key !== key)
+    const others = this.#fanout.downstreams.filter((downstream) => downstream.key !== key)
     if (others.length >= this.settings.maxConsumers) return 'no'
-    return others.filter((outlet) => outlet.channel.peerId === peerId).length >= MAX_SUBSCRIPTIONS_PER_PEER
+    return others.filter((downstream) => downstream.channel.peerId === peerId).length >= MAX_SUBSCRIPTIONS_PER_PEER
       ? 'too many of this peer'
       : 'yes'
   }
@@ -174,14 +174,14 @@ export class StreamProducer implements Producer<unknown> {
    */
   admit({ link, entry, subscribe, matches, until }: Admitted): boolean {
     const key = subscriptionKey(entry.peerId, subscribe)
-    const old = this.#fanout.outlets.find((outlet) => outlet.key === key)
+    const old = this.#fanout.downstreams.find((downstream) => downstream.key === key)
     if (subscribe.resume !== undefined) {
       if (old?.resume(link, subscribe.resume, subscribe.credit) !== true) return false
       this.#admitted(old, until)
       return true
     }
     void old?.end(SUPERSEDED)
-    const outlet = new Outlet({
+    const downstream = new Downstream({
       context: this.#context,
       metrics: this.#metrics,
       link,
@@ -191,26 +191,26 @@ export class StreamProducer implements Producer<unknown> {
       credit: subscribe.credit,
       bufferSize: this.settings.bufferSize,
       lagging: this.settings.lagging,
-      missed: this.#fanout.absences.end(key),
+      missed: this.#fanout.missedItems.end(key),
       host: {
         onRoom: () => this.#fanout.settle(),
-        onAway: () => this.#changed(),
+        onSuspended: () => this.#changed(),
         onEnded: (ended, reason, unsent) => {
-          if (reason.code === CloseReasons.ProtocolViolation.code) this.#tellTypes(ended, reason)
+          if (reason.code === CloseReasons.ProtocolViolation.code) this.#warnOfTypeMismatch(ended, reason)
           this.#remove(ended, reason.code === StreamCloseReasons.TooSlow.code ? unsent : undefined)
         },
       },
     })
-    this.#fanout.add(outlet)
+    this.#fanout.add(downstream)
     this.#metrics.consumers.add(1)
-    this.#admitted(outlet, until)
+    this.#admitted(downstream, until)
     return true
   }
 
   /** A rule or ticket refuses a peer that asks for this subscription: one that waits for it has no more reason to. */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
-    for (const outlet of this.#fanout.outlets) if (outlet.key === key) outlet.endIfAway(reason)
+    for (const downstream of this.#fanout.downstreams) if (downstream.key === key) downstream.endIfSuspended(reason)
   }
 
   rejected(): void {
@@ -219,18 +219,18 @@ export class StreamProducer implements Producer<unknown> {
 
   /** A consumer's entry or round trip may have changed: does it still satisfy the rules? */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
-    if (entry === undefined) this.#fanout.absences.forget(peerId)
+    if (entry === undefined) this.#fanout.missedItems.forget(peerId)
     let changed = false
-    for (const outlet of this.#fanout.outlets) {
-      if (outlet.channel.peerId !== peerId) continue
+    for (const downstream of this.#fanout.downstreams) {
+      if (downstream.channel.peerId !== peerId) continue
       if (entry === undefined) {
-        void outlet.end({ ...CloseReasons.UnknownPeer, detail: 'the consumer has left the catalog' })
+        void downstream.end({ ...CloseReasons.UnknownPeer, detail: 'the consumer has left the catalog' })
         continue
       }
       changed = true
-      if (entry.startedAt !== outlet.channel.entry.startedAt) outlet.endIfAway(RESTARTED)
-      outlet.channel.entry = entry
-      this.#judge(outlet)
+      if (entry.startedAt !== downstream.channel.entry.startedAt) downstream.endIfSuspended(RESTARTED)
+      downstream.channel.entry = entry
+      this.#checkPeer(downstream)
     }
     if (changed) this.#changed()
   }
@@ -238,41 +238,41 @@ export class StreamProducer implements Producer<unknown> {
   /** Round trips may have been measured: reviews those whose rules could see a difference. */
   reviewRtts(): void {
     if (this.settings.rules.require.length === 0) return
-    for (const outlet of this.#fanout.outlets) {
-      const rtt = this.#context.rttOf(outlet.channel.peerId)
-      if (rtt === outlet.seenRtt) continue
-      outlet.seenRtt = rtt
-      this.#judge(outlet)
+    for (const downstream of this.#fanout.downstreams) {
+      const rtt = this.#context.rttOf(downstream.channel.peerId)
+      if (rtt === downstream.seenRtt) continue
+      downstream.seenRtt = rtt
+      this.#checkPeer(downstream)
     }
   }
 
-  #admitted(outlet: Outlet, until: number | 'never'): void {
+  #admitted(downstream: Downstream, until: number | 'never'): void {
     this.#metrics.accepted.add()
-    this.#expireAt(outlet, until)
+    this.#expireAt(downstream, until)
     this.#changed()
   }
 
-  #judge(outlet: Outlet): void {
-    const judgement = this.#context.judge(this.settings.rules, outlet.channel.entry)
-    if (judgement.allowed) return this.#expireAt(outlet, judgement.until)
-    void outlet.end(judgement.reason)
+  #checkPeer(downstream: Downstream): void {
+    const decision = this.#context.checkPeer(this.settings.rules, downstream.channel.entry)
+    if (decision.allowed) return this.#expireAt(downstream, decision.until)
+    void downstream.end(decision.reason)
   }
 
-  #expireAt(outlet: Outlet, until: number | 'never'): void {
-    outlet.cancelExpiry()
-    outlet.cancelExpiry = outlet.isOver ? () => {} : this.#context.atExpiry(until, () => this.#judge(outlet))
+  #expireAt(downstream: Downstream, until: number | 'never'): void {
+    downstream.cancelExpiry()
+    downstream.cancelExpiry = downstream.isOver ? () => {} : this.#context.atExpiry(until, () => this.#checkPeer(downstream))
   }
 
-  #remove(outlet: Outlet, missed: number | undefined): void {
-    if (!this.#fanout.outlets.includes(outlet)) return
-    this.#fanout.remove(outlet, missed)
+  #remove(downstream: Downstream, missed: number | undefined): void {
+    if (!this.#fanout.downstreams.includes(downstream)) return
+    this.#fanout.remove(downstream, missed)
     this.#metrics.consumers.add(-1)
     this.#changed()
   }
 
-  #tellTypes({ channel }: Outlet, { detail, name }: CloseReason): void {
-    if (this.#hasToldTypes) return
-    this.#hasToldTypes = true
+  #warnOfTypeMismatch({ channel }: Downstream, { detail, name }: CloseReason): void {
+    if (this.#hasWarnedOfTypes) return
+    this.#hasWarnedOfTypes = true
     this.#context.logger.warn(
       '%s cannot read what the producer of %s sends; give both nodes the same definition: %s',
       channel.peerId,
@@ -283,20 +283,20 @@ export class StreamProducer implements Producer<unknown> {
 
   #changed(): void {
     if (this.#closing.hasBegun) return
-    this.#presence.update()
-    if (this.isOnline) this.#endSearch()
+    this.#connectedPeers.update()
+    if (this.isOnline) this.#stopLateWarning()
     this.#fanout.settle()
   }
 
   /** What keeps sends from being taken, if any waits. */
-  #lack(): string | undefined {
+  #describeStall(): string | undefined {
     if (!this.#fanout.isWaiting) return undefined
-    return `${this.#fanout.obstacle()}, and a send has waited for 10 s; consumers need the same name and version in defineStream, and another node, or includeLocal on this one`
+    return `${this.#fanout.describeBlocker()}, and a send has waited for 10 s; consumers need the same name and version in defineStream, and another node, or includeLocal on this one`
   }
 
-  #endSearch(): void {
-    this.#stopSearch?.()
-    this.#stopSearch = undefined
+  #stopLateWarning(): void {
+    this.#cancelLateWarning?.()
+    this.#cancelLateWarning = undefined
   }
 
   #undelivered(datum: unknown): void {
@@ -309,22 +309,22 @@ export class StreamProducer implements Producer<unknown> {
 
   async #close(): Promise<void> {
     this.#withdraw()
-    this.#endSearch()
+    this.#stopLateWarning()
     this.#fanout.close()
-    this.#presence.leave()
+    this.#connectedPeers.leave()
     this.#errorWritable?.()
     const reason = CloseReasons.GracefulShutdown
     const { clock } = this.#context
     await Promise.all(
-      this.#fanout.outlets.map(async (outlet) => {
+      this.#fanout.downstreams.map(async (downstream) => {
         const timeout = Promise.withResolvers<void>()
         const cancel = clock.after(DRAIN_MS, timeout.resolve)
-        await Promise.race([outlet.drained(), timeout.promise])
+        await Promise.race([downstream.drained(), timeout.promise])
         cancel()
-        await outlet.end(reason, HANG_UP_MS)
+        await downstream.end(reason, HANG_UP_MS)
       }),
     )
-    this.#presence.close()
+    this.#connectedPeers.close()
     this.#context.metrics.producers.add(-1)
     this.#metrics.close()
   }
