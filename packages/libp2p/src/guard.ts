@@ -1,4 +1,5 @@
-import type { Clock, Logger } from '@mosaik/core'
+import { type Clock, createMetrics, type Logger, type Metrics, noMetrics, silentLogger } from '@mosaik/core'
+import { systemLogger } from '@mosaik/core/system'
 
 // No caller can catch an exception in a timer, an event listener or a background task, so it would end the process.
 
@@ -26,5 +27,81 @@ export function guardedClock(clock: Clock, logger: Logger): Clock {
     monotonic: () => clock.monotonic(),
     after: (ms, task) => clock.after(ms, guarded(logger, 'a timer', task)),
     turn: (task) => clock.turn(guarded(logger, 'a timer', task)),
+  }
+}
+
+// A logger and metrics of the user's are called in the middle of everything. What they throw must not end that: it is a warning of the
+// process, once for each of them.
+
+type Attempt = <T>(run: () => T, instead: T) => T
+
+function attempts(what: string): Attempt {
+  let isKnown = false
+  return (run, instead) => {
+    try {
+      return run()
+    } catch (error) {
+      if (!isKnown)
+        process.emitWarning(`${what} threw; this is said once: ${error instanceof Error ? (error.stack ?? error.message) : error}`)
+      isKnown = true
+      return instead
+    }
+  }
+}
+
+/** One that never throws. Default: the system's; `false`: none. */
+export function loggerOf(given: Logger | false | undefined): Logger {
+  if (given === false) return silentLogger
+  if (given === undefined || given === systemLogger || given === silentLogger) return given ?? systemLogger
+  return guardedLogger(given, attempts('the logger'))
+}
+
+function guardedLogger(logger: Logger, attempt: Attempt): Logger {
+  const line =
+    (level: 'debug' | 'info' | 'warn' | 'error') =>
+    (...args: unknown[]): void =>
+      attempt(() => logger[level](...args), undefined)
+  const guarded: Logger = { debug: line('debug'), info: line('info'), warn: line('warn'), error: line('error') }
+  if (logger.forComponent !== undefined) {
+    guarded.forComponent = (name) =>
+      guardedLogger(
+        attempt(() => logger.forComponent?.(name) ?? logger, logger),
+        attempt,
+      )
+  }
+  return guarded
+}
+
+const OURS: unknown = Object.getPrototypeOf(createMetrics())
+
+/** Metrics whose series never throw. Default: none. */
+export function metricsOf(given: Metrics | undefined): Metrics {
+  if (given === undefined || given === noMetrics || Object.getPrototypeOf(given) === OURS) return given ?? noMetrics
+  return guardedMetrics(given, attempts('the metrics'))
+}
+
+function guardedMetrics(given: Metrics, attempt: Attempt): Metrics {
+  const { beforeText, scope } = given
+  return {
+    counter: (...args) => {
+      const counter = attempt(() => given.counter(...args), noMetrics.counter(''))
+      return { add: (n) => attempt(() => counter.add(n), undefined) }
+    },
+    gauge: (...args) => {
+      const gauge = attempt(() => given.gauge(...args), noMetrics.gauge(''))
+      return { set: (value) => attempt(() => gauge.set(value), undefined), add: (n) => attempt(() => gauge.add(n), undefined) }
+    },
+    histogram: (...args) => {
+      const histogram = attempt(() => given.histogram(...args), noMetrics.histogram(''))
+      return { observe: (value) => attempt(() => histogram.observe(value), undefined) }
+    },
+    text: (options) => given.text(options),
+    ...(beforeText !== undefined && { beforeText: (task) => beforeText.call(given, task) }),
+    ...(scope !== undefined && {
+      scope: () => {
+        const scoped = scope.call(given)
+        return { ...guardedMetrics(scoped, attempt), close: () => attempt(() => scoped.close(), undefined) }
+      },
+    }),
   }
 }

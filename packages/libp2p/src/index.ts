@@ -13,5 +13,5 @@
  * @module
  */
 export { createEndpoint } from './endpoint.ts'
-export type { ZeroConfig } from './logic/reach.ts'
+export type { ZeroConfig } from './rendezvous/logic/zero-config.ts'
 export type { EndpointInput, EndpointOptions, RelayOption } from './options.ts'

@@ -5,23 +5,28 @@ import {
   generateSecretKey,
   joinAddress,
   listenAddresses,
+  type LoggedWarning,
+  type Logger,
+  type Metrics,
   MosaikError,
+  type NetworkSecret,
+  type NetworkSecrets,
   optionNames,
+  type PeerId,
   peerIdOf,
   rememberWarnings,
+  type SecretKey,
   warnUnknownOptions,
 } from '@mosaik/core'
-import type { LoggedWarning, Logger, Metrics, NetworkSecret, NetworkSecrets, PeerId, SecretKey } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 import { multiaddr } from '@multiformats/multiaddr'
 import { Memory, QUIC_V1, TCP, Unix } from '@multiformats/multiaddr-matcher'
-import { hasIp6 } from './interfaces.ts'
-import { isUnspecified } from './logic/dial-order.ts'
-import { REACHES, waysOf } from './logic/reach.ts'
-import type { Ways, ZeroConfig } from './logic/reach.ts'
-import { loggerOf, metricsOf } from './observers.ts'
-import { dialableOf } from './target.ts'
-import { isTlsAddress } from './tls/address.ts'
+import { isUnspecified } from './dial/logic/dial-order.ts'
+import { dialableOf } from './dial/target.ts'
+import { loggerOf, metricsOf } from './guard.ts'
+import { REACHES, type Ways, waysOf, type ZeroConfig } from './rendezvous/logic/zero-config.ts'
+import { hasIp6 } from './system.ts'
+import { isTlsAddress } from './transport/tls/address.ts'
 
 /** How an endpoint takes part in relaying. */
 export type RelayOption = 'off' | { servers: readonly string[] } | { serve: true }

@@ -2,10 +2,10 @@ import type { Clock, Logger } from '@mosaik/core'
 import type { Peer, PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { Libp2p } from 'libp2p'
-import { Expiry } from './expiry.ts'
+import { Expiry } from './timers.ts'
 import { logFailure } from './guard.ts'
-import type { Datastore } from './rendezvous/record-store.ts'
-import { RECORD_VALIDITY } from './rendezvous/tables.ts'
+import type { Datastore } from './rendezvous/kad/record-store.ts'
+import { RECORD_VALIDITY } from './rendezvous/kad/config.ts'
 
 /** Time for which a record outlives the last connection, ms. libp2p still reads the record when it reports the disconnect. */
 const GRACE_MS = 1000

@@ -4,7 +4,7 @@ import { createEndpoint } from '../src/index.ts'
 import { createNode, startNode, stopNode } from '../src/node.ts'
 import { resolveOptions } from '../src/options.ts'
 import { PeerRecords } from '../src/peer-records.ts'
-import { Session } from '../src/session.ts'
+import { Session } from '../src/connection/peer-connection.ts'
 import { systemClock } from '@mosaik/core/system'
 import { silentLogger } from '@mosaik/core'
 

@@ -1,15 +1,23 @@
-import { componentLogger, createWatch, MAX_GOSSIP_BYTES, MosaikError } from '@mosaik/core'
-import type { Counter, Gossip, GossipTopic, GossipVerdict, Logger, PeerId, WatchSource } from '@mosaik/core'
 import type { GossipSub, Message, TopicValidatorFn, TopicValidatorResult } from '@libp2p/gossipsub'
-import { Expiry } from '../expiry.ts'
+import {
+  componentLogger,
+  type Counter,
+  createWatch,
+  type Gossip,
+  type GossipTopic,
+  type GossipVerdict,
+  type Logger,
+  MAX_GOSSIP_BYTES,
+  MosaikError,
+  type PeerId,
+  type WatchSource,
+} from '@mosaik/core'
 import { logFailure } from '../guard.ts'
-import { componentsOf } from '../node-components.ts'
-import { toNextTick } from '../logic/grid.ts'
-import type { Host } from '../seam.ts'
-import { Carrier } from './carrier.ts'
-import { BUSY_MS, Pace, QUIET_MS } from './pace.ts'
-import { createRouter, isWhole, PROTOCOL, runHeartbeat, sendTogether, startRouter, stopRouter } from './router.ts'
-import { createStanding, STANDING } from './standing.ts'
+import { componentsOf, type Host } from '../host.ts'
+import { Expiry, toNextTick } from '../timers.ts'
+import { createStanding, STANDING } from './peer-score.ts'
+import { BUSY_MS, createRouter, isWhole, Pace, PROTOCOL, QUIET_MS, runHeartbeat, sendTogether, startRouter, stopRouter } from './router.ts'
+import { Carrier } from './streams.ts'
 
 const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
 /** What too much talk weighs beside a rejected message. */

@@ -1,11 +1,8 @@
-import type { PeerId } from '@mosaik/core'
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
-import { start, stop } from '@libp2p/interface'
-import type { Connection, PeerId as Libp2pPeerId } from '@libp2p/interface'
-import { componentsOf, varied } from '../node-components.ts'
-import type { Host } from '../seam.ts'
-import { MAX_RELAYED, STOP_PROTOCOL } from './circuit.ts'
-import { createSlots } from './slots.ts'
+import { type Connection, type PeerId as Libp2pPeerId, start, stop } from '@libp2p/interface'
+import type { PeerId } from '@mosaik/core'
+import { componentsOf, type Host, varied } from '../host.ts'
+import { MAX_RELAYED, STOP_PROTOCOL } from './transport.ts'
 
 /**
  * What one relay carries at most. Time and volume per connection are not limited (libp2p's 2 min and 128 KiB suit public
@@ -68,5 +65,39 @@ export async function createRelayServer(host: Host, limits: typeof LIMITS = LIMI
       remove()
       await stop(server)
     },
+  }
+}
+
+/** Lifetime that clients are told, s. A slot really ends with its holder's connection. */
+const STATED_SECONDS = 60 * 60
+
+/** A peer id, of ours or of libp2p's. */
+type Holder = { toString(): string }
+
+/** What a relay of libp2p asks of its table of slots. */
+interface Slots {
+  reserve(holder: Holder): { readonly status: 'OK' | 'RESERVATION_REFUSED'; readonly expire?: number }
+  get(holder: Holder): { readonly signal: AbortSignal } | undefined
+  removeReservation(holder: Holder): void
+  clear(): void
+}
+
+/**
+ * The peers that can be reached through this relay. Slots have no timer: libp2p's own table forgets to cancel some, which then end
+ * renewed slots and every stream through them.
+ */
+function createSlots(max: number): Slots {
+  const holders = new Set<string>()
+  const slot = { signal: new AbortController().signal }
+  return {
+    reserve(holder) {
+      const id = holder.toString()
+      if (holders.size >= max && !holders.has(id)) return { status: 'RESERVATION_REFUSED' }
+      holders.add(id)
+      return { status: 'OK', expire: Math.round(Date.now() / 1_000) + STATED_SECONDS }
+    },
+    get: (holder) => (holders.has(holder.toString()) ? slot : undefined),
+    removeReservation: (holder) => void holders.delete(holder.toString()),
+    clear: () => holders.clear(),
   }
 }

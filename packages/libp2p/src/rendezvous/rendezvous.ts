@@ -1,10 +1,10 @@
 import { createClosing, MosaikError, splitAddress } from '@mosaik/core'
 import type { PeerId, Rendezvous, RendezvousSession, RendezvousTable } from '@mosaik/core'
-import type { Host } from '../seam.ts'
-import { createIdentity } from './identity.ts'
+import type { Host } from '../host.ts'
+import { createIdentity } from './kad/identify.ts'
 import { createMachinePeers } from './machine.ts'
 import type { PeerSource } from './source.ts'
-import { settingsOf } from './tables.ts'
+import { settingsOf } from './kad/config.ts'
 
 export interface RendezvousPart {
   readonly rendezvous: Rendezvous
@@ -20,7 +20,7 @@ async function openSources(host: Host): Promise<readonly PeerSource[]> {
   const sources: PeerSource[] = []
   if (machine) sources.push(createMachinePeers(host))
   if (mdns) sources.push(await (await import('./mdns.ts')).createLocalPeers(host))
-  if (mainline) sources.push((await import('../mainline/peers.ts')).createMainlinePeers(host))
+  if (mainline) sources.push((await import('./mainline/peers.ts')).createMainlinePeers(host))
   return sources
 }
 
@@ -43,7 +43,7 @@ export async function createRendezvous(host: Host): Promise<RendezvousPart> {
       return nowhere
     }
     const settings = settingsOf(table)
-    const opening = import('./session.ts').then(({ openSession }) => openSession(host, identity, settings))
+    const opening = import('./kad/dht.ts').then(({ openSession }) => openSession(host, identity, settings))
     sessions.set(table.kind, opening)
     const forget = (): void => void (sessions.get(table.kind) === opening && sessions.delete(table.kind))
     try {

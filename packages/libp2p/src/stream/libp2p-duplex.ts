@@ -1,5 +1,11 @@
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Duplex, DuplexSink } from './duplex.ts'
+import { PipedStream } from './pipe-muxer.ts'
+
+/** The bytes of a negotiated libp2p stream, by the shortest way there is. The stream itself must not be used any more. */
+export function duplexOf(stream: Stream): Duplex {
+  return stream instanceof PipedStream ? stream.takePipe() : new Libp2pDuplex(stream)
+}
 
 const MAX_BATCH_BYTES = 64 * 1024
 /** So much may wait in libp2p's buffer of a stream before its writer is stopped. */

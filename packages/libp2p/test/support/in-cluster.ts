@@ -13,7 +13,7 @@ if (cluster.isPrimary) {
   console.log(JSON.stringify(requests))
 } else {
   const { createEndpoint } = await import('../../src/index.ts')
-  const { searchGateways } = await import('../../src/upnp/search.ts')
+  const { searchGateways } = await import('../../src/nat/upnp.ts')
   const unix = `/unix/${encodeURIComponent(process.argv[2] as string)}`
   await createEndpoint('cluster', { listen: [0, '/ip4/127.0.0.1/tcp/0/tls', unix], mdns: true, logger: false })
   await searchGateways({ clock: systemClock, logger: silentLogger, signal: AbortSignal.timeout(100) })

@@ -1,4 +1,4 @@
-import { Mux } from '../../src/mux/mux.ts'
+import { Mux } from '../../src/transport/mux/mux.ts'
 import type { DuplexSink, Pipe } from '../../src/stream/duplex.ts'
 
 export interface MuxSide {

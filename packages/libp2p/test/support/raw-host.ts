@@ -8,8 +8,8 @@ import { memory } from '@libp2p/memory'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Connection } from '@libp2p/interface'
 import { createLibp2p } from 'libp2p'
-import { quic } from '../../src/quic/transport.ts'
-import type { Host, NodeParts } from '../../src/seam.ts'
+import { quic } from '../../src/transport/quic/transport.ts'
+import type { Host, NodeParts } from '../../src/host.ts'
 import type { ResolvedOptions } from '../../src/options.ts'
 
 export interface RawHostOptions {

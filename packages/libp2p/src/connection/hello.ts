@@ -1,0 +1,127 @@
+import { createHmac, createSecretKey, type KeyObject, scrypt, timingSafeEqual } from 'node:crypto'
+import {
+  type CloseReason,
+  CloseReasons,
+  deriveId,
+  idFromBytes,
+  isPeerId,
+  MosaikError,
+  type NetworkId,
+  networkProof,
+  type NetworkSecrets,
+  type PeerId,
+  type SecretMismatch,
+  toBytes,
+  type UniqueId,
+} from '@mosaik/core'
+import { type Ack, CONTROL_VERSION, type Hello } from './control-stream.ts'
+
+/** Why a hello is refused. */
+export interface Refusal {
+  readonly reason: CloseReason
+  /** For the metric. */
+  readonly label: string
+  readonly detail: string
+}
+
+export type AckFields = Pick<Ack, 'version' | 'proof' | 'incarnation'>
+
+/** What this node says in a hello or an ack, and what it expects of the other's. */
+export interface Greeting {
+  hello(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation' | 'secretProofs'>
+  /** Returns the fields of the ack, or why the hello is refused. Warns if the secrets do not match. */
+  judgeHello(peer: PeerId, hello: Hello): AckFields | Refusal
+  /** Undefined when the ack is good. */
+  judgeAck(peer: PeerId, ack: Ack): MosaikError | undefined
+  /** Returns the error for a refusal that the peer has sent. Warns if the secrets do not match. */
+  refusedBy(peer: PeerId, code: number, detail: string): MosaikError
+}
+
+export interface GreetingInit {
+  readonly id: PeerId
+  readonly networkId: NetworkId
+  readonly secrets: NetworkSecrets
+  /** Keys derived from `secrets`. */
+  readonly keys: readonly KeyObject[]
+}
+
+/** Details of a refusal with code 101, and what each means to the acceptor that sends it and to the dialer that receives it. */
+const MISMATCHES = {
+  SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
+  NoSecret: { acceptor: 'missing-on-this-node', dialer: 'missing-on-peer' },
+  DifferentSecret: { acceptor: 'different', dialer: 'different' },
+} as const satisfies Record<string, Record<string, SecretMismatch>>
+
+const OTHER_NETWORK: Refusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
+
+export function createGreeting({ id, networkId, secrets, keys }: GreetingInit, incarnation: string): Greeting {
+  // A node that requires a secret proves the name under another id, which nodes of earlier releases refuse.
+  const closedId = deriveId(networkId, 'closed')
+  const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
+  const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>
+    isPeerId(peer) && isEqual(proof, networkProof(network, peer, id))
+  return {
+    hello: (peer) => ({
+      ...fields(networkProof(secrets.isOpen ? networkId : closedId, id, peer)),
+      ...(keys.length > 0 && { secretProofs: keys.map((key) => secretProof(key, 'hello', id, peer)) }),
+    }),
+    judgeHello: (peer, { version, proof, secretProofs = [] }) => {
+      if (version !== CONTROL_VERSION) {
+        const detail = `control version ${CONTROL_VERSION} is spoken here, not ${version}`
+        return { reason: CloseReasons.ProtocolViolation, label: 'version', detail }
+      }
+      const isPeerOpen = provesName(networkId, peer, proof)
+      if (!isPeerOpen && !provesName(closedId, peer, proof)) return OTHER_NETWORK
+      const shared = keys.find((key) => secretProofs.some((given) => isEqual(given, secretProof(key, 'hello', peer, id))))
+      if (shared !== undefined) return fields(secretProof(shared, 'ack', id, peer))
+      if (isPeerOpen && secrets.isOpen) return fields(networkProof(networkId, id, peer))
+      const detail = keys.length === 0 ? 'NoSecret' : secretProofs.length === 0 ? 'SecretRequired' : 'DifferentSecret'
+      secrets.report(peer, MISMATCHES[detail].acceptor)
+      return { reason: CloseReasons.DifferentNetwork, label: 'secret', detail }
+    },
+    judgeAck: (peer, { version, proof }) => {
+      if (version !== CONTROL_VERSION) {
+        return new MosaikError('ERR_UNREACHABLE', `${peer} speaks control version ${version}, not ${CONTROL_VERSION}`)
+      }
+      if (keys.some((key) => isEqual(proof, secretProof(key, 'ack', peer, id)))) return undefined
+      return secrets.isOpen && provesName(networkId, peer, proof) ? undefined : differentNetwork(peer)
+    },
+    refusedBy: (peer, code, detail) => {
+      if (code !== CloseReasons.DifferentNetwork.code)
+        return new MosaikError('ERR_UNREACHABLE', `${peer} refused the connection: ${detail} (${code})`)
+      if (Object.hasOwn(MISMATCHES, detail)) return secrets.report(peer, MISMATCHES[detail as keyof typeof MISMATCHES].dialer)
+      return differentNetwork(peer, secrets.isOpen ? '' : ', and a release that supports a network secret')
+    },
+  }
+}
+
+/** The error of a proof that does not match. */
+export function differentNetwork(peer: PeerId, more = ''): MosaikError {
+  return new MosaikError('ERR_DIFFERENT_NETWORK', `${peer} is of a different network; both sides must use the same network name${more}`)
+}
+
+const isEqual = (a: UniqueId, b: UniqueId): boolean => timingSafeEqual(toBytes(a), toBytes(b))
+
+export const CLOSING: Refusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
+/** Two nodes use one secret key. Both are told by whoever they connect to. */
+export const TWIN: CloseReason = { code: 409, name: 'SecretKeyInUse' }
+export const TWIN_REFUSAL: Refusal = { reason: TWIN, label: 'twin', detail: 'another node uses the same secret key' }
+
+/** Cost of one guess at a secret, and of one secret at the start of a node: 16 MiB of memory. These values are part of the protocol. */
+const SCRYPT = { N: 2 ** 14, r: 8, p: 1 } as const
+const KEY_BYTES = 32
+
+/** Derives one key from each secret, off the event loop. The network id is the salt. */
+export function deriveKeys(secrets: NetworkSecrets, networkId: NetworkId): Promise<KeyObject[]> {
+  const salt = Buffer.concat([Buffer.from('mosaik network secret'), toBytes(networkId)])
+  const derive = (secret: Uint8Array): Promise<KeyObject> =>
+    new Promise((resolve, reject) => {
+      scrypt(secret, salt, KEY_BYTES, SCRYPT, (error, key) => (error === null ? resolve(createSecretKey(key)) : reject(error)))
+    })
+  return Promise.all(secrets.values().map(derive))
+}
+
+/** Proves that `sender` has the key. The proof is valid only in this type of frame, from this sender to this receiver. */
+export function secretProof(key: KeyObject, frame: 'hello' | 'ack', sender: PeerId, receiver: PeerId): UniqueId {
+  return idFromBytes(createHmac('sha256', key).update(`${frame} ${sender} ${receiver}`).digest())
+}

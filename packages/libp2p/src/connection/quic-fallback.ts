@@ -1,0 +1,86 @@
+import { MosaikError, sleep } from '@mosaik/core'
+import type { Clock, Logger, PeerId } from '@mosaik/core'
+import { multiaddr } from '@multiformats/multiaddr'
+import type { Libp2p } from 'libp2p'
+import { raceSignal } from 'race-signal'
+import type { AddressBook } from '../dial/logic/address-book.ts'
+import { dialOrder, isTcpText } from '../dial/logic/dial-order.ts'
+import { udpAddresses } from '../transport/quic/address.ts'
+import type { OwnQuic } from '../transport/quic/transport.ts'
+import { quicOf } from '../nat/observed-address.ts'
+import type { Session } from './peer-connection.ts'
+import type { Ways } from './transport-selector.ts'
+
+/** Time for the peer's process to answer over QUIC, and after that over TCP, ms. */
+const ANSWER_MS = 1000
+/** QUIC addresses of the peer that are probed. */
+const MAX_PROBES = 4
+/** No node serves this protocol: the refusal is the answer. */
+const PROBE_PROTOCOL = '/mosaik/probe'
+/** The first line of libp2p's protocol negotiation, which the other side repeats. */
+const NEGOTIATION_HEADER = Buffer.from('\x13/multistream/1.0.0\n')
+
+export interface TcpFallbackInit {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly libp2p: Libp2p
+  readonly book: AddressBook
+  readonly ways: Ways
+  /** Aborts when the endpoint closes. */
+  readonly signal: AbortSignal
+  /** The verified connection to a peer. */
+  readonly current: (peer: PeerId) => Session | undefined
+  /** Replaces the connection to a peer by one at this address. */
+  readonly upgrade: (peer: PeerId, address: string) => Promise<void>
+}
+
+/**
+ * Replaces a silent TCP connection by QUIC if the peer's process answers there and still not over TCP. That happens on a path that loses
+ * large packets, where new TCP connections succeed until they carry data. A busy peer answers on neither, and keeps its connection.
+ */
+export async function fallBackToQuic(session: Session, init: TcpFallbackInit): Promise<void> {
+  const { clock, logger, signal } = init
+  const { peer, connection } = session
+  if (!isTcpText(connection.remoteAddr.toString())) return
+  const address = await answeringQuicAddress(peer, init)
+  if (address === undefined || signal.aborted) return logger.debug('%s does not answer over QUIC either', peer)
+  const answer = connection.newStream(PROBE_PROTOCOL, { signal }).then(
+    () => true,
+    () => true,
+  )
+  if (
+    await Promise.race([
+      answer,
+      sleep(clock, ANSWER_MS, { signal }).then(
+        () => false,
+        () => true,
+      ),
+    ])
+  )
+    return
+  logger.warn('%s moves to %s, since TCP no longer carries data; check the MTU of the path to it', peer, address)
+  init.ways.avoidTcp(peer)
+  if (init.current(peer) === session) await init.upgrade(peer, address)
+  session.abort(new MosaikError('ERR_TIMEOUT', 'TCP no longer carries data'))
+}
+
+async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closing }: TcpFallbackInit): Promise<string | undefined> {
+  const quic = quicOf(libp2p)
+  if (quic === undefined) return undefined
+  const signal = AbortSignal.any([closing, AbortSignal.timeout(ANSWER_MS)])
+  const addresses = dialOrder(book.get(peer).filter((address) => address.endsWith('/quic-v1'))).slice(0, MAX_PROBES)
+  return Promise.any(addresses.map((address) => probe(quic, address, peer, signal).then(() => address))).catch(() => undefined)
+}
+
+/** Resolves when the peer's JavaScript has answered. The handshake alone runs on another thread, and proves nothing of that. */
+async function probe(quic: OwnQuic, address: string, peer: PeerId, signal: AbortSignal): Promise<void> {
+  const [place] = await udpAddresses(multiaddr(address), signal)
+  const connection = await quic.connectTo(place, signal)
+  const ask = async (): Promise<void> => {
+    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`)) throw new Error('another peer answered')
+    const stream = await connection.outboundStream()
+    await stream.write(NEGOTIATION_HEADER)
+    if ((await stream.read(NEGOTIATION_HEADER.length)) === null) throw new Error('the stream ended without an answer')
+  }
+  await raceSignal(ask(), signal).finally(() => connection.abort())
+}

@@ -1,0 +1,98 @@
+// libp2p's own services (identify, ping, the DHT, the relay) serve every connection and know nothing of the hello. On a node with a secret, the
+// gate stands between each connection and all protocols, so that a handler cannot forget the check.
+import { abortable, MosaikError } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import type { Connection, Stream, StreamMuxer } from '@libp2p/interface'
+import { MAX_HELD, type Connections } from './manager.ts'
+import type { NetworkMetrics } from '../metrics.ts'
+import { varied, type NodeComponents } from '../host.ts'
+import { SEEN_PROTOCOL } from '../nat/observed-address.ts'
+import { PUBLIC_PROTOCOL } from '../rendezvous/kad/config.ts'
+import { CONTROL_PROTOCOL, WAYS_PROTOCOL } from './control-stream.ts'
+
+const HANDSHAKE = [CONTROL_PROTOCOL, WAYS_PROTOCOL]
+/** Protocols that this node uses as a client of the public DHT, whose servers do not have the secret. */
+const PUBLIC_CLIENT = [PUBLIC_PROTOCOL, '/ipfs/id/1.0.0', '/ipfs/ping/1.0.0']
+
+/** Fields of libp2p's connection that its interface does not declare. */
+interface ConnectionInternals {
+  components: Pick<NodeComponents, 'registrar' | 'peerStore'>
+  readonly muxer: StreamMuxer
+  readonly onIncomingStream: (event: CustomEvent<Stream>) => void
+}
+
+export interface GateInit {
+  readonly connections: Connections
+  readonly metrics: NetworkMetrics
+  /** True if this node also admits nodes without a secret. */
+  readonly isOpen: boolean
+}
+
+/** Puts a new connection behind the gate. It must be called before any service of libp2p learns of the connection. */
+export function gateConnection(connection: Connection, init: GateInit): void {
+  // A node that is still open only delays the streams that a closed acceptor would refuse before the hello.
+  if (init.isOpen && connection.direction === 'inbound') return
+  gateOutboundStreams(connection, init)
+  if (init.isOpen) return
+  restrictProtocols(connection, init)
+  if (connection.direction === 'outbound') holdInboundStreams(connection, init)
+}
+
+/** Resolves when the handshake on this connection has succeeded or failed. */
+async function handshakeEnd(connection: Connection, connections: Connections): Promise<void> {
+  await Promise.resolve() // The session is created later in the same event.
+  await connections.sessionOf(connection)?.outcome.promise.catch(() => undefined)
+}
+
+function gateOutboundStreams(connection: Connection, { connections, isOpen }: GateInit): void {
+  const newStream = connection.newStream.bind(connection)
+  connection.newStream = async (protocols, options) => {
+    const isAmong = (allowed: readonly string[]): boolean => [protocols].flat().every((protocol) => allowed.includes(protocol))
+    if (connections.sessionOf(connection)?.isProven === true || isAmong(HANDSHAKE)) return newStream(protocols, options)
+    await abortable(handshakeEnd(connection, connections), options?.signal)
+    const session = connections.sessionOf(connection)
+    if (isOpen || session?.isProven === true || (session?.state === 'foreign' && isAmong(PUBLIC_CLIENT)))
+      return newStream(protocols, options)
+    throw new MosaikError('ERR_DIFFERENT_NETWORK', `${connection.remotePeer} has not proven the network secret on this connection`)
+  }
+}
+
+/** Gives the connection its own view of the registrar. A peer that has not proven the secret cannot even list the other protocols. */
+function restrictProtocols(connection: Connection, { connections }: GateInit): void {
+  const isServed = (protocol: string): boolean => {
+    if (connections.sessionOf(connection)?.isProven === true) return true
+    // A verified peer asks for its observed address on a second connection, without a hello.
+    if (protocol === SEEN_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
+    return HANDSHAKE.includes(protocol)
+  }
+  const internals = connection as unknown as ConnectionInternals
+  const { registrar, peerStore } = internals.components
+  internals.components = {
+    peerStore,
+    registrar: varied(registrar, {
+      getProtocols: () => registrar.getProtocols().filter(isServed),
+      getHandler: (protocol) => {
+        if (isServed(protocol)) return registrar.getHandler(protocol)
+        throw Object.assign(new Error(`${protocol} requires the network secret`), { name: 'UnhandledProtocolError' })
+      },
+    }),
+  }
+}
+
+/** The acceptor may open streams right behind its ack, and they may overtake it. They are negotiated when the handshake has ended. */
+function holdInboundStreams(connection: Connection, { connections, metrics }: GateInit): void {
+  const { muxer, onIncomingStream } = connection as unknown as ConnectionInternals
+  const held: CustomEvent<Stream>[] = []
+  const hold = (event: CustomEvent<Stream>): void => {
+    if (held.length < MAX_HELD) return void held.push(event)
+    metrics.streamRefused('unverified').add()
+    event.detail.abort(new Error('the connection is not verified'))
+  }
+  muxer.removeEventListener('stream', onIncomingStream)
+  muxer.addEventListener('stream', hold)
+  void handshakeEnd(connection, connections).then(() => {
+    muxer.removeEventListener('stream', hold)
+    muxer.addEventListener('stream', onIncomingStream)
+    for (const event of held.splice(0)) if (event.detail.status === 'open') onIncomingStream(event)
+  })
+}

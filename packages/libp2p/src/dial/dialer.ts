@@ -1,0 +1,269 @@
+import { abortable, deadline, isPeerId, joinAddress, MosaikError, sleep, splitAddress } from '@mosaik/core'
+import type { Clock, PeerId } from '@mosaik/core'
+import type { Connection } from '@libp2p/interface'
+import type { Connections } from '../connection/manager.ts'
+import { Handshakes, isPatient, isTimeout, type HandshakesInit } from './pending-handshakes.ts'
+import type { AddressBook } from './logic/address-book.ts'
+import type { NetworkMetrics } from '../metrics.ts'
+import { Race } from './happy-eyeballs.ts'
+import type { Session } from '../connection/peer-connection.ts'
+import type { Ways } from '../connection/transport-selector.ts'
+
+/** Transport dials under way at once, over all peers; more wait for their turn. */
+export const MAX_PARALLEL_DIALS = 64
+/** Time for which a dial waits for one address, ms. */
+const ADDRESS_MS = 5000
+/** A peer that runs on this machine or on the local network is shown within this time, ms. */
+const SHOWN_MS = 1000
+const LIBP2P_SELF_DIAL = 'Can not dial self'
+const SELF_DIAL = "this node's own peer id answered: the address leads back to this node, or another node uses the same secret key"
+
+export interface DialerInit {
+  readonly id: PeerId
+  readonly clock: Clock
+  /** Aborts when the endpoint closes. */
+  readonly closing: AbortSignal
+  readonly connections: Connections
+  readonly book: AddressBook
+  readonly metrics: NetworkMetrics
+  /** Where peers are looked for without an address, in words. They show a peer that starts a moment later. */
+  readonly places: readonly string[]
+  /** Dials one address by whichever transport takes it. */
+  readonly dial: HandshakesInit['dial']
+  readonly ways: Ways
+  /** The addresses that an address stands for; mostly itself. */
+  readonly lookUp: (address: string, signal: AbortSignal) => Promise<readonly string[]>
+  /** The multiaddrs that an address given by the caller stands for, with DNS names resolved. */
+  readonly candidates: (address: string, signal: AbortSignal) => Promise<readonly string[]>
+  readonly listensAt: (address: string) => boolean
+  /** Asks where a peer is; what is learned is in `book` then. Never rejects. */
+  readonly seek?: (peer: PeerId) => Promise<void>
+}
+
+/** One dial to one peer, or to one address, shared by everyone who wants it. */
+interface SharedDial {
+  readonly race: Race
+  readonly controller: AbortController
+  waiting: number
+}
+
+/** A dial that is meant to replace a connection. */
+interface Upgrade {
+  readonly peer: PeerId
+  /** The addresses are not remembered. */
+  readonly isPassing: boolean
+}
+
+/** Finds and verifies peers. */
+export class Dialer {
+  readonly #init: DialerInit
+  readonly #shared = new Map<string, SharedDial>()
+  readonly #queue: (() => void)[] = []
+  readonly #handshakes: Handshakes
+  #free = MAX_PARALLEL_DIALS
+
+  constructor(init: DialerInit) {
+    this.#init = init
+    this.#handshakes = new Handshakes({
+      clock: init.clock,
+      closing: init.closing,
+      dial: (address, signal, onStalled) => this.#countedDial(address, signal, onStalled),
+      hello: (connection) => init.connections.sessionOf(connection)?.outcome.promise,
+    })
+  }
+
+  /** A verified connection to a peer id or an address. Rejects with why there is none, or with the signal's reason. */
+  async connect(to: string, signal: AbortSignal): Promise<Session> {
+    const { address, peerId } = splitAddress(to)
+    if (peerId === undefined) return this.#reachAny(address, signal)
+    if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `${to} is this node itself`)
+    const current = this.#init.connections.current(peerId)
+    if (current !== undefined) return current
+    if (address !== '') return this.#reach(peerId, this.#init.book.get(peerId), signal, to)
+    const known = await this.#find(peerId, signal)
+    try {
+      return await this.#reach(peerId, known, signal)
+    } catch (error) {
+      if (this.#init.seek === undefined || !MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
+      await abortable(this.#init.seek(peerId), signal) // It may have moved.
+      const latest = this.#init.book.get(peerId)
+      if (latest.join() === known.join()) throw error
+      return this.#reach(peerId, latest, signal)
+    }
+  }
+
+  /** Connects to the first peer that answers at an address without a peer id. */
+  async #reachAny(address: string, signal: AbortSignal): Promise<Session> {
+    const { candidates, id, listensAt } = this.#init
+    const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
+    if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `${address} is this node itself`)
+    return this.#share(address, others, undefined, signal)
+  }
+
+  async #reach(peer: PeerId, known: readonly string[], signal: AbortSignal, given?: string): Promise<Session> {
+    const addresses = await this.#resolved(known, peer, signal, given)
+    return this.#init.connections.current(peer) ?? this.#share(peer, addresses, peer, signal)
+  }
+
+  /** The addresses of a peer that is known, shows within `SHOWN_MS`, or is found; none when it has connected meanwhile. */
+  async #find(peer: PeerId, signal: AbortSignal): Promise<readonly string[]> {
+    const { book, clock, connections, places, seek } = this.#init
+    const until = clock.monotonic() + (places.length > 0 ? SHOWN_MS : 0)
+    let isSeeking: boolean | undefined
+    for (;;) {
+      const known = book.get(peer)
+      if (known.length > 0 || connections.current(peer) !== undefined) return known
+      if (isSeeking === undefined) {
+        isSeeking = seek !== undefined
+        void seek?.(peer).then(() => (isSeeking = false))
+      }
+      if (!isSeeking && clock.monotonic() >= until) break
+      await sleep(clock, SHOWN_MS / 20, { signal })
+    }
+    throw new MosaikError(
+      'ERR_UNREACHABLE',
+      `no address is known for ${peer}: looked among the peers known to this node${places.map((place) => `, ${place}`).join('')}; use an address ending in /p2p/${peer}, or learn(peer, addresses) first`,
+    )
+  }
+
+  /** Dials a connected peer anew; the new connection replaces the one there is. */
+  async upgrade(peer: PeerId, addresses: readonly string[], signal: AbortSignal, isPassing = false): Promise<void> {
+    const { upgrades } = this.#init.connections
+    const upgrade: Upgrade = { peer, isPassing }
+    upgrades.add(upgrade)
+    try {
+      await this.#race(addresses, peer, signal, upgrade).result
+    } finally {
+      upgrades.delete(upgrade)
+    }
+  }
+
+  /** What the addresses of a peer stand for. Rejects where none of them leads anywhere. */
+  async #resolved(addresses: readonly string[], peer: PeerId, signal: AbortSignal, given?: string): Promise<string[]> {
+    const { candidates, lookUp } = this.#init
+    const found = await Promise.allSettled([
+      ...(given === undefined ? [] : [candidates(given, signal)]),
+      ...addresses.map((address) => lookUp(joinAddress(address, peer), signal)),
+    ])
+    const places = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+    const failed = found.find((each) => each.status === 'rejected')
+    if (places.length === 0 && failed !== undefined) throw failed.reason
+    return places.map((place) => splitAddress(place).address)
+  }
+
+  /** Merges dials to the same target. The dial ends when the last who wants it has given up. */
+  async #share(key: string, addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal): Promise<Session> {
+    signal.throwIfAborted()
+    let shared = this.#shared.get(key)
+    if (shared?.race.add(this.#init.ways.open(addresses, peer)) !== true) {
+      const controller = new AbortController()
+      const started: SharedDial = { race: this.#race(addresses, peer, controller.signal), controller, waiting: 0 }
+      const forget = (): void => void (this.#shared.get(key) === started && this.#shared.delete(key))
+      started.race.result.then(forget, forget) // Those who wait hear of a failure.
+      this.#shared.set(key, started)
+      shared = started
+    }
+    shared.waiting++
+    try {
+      return await abortable(shared.race.result, signal)
+    } finally {
+      if (--shared.waiting === 0)
+        shared.controller.abort(
+          new MosaikError('ERR_CLOSED', 'the last caller that waited for this dial has given up', { cause: signal.reason }),
+        )
+    }
+  }
+
+  #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Race {
+    const { clock, connections, ways } = this.#init
+    const attempt = (address: string, either: AbortSignal): Promise<Session> => this.#attempt(address, peer, either, upgrade)
+    // The other side may be first.
+    const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
+    const arrival = (either: AbortSignal): Promise<Session> => connections.verifiedSession(peer!, either)
+    const race = new Race({ clock, peer, attempt, signal, ...(mayArrive && { arrival }) }, ways.open(addresses, peer))
+    // TCP that loses large packets is better than no connection.
+    if (peer !== undefined) race.result.catch(() => ways.allowTcp(peer))
+    return race
+  }
+
+  async #attempt(address: string, peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Promise<Session> {
+    const { connections, book } = this.#init
+    const target = peer === undefined ? address : joinAddress(address, peer)
+    const connection = await this.#dial(target, signal)
+    const found = connection.remotePeer.toString()
+    if (peer !== undefined && found !== peer) {
+      connection.abort(new Error(`another peer answered: ${found}`))
+      throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${found}`)
+    }
+    try {
+      const session = await abortable(connections.settled(connection, signal), signal)
+      if (isPeerId(found) && upgrade?.isPassing !== true) book.learn(found, [splitAddress(address).address])
+      return session
+    } catch (error) {
+      // The peer may have moved to a connection that upgrades another, and ended that one: this side then hears of it in a moment.
+      const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
+      const isAwaited = isPatient(target) && isTimeout(signal.reason) // The next caller joins this hello.
+      if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
+      throw error
+    }
+  }
+
+  /** One transport dial, when it is its turn. libp2p's transports listen to their signal even later, so it is one of its own. */
+  async #dial(address: string, signal: AbortSignal): Promise<Connection> {
+    const { clock } = this.#init
+    const released = this.#handshakes.released(address)
+    const busy = (): MosaikError =>
+      new MosaikError('ERR_TIMEOUT', 'not tried: the host accepts TCP, and a TLS handshake is still under way')
+    if (released !== undefined) await deadline(clock, ADDRESS_MS, () => released, busy, { signal })
+    await this.#turn(signal)
+    const controller = new AbortController()
+    const onAbort = (): void => controller.abort(signal.reason)
+    signal.addEventListener('abort', onAbort, { once: true })
+    const cancel = clock.after(ADDRESS_MS, () => controller.abort(new MosaikError('ERR_TIMEOUT', `no answer within ${ADDRESS_MS} ms`)))
+    try {
+      return await this.#handshakes.dial(address, controller.signal)
+    } catch (error) {
+      if (controller.signal.aborted) throw controller.signal.reason
+      throw (error as Error).message === LIBP2P_SELF_DIAL ? new Error(SELF_DIAL, { cause: error }) : error
+    } finally {
+      cancel()
+      signal.removeEventListener('abort', onAbort)
+      this.#release()
+    }
+  }
+
+  async #countedDial(address: string, signal: AbortSignal, onStalled: (() => void) | undefined): Promise<Connection> {
+    const { connections, dial, metrics } = this.#init
+    try {
+      return await dial(address, signal, onStalled)
+    } catch (error) {
+      if (!signal.aborted || MosaikError.is(signal.reason, 'ERR_TIMEOUT')) metrics.dialFailures.add()
+      else connections.countAbandoned(splitAddress(address).peerId)
+      throw error
+    }
+  }
+
+  async #turn(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    if (this.#free > 0) {
+      this.#free--
+      return
+    }
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#queue.push(resolve)
+    try {
+      await abortable(promise, signal)
+    } catch (error) {
+      const at = this.#queue.indexOf(resolve)
+      if (at === -1) this.#release()
+      else this.#queue.splice(at, 1)
+      throw error
+    }
+  }
+
+  #release(): void {
+    const next = this.#queue.shift()
+    if (next === undefined) this.#free++
+    else next()
+  }
+}

@@ -1,0 +1,129 @@
+import { lookup, Resolver } from 'node:dns/promises'
+import { readFile } from 'node:fs/promises'
+import { abortable, dialAddresses, MosaikError, readAddress, splitAddress } from '@mosaik/core'
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
+
+/** Addresses returned for one name. The rest is dropped. */
+const MAX_RESOLVED = 256
+
+/** Implements `Endpoint.resolve`. An address without a DNS name, or through a relay, stands for itself. */
+export async function resolve(address: string, signal: AbortSignal): Promise<readonly string[]> {
+  const results = await Promise.allSettled((await lookUp(address, signal)).map((record) => resolveHost(record, signal)))
+  signal.throwIfAborted()
+  const addresses = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
+  const failure = results.find((result) => result.status === 'rejected')
+  if (addresses.length === 0) throw resolveError(address, failure?.reason ?? new Error('it has only link-local addresses'))
+  return [...new Set(addresses)].slice(0, MAX_RESOLVED)
+}
+
+/** Returns the multiaddrs to try for one connection to `address`. Rejects with `ERR_UNREACHABLE` if its name does not resolve. */
+export async function dialCandidates(address: string, signal: AbortSignal): Promise<readonly string[]> {
+  try {
+    return (await resolve(address, signal)).flatMap(dialAddresses)
+  } catch (error) {
+    signal.throwIfAborted()
+    throw new MosaikError('ERR_UNREACHABLE', (error as Error).message, { cause: error })
+  }
+}
+
+/** Uses the system's resolver, so that search domains and the hosts file apply. */
+async function resolveHost(address: string, signal: AbortSignal): Promise<readonly string[]> {
+  const [first] = dialAddresses(address)
+  const [prefix, version = '0', name] = /^\/dns([46])?\/([^/]+)/.exec(first) ?? []
+  if (prefix === undefined || name === undefined || address.includes('/p2p-circuit')) return [address]
+  await dnsAnswers(multiaddr(splitAddress(first).address), signal)
+  const records = await abortable(lookup(name, { family: Number(version), all: true }), signal)
+  return records
+    .filter((record) => !/^fe80:/i.test(record.address))
+    .map(({ address: ip, family }) =>
+      first === address ? address.replace(prefix, `/ip${family}/${ip}`) : address.replace(name, family === 6 ? `[${ip}]` : ip),
+    )
+}
+
+/** Steps that are followed where names refer to names, and addresses in the result. The rest is dropped. */
+const MAX_DEPTH = 4
+const MAX_ADDRESSES = 16
+const PREFIX = 'dnsaddr='
+
+/**
+ * The addresses that `/dnsaddr/<name>` stands for: TXT records of `_dnsaddr.<name>`. With `/p2p/<peer id>` only those of that peer. Any
+ * other address stands for itself.
+ */
+export async function lookUp(address: string, signal: AbortSignal): Promise<readonly string[]> {
+  if (!address.startsWith('/dnsaddr/')) return [address]
+  const failures: Error[] = []
+  const textsOf = async (name: string): Promise<string[]> => {
+    try {
+      return (await askDns((resolver) => resolver.resolveTxt(name), signal)).map((parts) => parts.join(''))
+    } catch (error) {
+      failures.push(error as Error)
+      return []
+    }
+  }
+  const found = await follow(address, textsOf, MAX_DEPTH)
+  if (found.length > 0) return found.slice(0, MAX_ADDRESSES)
+  throw resolveError(address, failures[0] ?? new Error(`no TXT record of _dnsaddr.${nameOf(address)} reads ${PREFIX}/ip4/… for this peer`))
+}
+
+async function follow(address: string, textsOf: (name: string) => Promise<string[]>, depth: number): Promise<string[]> {
+  if (!address.startsWith('/dnsaddr/')) return [address]
+  if (depth === 0) return []
+  const { peerId } = splitAddress(address)
+  const next = (await textsOf(`_dnsaddr.${nameOf(address)}`)).flatMap((text) => {
+    const read = readAddress(text.startsWith(PREFIX) ? text.slice(PREFIX.length) : '')
+    return 'address' in read && (peerId === undefined || splitAddress(read.address).peerId === peerId) ? read.address : []
+  })
+  return (await Promise.all(next.slice(0, MAX_ADDRESSES).map((each) => follow(each, textsOf, depth - 1)))).flat()
+}
+
+const nameOf = (address: string): string => address.split('/')[2] ?? ''
+
+/** For each DNS server: ms, and attempts. */
+const SERVER = { timeout: 2_000, tries: 2 } as const
+const HOSTS_FILE = process.platform === 'win32' ? `${process.env['SystemRoot']}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
+
+/** A question to DNS that the signal ends at once. */
+export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
+  signal?.throwIfAborted()
+  const resolver = new Resolver(SERVER)
+  const cancel = (): void => resolver.cancel()
+  signal?.addEventListener('abort', cancel, { once: true })
+  try {
+    return await ask(resolver)
+  } catch (error) {
+    throw signal?.aborted === true ? signal.reason : error
+  } finally {
+    signal?.removeEventListener('abort', cancel)
+  }
+}
+
+/**
+ * Rejects when no DNS server answers a question about the name of an address. `dns.lookup`, which the system answers, cannot be cancelled and would keep
+ * the process from ending until then, so whoever uses it asks here first.
+ */
+export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Promise<void> {
+  const [{ name: kind, value: name = '' } = { name: '' }] = address.getComponents()
+  if (!kind.startsWith('dns') || (await isLocal(name))) return
+  try {
+    await askDns((resolver) => resolver.resolve4(name), signal)
+  } catch (error) {
+    signal?.throwIfAborted()
+    // That a name is not known is an answer, too: the system may know it from elsewhere.
+    if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
+      throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
+  }
+}
+
+/** Returns `ERR_TIMEOUT` if the resolver failed, so that the name may exist, and `ERR_UNREACHABLE` if it reported no address. */
+function resolveError(address: string, cause: Error): MosaikError {
+  const { code = '' } = (cause.cause ?? cause) as NodeJS.ErrnoException
+  const isTemporary = ['EAI_AGAIN', 'ETIMEOUT', 'ESERVFAIL', 'ECONNREFUSED'].includes(code)
+  return new MosaikError(isTemporary ? 'ERR_TIMEOUT' : 'ERR_UNREACHABLE', `${address} resolves to no address: ${cause.message}`, { cause })
+}
+
+/** True where no server has to be asked. */
+async function isLocal(name: string): Promise<boolean> {
+  if (!name.includes('.') || name.endsWith('.local') || name.endsWith('.localhost')) return true
+  const hosts = await readFile(HOSTS_FILE, 'utf8').catch(() => '')
+  return hosts.toLowerCase().split(/\s+/).includes(name.toLowerCase())
+}

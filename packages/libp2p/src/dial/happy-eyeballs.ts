@@ -1,0 +1,81 @@
+import { abortable, MosaikError } from '@mosaik/core'
+import type { Clock, PeerId } from '@mosaik/core'
+import { byPreference, dialOrder, staggerMs } from './logic/dial-order.ts'
+import type { Session } from '../connection/peer-connection.ts'
+
+export interface RaceInit {
+  readonly clock: Clock
+  /** Whose addresses they are, if that is known. */
+  readonly peer: PeerId | undefined
+  /** Dials one address. */
+  readonly attempt: (address: string, signal: AbortSignal) => Promise<Session>
+  /** Resolves when the peer has connected by itself. */
+  readonly arrival?: (signal: AbortSignal) => Promise<Session>
+  readonly signal: AbortSignal
+}
+
+/** Tries all addresses, each a little after the one before, until one of them, or the peer itself, brings a verified connection. */
+export class Race {
+  readonly result: Promise<Session>
+  readonly #init: RaceInit
+  readonly #end = Promise.withResolvers<Session>()
+  readonly #over = new AbortController()
+  readonly #signal: AbortSignal
+  readonly #candidates: string[] = []
+  readonly #failures: string[] = []
+  #started = 0
+  #isStarting = false
+  #isLost = false
+
+  constructor(init: RaceInit, addresses: readonly string[]) {
+    this.#init = init
+    this.#signal = AbortSignal.any([init.signal, this.#over.signal])
+    this.result = abortable(this.#end.promise, init.signal).finally(() => this.#over.abort(new Error('another address was faster')))
+    init.arrival?.(this.#signal).then(this.#end.resolve, () => undefined)
+    this.add(addresses)
+    if (this.#candidates.length === 0) this.#lose(['none of its addresses can be dialled'])
+  }
+
+  /** Tries these as well. False when it is too late for that. */
+  add(addresses: readonly string[]): boolean {
+    if (this.#isLost || this.#init.signal.aborted) return false
+    const added = dialOrder(addresses).filter((address) => !this.#candidates.includes(address))
+    this.#candidates.push(...[...this.#candidates.splice(this.#started), ...added].toSorted(byPreference))
+    if (!this.#isStarting) void this.#start()
+    return true
+  }
+
+  /** Starts the attempts: the next one after a pause, or as soon as the one before has failed. */
+  async #start(): Promise<void> {
+    this.#isStarting = true
+    // Callers often name a peer's addresses one by one. The best of them must be first, or the peer is asked for two handshakes.
+    await new Promise<void>((resolve) => this.#init.clock.turn(resolve))
+    while (this.#started < this.#candidates.length && !this.#signal.aborted) {
+      const address = this.#candidates[this.#started++]!
+      const { promise, resolve } = Promise.withResolvers<void>()
+      void this.#attempt(address).then(resolve)
+      const cancel = this.#init.clock.after(staggerMs(address, this.#candidates[this.#started]), resolve)
+      await promise
+      cancel()
+    }
+    this.#isStarting = false
+  }
+
+  async #attempt(address: string): Promise<void> {
+    try {
+      this.#end.resolve(await this.#init.attempt(address, this.#signal))
+    } catch (error) {
+      if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK')) this.#end.reject(error)
+      this.#failures.push(`${address}: ${(error as Error).message}`)
+      if (this.#failures.length === this.#candidates.length) this.#lose(this.#failures)
+    }
+  }
+
+  #lose(failures: readonly string[]): void {
+    this.#isLost = true
+    const whom = this.#init.peer ?? 'the address'
+    const tried = failures.map((failure) => `\n  ${failure}`).join('')
+    const message = `${whom} could not be reached. Tried:${tried}\nIs the peer running, listening there, and not behind a firewall?`
+    this.#end.reject(new MosaikError('ERR_UNREACHABLE', message))
+  }
+}

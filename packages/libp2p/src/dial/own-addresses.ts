@@ -1,0 +1,119 @@
+import {
+  type Clock,
+  createWatch,
+  dialAddresses,
+  isAddress,
+  joinAddress,
+  type Logger,
+  mapWatch,
+  type Watch,
+  type WatchSource,
+} from '@mosaik/core'
+import { guarded } from '../guard.ts'
+import type { Node } from '../node.ts'
+import type { ResolvedOptions } from '../options.ts'
+import { interfacesFailure } from '../system.ts'
+import { toNextTick } from '../timers.ts'
+import { distance, isTlsText, isUnspecified, isZoneless, spread } from './logic/dial-order.ts'
+import { dialableOf } from './target.ts'
+
+/** How often the interfaces of the machine are looked at, ms. */
+const REFRESH_MS = 5000
+/** As many as a node tells others. */
+const MAX_ADDRESSES = 32
+
+/** Where this node can be dialled. */
+export interface OwnAddresses {
+  readonly watch: WatchSource<readonly string[]>
+  /** True while one of them is public or goes through a relay. */
+  readonly online: WatchSource<boolean>
+  /** Replaces what `source` announced before. */
+  announce(source: string, addresses: readonly string[]): void
+  close(reason: Error): void
+}
+
+/** Follows the listeners of a started node, the machine's interfaces, and what is announced besides. */
+export function watchAddresses(node: Node, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
+  const { id } = options
+  const announced = new Map<string, readonly string[]>()
+  const watch = createWatch<readonly string[]>([])
+  const online = mapWatch(watch as Watch<readonly string[]>, (addresses) => addresses.some(reachesOut))
+  const refresh = (): void => {
+    const own = node.internals.addressManager
+      .getAddressesWithMetadata()
+      .filter(({ verified, type }) => verified || type === 'transport')
+      .map(({ multiaddr }) => multiaddr.toString())
+    const all = own.filter((address) => !isUnspecified(address) && !isZoneless(address))
+    // Right behind the first one, since some peers keep only a few.
+    all.splice(1, 0, ...[...announced.values()].flat())
+    // Released nodes that are given several addresses of one peer get no further when they have no transport for the first one.
+    const ordered = [...all.filter((address) => !isTlsText(address)), ...all.filter(isTlsText)]
+    const next = spread(
+      ordered.map((address) => joinAddress(address, id)),
+      MAX_ADDRESSES,
+    )
+    if (next.join() === watch.value.join()) return
+    node.tell(next)
+    watch.set(Object.freeze(next))
+  }
+  const onChange = guarded(logger, 'updating the addresses of this node', refresh)
+  const reportInterfaces = interfacesReporter(options, logger)
+  let cancel = (): void => undefined
+  const poll = (): void => {
+    cancel = clock.after(toNextTick(clock.monotonic(), REFRESH_MS), poll)
+    refresh()
+    reportInterfaces()
+  }
+  const events = node.libp2p as unknown as EventTarget
+  const changes = ['transport:listening', 'transport:close', 'self:peer:update']
+  for (const change of changes) events.addEventListener(change, onChange)
+  poll()
+  return {
+    watch,
+    online,
+    announce: (source, addresses) => {
+      // Relays and peers supply some of these addresses, and one malformed address would invalidate this node's entry.
+      const valid = addresses.filter((address) => isAddress(address) && dialableOf([address]).length > 0)
+      if (valid.length < addresses.length) logger.info('ignoring %d malformed addresses (%s)', addresses.length - valid.length, source)
+      announced.set(source, valid)
+      refresh()
+    },
+    close: (reason) => {
+      cancel()
+      for (const change of changes) events.removeEventListener(change, onChange)
+      watch.close(reason)
+    },
+  }
+}
+
+/** Returns a function that logs when listing the interfaces begins to fail. The line is a warning if the options need the list. */
+function interfacesReporter({ listen, mdns }: ResolvedOptions, logger: Logger): () => void {
+  const level = mdns || listen.some(isUnspecified) ? 'warn' : 'info'
+  let last: Error | undefined
+  let isFailing = false
+  return () => {
+    const failure = interfacesFailure()
+    if (failure !== last && !isFailing) {
+      const advice = 'if this lasts, put the IP address of this machine into listen or announce'
+      logger[level]('cannot list the network interfaces (%s); using the last known addresses, or loopback; %s', failure?.message, advice)
+    }
+    isFailing = failure !== last
+    last = failure
+  }
+}
+
+const reachesOut = (address: string): boolean => ['public', 'relay'].includes(distance(address))
+
+/**
+ * Whether a dial of `address` would arrive at one of this node's listeners. Announced addresses do not count: a load balancer leads to other
+ * nodes, too.
+ *
+ * @param bound the listeners' addresses, one for each interface
+ * @param listen the option `listen`
+ */
+export function isOwnAddress(address: string, bound: readonly string[], listen: readonly string[]): boolean {
+  // A wildcard listener receives for all of 127.0.0.0/8. Debian resolves a machine's own name to 127.0.1.1.
+  const isOnWildcard = (each: string): boolean =>
+    each.startsWith('/ip4/127.') && listen.includes(each.replace(/^\/ip4\/[^/]+/, '/ip4/0.0.0.0'))
+  return dialAddresses(address).some((each) => bound.includes(each) || isOnWildcard(each))
+}

@@ -1,0 +1,249 @@
+import type { Connection, Stream } from '@libp2p/interface'
+import { type CanonicalValue, componentLogger, type Logger, MosaikError, type PeerId, splitAddress } from '@mosaik/core'
+import { multiaddr } from '@multiformats/multiaddr'
+import { distance } from '../dial/logic/dial-order.ts'
+import { logFailure } from '../guard.ts'
+import { componentsOf, type Host } from '../host.ts'
+import { framed } from './frames.ts'
+import { seenBy } from './observed-address.ts'
+import { publicHost } from './public-address.ts'
+
+/** One peer asks another to dial some of its ports at the address where it is seen. */
+export const REACH_PROTOCOL = '/mosaik/reach/1.0'
+/** Ports that are asked for and dialled. */
+const MAX_PORTS = 4
+const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/
+const DIAL_TIMEOUT = 2_000
+const CHECK_TIMEOUT = 10_000
+/** A node asks where it is seen at most this often, ms, */
+const ASK_INTERVAL = 10_000
+/** and whether it is reached there this often, as long as it is seen in the same place; sooner after a failure. */
+const CHECK_INTERVAL = 30 * 60_000
+const RETRY_INTERVAL = 90_000
+/** A peer is answered once in this time, ms; of so many peers. */
+const ANSWER_INTERVAL = 60_000
+const MAX_ANSWERED = 4_096
+
+type Family = '/ip4/' | '/ip6/'
+
+/** Where this node is seen. */
+interface Place {
+  readonly host: string
+  readonly reached: Reached
+  /** When it is time for another check. */
+  readonly dueAt: number
+}
+
+const NOWHERE: Reached = new Map()
+
+/**
+ * Finds out at which public addresses this node can be dialled although it does not have them itself: behind the 1:1 NAT of a cloud, or in a
+ * container with a port let through. A verified peer on the internet is asked where it sees this node, and to dial it there. What it reached
+ * is announced.
+ */
+export async function createReach(host: Host): Promise<{ close(): Promise<void> }> {
+  const reach = new Reach(host)
+  const { registrar } = componentsOf(host.libp2p)
+  await registrar.handle(REACH_PROTOCOL, (stream, connection) => reach.answer(stream, connection), { maxInboundStreams: 1 })
+  const remove = host.onVerified((_, connection) => reach.connected(connection))
+  return {
+    async close() {
+      remove()
+      reach.close()
+      await registrar.unhandle(REACH_PROTOCOL)
+    },
+  }
+}
+
+class Reach {
+  readonly #host: Host
+  readonly #logger: Logger
+  readonly #closed = new AbortController()
+  readonly #places = new Map<Family, Place>()
+  /** Peers that were answered lately, with the time; oldest first. */
+  readonly #answered = new Map<PeerId, number>()
+  #checks: Promise<void> = Promise.resolve()
+  /** No check before this time; a new connection may bring one forward to it. */
+  #rest = 0
+  #due = Number.POSITIVE_INFINITY
+  #cancel = (): void => undefined
+
+  constructor(host: Host) {
+    this.#host = host
+    this.#logger = componentLogger(host.logger, 'mosaik:reach')
+  }
+
+  close(): void {
+    this.#cancel()
+    this.#closed.abort(new MosaikError('ERR_CLOSED', 'the endpoint is closed'))
+  }
+
+  connected(connection: Connection): void {
+    if (isPublic(connection)) this.#checkAt(this.#rest)
+  }
+
+  /** Plans a check, unless there will be one earlier. */
+  #checkAt(time: number): void {
+    const { clock } = this.#host
+    if (time >= this.#due || this.#closed.signal.aborted) return
+    this.#cancel()
+    this.#due = time
+    this.#cancel = clock.after(Math.max(0, time - clock.monotonic()), () => {
+      this.#due = Number.POSITIVE_INFINITY
+      this.#rest = clock.monotonic() + ASK_INTERVAL
+      this.#checks = this.#checks.then(() => this.#check()).catch(logFailure(this.#logger, 'an address check'))
+    })
+  }
+
+  /** One check by one of the peers on the internet. */
+  async #check(): Promise<void> {
+    const { clock, connections, prng } = this.#host
+    const open = [...connections.value].flatMap((peer) => this.#host.connection(peer) ?? []).filter(isPublic)
+    const connection = open[prng.uint32() % open.length]
+    if (connection === undefined) return
+    let pause = RETRY_INTERVAL
+    try {
+      pause = await this.#ask(connection, AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CHECK_TIMEOUT)]))
+    } catch (error) {
+      this.#logger.debug('%s did not check the addresses of this node: %o', connection.remotePeer.toString(), error)
+    }
+    this.#checkAt(clock.monotonic() + pause)
+  }
+
+  /** Returns the pause before the next check, ms. */
+  async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
+    const host = publicHost(await seenBy(this.#host.libp2p, connection, signal))
+    if (host === undefined) return CHECK_INTERVAL
+    const family: Family = host.includes(':') ? '/ip6/' : '/ip4/'
+    const now = this.#host.clock.monotonic()
+    const last = this.#places.get(family)
+    if (last?.host === host && now < last.dueAt) return last.dueAt - now
+    const before = last?.host === host ? last.reached : NOWHERE
+    this.#learn(family, { host, reached: before, dueAt: now })
+    const ports = this.#has(host, before) ? [] : this.#ports(family)
+    const answers = ports.length === 0 ? [] : await askToDial(connection, ports, signal)
+    const reached = afterCheck(before, new Map(ports.map((port, i) => [`${family}${host}/${port}`, answers[i] === true])))
+    const pause = [...reached.values()].some((failures) => failures > 0) ? RETRY_INTERVAL : CHECK_INTERVAL
+    this.#learn(family, { host, reached, dueAt: now + pause })
+    if (ports.length > 0) this.#count(reached.size > 0 ? 'reached' : 'unreached')
+    this.#logger.debug('seen at %s, where %d of %d ports can be reached', host, reached.size, ports.length)
+    return pause
+  }
+
+  /** True when this node has an address there that no check has found. */
+  #has(host: string, found: Reached): boolean {
+    const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
+    return direct.some((address) => publicHost(address) === host && !found.has(splitAddress(address).address))
+  }
+
+  /** The ports that this node listens on for others, each with its transport. */
+  #ports(family: Family): string[] {
+    const listeners = componentsOf(this.#host.libp2p).transportManager.getListeners()
+    const addresses = listeners.flatMap((listener) => listener.getAddrs()).map(String)
+    const outside = addresses.filter((address) => address.startsWith(family) && distance(address) !== 'local')
+    const ports = outside.map((address) => address.split('/').slice(3).join('/').split('/p2p/')[0]!)
+    return [...new Set(ports)].filter((port) => PORT.test(port)).slice(0, MAX_PORTS)
+  }
+
+  #learn(family: Family, place: Place): void {
+    const before = this.#places.get(family)?.reached ?? NOWHERE
+    this.#places.set(family, place)
+    for (const address of place.reached.keys()) if (!before.has(address)) this.#logger.info('reachable at %s', address)
+    for (const address of before.keys()) if (!place.reached.has(address)) this.#logger.info('no longer reachable at %s', address)
+    this.#host.announce(
+      'reach',
+      [...this.#places.values()].flatMap(({ reached }) => [...reached.keys()]),
+    )
+  }
+
+  /** The other side: dials the asker at the address where it is seen, and nowhere else. */
+  async answer(stream: Stream, connection: Connection): Promise<void> {
+    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CHECK_TIMEOUT)])
+    const peer = connection.remotePeer.toString() as PeerId
+    const address = connection.remoteAddr.toString()
+    const host = publicHost(address)
+    try {
+      if (host === undefined || !isPublic(connection) || this.#host.connection(peer) !== connection || !this.#isTurnOf(peer))
+        throw new MosaikError('ERR_PROTOCOL', `only a verified peer on the internet is dialled, once in ${ANSWER_INTERVAL / 1_000} s`)
+      const frames = framed(stream)
+      const ports = readPorts(await frames.read(signal))
+      const results = ports.map((port) => this.#dial(`${address.startsWith('/ip6/') ? '/ip6/' : '/ip4/'}${host}/${port}/p2p/${peer}`))
+      await frames.write(await Promise.all(results), signal)
+      await stream.close({ signal })
+    } catch (error) {
+      this.#logger.debug('%s was not dialled as it asked: %o', peer, error)
+      stream.abort(error as Error)
+    }
+  }
+
+  #isTurnOf(peer: PeerId): boolean {
+    const now = this.#host.clock.monotonic()
+    for (const [other, time] of this.#answered) {
+      if (now - time < ANSWER_INTERVAL) break
+      this.#answered.delete(other)
+    }
+    if (this.#answered.has(peer) || this.#answered.size >= MAX_ANSWERED) return false
+    this.#answered.set(peer, now)
+    return true
+  }
+
+  /** The handshake proves who is there; the connection is of no other use. */
+  async #dial(address: string): Promise<boolean> {
+    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(DIAL_TIMEOUT)])
+    try {
+      const connection = await componentsOf(this.#host.libp2p).transportManager.dial(multiaddr(address), { signal })
+      connection.abort(new MosaikError('ERR_CLOSED', 'the peer was reached, which was the question'))
+      return true
+    } catch {
+      return false
+    }
+  }
+
+  #count(result: 'reached' | 'unreached'): void {
+    this.#host.metrics.counter('mosaik.network.reach', { ...this.#host.labels, result }).add()
+  }
+}
+
+const isPublic = ({ remoteAddr }: Connection): boolean => distance(remoteAddr.toString()) === 'public'
+
+async function askToDial(connection: Connection, ports: readonly string[], signal: AbortSignal): Promise<readonly CanonicalValue[]> {
+  const stream = await connection.newStream(REACH_PROTOCOL, { signal })
+  try {
+    const frames = framed(stream)
+    await frames.write([...ports], signal)
+    const answers = await frames.read(signal)
+    if (!Array.isArray(answers)) throw new MosaikError('ERR_PROTOCOL', 'a check of addresses ends with a list')
+    await stream.close({ signal })
+    return answers
+  } catch (error) {
+    stream.abort(error as Error)
+    throw error
+  }
+}
+
+/** What a peer may ask to be dialled at. Throws for anything else. */
+export function readPorts(value: CanonicalValue): readonly string[] {
+  const isPort = (port: unknown): boolean => typeof port === 'string' && PORT.test(port) && Number(port.split('/')[1]) < 65_536
+  if (!Array.isArray(value) || value.length > MAX_PORTS || !value.every(isPort))
+    throw new MosaikError(
+      'ERR_PROTOCOL',
+      `a check of addresses begins with a list of at most ${MAX_PORTS} ports (udp/4001/quic-v1, tcp/4001)`,
+    )
+  return value as readonly string[]
+}
+
+/** Addresses at which this node was reached, with the number of checks that each has failed since. */
+export type Reached = ReadonlyMap<string, number>
+
+/** Checks in a row that an address may fail before it is given up. */
+const MAX_FAILURES = 2
+
+/** What is left after a check, which says of each address that was tried whether somebody reached this node there. */
+export function afterCheck(before: Reached, answers: ReadonlyMap<string, boolean>): Reached {
+  const next = new Map<string, number>()
+  for (const [address, isReached] of answers) {
+    const failures = isReached ? 0 : (before.get(address) ?? MAX_FAILURES) + 1
+    if (failures < MAX_FAILURES) next.set(address, failures)
+  }
+  return next
+}

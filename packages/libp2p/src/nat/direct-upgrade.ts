@@ -1,0 +1,270 @@
+import type { Connection, Stream } from '@libp2p/interface'
+import { backoff, componentLogger, type Gauge, joinAddress, type Logger, MosaikError, type PeerId, sleep } from '@mosaik/core'
+import { logFailure } from '../guard.ts'
+import { componentsOf, type Host } from '../host.ts'
+import { Expiry } from '../timers.ts'
+import { framed } from './frames.ts'
+import { type Door, Doors } from './hole-punch.ts'
+import { createPaths, type Paths, REST } from './logic/punch-plan.ts'
+import { MAX_OFFERED, type Offer, offerFrame, readDoor, readOffer } from './logic/upgrade-offer.ts'
+import { publicPlace } from './public-address.ts'
+
+/** Where two peers on a relayed connection tell each other how to be dialled directly. The old version knows no doors. */
+export const UPGRADE_PROTOCOL = '/mosaik/upgrade/1.1'
+export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
+/** The whole exchange, with the dials of both sides. */
+const EXCHANGE_TIMEOUT = 15_000
+const DIAL_TIMEOUT = 2_000
+/** The peer's own addresses have this time to themselves: two nodes behind one router meet there, and few routers lead back to themselves. */
+const DOOR_DELAY = 250
+/** A pair that could not be connected directly is tried again, since networks change; ever more rarely, and never before a new door is allowed. */
+const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
+const MAX_STREAMS = 4
+
+/**
+ * Direct connections for peers that met through a relay. The side that dialled the relayed connection opens the protocol and dials the
+ * other's addresses and door; where that fails, the other side dials back.
+ */
+export async function createUpgrades(host: Host): Promise<{ close(): Promise<void> }> {
+  const upgrades = new Upgrades(host)
+  await upgrades.start()
+  return upgrades
+}
+
+/** One exchange, from either side. */
+interface Attempt {
+  readonly peer: PeerId
+  readonly relayed: Connection
+  /** The door that this side has made. */
+  door?: Door | undefined
+  /** The door of the other side, as this one dials it. */
+  entrance?: string
+  /** Why the peer stays on the relay, should it. */
+  why?: string
+}
+
+class Upgrades {
+  readonly #host: Host
+  readonly #logger: Logger
+  readonly #paths: Paths = createPaths()
+  /** Disconnected peers that were relayed. */
+  readonly #departed: Expiry<PeerId>
+  readonly #doors: Doors
+  readonly #closed = new AbortController()
+  readonly #running = new Set<Promise<void>>()
+  readonly #answering = new Set<PeerId>()
+  readonly #relayed = new Set<PeerId>()
+  readonly #gauge: Gauge
+  readonly #punched = new WeakSet<Connection>()
+  #removals: readonly (() => void)[] = []
+
+  constructor(host: Host) {
+    this.#host = host
+    this.#logger = componentLogger(host.logger, 'mosaik:upgrade')
+    this.#gauge = host.metrics.gauge('mosaik.network.connections.relayed', host.labels)
+    this.#departed = new Expiry(host.clock, REST, (peer) => this.#paths.forget(peer))
+    this.#doors = new Doors(host, this.#logger, this.#paths)
+  }
+
+  async start(): Promise<void> {
+    const host = this.#host
+    const { registrar } = componentsOf(host.libp2p)
+    const answer = (stream: Stream, connection: Connection): void => this.#track(this.#answer(stream, connection))
+    const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
+    for (const protocol of [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]) await registrar.handle(protocol, answer, limits)
+    this.#removals = [
+      host.onVerified((peer, connection) => this.#consider(peer, connection)),
+      host.onLost((peer) => {
+        this.#note(peer, false)
+        if (this.#paths.has(peer)) this.#departed.start(peer)
+      }),
+      host.onBroken((peer, connection) => {
+        if (this.#punched.has(connection)) this.#paths.broke(peer, host.clock.monotonic())
+      }),
+    ]
+    for (const peer of host.connections.value) {
+      const connection = host.connection(peer)
+      if (connection !== undefined) this.#consider(peer, connection)
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const remove of this.#removals) remove()
+    this.#closed.abort(new MosaikError('ERR_CLOSED', 'the endpoint is closed'))
+    this.#departed.close()
+    await Promise.all(this.#running)
+    this.#doors.close()
+    const { registrar } = componentsOf(this.#host.libp2p)
+    await Promise.all([UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL].map((protocol) => registrar.unhandle(protocol)))
+  }
+
+  #track(work: Promise<void>): void {
+    const done: Promise<void> = work.catch(logFailure(this.#logger, 'an upgrade')).finally(() => this.#running.delete(done))
+    this.#running.add(done)
+  }
+
+  #consider(peer: PeerId, connection: Connection): void {
+    this.#departed.cancel(peer)
+    this.#note(peer, isRelayed(connection))
+    if (connection.direction === 'outbound' && isRelayed(connection)) this.#track(this.#improve(peer, connection))
+  }
+
+  #note(peer: PeerId, relayed: boolean): void {
+    if (relayed) this.#relayed.add(peer)
+    else this.#relayed.delete(peer)
+    this.#gauge.set(this.#relayed.size)
+  }
+
+  /** Tries until the peer is connected directly, or not through this connection any more. */
+  async #improve(peer: PeerId, relayed: Connection): Promise<void> {
+    const { clock, prng, metrics, labels } = this.#host
+    const gone = new AbortController()
+    relayed.addEventListener('close', () => gone.abort(), { once: true })
+    const signal = AbortSignal.any([this.#closed.signal, gone.signal])
+    const pause = (ms: number): Promise<void> => sleep(clock, ms, { signal }).catch(() => {})
+    const delays = backoff(RETRY, prng)
+    const rest = this.#paths.rest(peer, clock.monotonic())
+    if (rest > 0) {
+      this.#tellWhy(peer, 'direct connections to it break')
+      await pause(rest)
+    }
+    while (!this.#closed.signal.aborted && this.#host.connection(peer) === relayed && relayed.status === 'open') {
+      const attempt: Attempt = { peer, relayed }
+      await this.#ask(attempt).catch((error) => this.#logger.debug('the upgrade with %s broke off: %o', peer, error))
+      const result = this.#conclude(attempt)
+      if (result !== undefined) metrics.counter('mosaik.relay.upgrades', { ...labels, result }).add()
+      if (result !== 'relayed') return
+      await pause(delays.next().value)
+    }
+  }
+
+  /**
+   * How the peer is connected after an exchange. What the exchange said of it does not count: the relayed connection, and the exchange with
+   * it, may end as soon as there is a direct one.
+   */
+  #conclude({ peer, relayed, door, entrance, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
+    const current = this.#host.connection(peer)
+    if (this.#closed.signal.aborted || current === undefined || (isRelayed(current) && current !== relayed)) return undefined
+    if (current === relayed) {
+      if (why !== undefined) this.#tellWhy(peer, why)
+      return 'relayed'
+    }
+    const isInside = entrance !== undefined && current.remoteAddr.toString().startsWith(entrance)
+    if (!isInside && door?.listener.isTaken !== true) return 'direct'
+    this.#punched.add(current)
+    this.#paths.passed(peer)
+    this.#logger.info('connected to %s directly, through both NATs', peer)
+    return 'punched'
+  }
+
+  #tellWhy(peer: PeerId, why: string): void {
+    if (this.#paths.isNews(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
+  }
+
+  /** One exchange, from the side that dialled. */
+  async #ask(attempt: Attempt): Promise<void> {
+    const { peer, relayed } = attempt
+    const signal = this.#within(EXCHANGE_TIMEOUT)
+    const { from, why } = await this.#doors.origin(relayed, signal)
+    const protocols = [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]
+    const stream = await relayed.newStream(protocols, { signal, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
+    const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
+    try {
+      const frames = framed(stream)
+      await frames.write(offerFrame({ addresses: direct(this.#host), from }, isOld), signal)
+      const theirs = readOffer(await frames.read(signal), peer)
+      attempt.why = isOld ? 'an older version there' : whyRelayed(why, theirs)
+      if (await this.#dial(attempt, theirs)) {
+        // Told as a courtesy: the relayed connection, and this stream with it, may be gone already.
+        await frames.write(true, signal).catch(() => {})
+        return
+      }
+      attempt.door = await this.#doors.make(peer, relayed, theirs.from, signal)
+      await frames.write(isOld ? false : attempt.door === undefined ? {} : { door: attempt.door.address }, signal)
+      await frames.read(signal)
+      await stream.close({ signal })
+    } catch (error) {
+      stream.abort(error as Error)
+      throw error
+    }
+  }
+
+  /** The other side of an exchange. */
+  async #answer(stream: Stream, relayed: Connection): Promise<void> {
+    const peer = relayed.remotePeer.toString() as PeerId
+    // One at a time and only where it is of use: an answer makes this side dial where the peer says.
+    if (this.#answering.has(peer) || !isRelayed(relayed) || this.#host.connection(peer) !== relayed) {
+      stream.abort(new MosaikError('ERR_PROTOCOL', 'there is nothing to upgrade'))
+      return
+    }
+    const signal = this.#within(EXCHANGE_TIMEOUT)
+    const attempt: Attempt = { peer, relayed }
+    this.#answering.add(peer)
+    try {
+      const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
+      const frames = framed(stream)
+      const theirs = readOffer(await frames.read(signal), peer)
+      const [{ from, why }, door] = isOld
+        ? [{ why: 'an older version there' }]
+        : await Promise.all([this.#doors.origin(relayed, signal), this.#doors.make(peer, relayed, theirs.from, signal)])
+      attempt.door = door
+      attempt.why = whyRelayed(why, theirs)
+      await frames.write(offerFrame({ addresses: direct(this.#host), from, door: door?.address }, isOld), signal)
+      const answer = await frames.read(signal)
+      if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readDoor(answer) }), signal)
+      await stream.close({ signal })
+    } catch (error) {
+      this.#logger.debug('the upgrade with %s ended: %o', peer, error)
+      stream.abort(error as Error)
+    } finally {
+      this.#answering.delete(peer)
+      this.#conclude(attempt)
+    }
+  }
+
+  /** Dials the peer's addresses, and a little later its door beside them. True when there is a direct connection. */
+  async #dial(attempt: Attempt, { addresses, door }: Offer): Promise<boolean> {
+    const { peer } = attempt
+    const race = new AbortController()
+    const signal = AbortSignal.any([race.signal, this.#within(DIAL_TIMEOUT)])
+    const ordinary = addresses.length === 0 ? Promise.reject(new Error('no addresses')) : this.#host.upgrade(peer, addresses, { signal })
+    const place = publicPlace(door ?? '')
+    const enter = async (): Promise<void> => {
+      if (place === undefined) throw new Error('no door')
+      const isConnected = ordinary.then(
+        () => true,
+        () => false,
+      )
+      if ((await Promise.race([isConnected, sleep(this.#host.clock, DOOR_DELAY, { signal })])) === true) return
+      attempt.entrance = `/ip${place.family}/${place.host}/udp/${place.port}/quic-v1`
+      await this.#host.upgrade(peer, [joinAddress(attempt.entrance, peer)], { signal, isPassing: true })
+    }
+    try {
+      await Promise.any([ordinary, enter()])
+      return true
+    } catch (error) {
+      const why = (error as AggregateError).errors.map(({ message }: Error) => message).join('; ')
+      this.#logger.debug('%s cannot be dialled directly: %s', peer, why)
+      return false
+    } finally {
+      race.abort(new MosaikError('ERR_CLOSED', 'the dials are over'))
+    }
+  }
+
+  #within(ms: number): AbortSignal {
+    return AbortSignal.any([this.#closed.signal, AbortSignal.timeout(ms)])
+  }
+}
+
+/** True for a connection through a relay. */
+export function isRelayed(connection: Connection): boolean {
+  return connection.remoteAddr.toString().includes('/p2p-circuit')
+}
+
+/** Own addresses that need no relay. */
+function direct(host: Host): string[] {
+  return host.addresses.value.filter((address) => !address.includes('/p2p-circuit')).slice(0, MAX_OFFERED)
+}
+
+const whyRelayed = (why: string | undefined, theirs: Offer): string =>
+  why ?? (theirs.from === undefined ? 'no UDP there' : 'nothing came through (symmetric NAT?)')

@@ -1,0 +1,92 @@
+import type { Connection, Stream } from '@libp2p/interface'
+import { byteStream } from '@libp2p/utils'
+import { MosaikError } from '@mosaik/core'
+import type { Libp2p } from 'libp2p'
+import { raceSignal } from 'race-signal'
+import { componentsOf, type Host } from '../host.ts'
+import type { UdpAddress } from '../transport/quic/address.ts'
+import type { NativeConnection } from '../transport/quic/native.ts'
+import { isOwnQuic, type OwnQuic } from '../transport/quic/transport.ts'
+import { publicPlace } from './public-address.ts'
+
+/** Its server sends one line, the remote address of the connection, and ends the stream. */
+export const SEEN_PROTOCOL = '/mosaik/seen/1.0'
+const ANSWER_TIMEOUT = 5_000
+const MAX_STREAMS = 4
+const MAX_LINE_BYTES = 512
+/** Both lines of libp2p's negotiation at once, each behind its length. */
+const QUESTION = Buffer.from(`\x13/multistream/1.0.0\n\x11${SEEN_PROTOCOL}\n`)
+
+/** Tells whoever asks where their connection comes from. */
+export async function serveSeen({ libp2p }: Host): Promise<{ close(): Promise<void> }> {
+  const { registrar } = componentsOf(libp2p)
+  const answer = async (stream: Stream, { remoteAddr }: Connection): Promise<void> => {
+    const signal = AbortSignal.timeout(ANSWER_TIMEOUT)
+    try {
+      await byteStream(stream).write(Buffer.from(`${remoteAddr}\n`), { signal })
+      await stream.close({ signal })
+    } catch (error) {
+      stream.abort(error as Error)
+    }
+  }
+  await registrar.handle(SEEN_PROTOCOL, answer, { maxInboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
+  return { close: () => registrar.unhandle(SEEN_PROTOCOL) }
+}
+
+/** The node's QUIC, unless it is the stock half. */
+export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
+  return componentsOf(libp2p).transportManager.getTransports().find(isOwnQuic)
+}
+
+/**
+ * Where the node at the other end sees this node. Over QUIC it is asked on a connection of its own, from the socket of all dials: an
+ * older one may have survived a change of address, which its other end then does not tell. It is asked on that one nevertheless where
+ * it can have no second one: at a door, or where several nodes stand behind one address.
+ */
+export async function seenBy(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
+  const place = publicPlace(connection.remoteAddr.toString())
+  const quic = quicOf(libp2p)
+  if (quic !== undefined && place !== undefined && connection.direction === 'outbound') {
+    const seen = await askAt(quic, place, connection.remotePeer.toString(), signal).catch(() => undefined)
+    if (seen !== undefined) return seen
+  }
+  const stream = await connection.newStream(SEEN_PROTOCOL, { signal, runOnLimitedConnection: true })
+  try {
+    const line = await byteStream(stream, { maxBufferSize: MAX_LINE_BYTES }).read({ signal })
+    return Buffer.from(line?.subarray() ?? [])
+      .toString()
+      .trim()
+  } finally {
+    stream.abort(new MosaikError('ERR_CLOSED', 'the question is answered'))
+  }
+}
+
+/** Asks the peer at a UDP port where it sees the question come from, past libp2p. */
+export async function askAt(quic: OwnQuic, place: UdpAddress, peer: string, signal: AbortSignal): Promise<string> {
+  const connection = await quic.connectTo(place, signal)
+  try {
+    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`))
+      throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${connection.remoteMultiaddr()}`)
+    return await raceSignal(ask(connection), signal)
+  } catch (error) {
+    if (MosaikError.is(error) || signal.aborted) throw error
+    throw new MosaikError('ERR_UNREACHABLE', `${peer} does not say where it sees this node; is its version older?`, { cause: error })
+  } finally {
+    connection.abort()
+  }
+}
+
+async function ask(connection: NativeConnection): Promise<string> {
+  const stream = await connection.outboundStream()
+  await stream.write(QUESTION)
+  await stream.finishWrite()
+  let answer = Buffer.alloc(0)
+  for (;;) {
+    const chunk = await stream.read(MAX_LINE_BYTES)
+    if (chunk === null || answer.length > MAX_LINE_BYTES) break
+    answer = Buffer.concat([answer, chunk])
+  }
+  const [, agreed, seen] = answer.toString().split('\n')
+  if (!agreed?.endsWith(SEEN_PROTOCOL) || seen === undefined) throw new Error('no answer')
+  return seen
+}

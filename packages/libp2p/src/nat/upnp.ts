@@ -1,0 +1,167 @@
+import { createSocket, type Socket } from 'node:dgram'
+import { once } from 'node:events'
+import { isIP } from 'node:net'
+import { start, stop } from '@libp2p/interface'
+import { type Clock, componentLogger, type Logger, sleep } from '@mosaik/core'
+import { componentsOf, type Host } from '../host.ts'
+import { type InterfaceAddress, interfaceAddresses } from '../system.ts'
+
+/** Ports that a router maps for us stay mapped for 12 min beyond the last renewal. */
+const MAPPING_TTL = 12 * 60_000
+
+/**
+ * Asks the router to map the listening ports (UPnP), and keeps the mappings while the endpoint lives. What it maps is
+ * trusted and becomes an address of the node. No router, or one that refuses, is normal: nothing but the log says so.
+ */
+export async function createPortMapping(host: Host): Promise<{ close(): Promise<void> }> {
+  const logger = componentLogger(host.logger, 'mosaik:upnp')
+  const { uPnPNAT } = await import('@libp2p/upnp-nat') // hundreds of modules that hardly anybody needs
+  const mapper = uPnPNAT({ portMappingDescription: 'mosaik', portMappingTTL: MAPPING_TTL, autoConfirmAddress: true })(
+    componentsOf(host.libp2p),
+  )
+  const { portMappingClient } = mapper as unknown as { readonly portMappingClient: GatewayClient }
+  replaceSearch(portMappingClient, (signal) => searchGateways({ clock: host.clock, logger, signal }), logger)
+  try {
+    await start(mapper)
+  } catch (error) {
+    logger.warn('ports are not mapped: %o', error)
+  }
+  return {
+    async close() {
+      try {
+        await stop(mapper)
+      } catch (error) {
+        logger.debug('port mapping did not stop cleanly: %o', error)
+      }
+    },
+  }
+}
+
+/** Gateways that are used; further ones are ignored. */
+const MAX_GATEWAYS = 8
+
+/** The parts of a gateway of `@achingbrain/nat-port-mapper` that are used here. */
+export interface Gateway {
+  readonly id: string
+  readonly family: string
+  readonly gateway: { readonly service: { expires: number } }
+  setGateway(device: Gateway['gateway']): void
+  externalIp(...args: unknown[]): Promise<unknown>
+  mapPort(...args: unknown[]): Promise<number>
+}
+
+/** The parts of that library's client that are used here. */
+export interface GatewayClient {
+  findGateways(options: { readonly signal: AbortSignal }): AsyncGenerator<Gateway>
+  getGateway(location: URL, options: { readonly signal: AbortSignal }): Promise<Gateway>
+}
+
+/** Makes `client` find gateways with `search`. The library's own SSDP parser throws from its socket handler on unexpected packets. */
+export function replaceSearch(client: GatewayClient, search: (signal: AbortSignal) => Promise<readonly URL[]>, logger: Logger): void {
+  const known = new Map<string, Gateway>()
+  client.findGateways = async function* ({ signal }) {
+    for (const location of await search(signal)) {
+      try {
+        const found = await client.getGateway(location, { signal })
+        found.gateway.service.expires = Number.POSITIVE_INFINITY // The library starts its own search when a description expires.
+        const key = `${found.family} ${found.id}`
+        const before = known.get(key)
+        before?.setGateway(found.gateway)
+        if (before !== undefined || known.size >= MAX_GATEWAYS) continue
+        known.set(key, found)
+        yield validated(found)
+      } catch (error) {
+        logger.info('cannot use the gateway at %s: %s', location.href, (error as Error).message)
+      }
+    }
+  }
+}
+
+/** Rejects malformed addresses and ports from the gateway. libp2p would store them and later throw from a timer. */
+function validated(gateway: Gateway): Gateway {
+  const externalIp = gateway.externalIp.bind(gateway)
+  const mapPort = gateway.mapPort.bind(gateway)
+  gateway.externalIp = async (...args) => {
+    const ip = await externalIp(...args)
+    if (typeof ip === 'string' && isIP(ip) !== 0 && !ip.includes('%')) return ip
+    throw new Error(`the gateway reports the external address ${JSON.stringify(ip)}, which is not an IP address`)
+  }
+  gateway.mapPort = async (...args) => {
+    const port = await mapPort(...args)
+    if (Number.isInteger(port) && port > 0 && port < 65_536) return port
+    throw new Error(`the gateway reports the external port ${port}, which is not between 1 and 65535`)
+  }
+  return gateway
+}
+
+/** Requests per search and interface, and the wait after each, ms. A gateway responds within a second. */
+const REQUESTS = 2
+const WAIT_MS = 1200
+/** Hop limit of a request. */
+const HOP_LIMIT = 4
+/** Gateways that one search returns per interface; further ones are ignored. */
+const MAX_GATEWAYS_PER_INTERFACE = 4
+
+export interface SearchInit {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly signal: AbortSignal
+  readonly system?: { createSocket: typeof createSocket; interfaceAddresses: typeof interfaceAddresses }
+}
+
+/** Asks the local networks for UPnP gateways (SSDP) and returns the URLs of their descriptions. Logs failures and never rejects. */
+export async function searchGateways(init: SearchInit): Promise<URL[]> {
+  const { system = { createSocket, interfaceAddresses }, logger, signal } = init
+  const outer = system.interfaceAddresses().filter(({ internal, address }) => !internal && !/^(?:fe80:|169\.254\.)/i.test(address))
+  const searches = outer.map(async (from) => {
+    try {
+      await using socket = system.createSocket(from.family === 'IPv4' ? 'udp4' : 'udp6')
+      return await searchFrom(socket, from, init)
+    } catch (error) {
+      if (!signal.aborted) logger.debug('cannot search for a gateway from %s: %s', from.address, (error as Error).message)
+      return []
+    }
+  })
+  return (await Promise.all(searches)).flat()
+}
+
+async function searchFrom(socket: Socket, { address, family }: InterfaceAddress, { clock, logger, signal }: SearchInit): Promise<URL[]> {
+  const found = new Map<string, URL>()
+  socket.on('error', (error) => logger.debug('SSDP socket at %s: %s', address, error.message))
+  socket.on('message', (packet, sender) => {
+    const url = gatewayLocation(packet.toString('latin1'), sender.address)
+    if (url !== undefined && found.size < MAX_GATEWAYS_PER_INTERFACE) found.set(url.href, url)
+  })
+  socket.bind({ port: 0, address, exclusive: true })
+  await once(socket, 'listening', { signal })
+  socket.setMulticastTTL(HOP_LIMIT)
+  const group = family === 'IPv4' ? '239.255.255.250' : 'ff05::c'
+  for (let sent = 0; sent < REQUESTS; sent++) {
+    socket.send(searchRequest(family === 'IPv4' ? group : `[${group}]`), SSDP_PORT, group)
+    await sleep(clock, WAIT_MS, { signal })
+  }
+  return [...found.values()]
+}
+
+const GATEWAY = 'urn:schemas-upnp-org:device:InternetGatewayDevice:2'
+const SSDP_PORT = 1900
+
+/** Returns the SSDP request that asks for gateways. `host` is the multicast group as a URL writes it. */
+const searchRequest = (host: string): string =>
+  ['M-SEARCH * HTTP/1.1', `HOST: ${host}:${SSDP_PORT}`, `ST: ${GATEWAY}`, 'MAN: "ssdp:discover"', 'MX: 1', '', ''].join('\r\n')
+
+/**
+ * Returns the URL of the description in a gateway's SSDP response, or undefined for any other packet. The URL must point to `sender`, so
+ * that a packet cannot make this node send requests to a third host.
+ */
+function gatewayLocation(packet: string, sender: string): URL | undefined {
+  const [status = '', ...lines] = packet.split(/\r?\n/)
+  const header = (name: string): string =>
+    lines
+      .find((line) => line.toUpperCase().startsWith(`${name}:`))
+      ?.slice(name.length + 1)
+      .trim() ?? ''
+  if (!status.startsWith('HTTP/1.1 200') || header('ST') !== GATEWAY) return undefined
+  const url = URL.parse(header('LOCATION'))
+  return url !== null && /^https?:$/.test(url.protocol) && [sender, `[${sender}]`].includes(url.hostname) ? url : undefined
+}

@@ -1,0 +1,138 @@
+import DHT from 'bittorrent-dht'
+import { createHash } from 'node:crypto'
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
+import { EventEmitter } from 'node:events'
+import { isIP } from 'node:net'
+import { type Clock, deadline, type Logger, MosaikError, peerIdFromPublicKey, silentLogger, verify } from '@mosaik/core'
+import { askDns } from '../../dial/dns.ts'
+import { guarded } from '../../guard.ts'
+import type { OwnPlace, Place } from './keys.ts'
+import { isAnswer } from './logic/krpc-response.ts'
+
+/** Longest time that one `get` or `put` takes, ms. Most take a few seconds, until the last node that is gone has been waited for. */
+const QUERY_MS = 15_000
+/** Queries in flight; more wait for their turn. */
+const CONCURRENCY = 64
+
+/** The newest value under a key that nodes of the DHT returned. */
+export interface Item {
+  readonly bytes: Uint8Array
+  /** The highest wins. */
+  readonly seq: number
+}
+
+/** A client of the Mainline DHT. */
+export interface Table {
+  /** Undefined where nothing is. Rejects with `ERR_UNREACHABLE` when nobody answers, with `ERR_TIMEOUT` or with `ERR_CLOSED`. */
+  get(place: Place): Promise<Item | undefined>
+  /** Rejects as `get` does, and when every node asked has an item with this `seq` or a higher one. */
+  put(place: OwnPlace, item: Item): Promise<void>
+  close(): void
+}
+
+/** @param nodes `host:port` of those to ask first. Rejects with `ERR_UNREACHABLE` when no name among them resolves, or with the signal's reason. */
+export async function openTable(
+  clock: Clock,
+  nodes: readonly string[],
+  signal: AbortSignal,
+  logger: Logger = silentLogger,
+  openSocket: () => Socket = () => createSocket('udp4'),
+): Promise<Table> {
+  const bootstrap = await resolved(nodes, signal)
+  const dht = new DHT({ bootstrap, concurrency: CONCURRENCY, socket: new AskingSocket(openSocket(), logger), verify: isSigned })
+  const closed = new AbortController()
+  let failure: Error | undefined
+  const onFailure = (error: Error): void => {
+    failure = error
+    logger.debug('the Mainline DHT client reports: %s', error.message)
+  }
+  dht.on('error', onFailure).on('warning', onFailure)
+
+  const query = async <T>(ask: (done: (error: Error | null, answer: T) => void) => void): Promise<T> => {
+    const answer = (): Promise<T> => new Promise((resolve, reject) => ask((error, got) => (error === null ? resolve(got) : reject(error))))
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `the Mainline DHT took more than ${QUERY_MS} ms`)
+    const got = await deadline(clock, QUERY_MS, answer, late, closed)
+    if (dht.nodes.toArray().length > 0) return got
+    const why = failure === undefined ? '' : ` (${failure.message})`
+    throw new MosaikError('ERR_UNREACHABLE', `no node of the Mainline DHT answered${why}; asked ${nodes.join(', ')}`)
+  }
+
+  return {
+    async get({ publicKey, salt }) {
+      const key = createHash('sha1').update(publicKey).update(salt ?? '').digest() // prettier-ignore
+      const item = await query<{ v: Buffer; seq: number } | null>((done) => dht.get(key, optional(salt), done))
+      return item === null ? undefined : { bytes: item.v, seq: item.seq }
+    },
+    async put({ publicKey, salt, sign }, { bytes, seq }) {
+      const item = {
+        k: Buffer.from(publicKey),
+        ...optional(salt),
+        v: Buffer.from(bytes),
+        seq,
+        sign: (text: Uint8Array) => Buffer.from(sign(text)),
+      }
+      await query<void>((done) => dht.put(item, (error) => done(error, undefined)))
+    },
+    close() {
+      closed.abort(new MosaikError('ERR_CLOSED', 'the Mainline DHT was left'))
+      dht.destroy()
+    },
+  }
+}
+
+const optional = (salt: Uint8Array | undefined): { salt?: Buffer } => (salt === undefined ? {} : { salt: Buffer.from(salt) })
+
+const isSigned = (signature: Uint8Array, bytes: Uint8Array, publicKey: Uint8Array): boolean =>
+  publicKey.length === 32 && verify(peerIdFromPublicKey(publicKey), bytes, signature)
+
+/** Resolves names here: the library uses `dns.lookup`, which cannot be cancelled and keeps a process from ending. */
+async function resolved(nodes: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
+  const lookUp = async (node: string): Promise<string> => {
+    const [host = '', port] = node.split(':')
+    return `${isIP(host) === 0 ? (await askDns((resolver) => resolver.resolve4(host), signal))[0] : host}:${port}`
+  }
+  const found = await Promise.allSettled(nodes.map(lookUp))
+  signal.throwIfAborted()
+  const addresses = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+  if (addresses.length > 0) return addresses
+  throw new MosaikError('ERR_UNREACHABLE', `no name of a Mainline DHT node resolves: ${nodes.join(', ')}`)
+}
+
+/** Marks a query of a node that answers none (BEP 43). It belongs before the last 14 bytes of a query, `1:t2:…1:y1:qe`. */
+const READ_ONLY = Buffer.from('2:roi1e')
+const TAIL_BYTES = 14
+
+/** What `bittorrent-dht` needs of a UDP socket. It passes on well-formed answers only, so this node serves no queries. */
+class AskingSocket extends EventEmitter {
+  readonly #socket: Socket
+  #isClosed = false
+
+  constructor(socket: Socket, logger: Logger) {
+    super()
+    this.#socket = socket
+    const onPacket = (packet: Buffer, from: RemoteInfo): void => {
+      if (this.#isClosed) return
+      if (isAnswer(packet.toString('latin1'))) this.emit('message', packet, from)
+      else logger.debug('dropped a packet from %s: not a well-formed KRPC response', from.address)
+    }
+    this.#socket.on('message', guarded(logger, 'handling a KRPC response', onPacket))
+    this.#socket.on('error', (error) => this.emit('error', error))
+    this.#socket.on('close', () => this.emit('close'))
+  }
+
+  /** Takes any free port with the first packet. */
+  send(packet: Buffer, _offset: number, _length: number, port: number, host: string): void {
+    if (this.#isClosed) return
+    const parts = [packet.subarray(0, -TAIL_BYTES), READ_ONLY, packet.subarray(-TAIL_BYTES)]
+    try {
+      this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
+    } catch (error) {
+      this.emit('error', error) // The library also sends from its timers.
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#socket.close()
+  }
+}

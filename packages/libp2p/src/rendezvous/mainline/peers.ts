@@ -1,0 +1,191 @@
+import { backoff, componentLogger, type Logger, type PeerId, sleep } from '@mosaik/core'
+import { distance } from '../../dial/logic/dial-order.ts'
+import { logFailure } from '../../guard.ts'
+import type { Host } from '../../host.ts'
+import { Audience, type PeerSource } from '../source.ts'
+import { openTable, type Table } from './dht.ts'
+import { type OwnPlace, ownPlaceOf, type Place, placeOf, seal, slotsOf, unseal } from './keys.ts'
+import { isCurrent, type PeerRecord, recordIn, slotFor, textOf } from './logic/record.ts'
+
+/** Pauses between rounds while no peer is connected, or after a round that has failed. */
+const LONELY = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
+/** Shortest pause between rounds of a connected node; the longest is a third more. Such rounds let two halves of a network meet, ms. */
+const SETTLED_MS = 10 * 60_000
+/** How often a pausing node checks its connections and addresses, ms. */
+const LOOK_MS = 1_000
+/** Time for which the answer of the last look-up of a peer holds, ms. */
+const SEEK_AGAIN_MS = 15_000
+/** Look-ups remembered for that; the oldest is forgotten. */
+const MAX_SOUGHT = 256
+
+/** What one place held when it was read. */
+interface Seen<P extends Place> {
+  readonly place: P
+  readonly record: PeerRecord | undefined
+  /** 0 where nothing was. */
+  readonly seq: number
+}
+
+/**
+ * Finds peers of this network in the Mainline DHT by the network's name, and single ones by their ids. Failures are logged, the first as a
+ * warning; nothing depends on it.
+ *
+ * @param isClosed whether private and loopback addresses are of use, as in tests
+ */
+export function createMainlinePeers(host: Host, isClosed = false): PeerSource {
+  const peers = new MainlinePeers(host, isClosed)
+  peers.run().catch(logFailure(host.logger, 'the search in the Mainline DHT'))
+  return peers
+}
+
+class MainlinePeers implements PeerSource {
+  readonly #host: Host
+  readonly #isClosed: boolean
+  readonly #logger: Logger
+  readonly #audience: Audience
+  readonly #own: OwnPlace
+  readonly #slots: readonly OwnPlace[]
+  readonly #sought = new Map<PeerId, { readonly at: number; readonly done: Promise<void> }>()
+  readonly #closing = new AbortController()
+  #table: Promise<Table> | undefined
+  /** Records of other peers that the last round found. */
+  #found: readonly PeerRecord[] = []
+  #hasWarned = false
+
+  constructor(host: Host, isClosed: boolean) {
+    this.#host = host
+    this.#isClosed = isClosed
+    this.#logger = componentLogger(host.logger, 'mosaik:mainline')
+    this.#audience = new Audience(this.#logger)
+    this.#own = ownPlaceOf(host.networkId, host.options.secretKey)
+    this.#slots = slotsOf(host.networkId)
+  }
+
+  /** Reads and publishes until the end. Never rejects. */
+  async run(): Promise<void> {
+    const { prng } = this.#host
+    let delays = backoff(LONELY, prng)
+    while (!this.#closing.signal.aborted) {
+      const addresses = this.#addresses
+      const isSettled = (await this.#try(addresses)) && !this.#isAlone
+      if (isSettled) delays = backoff(LONELY, prng)
+      await this.#pause(isSettled ? SETTLED_MS * (1 + prng.float() / 3) : delays.next().value, addresses)
+    }
+  }
+
+  onLocalPeer(found: (addresses: readonly string[]) => void): () => void {
+    return this.#audience.add(
+      found,
+      this.#found.map(({ addresses }) => addresses),
+    )
+  }
+
+  seek(peer: PeerId): Promise<void> {
+    const now = this.#host.clock.monotonic()
+    const last = this.#sought.get(peer)
+    if (last !== undefined && now - last.at < SEEK_AGAIN_MS) return last.done
+    const done = this.#seek(peer)
+    this.#sought.delete(peer)
+    this.#sought.set(peer, { at: now, done })
+    if (this.#sought.size > MAX_SOUGHT) this.#sought.delete(this.#sought.keys().next().value as PeerId)
+    return done
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#audience.clear()
+    await this.#leave()
+  }
+
+  get #isAlone(): boolean {
+    return this.#host.connections.value.size === 0
+  }
+
+  /** Addresses of this node that others may be able to dial over the internet. */
+  get #addresses(): readonly string[] {
+    const { addresses, options } = this.#host
+    const isOfUse = (address: string): boolean => ['public', 'relay'].includes(distance(address)) || options.announce.includes(address)
+    return this.#isClosed ? addresses.value : addresses.value.filter(isOfUse)
+  }
+
+  /** Ends early when the node has other addresses than `published`, or loses its last peer. */
+  async #pause(ms: number, published: readonly string[]): Promise<void> {
+    const { clock } = this.#host
+    const { signal } = this.#closing
+    const end = clock.monotonic() + ms
+    const wasAlone = this.#isAlone
+    const isQuiet = (): boolean => this.#addresses.join() === published.join() && (wasAlone || !this.#isAlone)
+    for (let left = ms; !signal.aborted && left > 0 && isQuiet(); left = end - clock.monotonic())
+      await sleep(clock, Math.min(left, LOOK_MS), { signal }).catch(() => {})
+  }
+
+  /** Whether a round has worked. After a failure the next one begins with another socket. */
+  async #try(addresses: readonly string[]): Promise<boolean> {
+    try {
+      const isDone = await this.#round(await this.#open(), addresses)
+      this.#hasWarned = false
+      return isDone
+    } catch (error) {
+      await this.#leave()
+      if (this.#closing.signal.aborted) return false
+      const level = this.#hasWarned ? 'debug' : 'warn'
+      this.#hasWarned = true
+      this.#logger[level]('cannot look for peers over the internet, retrying: %s', (error as Error).message)
+      return false
+    }
+  }
+
+  #open(): Promise<Table> {
+    return (this.#table ??= openTable(this.#host.clock, this.#host.options.mainlineNodes, this.#closing.signal, this.#logger))
+  }
+
+  async #leave(): Promise<void> {
+    const table = this.#table
+    this.#table = undefined
+    const left = await table?.catch(() => undefined)
+    left?.close()
+  }
+
+  /** Reads every place, and writes where this node's record is missing or outdated. False when that did not work everywhere. */
+  async #round(table: Table, addresses: readonly string[]): Promise<boolean> {
+    const { id, clock, prng } = this.#host
+    const own = recordIn(textOf({ peer: id, at: clock.now(), addresses }))
+    const places = await Promise.allSettled([this.#own, ...this.#slots].map((place) => this.#read(table, place)))
+    const read = places.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+    if (read.length === 0) throw places.find((each) => each.status === 'rejected')?.reason
+    const mine = read.filter(({ place }) => place === this.#own)
+    const slots = read.filter(({ place }) => place !== this.#own)
+    const isLost = this.#isAlone && this.#found.length > 0
+    this.#found = slots.flatMap(({ record }) => (record === undefined || record.peer === id ? [] : record))
+    if (own === undefined) return true
+    const outdated = [...mine.filter(({ record }) => !isCurrent(own, record)), ...slotFor(own, slots, isLost, prng.float())]
+    return (await Promise.all(outdated.map((seen) => this.#write(table, seen, own)))).every(Boolean)
+  }
+
+  /** Reads a place, and tells who is there. */
+  async #read<P extends Place>(table: Table, place: P): Promise<Seen<P>> {
+    const item = await table.get(place)
+    const record = item && unseal(this.#host.networkId, item.bytes)
+    if (record !== undefined && record.peer !== this.#host.id) this.#audience.tell(record.addresses)
+    return { place, record, seq: item?.seq ?? 0 }
+  }
+
+  async #write(table: Table, { place, seq }: Seen<OwnPlace>, own: PeerRecord): Promise<boolean> {
+    try {
+      await table.put(place, { bytes: seal(this.#host.networkId, own), seq: Math.max(own.at, seq + 1) })
+      return true
+    } catch (error) {
+      this.#logger.debug('could not publish a record, retrying: %s', (error as Error).message)
+      return false
+    }
+  }
+
+  async #seek(peer: PeerId): Promise<void> {
+    try {
+      const { record } = await this.#read(await this.#open(), placeOf(this.#host.networkId, peer))
+      if (record?.peer === peer) this.#host.learn(peer, record.addresses)
+    } catch (error) {
+      this.#logger.debug('could not look for %s: %s', peer, (error as Error).message)
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import { createClosing } from '@mosaik/core'
+import { createGossip } from './gossip/gossip.ts'
+import type { Extras, Host, NodeParts } from './host.ts'
+import { createReach } from './nat/dial-back.ts'
+import { createUpgrades } from './nat/direct-upgrade.ts'
+import { serveSeen } from './nat/observed-address.ts'
+import { createPortMapping } from './nat/upnp.ts'
+import type { ResolvedOptions } from './options.ts'
+import { createRelayClient, createRelayFinder } from './relay/client.ts'
+import { circuitTransport } from './relay/transport.ts'
+import { createRendezvous } from './rendezvous/rendezvous.ts'
+
+/** Whatever is still stopping after this time is left to end by itself, ms. */
+const CLOSE_TIMEOUT = 400
+
+/** What has to be in the libp2p node before it starts. Everything else is added while it runs. */
+export function nodeParts(_options: ResolvedOptions): NodeParts {
+  return { transports: [circuitTransport] }
+}
+
+/** Starts gossip, rendezvous, relaying, direct upgrades and port mapping on a running node. */
+export async function attachExtras(host: Host): Promise<Extras> {
+  const { relay, upnp } = host.options
+  const parts: { close(): Promise<void> }[] = []
+  const started = <Part extends { close(): Promise<void> }>(part: Part): Part => {
+    parts.unshift(part)
+    return part
+  }
+  const closing = createClosing()
+  const close = async (): Promise<void> => {
+    const late = Promise.withResolvers<void>()
+    const cancel = host.clock.after(CLOSE_TIMEOUT, late.resolve)
+    await Promise.race([Promise.allSettled(parts.map((part) => part.close())), late.promise])
+    cancel()
+  }
+  try {
+    const { gossip } = started(await createGossip(host))
+    const { rendezvous, seek } = started(await createRendezvous(host))
+    started(await serveSeen(host))
+    started(await createReach(host))
+    started(await createUpgrades(host))
+    if (typeof relay === 'object' && 'serve' in relay) started(await (await import('./relay/server.ts')).createRelayServer(host))
+    if (typeof relay === 'object' && 'servers' in relay) started(createRelayClient(host, relay.servers))
+    if (relay === 'found') started(createRelayFinder(host))
+    if (upnp) started(await createPortMapping(host))
+    return { gossip, rendezvous, seek, close: () => closing.run(close) }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}

@@ -1,0 +1,157 @@
+import { createFifo, type Fifo } from '@mosaik/core'
+import { raceSignal } from 'race-signal'
+import type { Pipe } from '../../stream/duplex.ts'
+import type { PipeSource } from '../../stream/pipe-muxer.ts'
+import { FrameReader, FrameType, type FrameHandler } from './frames.ts'
+import { MuxPipe, type PipeHost } from './pipe.ts'
+import { Sender, type Carrier, type Source } from './sender.ts'
+
+/** Open streams per connection and side. An open beyond it waits for its turn or its signal; one that comes nevertheless is reset. */
+export const MAX_STREAMS = 1024
+const MAX_NUMBER = 2 ** 32 - 1
+/** Memory for unread bytes of all streams together, beside the initial window of each. */
+const MAX_LENT_BYTES = 16 * 1024 * 1024
+
+export interface MuxInit extends Carrier {
+  readonly isDialer: boolean
+  readonly now: () => number
+  /** Called when the peer breaks the rules or does not read: the connection has to end. */
+  readonly onFailure: (error: Error) => void
+}
+
+/** Many streams over one reliable connection. Frames and rules: docs/protocol/tls.md. */
+export class Mux implements PipeSource, PipeHost, FrameHandler {
+  readonly now: () => number
+  readonly #reader: FrameReader = new FrameReader(this)
+  readonly #sender: Sender
+  readonly #onFailure: (error: Error) => void
+  readonly #pipes = new Map<number, MuxPipe>()
+  readonly #waiting: Fifo<() => void> = createFifo()
+  /** The number of this side's next stream, and the highest of the peer's. Dialers have odd ones. */
+  #next: number
+  #latest: number
+  #own = 0
+  #lent = 0
+  #onPipe: ((pipe: Pipe) => void) | undefined
+  #early: Pipe[] = []
+  #ended: Error | undefined
+
+  constructor(init: MuxInit) {
+    this.now = init.now
+    this.#onFailure = init.onFailure
+    this.#sender = new Sender(init, init.now, (error) => this.#fail(error))
+    this.#next = init.isDialer ? 1 : 2
+    this.#latest = init.isDialer ? 0 : -1
+  }
+
+  async open(signal?: AbortSignal): Promise<Pipe> {
+    while (this.#own >= MAX_STREAMS && this.#ended === undefined) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      this.#waiting.push(resolve)
+      await raceSignal(promise, signal).catch((error: Error) => {
+        void promise.then(() => this.#waiting.shift()?.()) // it is somebody else's turn
+        throw error
+      })
+    }
+    if (this.#next > MAX_NUMBER) this.#fail(new Error('the connection has no numbers for more streams'))
+    if (this.#ended !== undefined) throw this.#ended
+    const pipe = new MuxPipe(this, this.#next, false)
+    this.#pipes.set(this.#next, pipe)
+    this.#next += 2
+    this.#own++
+    return pipe
+  }
+
+  accept(onPipe: (pipe: Pipe) => void): void {
+    this.#onPipe = onPipe
+    for (const pipe of this.#early.splice(0)) onPipe(pipe)
+  }
+
+  /** Asks the peer for a sign of life. */
+  mark(): void {
+    this.#sender.mark()
+  }
+
+  /** Takes what the connection has received. */
+  push(chunk: Uint8Array): void {
+    if (this.#ended !== undefined) return
+    try {
+      this.#reader.push(chunk)
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  /** The connection is gone, and all streams with it. */
+  end(error: Error): void {
+    if (this.#ended !== undefined) return
+    this.#ended = error
+    this.#sender.stop()
+    for (const pipe of [...this.#pipes.values()]) pipe.close(error)
+    while (this.#waiting.length > 0) this.#waiting.shift()?.()
+  }
+
+  onData(stream: number, piece: Uint8Array): void {
+    const pipe = this.#pipes.get(stream) ?? this.#opened(stream)
+    pipe?.onData(piece)
+  }
+
+  onFrame(type: number, stream: number, rest: Uint8Array): void {
+    if (type === FrameType.Mark) return this.control(FrameType.Echo, 0, new Uint8Array(rest)) // A view would keep its whole chunk.
+    if (type === FrameType.Echo) return this.#sender.echoed()
+    if (type > FrameType.Echo) return // a later version's
+    const pipe = this.#pipes.get(stream)
+    if (pipe !== undefined) return pipe.onFrame(type, rest)
+    if (!this.#isPast(stream)) throw new Error(`a frame of type ${type} for stream ${stream}, which is not open`)
+  }
+
+  control(type: FrameType, stream: number, rest: Uint8Array): void {
+    this.#sender.control(type, stream, rest)
+  }
+
+  ready(source: Source): void {
+    this.#sender.ready(source)
+  }
+
+  lend(bytes: number): number {
+    const given = Math.min(bytes, MAX_LENT_BYTES - this.#lent)
+    this.#lent += given
+    return given
+  }
+
+  over(stream: number): void {
+    if (!this.#pipes.delete(stream) || this.#isPeers(stream)) return
+    this.#own--
+    this.#waiting.shift()?.()
+  }
+
+  /** A stream that the peer opens with its first data; undefined for the rest of one that has ended here. */
+  #opened(stream: number): MuxPipe | undefined {
+    if (this.#isPast(stream) || this.#ended !== undefined) return undefined
+    if (!this.#isPeers(stream)) throw new Error(`data for stream ${stream}, which this side has not opened`)
+    this.#latest = stream
+    const pipe = new MuxPipe(this, stream, true)
+    this.#pipes.set(stream, pipe)
+    if (this.#pipes.size - this.#own > MAX_STREAMS) {
+      pipe.reset(new Error(`${MAX_STREAMS} streams are open`))
+      return undefined
+    }
+    if (this.#onPipe === undefined) this.#early.push(pipe)
+    else this.#onPipe(pipe)
+    return pipe
+  }
+
+  #isPeers(stream: number): boolean {
+    return stream % 2 !== this.#next % 2
+  }
+
+  #isPast(stream: number): boolean {
+    return this.#isPeers(stream) ? stream <= this.#latest : stream < this.#next
+  }
+
+  #fail(error: Error): void {
+    if (this.#ended !== undefined) return
+    this.end(error)
+    this.#onFailure(error)
+  }
+}

@@ -1,0 +1,303 @@
+import { createFifo, singleLine, type Fifo } from '@mosaik/core'
+import { PipeResetError, type DuplexSink, type Pipe } from '../../stream/duplex.ts'
+import { FrameType, MAX_DATA_BYTES, uint32 } from './frames.ts'
+import type { Batch, Source } from './sender.ts'
+
+/** Unread bytes that the peer may have under way on a new stream. */
+export const INITIAL_WINDOW_BYTES: number = 128 * 1024
+/** The same for a stream whose reader keeps up. */
+export const MAX_WINDOW_BYTES: number = 2 * 1024 * 1024
+/** So much may wait to be sent before the writer is stopped. */
+const HIGH_WATER_BYTES = 256 * 1024
+/** A stream that sends more within a lap lets others go first. */
+const FEW_BYTES = 16 * 1024
+/** A window holds what is read in four times this, ms, so that no path is too long for it. */
+const QUARTER_MS = 25
+const MAX_REASON_BYTES = 256
+const NOTHING = new Uint8Array(0)
+
+/** What a stream needs of its connection. */
+export interface PipeHost {
+  control(type: FrameType, stream: number, rest: Uint8Array): void
+  ready(source: Source): void
+  /** By a monotonic clock, ms. */
+  now(): number
+  /** Asks for memory beyond the initial window. Answers how much there is; a negative number returns it. */
+  lend(bytes: number): number
+  /** Both sides have ended the stream. Its reader may still have something to read. */
+  over(stream: number): void
+}
+
+interface Chunk {
+  readonly bytes: Uint8Array
+  readonly done: (() => void) | undefined
+}
+
+/** One stream of a multiplexed connection. */
+export class MuxPipe implements Pipe, Source {
+  readonly id: string
+  readonly #stream: number
+  readonly #host: PipeHost
+  readonly #closing: ((error: Error | undefined) => void)[] = []
+  #sink: DuplexSink | undefined
+  #paused = false
+  readonly #held: Fifo<Uint8Array> = createFifo()
+  #inbound: 'open' | 'ended' | 'told' | 'stopped' = 'open'
+  /** What the peer may have under way in all, may still send, and what was read since it was last told. */
+  #window = INITIAL_WINDOW_BYTES
+  #allowed = INITIAL_WINDOW_BYTES
+  #taken = 0
+  #grantedAt = 0
+  readonly #queue: Fifo<Chunk> = createFifo()
+  /** How much of the first chunk has been sent. */
+  #offset = 0
+  #queued = 0
+  #credit = INITIAL_WINDOW_BYTES
+  /** It is among those that wait for their turn. */
+  #isReady = false
+  #starved = false
+  /** `stopped`: the peer reads no more. */
+  #outbound: 'open' | 'ending' | 'ended' | 'stopped' = 'open'
+  /** The peer knows of this stream. */
+  #isKnown: boolean
+  #lap = 0
+  #burst = 0
+  #closed = false
+  #error: Error | undefined
+
+  constructor(host: PipeHost, stream: number, isKnown: boolean) {
+    this.id = String(stream)
+    this.#host = host
+    this.#stream = stream
+    this.#isKnown = isKnown
+  }
+
+  watch(closing: (error: Error | undefined) => void): void {
+    if (this.#closed) closing(this.#error)
+    else this.#closing.push(closing)
+  }
+
+  attach(sink: DuplexSink): void {
+    this.#sink = sink
+    queueMicrotask(() => {
+      if (this.#sink === sink) this.#flush()
+    })
+  }
+
+  detach(unread: Uint8Array): void {
+    const held = this.#held.toArray()
+    this.#held.clear()
+    if (unread.length > 0) this.#held.push(unread)
+    for (const chunk of held) this.#held.push(chunk)
+    this.#sink = undefined
+    this.#paused = true
+    this.#taken -= unread.length
+    if (this.#inbound === 'told') this.#inbound = 'ended'
+  }
+
+  pause(): void {
+    this.#paused = true
+  }
+
+  resume(): void {
+    if (!this.#paused) return
+    this.#paused = false
+    queueMicrotask(() => this.#flush())
+  }
+
+  send(bytes: Uint8Array, done?: () => void): boolean {
+    if (this.#closed) return false
+    if (this.#outbound === 'stopped') this.#onStopped()
+    if (this.#outbound !== 'open') return false
+    if (bytes.length > 0) {
+      this.#queue.push({ bytes, done })
+      this.#queued += bytes.length
+      this.#askForTurn()
+    }
+    if (this.#queued < HIGH_WATER_BYTES) return true
+    this.#starved = true
+    return false
+  }
+
+  end(): void {
+    if (this.#closed) return
+    if (this.#outbound === 'stopped') this.#outbound = 'open'
+    if (this.#outbound !== 'open') return
+    this.#outbound = 'ending'
+    this.#askForTurn()
+  }
+
+  stopReading(): void {
+    if (this.#closed || this.#inbound !== 'open') return
+    this.#held.clear()
+    this.#inbound = 'stopped'
+    this.#control(FrameType.Stop)
+    this.#settle()
+  }
+
+  reset(error: Error): void {
+    if (this.#closed) return
+    const reason = Buffer.from(singleLine(error.message)).subarray(0, MAX_REASON_BYTES)
+    if (this.#isKnown) this.#host.control(FrameType.Reset, this.#stream, reason)
+    this.close(error)
+  }
+
+  isBulk(lap: number): boolean {
+    return this.#burstIn(lap) + this.#queued > FEW_BYTES
+  }
+
+  write(batch: Batch, lap: number): boolean {
+    this.#isReady = false
+    if (this.#closed) return false
+    this.#isKnown = true
+    const chunk = this.#queue.first
+    if (chunk !== undefined && this.#credit > 0) this.#writeChunk(batch, chunk, lap)
+    if (this.#queue.length === 0 && this.#outbound === 'ending') {
+      this.#outbound = 'ended'
+      batch.frame(FrameType.End, this.#stream, NOTHING)
+      this.#settle()
+    }
+    this.#isReady = this.#queue.length > 0 && this.#credit > 0
+    const isReady = this.#isReady
+    if (this.#starved && this.#queued < HIGH_WATER_BYTES) {
+      this.#starved = false
+      queueMicrotask(() => this.#sink?.onDrain())
+    }
+    return isReady
+  }
+
+  /** A piece of data from the peer. Throws an `Error` when the peer breaks the rules. */
+  onData(piece: Uint8Array): void {
+    if (this.#inbound === 'ended' || this.#inbound === 'told') throw new Error(`data on stream ${this.#stream} behind its end`)
+    this.#allowed -= piece.length
+    if (this.#allowed < 0) throw new Error(`more data on stream ${this.#stream} than it has credit for`)
+    if (this.#closed || this.#inbound === 'stopped' || piece.length === 0) return
+    if (this.#sink === undefined || this.#paused || this.#held.length > 0) this.#hold(piece)
+    else this.#deliver(this.#sink, piece)
+  }
+
+  /** Any other frame of this stream. Throws as `onData`. */
+  onFrame(type: number, rest: Uint8Array): void {
+    switch (type) {
+      case FrameType.End:
+        if (this.#inbound === 'ended' || this.#inbound === 'told') throw new Error(`stream ${this.#stream} ended twice`)
+        this.#inbound = this.#inbound === 'stopped' ? 'told' : 'ended'
+        if (this.#outbound === 'ended') this.#host.over(this.#stream)
+        return this.#flush()
+      case FrameType.Reset:
+        return this.close(new PipeResetError(singleLine(Buffer.from(rest.subarray(0, MAX_REASON_BYTES)).toString())))
+      case FrameType.Credit:
+        if (rest.length < 4) throw new Error(`a credit of ${rest.length} bytes`)
+        this.#credit += uint32(rest, 0)
+        if (this.#credit > MAX_WINDOW_BYTES) throw new Error(`more credit for stream ${this.#stream} than anyone may have`)
+        return this.#askForTurn()
+      case FrameType.Stop:
+        if (this.#outbound !== 'open' && this.#outbound !== 'ending') return
+        this.#outbound = 'stopped'
+        if (this.#queue.length > 0) this.#onStopped()
+    }
+  }
+
+  /** The end, clean or not, for whoever uses this side. */
+  close(error: Error | undefined): void {
+    if (this.#closed) return
+    this.#closed = true
+    this.#error = error
+    this.#held.clear()
+    this.#queue.clear()
+    this.#queued = 0
+    this.#host.over(this.#stream)
+    this.#host.lend(INITIAL_WINDOW_BYTES - this.#window)
+    for (const closing of this.#closing) closing(error)
+    this.#tellClosed()
+  }
+
+  #writeChunk(batch: Batch, { bytes, done }: Chunk, lap: number): void {
+    const size = Math.min(bytes.length - this.#offset, this.#credit, MAX_DATA_BYTES)
+    batch.frame(FrameType.Data, this.#stream, bytes.subarray(this.#offset, this.#offset + size))
+    this.#burst = this.#burstIn(lap) + size
+    this.#credit -= size
+    this.#queued -= size
+    this.#offset += size
+    if (this.#offset < bytes.length) return
+    this.#offset = 0
+    this.#queue.shift()
+    done?.()
+  }
+
+  #burstIn(lap: number): number {
+    if (lap !== this.#lap) this.#burst = 0
+    this.#lap = lap
+    return this.#burst
+  }
+
+  #askForTurn(): void {
+    const hasData = this.#queue.length > 0 && this.#credit > 0
+    if (this.#isReady || !(hasData || (this.#queue.length === 0 && this.#outbound === 'ending'))) return
+    this.#isReady = true
+    this.#host.ready(this)
+  }
+
+  #control(type: FrameType): void {
+    if (!this.#isKnown) this.#host.control(FrameType.Data, this.#stream, NOTHING)
+    this.#isKnown = true
+    this.#host.control(type, this.#stream, NOTHING)
+  }
+
+  /** What is sent would be read by nobody. */
+  #onStopped(): void {
+    this.reset(new PipeResetError('it reads no more'))
+  }
+
+  #hold(piece: Uint8Array): void {
+    // A small piece must not keep all of the memory alive that it came in.
+    this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? new Uint8Array(piece) : piece)
+  }
+
+  #deliver(sink: DuplexSink, piece: Uint8Array): void {
+    this.#grant(piece.length)
+    sink.onData(piece)
+  }
+
+  /** Lets the peer send as much as was read, a quarter of the window at a time, and widens the window of a quick reader. */
+  #grant(bytes: number): void {
+    this.#taken += bytes
+    if (this.#taken < this.#window / 4 || this.#inbound === 'ended' || this.#inbound === 'told') return
+    const now = this.#host.now()
+    const isQuick = now - this.#grantedAt < QUARTER_MS
+    this.#grantedAt = now
+    const more = isQuick ? this.#host.lend(Math.min(this.#window, MAX_WINDOW_BYTES - this.#window)) : 0
+    const credit = this.#taken + more
+    this.#window += more
+    this.#allowed += credit
+    this.#taken = 0
+    const rest = new Uint8Array(4)
+    new DataView(rest.buffer).setUint32(0, credit)
+    this.#host.control(FrameType.Credit, this.#stream, rest)
+  }
+
+  /** Tells the sink, in order, what it may hear now. */
+  #flush(): void {
+    const sink = this.#sink
+    if (sink === undefined) return
+    if (this.#closed) return this.#tellClosed()
+    while (this.#held.length > 0 && !this.#paused && this.#sink === sink) this.#deliver(sink, this.#held.shift() as Uint8Array)
+    if (this.#sink !== sink || this.#inbound !== 'ended' || this.#held.length > 0) return
+    this.#inbound = 'told'
+    sink.onEnd()
+    this.#settle()
+  }
+
+  #settle(): void {
+    if (this.#outbound !== 'ended') return
+    if (this.#inbound === 'ended' || this.#inbound === 'told') this.#host.over(this.#stream)
+    if (this.#inbound === 'told' || this.#inbound === 'stopped') this.close(undefined)
+  }
+
+  #tellClosed(): void {
+    const sink = this.#sink
+    if (!this.#closed || sink === undefined) return
+    this.#sink = undefined
+    sink.onClosed(this.#error)
+  }
+}

@@ -1,0 +1,106 @@
+import type { Socket } from 'node:net'
+import { createServer, type Server, type TLSSocket } from 'node:tls'
+import type { ComponentLogger, CreateListenerOptions, Logger } from '@libp2p/interface'
+import { type Identity, peerOf } from './certificate.ts'
+import { MUX_PROTOCOL, TlsConnection } from './connection.ts'
+
+/** A handshake may take this long, ms. */
+export const HANDSHAKE_MS = 10_000
+/** Half-open handshakes per listener; one more is refused. */
+export const MAX_HANDSHAKES = 1024
+
+export interface TlsAcceptorInit {
+  readonly identity: () => Promise<Identity>
+  readonly logger: ComponentLogger
+  readonly options: CreateListenerOptions
+  /** Defaults: `HANDSHAKE_MS` and `MAX_HANDSHAKES`. */
+  readonly handshakeMs?: number
+  readonly maxHandshakes?: number
+}
+
+/** Makes connections of the TCP sockets that come in at a port. */
+export class TlsAcceptor {
+  readonly #init: TlsAcceptorInit
+  readonly #log: Logger
+  readonly #closing = new AbortController()
+  readonly #sockets = new Set<Socket>()
+  #server: Promise<Server> | undefined
+  #handshakes = 0
+
+  constructor(init: TlsAcceptorInit) {
+    this.#init = init
+    this.#log = init.logger.forComponent('libp2p:mosaik:tls:listener')
+  }
+
+  /** The server that performs the handshakes. It does not listen itself, and is created with its certificate for the first socket. */
+  get server(): Promise<Server> {
+    return (this.#server ??= this.#start())
+  }
+
+  /** Takes a socket over, with what it has received. */
+  async accept(socket: Socket): Promise<void> {
+    try {
+      const server = await this.server
+      if (!socket.destroyed) server.emit('connection', socket)
+    } catch (error) {
+      this.#log.error('could not accept a connection: %e', error)
+      socket.destroy()
+    }
+  }
+
+  /** Ends all connections that came in here. */
+  close(): void {
+    this.#closing.abort()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  async #start(): Promise<Server> {
+    const { options } = await this.#init.identity()
+    const server = createServer({
+      ...options,
+      requestCert: true,
+      rejectUnauthorized: false, // Certificates are their own issuers; `peerOf` judges them.
+      handshakeTimeout: this.#init.handshakeMs ?? HANDSHAKE_MS,
+      ALPNProtocols: [MUX_PROTOCOL],
+    })
+    server.on('connection', (socket: Socket) => this.#onSocket(socket))
+    server.on('secureConnection', (socket) => {
+      this.#handshakes--
+      void this.#onSecure(socket)
+    })
+    server.on('tlsClientError', (error, socket) => {
+      this.#handshakes--
+      this.#log.trace('a handshake failed: %s', error.message)
+      socket.destroy() // After a timeout, node:tls leaves the socket open.
+    })
+    server.on('error', (error) => this.#log.error('the server socket failed: %e', error))
+    return server
+  }
+
+  #onSocket(socket: Socket): void {
+    this.#sockets.add(socket)
+    socket.once('close', () => this.#sockets.delete(socket))
+    this.#handshakes++
+    const { maxHandshakes = MAX_HANDSHAKES } = this.#init
+    if (this.#handshakes <= maxHandshakes && !this.#closing.signal.aborted) return
+    this.#log.trace('refused a connection while %d handshakes are half open', maxHandshakes)
+    socket.destroy()
+  }
+
+  async #onSecure(socket: TLSSocket): Promise<void> {
+    socket.on('error', (error) => this.#log.trace('a connection failed: %s', error.message))
+    try {
+      if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error(`the peer did not offer ${MUX_PROTOCOL}`)
+      const remotePeer = await peerOf(socket.getPeerX509Certificate())
+      const connection = new TlsConnection({ socket, direction: 'inbound', remotePeer, log: this.#log })
+      const { muxerFactory } = connection
+      const { signal } = this.#closing
+      await this.#init.options.upgrader
+        .upgradeInbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
+        .catch((error: Error) => connection.abort(error))
+    } catch (error) {
+      this.#log.trace('refused a connection: %s', (error as Error).message)
+      socket.destroy()
+    }
+  }
+}

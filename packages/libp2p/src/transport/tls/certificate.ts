@@ -1,0 +1,127 @@
+import { generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
+import type { PeerId, PrivateKey } from '@libp2p/interface'
+import { peerIdFromPublicKey } from '@libp2p/peer-id'
+
+// Certificates as libp2p defines them: a fresh key signs its own certificate, whose extension carries the node's public key and its
+// signature of the fresh one. `@libp2p/tls` does the same, but takes 0.2 s to load and 6 ms for each certificate that it checks.
+
+const SIGNED_PREFIX = Buffer.from('libp2p-tls-handshake:')
+const TAG = {
+  integer: 0x02,
+  bits: 0x03,
+  octets: 0x04,
+  oid: 0x06,
+  text: 0x0c,
+  time: 0x18,
+  sequence: 0x30,
+  set: 0x31,
+  version: 0xa0,
+  extensions: 0xa3,
+}
+const OID = {
+  /** 1.3.6.1.4.1.53594.1.1 */
+  identity: Buffer.from('060a2b0601040183a25a0101', 'hex'),
+  /** ecdsa-with-SHA256 */
+  signature: Buffer.from('06082a8648ce3d040302', 'hex'),
+  commonName: Buffer.from('0603550403', 'hex'),
+}
+const CRITICAL = Buffer.from('0101ff', 'hex')
+const SERIAL_BYTES = 8
+
+/** A fresh key and the certificate that ties it to the node's key, both as PEM. */
+export async function createCertificate(identity: PrivateKey): Promise<{ readonly key: string; readonly cert: string }> {
+  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const fresh = publicKey.export({ type: 'spki', format: 'der' })
+  const proof = der(
+    TAG.sequence,
+    der(TAG.octets, publicKeyToProtobuf(identity.publicKey)),
+    der(TAG.octets, await identity.sign(Buffer.concat([SIGNED_PREFIX, fresh]))),
+  )
+  const algorithm = der(TAG.sequence, OID.signature)
+  const name = der(TAG.sequence, der(TAG.set, der(TAG.sequence, OID.commonName, der(TAG.text, Buffer.from('libp2p')))))
+  const serial = randomBytes(SERIAL_BYTES)
+  serial[0] = ((serial[0] as number) & 0x7f) | 0x40 // positive, and of this length
+  const content = der(
+    TAG.sequence,
+    der(TAG.version, der(TAG.integer, Uint8Array.of(2))),
+    der(TAG.integer, serial),
+    algorithm,
+    name,
+    // It lives as long as its process. No clock has to be right.
+    der(TAG.sequence, der(TAG.time, Buffer.from('19700101000000Z')), der(TAG.time, Buffer.from('99991231235959Z'))),
+    name,
+    fresh,
+    der(TAG.extensions, der(TAG.sequence, der(TAG.sequence, OID.identity, der(TAG.octets, proof)))),
+  )
+  const signature = der(TAG.bits, Uint8Array.of(0), sign('sha256', content, privateKey))
+  const cert = new X509Certificate(der(TAG.sequence, content, algorithm, signature)).toString()
+  return { key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string, cert }
+}
+
+/** The node whose certificate this is. Rejects for one that proves nobody. */
+export async function peerOf(certificate: X509Certificate | undefined): Promise<PeerId> {
+  if (certificate === undefined) throw new Error('the peer has no certificate')
+  // Wherever these bytes stand: only the owner of the named key can have signed the key that this connection was made with.
+  const at = certificate.raw.indexOf(OID.identity)
+  if (at === -1) throw new Error('the certificate names no peer')
+  const behind = certificate.raw.subarray(at + OID.identity.length)
+  const isCritical = behind.subarray(0, CRITICAL.length).equals(CRITICAL)
+  const [extension] = read(TAG.octets, isCritical ? behind.subarray(CRITICAL.length) : behind)
+  const [key, rest] = read(TAG.octets, read(TAG.sequence, extension)[0])
+  const [signature] = read(TAG.octets, rest)
+  const identity = publicKeyFromProtobuf(key)
+  const fresh = certificate.publicKey.export({ type: 'spki', format: 'der' })
+  if (!(await identity.verify(Buffer.concat([SIGNED_PREFIX, fresh]), signature)))
+    throw new Error('the certificate names a peer that did not sign it')
+  return peerIdFromPublicKey(identity)
+}
+
+/** One value of ASN.1. */
+function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+  const content = Buffer.concat(parts)
+  const { length } = content
+  if (length < 0x80) return Buffer.concat([Uint8Array.of(tag, length), content])
+  return Buffer.concat([Uint8Array.of(tag, 0x82, length >> 8, length), content])
+}
+
+/** The content of the value at the beginning, and what is behind it. Throws for another value. */
+function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
+  const [found, first = 0] = bytes
+  const more = first < 0x80 ? 0 : first - 0x80
+  const start = 2 + more
+  if (found !== tag || more > 2 || bytes.length < start) throw new Error('the certificate is malformed')
+  const length = more === 0 ? first : bytes.readUIntBE(2, more)
+  if (bytes.length < start + length) throw new Error('the certificate is cut off')
+  return [bytes.subarray(start, start + length), bytes.subarray(start + length)]
+}
+
+/** What both ends of a TLS connection are set up with. */
+export interface Identity {
+  readonly options: SecureContextOptions
+  /** The same, ready for dials. */
+  readonly context: SecureContext
+}
+
+const VERSION = 'TLSv1.3'
+/** The quickest first where the processor has AES. */
+const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
+
+export async function createIdentity(key: PrivateKey): Promise<Identity> {
+  // The certificate itself proves a peer's id. Without an empty `ca`, Node would add its root certificates.
+  const options = {
+    ...(await createCertificate(key)),
+    minVersion: VERSION,
+    maxVersion: VERSION,
+    ciphers: CIPHERS,
+    ca: [],
+  } satisfies SecureContextOptions
+  let context: SecureContext | undefined
+  return {
+    options,
+    get context() {
+      return (context ??= createSecureContext(options))
+    },
+  }
+}

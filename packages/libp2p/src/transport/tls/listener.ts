@@ -1,0 +1,113 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type ListenOptions, type Server, type Socket } from 'node:net'
+import { type Listener, type ListenerEvents, TypedEventEmitter } from '@libp2p/interface'
+import { getThinWaistAddresses } from '@libp2p/utils'
+import type { Multiaddr } from '@multiformats/multiaddr'
+import { TCP } from '@multiformats/multiaddr-matcher'
+import { isWildcard } from '../../system.ts'
+import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
+import { placeOf, wildcardAddresses } from './address.ts'
+
+/** A TCP port that speaks TLS. */
+export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
+  readonly #acceptor: TlsAcceptor
+  #server: Server | undefined
+  #address: Multiaddr | undefined
+
+  constructor(acceptor: TlsAcceptor) {
+    super()
+    this.#acceptor = acceptor
+  }
+
+  async listen(address: Multiaddr): Promise<void> {
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      socket.on('error', () => undefined) // The TLS socket around it reports the same error.
+      void this.#acceptor.accept(socket)
+    })
+    const { host, port, family } = placeOf(address)
+    // In a worker of node:cluster, only an exclusive socket is neither shared through the primary nor reported to it.
+    server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
+    await once(server, 'listening')
+    server.on('error', (error) => this.safeDispatchEvent('error', { detail: error }))
+    this.#server = server
+    this.#address = address
+    this.safeDispatchEvent('listening')
+  }
+
+  getAddrs(): Multiaddr[] {
+    const bound = this.#server?.address() as AddressInfo | null | undefined
+    if (this.#address === undefined || bound === undefined || bound === null) return []
+    const addresses = isWildcard(bound.address) ? wildcardAddresses(bound) : getThinWaistAddresses(this.#address, bound.port)
+    return addresses.map((each) => each.encapsulate('/tls'))
+  }
+
+  updateAnnounceAddrs(): void {
+    // Nothing in these addresses is known only at run time.
+  }
+
+  async close(): Promise<void> {
+    const server = this.#server
+    if (server === undefined) return
+    this.#server = undefined
+    const closed = once(server, 'close')
+    server.close()
+    this.#acceptor.close()
+    await closed
+    this.safeDispatchEvent('close')
+  }
+}
+
+/** The first byte of a TLS handshake. What libp2p speaks over TCP begins with the length of a line. */
+const HANDSHAKE = 0x16
+
+/** What libp2p's listener for TCP has and its interface does not show. */
+interface TcpListener extends Listener {
+  readonly server: Server
+}
+
+/** Has a TCP listener of libp2p's take TLS on the same port. */
+export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
+  const listener = given as TcpListener
+  const { server } = listener
+  const [plain] = server.listeners('connection') as ((socket: Socket) => void)[]
+  /** Sockets that have not sent their first byte. */
+  const waiting = new Set<Socket>()
+  const onSocket = (socket: Socket): void => {
+    const gone = (): void => void waiting.delete(socket)
+    const onBytes = (): void => {
+      const bytes = socket.read() as Buffer | null
+      if (bytes === null) return // It has ended.
+      socket.off('readable', onBytes).off('close', gone).setTimeout(0)
+      gone()
+      socket.unshift(bytes)
+      if (bytes[0] === HANDSHAKE) void acceptor.accept(socket)
+      else if (server.listening) plain?.(socket) // libp2p throws when its listener is closed.
+      else socket.destroy()
+    }
+    if (waiting.add(socket).size > MAX_HANDSHAKES) socket.destroy()
+    socket
+      .on('error', () => undefined)
+      .on('readable', onBytes)
+      .once('close', gone)
+    socket.setTimeout(HANDSHAKE_MS, () => socket.destroy())
+  }
+  // libp2p passes no options for a Unix socket. In a worker of node:cluster, a socket that is not exclusive belongs to the primary.
+  const listen = server.listen.bind(server)
+  Object.assign(server, { listen: (options: ListenOptions, done: () => void) => listen({ ...options, exclusive: true }, done) })
+  server.removeAllListeners('connection').on('connection', onSocket)
+  const getAddrs = listener.getAddrs.bind(listener)
+  const close = listener.close.bind(listener)
+  return Object.assign(listener, {
+    getAddrs: () => {
+      const bound = server.address()
+      // libp2p would list the interfaces itself, also from a timer, and throw when that fails.
+      const addresses = typeof bound === 'object' && bound !== null && isWildcard(bound.address) ? wildcardAddresses(bound) : getAddrs()
+      return [...addresses, ...addresses.filter((address) => TCP.exactMatch(address)).map((address) => address.encapsulate('/tls'))]
+    },
+    close: async () => {
+      for (const socket of waiting) socket.destroy()
+      acceptor.close()
+      await close()
+    },
+  })
+}

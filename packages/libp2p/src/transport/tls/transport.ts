@@ -1,0 +1,163 @@
+import { once } from 'node:events'
+import { connect as connectTcp, type Socket } from 'node:net'
+import { connect, type TLSSocket } from 'node:tls'
+import {
+  type ComponentLogger,
+  type Connection,
+  type CreateListenerOptions,
+  type DialTransportOptions,
+  type Listener,
+  type PrivateKey,
+  serviceCapabilities,
+  type Transport,
+  transportSymbol,
+  type Upgrader,
+} from '@libp2p/interface'
+import { CODE_P2P, type Multiaddr } from '@multiformats/multiaddr'
+import { dnsAnswers } from '../../dial/dns.ts'
+import { isNear } from '../../dial/logic/dial-order.ts'
+import { TlsAcceptor } from './acceptor.ts'
+import { isTlsAddress, placeOf } from './address.ts'
+import { createIdentity, type Identity, peerOf } from './certificate.ts'
+import { keepAlive, MUX_PROTOCOL, type OnStalled, TlsConnection } from './connection.ts'
+import { TlsListener } from './listener.ts'
+
+export interface TlsComponents {
+  readonly privateKey: PrivateKey
+  readonly logger: ComponentLogger
+  readonly upgrader: Upgrader
+}
+
+export interface TlsDialOptions {
+  /** Called if the handshake makes no progress although the peer's process is not busy. */
+  readonly onHandshakeStalled?: (() => void) | undefined
+}
+
+/** A machine that is near answers within this time, ms. Otherwise TCP does not get through, or the path is one for QUIC. */
+export const NEAR_MS = 250
+const NEAR_STEPS = 5
+const STEP_MS = NEAR_MS / NEAR_STEPS
+
+/** TLS over TCP for libp2p, with streams of our own: much quicker than QUIC between machines that are near each other. */
+export function tls(onStalled?: OnStalled): (components: TlsComponents) => SecureTransport {
+  return (components) => new TlsTransport(components, onStalled)
+}
+
+export interface SecureTransport extends Transport {
+  /** Takes the sockets of somebody else's listener. */
+  acceptor(options: CreateListenerOptions): TlsAcceptor
+}
+
+class TlsTransport implements SecureTransport {
+  readonly [Symbol.toStringTag]: string = 'tls'
+  readonly [transportSymbol] = true as const
+  readonly [serviceCapabilities]: string[] = ['@libp2p/transport']
+  readonly #components: TlsComponents
+  readonly #onStalled: OnStalled | undefined
+  #identity: Promise<Identity> | undefined
+
+  constructor(components: TlsComponents, onStalled: OnStalled | undefined) {
+    this.#onStalled = onStalled
+    this.#components = components
+  }
+
+  listenFilter(addresses: Multiaddr[]): Multiaddr[] {
+    return addresses.filter((address) => isTlsAddress(address))
+  }
+
+  dialFilter(addresses: Multiaddr[]): Multiaddr[] {
+    return this.listenFilter(addresses)
+  }
+
+  createListener(options: CreateListenerOptions): Listener {
+    return new TlsListener(this.acceptor(options))
+  }
+
+  acceptor(options: CreateListenerOptions): TlsAcceptor {
+    return new TlsAcceptor({ identity: () => this.#own(), logger: this.#components.logger, options })
+  }
+
+  async dial(address: Multiaddr, { signal, upgrader, onHandshakeStalled }: DialTransportOptions & TlsDialOptions): Promise<Connection> {
+    signal.throwIfAborted()
+    await dnsAnswers(address, signal)
+    const identity = await this.#own()
+    signal.throwIfAborted()
+    const { host, port, family } = placeOf(address)
+    const socket = connect({
+      host,
+      port,
+      ...(family !== 0 && { family }),
+      secureContext: identity.context,
+      rejectUnauthorized: false, // Certificates are their own issuers; `peerOf` judges them.
+      ALPNProtocols: [MUX_PROTOCOL],
+    })
+    try {
+      if (isNear(address.toString())) expectSoon(socket)
+      if (onHandshakeStalled !== undefined) socket.once('connect', () => detectStall(socket, host, port, onHandshakeStalled))
+      await secured(socket, signal)
+      const remotePeer = await peerOf(socket.getPeerX509Certificate())
+      const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
+      if (expected !== undefined && expected !== remotePeer.toString()) throw new Error(`another peer answered there: ${remotePeer}`)
+      const log = this.#components.logger.forComponent('libp2p:mosaik:tls')
+      const connection = new TlsConnection({ socket, direction: 'outbound', remotePeer, log, onStalled: this.#onStalled })
+      const { muxerFactory } = connection
+      return await upgrader.upgradeOutbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
+    } catch (error) {
+      socket.destroy()
+      throw error
+    }
+  }
+
+  #own(): Promise<Identity> {
+    this.#identity ??= createIdentity(this.#components.privateKey)
+    return this.#identity
+  }
+}
+
+function expectSoon(socket: Socket): void {
+  const judge = (): void => {
+    if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
+  }
+  // The answer may be there already when this process was busy. Node reads it before the next immediate, but Deno needs further iterations of
+  // its event loop. A busy period uses up only one of the steps.
+  let steps = 0
+  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(judge), STEP_MS)
+  socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
+}
+
+/**
+ * Tells a busy peer from a path that loses the handshake's large packets. If the handshake is late, a second connection is opened and ended
+ * at once. The peer's process serves its sockets in order, so it closes that connection only after it has answered a handshake that arrived.
+ */
+function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
+  keepAlive(socket)
+  let isOver = false
+  let probe: Socket | undefined
+  let timer: NodeJS.Timeout | undefined
+  // The answer may have arrived while this process was busy. It is read before the immediate.
+  const ifLate = (ms: number, task: () => void): void => {
+    if (!isOver) timer = setTimeout(() => setImmediate(() => isOver || task()), ms)
+  }
+  const stop = (): void => {
+    isOver = true
+    clearTimeout(timer)
+    probe?.destroy()
+  }
+  socket.once('secureConnect', stop).once('close', stop)
+  ifLate(NEAR_MS - STEP_MS, () => {
+    probe = connectTcp({ host, port }).end().resume()
+    probe.on('error', () => undefined).once('close', () => ifLate(STEP_MS, onStalled))
+    expectSoon(probe)
+  })
+}
+
+/** Waits for the handshake, and for both sides to mean the same by it. */
+async function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
+  socket.on('error', () => undefined) // `once` rejects with it, or the connection is closed by it.
+  try {
+    await once(socket, 'secureConnect', { signal })
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error
+  }
+  if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error('the peer speaks TLS but not with these streams')
+}

@@ -1,0 +1,70 @@
+import { generateSecretKey, peerIdOf } from '@mosaik/core'
+import type { CanonicalValue } from '@mosaik/core'
+import { describe, expect, it } from 'vitest'
+import { MAX_OFFERED, offerFrame, readDoor, readOffer } from '../../src/nat/logic/upgrade-offer.ts'
+import { createPaths, DOOR_INTERVAL, MAX_PATHS, REST, UNSTEADY } from '../../src/nat/logic/punch-plan.ts'
+
+const peer = peerIdOf(generateSecretKey())
+const other = peerIdOf(generateSecretKey())
+const at = (n: number, id = peer): string => `/ip4/203.0.113.7/udp/${n}/quic-v1/p2p/${id}`
+
+describe('what the sides of an upgrade tell each other', () => {
+  it('is read as it was written, by old nodes too', () => {
+    const offer = { addresses: [at(1)], from: '/ip4/203.0.113.7/udp/2', door: '/ip4/203.0.113.7/udp/3' }
+    expect(readOffer(offerFrame(offer, false), peer)).toEqual(offer)
+    expect(offerFrame(offer, true)).toEqual(offer.addresses)
+    expect(readOffer(offerFrame(offer, true), peer)).toEqual({ addresses: offer.addresses })
+    expect(offerFrame({ addresses: [], from: undefined, door: undefined }, false)).toEqual({ addresses: [] })
+  })
+
+  it('has only addresses of the peer itself, without relays, and sixteen at most', () => {
+    const addresses = [at(1, other), `${at(1, other)}/p2p-circuit/p2p/${peer}`, '/ip4/203.0.113.7/udp/1', 'nonsense', 7, at(2)]
+    expect(readOffer({ addresses, from: 5, door: 'x'.repeat(1_000) }, peer)).toEqual({ addresses: [at(2)] })
+    expect(readOffer({ addresses: Array.from({ length: 100 }, (_, i) => at(i + 1)) }, peer).addresses).toHaveLength(MAX_OFFERED)
+  })
+
+  it.each<CanonicalValue>([null, true, 'text', 7, {}, { addresses: 'text' }, new Uint8Array(3)])('is refused: %o', (frame) => {
+    expect(() => readOffer(frame, peer)).toThrow('begins with a list of addresses')
+  })
+
+  it('may end with a door', () => {
+    expect(readDoor({ door: '/ip4/203.0.113.7/udp/3' })).toBe('/ip4/203.0.113.7/udp/3')
+    for (const frame of [true, false, null, {}, [], 'door', { door: 4 }, { door: '' }])
+      expect(readDoor(frame), String(frame)).toBeUndefined()
+  })
+})
+
+describe('the ways to peers behind NATs', () => {
+  it('a door in vain is followed by the next one after 30 s, which reaches further', () => {
+    const paths = createPaths()
+    expect(paths.door(peer, 0)).toBe(5)
+    expect(paths.door(peer, DOOR_INTERVAL - 1)).toBeUndefined()
+    expect(paths.door(other, 1)).toBe(5)
+    expect(paths.door(peer, DOOR_INTERVAL)).toBe(64)
+    expect(paths.door(peer, 2 * DOOR_INTERVAL)).toBe(5)
+  })
+
+  it('after a connection the next door need not wait', () => {
+    const paths = createPaths()
+    paths.door(peer, 0)
+    paths.passed(peer)
+    expect(paths.door(peer, 1)).toBe(64)
+  })
+
+  it('one that breaks twice within 2 min is left alone for 10 min', () => {
+    const paths = createPaths()
+    paths.broke(peer, 0)
+    paths.broke(peer, UNSTEADY)
+    expect(paths.rest(peer, UNSTEADY)).toBe(0)
+    paths.broke(peer, 2 * UNSTEADY - 1)
+    expect(paths.rest(peer, 2 * UNSTEADY)).toBe(REST - 1)
+    expect(paths.rest(peer, 2 * UNSTEADY + REST)).toBe(0)
+  })
+
+  it('each reason is news once, and so many peers are remembered', () => {
+    const paths = createPaths()
+    expect([paths.isNews(peer, 'a'), paths.isNews(peer, 'b'), paths.isNews(peer, 'a')]).toEqual([true, true, false])
+    for (let i = 0; i < MAX_PATHS; i++) paths.rest(`${other}${i}` as typeof other, 0)
+    expect(paths.isNews(peer, 'a')).toBe(true)
+  })
+})

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest'
+import { describeInLab } from './in-lab.ts'
+import { makeLab, type Site } from './lab.ts'
+import { meet, startBehind, startPeer, startRelay, WAYS, type Peer } from './peers.ts'
+
+const KINDS: readonly Site[] = ['home', 'bare', 'symmetric', 'cloud', 'docker', 'tcp']
+/** Who dials through the relay, and to whom: in the order of KINDS. */
+const TABLE: readonly (readonly (keyof typeof WAYS)[])[] = [
+  ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
+  ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
+  ['relayed', 'relayed', 'relayed', 'direct', 'direct', 'relayed'],
+  ['punched', 'punched', 'direct', 'direct', 'direct', 'direct'],
+  ['punched', 'punched', 'direct', 'direct', 'direct', 'direct'],
+  ['relayed', 'relayed', 'relayed', 'direct', 'direct', 'relayed'],
+]
+
+describeInLab('two nodes that meet at a relay', () => {
+  test('talk directly wherever their NATs allow it, and say so where not', async () => {
+    const sites = Object.fromEntries([1, 2].flatMap((n) => KINDS.map((kind) => [`${kind}${n}`, kind])))
+    await using lab = await makeLab({ relay: 'public', ...sites })
+    const relay = await startRelay(lab)
+    const peers = await startBehind(lab, relay, Object.keys(sites))
+    const reachable = peers.filter((_, i) => ['cloud', 'docker'].includes(KINDS[i % KINDS.length]!))
+    const isReachable = (line: string): boolean => line.startsWith('reachable at')
+    await Promise.all(reachable.map((peer) => peer.until('its public address', ({ lines }) => lines.some(isReachable))))
+    // Each host is busy with two others at a time.
+    for (let round = 0; round < KINDS.length; round += 2) {
+      const pairs = KINDS.flatMap((_, i) => [round, round + 1].map((shift) => ({ i, j: (i + shift) % KINDS.length })))
+      await Promise.all(
+        pairs.map(async ({ i, j }) => {
+          const [from, to] = [peers[i]!, peers[KINDS.length + j]!]
+          const way = TABLE[i]![j]!
+          await meet(from, to)
+          const what = `${KINDS[i]} to ${KINDS[j]} being ${way}`
+          await from.until(what, ({ lines }) => lines.some(WAYS[way](to.id)))
+          expect(from.lines.some(WAYS[way === 'relayed' ? 'direct' : 'relayed'](to.id)), what).toBe(false)
+        }),
+      )
+    }
+  }, 180_000)
+
+  test('come in at the door of the one that dialled, where only that is open', async () => {
+    await using lab = await makeLab({ relay: 'public', cloud: 'cloud', sym: 'symmetric' })
+    const relay = await startRelay(lab)
+    const [sym] = (await startBehind(lab, relay, ['sym'])) as [Peer]
+    const cloud = await startPeer(lab, 'cloud', { listen: [] })
+    await meet(cloud, sym)
+    await cloud.until('a way through both NATs', ({ lines }) => lines.some(WAYS.punched(sym.id)))
+    await sym.until('the same', ({ lines }) => lines.some(WAYS.punched(cloud.id)))
+  }, 120_000)
+})

@@ -1,0 +1,79 @@
+import { silentLogger } from '@mosaik/core'
+import { multiaddr } from '@multiformats/multiaddr'
+import { afterEach, expect, test } from 'vitest'
+import { TIME_FACTOR } from '../../../../tools/test/time.ts'
+import type { Host } from '../../src/host.ts'
+import { createNode } from '../../src/node.ts'
+import { resolveOptions } from '../../src/options.ts'
+import { createRelayClient, type RelayClient } from '../../src/relay/client.ts'
+import { HOP_PROTOCOL } from '../../src/relay/reservations.ts'
+import { createRelayServer } from '../../src/relay/server.ts'
+import { circuitTransport } from '../../src/relay/transport.ts'
+import { rawHost } from '../support/raw-host.ts'
+
+const cleanups: (() => Promise<void>)[] = []
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
+})
+
+async function start(changes: Partial<Host> = {}): Promise<Host> {
+  const host = await rawHost({ listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], parts: { transports: [circuitTransport] } })
+  cleanups.push(host.stop)
+  return { ...host, ...changes }
+}
+
+async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promise<{ relay: string; holder: Host }> {
+  const server = await start()
+  const relaying = await createRelayServer(server, limits)
+  cleanups.push(relaying.close)
+  const relay = server.addresses.value[0] as string
+  const holder = await start()
+  await takeSlot(holder, relay).held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
+  return { relay, holder }
+}
+
+function takeSlot(host: Host, relay: string): RelayClient {
+  const client = createRelayClient(host, [relay])
+  cleanups.push(client.close)
+  return client
+}
+
+test('one node has more than 64 connections through one relay', async () => {
+  const { relay, holder } = await relayed()
+  const node = await createNode(resolveOptions({ listen: [], logger: silentLogger }), { transports: [circuitTransport] })
+  await node.libp2p.start()
+  cleanups.push(async () => node.libp2p.stop())
+  const signal = AbortSignal.timeout(20_000 * TIME_FACTOR)
+  await Promise.all(Array.from({ length: 70 }, () => node.dial(`${relay}/p2p-circuit/p2p/${holder.id}`, signal)))
+  expect(node.libp2p.getConnections(holder.libp2p.peerId)).toHaveLength(70)
+}, 30_000)
+
+test('a relay refuses the slot and the connection beyond its limits, and gives them when there is room', async () => {
+  const { relay, holder } = await relayed({ slots: 1, connections: 1 })
+  const warnings: string[] = []
+  const { debug, info, error } = silentLogger
+  const logger = { debug, info, error, warn: (_: string, ...args: unknown[]) => void warnings.push(args.join(' ')) }
+  const late = takeSlot(await start({ logger }), relay)
+  await expect.poll(() => warnings.join('\n')).toContain('no free slot')
+  expect(late.held.value.size).toBe(0)
+
+  const dialer = await start()
+  const dial = (): Promise<unknown> => dialer.libp2p.dial(multiaddr(`${relay}/p2p-circuit/p2p/${holder.id}`), { force: true })
+  await dial()
+  await expect(dial()).rejects.toThrow(/PERMISSION_DENIED/)
+
+  await holder.libp2p.stop()
+  await late.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
+}, 20_000)
+
+test('a slot is held at a relay whose clock is far behind', async () => {
+  const relay = await start()
+  // HopMessage { type: STATUS, reservation: { expire: 1 }, status: OK }, behind its length
+  const answer = new Uint8Array([8, 0x08, 2, 0x1a, 2, 0x08, 1, 0x28, 100])
+  await relay.libp2p.handle(HOP_PROTOCOL, (stream) => {
+    stream.send(answer)
+    void stream.close()
+  })
+  const client = takeSlot(await start(), relay.addresses.value[0] as string)
+  await client.held.until((held) => held.size === 1, { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
+})
