@@ -10,7 +10,7 @@ import type { Libp2p, Libp2pOptions } from 'libp2p'
 import type { ResolvedOptions } from './options.ts'
 
 // The seam between the endpoint (node, dialer, control streams) and what rides on it (gossip, rendezvous, relay, mDNS,
-// UPnP, direct upgrades). `extras.ts` implements `nodeParts` and `attachExtras`; `endpoint.ts` calls them.
+// UPnP, direct upgrades). `extras.ts` implements `nodeParts` and `startServices`; `endpoint.ts` calls them.
 
 /** libp2p's components. Services get them as argument; typed loosely because each service declares what it needs. */
 // eslint-disable-next-line typescript/no-explicit-any -- libp2p's own type of a service's argument differs per service
@@ -28,7 +28,7 @@ export interface NodeParts {
 }
 
 /** A running node as the extras see it. */
-export interface Host {
+export interface ServiceHost {
   readonly id: PeerId
   readonly networkId: NetworkId
   readonly privateKey: PrivateKey
@@ -73,9 +73,9 @@ export interface Host {
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /**
    * Dials one address of a connected peer and makes that connection the peer's verified one when it is up. Streams on
-   * the older connection live on until they end; new ones use the new connection. What `isPassing` is not put into the address book.
+   * the older connection live on until they end; new ones use the new connection. What `isEphemeral` is not put into the address book.
    */
-  upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isPassing?: boolean }): Promise<void>
+  upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**
    * Connections to peers for which `tolerated` answers true may live without a hello: relays and DHT servers that are
    * not of this network. Streams of Mosaik protocols are still refused there. Returns what removes it.
@@ -84,7 +84,7 @@ export interface Host {
 }
 
 /** What rides on the node. */
-export interface Extras {
+export interface Services {
   readonly gossip: Gossip
   readonly rendezvous: Rendezvous
   /** Learns where a peer without a known address is, if anybody can be asked. Never rejects. */
@@ -108,7 +108,7 @@ export type NodeComponents = GossipSubComponents &
   }
 
 /** A component that differs from the node's in these methods. */
-export function varied<T extends object>(component: T, methods: Partial<T>): T {
+export function withOverrides<T extends object>(component: T, methods: Partial<T>): T {
   return Object.assign(Object.create(component) as T, methods)
 }
 

@@ -24,7 +24,7 @@ import { Memory, QUIC_V1, TCP, Unix } from '@multiformats/multiaddr-matcher'
 import { isUnspecified } from './dial/logic/dial-order.ts'
 import { dialableOf } from './dial/target.ts'
 import { loggerOf, metricsOf } from './guard.ts'
-import { REACHES, type Ways, waysOf, type ZeroConfig } from './rendezvous/logic/zero-config.ts'
+import { SCOPES, type DiscoverySources, discoverySourcesOf, type ZeroConfig } from './rendezvous/logic/zero-config.ts'
 import { hasIp6 } from './system.ts'
 import { isTlsAddress } from './transport/tls/address.ts'
 
@@ -84,7 +84,7 @@ export interface EndpointInput extends Omit<EndpointOptions, 'listen'> {
 }
 
 /** The options with every default filled in. */
-export interface ResolvedOptions extends Ways {
+export interface ResolvedOptions extends DiscoverySources {
   readonly secretKey: SecretKey
   readonly id: PeerId
   readonly secrets: NetworkSecrets
@@ -127,10 +127,10 @@ export function resolveOptions(given: EndpointInput | undefined): ResolvedOption
   const options = check.options('options', given)
   const secretKey = options.secretKey === undefined ? generateSecretKey() : options.secretKey
   const id = peerIdOf(secretKey)
-  const ways = waysOf(
-    check.oneOf('zeroConfig', options.zeroConfig, [false, true, ...REACHES], { default: 'off' }),
+  const sources = discoverySourcesOf(
+    check.oneOf('zeroConfig', options.zeroConfig, [false, true, ...SCOPES], { default: 'off' }),
     check.boolean('mdns', options.mdns, { default: undefined }),
-    check.oneOf('MOSAIK_ZERO_CONFIG', process.env['MOSAIK_ZERO_CONFIG'] || undefined, REACHES, { default: 'internet' }),
+    check.oneOf('MOSAIK_ZERO_CONFIG', process.env['MOSAIK_ZERO_CONFIG'] || undefined, SCOPES, { default: 'internet' }),
   )
   const written = loggerOf(options.logger === false ? false : check.having('logger', options.logger, ['debug', 'info', 'warn', 'error']))
   const { logger, warnings } = rememberWarnings(written, systemClock)
@@ -141,8 +141,8 @@ export function resolveOptions(given: EndpointInput | undefined): ResolvedOption
     secrets: createNetworkSecrets(options, componentLogger(logger, 'mosaik:network'), systemClock),
     listen: options.listen === undefined ? defaultListen() : check.list('listen', options.listen, listenOption, { max: MAX_LISTEN }).flat(),
     announce: check.list('announce', options.announce, (name, value) => announcedAddress(name, value, id), { max: MAX_LISTEN }),
-    relay: options.relay === undefined && ways.mainline ? 'found' : relayOption(options.relay),
-    ...ways,
+    relay: options.relay === undefined && sources.mainline ? 'found' : relayOption(options.relay),
+    ...sources,
     mainlineNodes:
       options.mainlineNodes === undefined
         ? MAINLINE_NODES

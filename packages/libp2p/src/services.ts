@@ -1,9 +1,9 @@
 import { createClosing } from '@mosaik/core'
 import { createGossip } from './gossip/gossip.ts'
-import type { Extras, Host, NodeParts } from './host.ts'
-import { createReach } from './nat/dial-back.ts'
-import { createUpgrades } from './nat/direct-upgrade.ts'
-import { serveSeen } from './nat/observed-address.ts'
+import type { Services, ServiceHost, NodeParts } from './host.ts'
+import { createDialBack } from './nat/dial-back.ts'
+import { createDirectUpgrades } from './nat/direct-upgrade.ts'
+import { serveObservedAddress } from './nat/observed-address.ts'
 import { createPortMapping } from './nat/upnp.ts'
 import type { ResolvedOptions } from './options.ts'
 import { createRelayClient, createRelayFinder } from './relay/client.ts'
@@ -19,7 +19,7 @@ export function nodeParts(_options: ResolvedOptions): NodeParts {
 }
 
 /** Starts gossip, rendezvous, relaying, direct upgrades and port mapping on a running node. */
-export async function attachExtras(host: Host): Promise<Extras> {
+export async function startServices(host: ServiceHost): Promise<Services> {
   const { relay, upnp } = host.options
   const parts: { close(): Promise<void> }[] = []
   const started = <Part extends { close(): Promise<void> }>(part: Part): Part => {
@@ -36,9 +36,9 @@ export async function attachExtras(host: Host): Promise<Extras> {
   try {
     const { gossip } = started(await createGossip(host))
     const { rendezvous, seek } = started(await createRendezvous(host))
-    started(await serveSeen(host))
-    started(await createReach(host))
-    started(await createUpgrades(host))
+    started(await serveObservedAddress(host))
+    started(await createDialBack(host))
+    started(await createDirectUpgrades(host))
     if (typeof relay === 'object' && 'serve' in relay) started(await (await import('./relay/server.ts')).createRelayServer(host))
     if (typeof relay === 'object' && 'servers' in relay) started(createRelayClient(host, relay.servers))
     if (relay === 'found') started(createRelayFinder(host))

@@ -4,7 +4,7 @@ import { createEndpoint } from '../src/index.ts'
 import { createNode, startNode, stopNode } from '../src/node.ts'
 import { resolveOptions } from '../src/options.ts'
 import { PeerRecords } from '../src/peer-records.ts'
-import { Session } from '../src/connection/peer-connection.ts'
+import { PeerConnection } from '../src/connection/peer-connection.ts'
 import { systemClock } from '@mosaik/core/system'
 import { silentLogger } from '@mosaik/core'
 
@@ -44,5 +44,5 @@ it('holds no session of a client that has left', async () => {
   }
   for (let n = 0; n < 10; n++) await visit()
   // The engine may still reference the latest ones.
-  await expect.poll(() => queryObjects(Session, { format: 'count' }), PATIENT).toBeLessThan(5)
+  await expect.poll(() => queryObjects(PeerConnection, { format: 'count' }), PATIENT).toBeLessThan(5)
 })

@@ -7,7 +7,7 @@ import { createLibp2p } from 'libp2p'
 import { expect, it } from 'vitest'
 import { Expiry, MAX_EXPIRING } from '../src/timers.ts'
 import { guardedClock } from '../src/guard.ts'
-import { createAddressBook, MAX_DEPARTED } from '../src/dial/logic/address-book.ts'
+import { createAddressBook, MAX_BOOK_DEPARTED } from '../src/dial/logic/address-book.ts'
 import { PeerRecords } from '../src/peer-records.ts'
 import { alarms } from './support/fuzz.ts'
 
@@ -36,7 +36,7 @@ it('expires a key after its last start, unless it is cancelled, and continues af
 
 it('keeps the addresses of the latest departed peers only, and of peers that have returned', () => {
   const book = createAddressBook()
-  const peers = Array.from({ length: MAX_DEPARTED + 4 }, (_, n) => `peer ${n}` as PeerId)
+  const peers = Array.from({ length: MAX_BOOK_DEPARTED + 4 }, (_, n) => `peer ${n}` as PeerId)
   for (const [n, peer] of peers.entries()) {
     book.learn(peer, ['/memory/a'])
     book.departed(peer)

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { type PeerId, uniqueId } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { type ControlFrame, decodeControl, encodeControl, MAX_CONTROL_BYTES, openControl } from '../src/connection/control-stream.ts'
-import { DEAD_MS, judge, SUSPECT_MS } from '../src/connection/logic/liveness.ts'
-import { createAddressBook, MAX_ADDRESSES, MAX_PEERS } from '../src/dial/logic/address-book.ts'
-import { dialOrder, distance, MAX_CANDIDATES, spread } from '../src/dial/logic/dial-order.ts'
-import { BUSY_MS, Pace, QUIET_MS } from '../src/gossip/router.ts'
+import { type ControlFrame, decodeControl, encodeControl, MAX_CONTROL_FRAME_BYTES, openControl } from '../src/connection/control-stream.ts'
+import { DEAD_MS, checkLiveness, SUSPECT_MS } from '../src/connection/logic/liveness.ts'
+import { createAddressBook, MAX_BOOK_ADDRESSES, MAX_BOOK_PEERS } from '../src/dial/logic/address-book.ts'
+import { dialOrder, distance, MAX_CANDIDATES, spreadByDistance } from '../src/dial/logic/dial-order.ts'
+import { BUSY_MS, HeartbeatSchedule, QUIET_MS } from '../src/gossip/router.ts'
 import { type EndpointOptions, resolveOptions } from '../src/options.ts'
 import type { DuplexSink } from '../src/stream/duplex.ts'
 import { toNextTick } from '../src/timers.ts'
@@ -63,7 +63,7 @@ describe('control frames', () => {
 
   it('of any bytes never do anything but a frame, nothing, or an error', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: MAX_CONTROL_BYTES }), (bytes) => {
+      fc.property(fc.uint8Array({ maxLength: MAX_CONTROL_FRAME_BYTES }), (bytes) => {
         try {
           decodeControl(bytes)
         } catch (error) {
@@ -101,19 +101,19 @@ describe('control frames', () => {
 })
 
 describe('liveness', () => {
-  const well = { heardAt: 1000, suspect: false }
+  const well = { lastReceivedAt: 1000, suspect: false }
 
   it('is suspect, then dead, and recovers', () => {
-    expect(judge(well, 1000 + SUSPECT_MS - 1, 0)[1]).toBe('well')
-    const [suspect, verdict] = judge(well, 1000 + SUSPECT_MS, 0)
+    expect(checkLiveness(well, 1000 + SUSPECT_MS - 1, 0)[1]).toBe('well')
+    const [suspect, verdict] = checkLiveness(well, 1000 + SUSPECT_MS, 0)
     expect(verdict).toBe('suspect')
-    expect(judge(suspect, 1000 + SUSPECT_MS + 1000, 0)[1]).toBe('well')
-    expect(judge({ ...suspect, heardAt: 9000 }, 9500, 0)[1]).toBe('recovered')
-    expect(judge(suspect, 1000 + DEAD_MS, 0)[1]).toBe('dead')
+    expect(checkLiveness(suspect, 1000 + SUSPECT_MS + 1000, 0)[1]).toBe('well')
+    expect(checkLiveness({ ...suspect, lastReceivedAt: 9000 }, 9500, 0)[1]).toBe('recovered')
+    expect(checkLiveness(suspect, 1000 + DEAD_MS, 0)[1]).toBe('dead')
   })
 
   it('does not count the time in which we were not listening', () => {
-    expect(judge(well, 1000 + 60_000, 60_000)).toEqual([{ heardAt: 61_000, suspect: false }, 'well'])
+    expect(checkLiveness(well, 1000 + 60_000, 60_000)).toEqual([{ lastReceivedAt: 61_000, suspect: false }, 'well'])
   })
 })
 
@@ -128,18 +128,18 @@ describe('the grid of ticks', () => {
 
 describe('the pace of gossip', () => {
   it('is quick after changes, with many messages, and while somebody has to be told of messages; otherwise slow', () => {
-    const pace = new Pace(0)
-    expect(pace.next(2000, true)).toBe(BUSY_MS)
-    expect(pace.next(31_000, true)).toBe(QUIET_MS)
-    pace.message()
-    expect(pace.next(41_000, true)).toBe(QUIET_MS)
-    pace.message()
-    expect(pace.next(51_000, false)).toBe(BUSY_MS)
-    for (let i = 0; i < 100; i++) pace.message()
-    expect(pace.next(53_000, true)).toBe(BUSY_MS)
-    expect(pace.next(55_000, false)).toBe(QUIET_MS)
-    pace.changed(56_000)
-    expect(pace.next(65_000, true)).toBe(BUSY_MS)
+    const schedule = new HeartbeatSchedule(0)
+    expect(schedule.next(2000, true)).toBe(BUSY_MS)
+    expect(schedule.next(31_000, true)).toBe(QUIET_MS)
+    schedule.message()
+    expect(schedule.next(41_000, true)).toBe(QUIET_MS)
+    schedule.message()
+    expect(schedule.next(51_000, false)).toBe(BUSY_MS)
+    for (let i = 0; i < 100; i++) schedule.message()
+    expect(schedule.next(53_000, true)).toBe(BUSY_MS)
+    expect(schedule.next(55_000, false)).toBe(QUIET_MS)
+    schedule.changed(56_000)
+    expect(schedule.next(65_000, true)).toBe(BUSY_MS)
   })
 })
 
@@ -173,10 +173,10 @@ describe('the order of dialling', () => {
     const bridges = Array.from({ length: 100 }, (_, i) => `/ip4/10.0.0.${i}/udp/1/quic-v1`)
     const far = ['/ip4/11.0.0.1/udp/1/quic-v1', '/ip4/11.0.0.9/udp/1/quic-v1/p2p/12D3KooWRelay/p2p-circuit']
     expect(dialOrder([...bridges, ...far])).toEqual([...bridges.slice(0, MAX_CANDIDATES - 2), ...far])
-    expect(spread([...bridges, ...far], 3)).toEqual([bridges[0], ...far])
+    expect(spreadByDistance([...bridges, ...far], 3)).toEqual([bridges[0], ...far])
     const book = createAddressBook()
     book.learn('somebody' as PeerId, [...bridges, ...far])
-    expect(book.get('somebody' as PeerId)).toEqual([...bridges.slice(0, MAX_ADDRESSES - 2), ...far])
+    expect(book.get('somebody' as PeerId)).toEqual([...bridges.slice(0, MAX_BOOK_ADDRESSES - 2), ...far])
     expect(dialOrder(Array.from({ length: 100 }, (_, i) => `/ip4/10.0.0.${i}/udp/1/quic-v1`))).toHaveLength(MAX_CANDIDATES)
   })
 
@@ -195,10 +195,10 @@ describe('the address book', () => {
 
   it('keeps the newest addresses of the newest peers', () => {
     const book = createAddressBook()
-    for (let i = 0; i < MAX_ADDRESSES + 5; i++) book.learn(peer(0), [`/a/${i}`])
-    expect(book.get(peer(0))).toHaveLength(MAX_ADDRESSES)
-    expect(book.get(peer(0))[0]).toBe(`/a/${MAX_ADDRESSES + 4}`)
-    for (let i = 1; i <= MAX_PEERS; i++) book.learn(peer(i), ['/a/1'])
+    for (let i = 0; i < MAX_BOOK_ADDRESSES + 5; i++) book.learn(peer(0), [`/a/${i}`])
+    expect(book.get(peer(0))).toHaveLength(MAX_BOOK_ADDRESSES)
+    expect(book.get(peer(0))[0]).toBe(`/a/${MAX_BOOK_ADDRESSES + 4}`)
+    for (let i = 1; i <= MAX_BOOK_PEERS; i++) book.learn(peer(i), ['/a/1'])
     expect(book.get(peer(0))).toEqual([])
     expect(book.get(peer(1))).toEqual(['/a/1'])
   })

@@ -6,7 +6,7 @@ import type { EndpointOptions } from '@mosaik/libp2p'
 import { SignalCloser } from './close-on-signal.ts'
 import { openDataDirectory } from './data-directory.ts'
 import { ignoredVariables, quorumVariable, withEnvironment } from './environment.ts'
-import { expectOthers } from './warn-no-peers.ts'
+import { warnIfNoPeers } from './warn-no-peers.ts'
 import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
 import type { Environment, Network, NetworkOptions } from './types.ts'
@@ -60,7 +60,7 @@ async function start(name: string, given: NetworkOptions | undefined): Promise<N
         await data?.close()
       },
     })
-    if (zeroConfig !== false && zeroConfig !== 'off') expectOthers(network)
+    if (zeroConfig !== false && zeroConfig !== 'off') warnIfNoPeers(network)
     closer?.watch(network)
     return network
   } catch (error) {

@@ -37,7 +37,7 @@ export function networkOn(endpoint: Endpoint, options: LayerOptions = {}): Promi
 export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, lifecycle?: Lifecycle): Promise<Network> {
   options.signal?.throwIfAborted()
   const discovery = await createDiscovery(endpoint, options.discovery)
-  const { streams, groups, collections, inspector } = await upperFloors(discovery, options)
+  const { streams, groups, collections, inspector } = await upperLayers(discovery, options)
   const ended = new AbortController()
   const closing = createClosing()
   let isReadAfterClose = false
@@ -51,7 +51,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]
     await Promise.all(leaving.map((work) => atMost(endpoint, left(), work)))
-    for (const floor of [discovery, endpoint]) await atMost(endpoint, left(), floor.close())
+    for (const layer of [discovery, endpoint]) await atMost(endpoint, left(), layer.close())
     if (lifecycle !== undefined) await atMost(endpoint, Math.max(left(), GOODBYE_MS), lifecycle.onClosed())
   }
   const close: Network['close'] = async (closeOptions) => {
@@ -111,7 +111,7 @@ function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): 
   return MosaikError.is(error, 'ERR_CLOSED') && lifecycle?.willExit() === true ? new Promise(() => {}) : Promise.reject(error)
 }
 
-async function upperFloors(
+async function upperLayers(
   discovery: Discovery,
   { discovery: found, streams, groups, quorum, inspect, signal }: LayerOptions,
 ): Promise<Pick<Network, 'streams' | 'groups' | 'collections'> & { readonly inspector: Disposable }> {
@@ -127,7 +127,7 @@ async function upperFloors(
     const parts = { discovery, streams: flows, groups: consensus, collections }
     return { ...parts, inspector: createInspector(parts, inspectorOptions(inspect, found)) }
   } catch (error) {
-    for (const floor of opened) await floor[Symbol.asyncDispose]()
+    for (const layer of opened) await layer[Symbol.asyncDispose]()
     throw error
   }
 }

@@ -6,7 +6,7 @@ import { latencyBound } from '../../../tools/test/time.ts'
 import { describeInLab } from '../../libp2p/test/nat/in-lab.ts'
 import { makeLab, publicAddress } from '../../libp2p/test/nat/lab.ts'
 import type { Lab } from '../../libp2p/test/nat/lab.ts'
-import { startProgram, WAYS } from '../../libp2p/test/nat/peers.ts'
+import { startProgram, ROUTES } from '../../libp2p/test/nat/peers.ts'
 import type { Peer } from '../../libp2p/test/nat/peers.ts'
 import type { NetworkOptions } from '../src/index.ts'
 
@@ -45,7 +45,7 @@ describeInLab('two nodes that know the name of their network and nothing else', 
     await startTalker(lab, 'relay', { ...internet, relay: { serve: true } })
     const [one, other] = await Promise.all(['one', 'other'].map((host) => startTalker(lab, host, internet)))
     await heard(one!, other!, 60_000)
-    await one!.until('a direct way', ({ lines }) => lines.some(WAYS.punched(other!.id)), 30_000)
+    await one!.until('a direct way', ({ lines }) => lines.some(ROUTES.punched(other!.id)), 30_000)
   }, 120_000)
 })
 

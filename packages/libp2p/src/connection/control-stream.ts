@@ -4,12 +4,12 @@ import type { Duplex } from '../stream/duplex.ts'
 /** The first stream of every connection, opened by its dialer. Byte layout: docs/protocol/control.md. */
 export const CONTROL_PROTOCOL = '/mosaik/control/1.0'
 /** The same, and the acceptor begins with the ways to a better connection. */
-export const WAYS_PROTOCOL = '/mosaik/control/1.1'
+export const PORTS_PROTOCOL = '/mosaik/control/1.1'
 export const CONTROL_VERSION = 1
 /** Largest body of a control frame. */
-export const MAX_CONTROL_BYTES = 512
+export const MAX_CONTROL_FRAME_BYTES = 512
 
-const TYPE = { hello: 1, ack: 2, refuse: 3, beat: 4, bye: 5, ways: 6 } as const
+const TYPE = { hello: 1, ack: 2, refuse: 3, beat: 4, bye: 5, ports: 6 } as const
 const PROOF_BYTES = 32
 export const INCARNATION_BYTES = 16
 const ATTEMPT_BYTES = 8
@@ -23,7 +23,7 @@ const FLAG_SECRETS = 2
 /** Also the number of guesses that one hello can make. */
 const MAX_SECRET_PROOFS = 2
 const MAX_DETAIL_BYTES = 256
-export const MAX_WAYS = 4
+export const MAX_TLS_PORTS = 4
 
 /** The dialer's first word. */
 export interface Hello {
@@ -56,7 +56,7 @@ export type ControlFrame =
   | { readonly type: 'refuse' | 'bye'; readonly code: number; readonly detail: string }
   | { readonly type: 'beat' }
   /** TCP ports at which the sender speaks TLS. */
-  | { readonly type: 'ways'; readonly ports: readonly number[] }
+  | { readonly type: 'ports'; readonly ports: readonly number[] }
 
 /** One frame with its length. */
 export function encodeControl(frame: ControlFrame): Uint8Array {
@@ -70,17 +70,17 @@ export function encodeControl(frame: ControlFrame): Uint8Array {
 function encodeBody(frame: ControlFrame): Uint8Array {
   switch (frame.type) {
     case 'hello': {
-      const bytes = greeting(TYPE.hello, HELLO_BYTES, frame, frame.attempt)
+      const bytes = encodeHelloFields(TYPE.hello, HELLO_BYTES, frame, frame.attempt)
       const proofs = frame.secretProofs
       bytes[HELLO_BYTES - 1] = (frame.upgrade ? FLAG_UPGRADE : 0) | (proofs === undefined ? 0 : FLAG_SECRETS)
       return proofs === undefined ? bytes : Buffer.concat([bytes, Uint8Array.of(proofs.length), ...proofs.map(toBytes)])
     }
     case 'ack':
-      return greeting(TYPE.ack, ACK_BYTES, frame, frame.crossing)
+      return encodeHelloFields(TYPE.ack, ACK_BYTES, frame, frame.crossing)
     case 'beat':
       return Uint8Array.of(TYPE.beat)
-    case 'ways':
-      return Uint8Array.of(TYPE.ways, ...frame.ports.flatMap((port) => [port >> 8, port & 0xff]))
+    case 'ports':
+      return Uint8Array.of(TYPE.ports, ...frame.ports.flatMap((port) => [port >> 8, port & 0xff]))
     case 'refuse':
     case 'bye': {
       const detail = new TextEncoder().encode(frame.detail).subarray(0, MAX_DETAIL_BYTES)
@@ -89,9 +89,9 @@ function encodeBody(frame: ControlFrame): Uint8Array {
   }
 }
 
-type Greeting = Pick<Hello, 'version' | 'proof' | 'incarnation'>
+type HelloFields = Pick<Hello, 'version' | 'proof' | 'incarnation'>
 
-function greeting(type: number, size: number, { version, proof, incarnation }: Greeting, attempt: number): Uint8Array {
+function encodeHelloFields(type: number, size: number, { version, proof, incarnation }: HelloFields, attempt: number): Uint8Array {
   const bytes = new Uint8Array(size)
   bytes[0] = type
   bytes[1] = version
@@ -110,12 +110,12 @@ export function decodeControl(body: Uint8Array): ControlFrame | undefined {
     case TYPE.hello: {
       need(body, HELLO_BYTES)
       const flags = body[HELLO_BYTES - 1]!
-      const hello: Hello = { type: 'hello', ...decodeGreeting(body), attempt: attemptIn(body), upgrade: (flags & FLAG_UPGRADE) !== 0 }
+      const hello: Hello = { type: 'hello', ...decodeHelloFields(body), attempt: attemptIn(body), upgrade: (flags & FLAG_UPGRADE) !== 0 }
       return (flags & FLAG_SECRETS) === 0 ? hello : { ...hello, secretProofs: secretProofsIn(body) }
     }
     case TYPE.ack: {
       need(body, ACK_BYTES)
-      return { type: 'ack', ...decodeGreeting(body), crossing: attemptIn(body) }
+      return { type: 'ack', ...decodeHelloFields(body), crossing: attemptIn(body) }
     }
     case TYPE.refuse:
     case TYPE.bye: {
@@ -125,19 +125,19 @@ export function decodeControl(body: Uint8Array): ControlFrame | undefined {
     }
     case TYPE.beat:
       return { type: 'beat' }
-    case TYPE.ways:
-      return { type: 'ways', ports: portsIn(body) }
+    case TYPE.ports:
+      return { type: 'ports', ports: portsIn(body) }
     default:
       need(body, 1)
       return undefined
   }
 }
 
-function decodeGreeting(body: Uint8Array): Greeting {
+function decodeHelloFields(body: Uint8Array): HelloFields {
   return {
     version: body[1]!,
     proof: idFromBytes(body.slice(2, 2 + PROOF_BYTES)),
-    incarnation: hex(body.subarray(2 + PROOF_BYTES, 2 + PROOF_BYTES + INCARNATION_BYTES)),
+    incarnation: toHexText(body.subarray(2 + PROOF_BYTES, 2 + PROOF_BYTES + INCARNATION_BYTES)),
   }
 }
 
@@ -150,7 +150,7 @@ function secretProofsIn(body: Uint8Array): UniqueId[] {
 }
 
 function portsIn(body: Uint8Array): number[] {
-  const count = Math.min((body.byteLength - 1) >> 1, MAX_WAYS)
+  const count = Math.min((body.byteLength - 1) >> 1, MAX_TLS_PORTS)
   return Array.from({ length: count }, (_, i) => (body[1 + 2 * i]! << 8) | body[2 + 2 * i]!)
 }
 
@@ -164,7 +164,7 @@ function need(body: Uint8Array, bytes: number): void {
   if (body.byteLength < bytes) throw new Error(`a control frame of ${body.byteLength} bytes where ${bytes} are needed`)
 }
 
-export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
+export const toHexText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 export interface ControlChannel {
   send(frame: ControlFrame): void
@@ -184,7 +184,8 @@ export function openControl(duplex: Duplex, events: ControlEvents): ControlChann
   const parse = (): void => {
     while (carry.byteLength >= 4) {
       const size = new DataView(carry.buffer, carry.byteOffset).getUint32(0)
-      if (size > MAX_CONTROL_BYTES) throw new Error(`a control frame of ${size} bytes; at most ${MAX_CONTROL_BYTES} are allowed`)
+      if (size > MAX_CONTROL_FRAME_BYTES)
+        throw new Error(`a control frame of ${size} bytes; at most ${MAX_CONTROL_FRAME_BYTES} are allowed`)
       if (carry.byteLength < 4 + size) return
       const frame = decodeControl(carry.subarray(4, 4 + size))
       carry = carry.subarray(4 + size)

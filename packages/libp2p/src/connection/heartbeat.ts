@@ -1,20 +1,20 @@
 import { MosaikError } from '@mosaik/core'
 import type { Clock, Logger } from '@mosaik/core'
 import { toNextTick } from '../timers.ts'
-import { judge, MIN_ANSWER_MS, TICK_MS, TICKS_PER_BEAT } from './logic/liveness.ts'
+import { checkLiveness, MIN_ANSWER_MS, TICK_MS, TICKS_PER_BEAT } from './logic/liveness.ts'
 import type { NetworkMetrics } from '../metrics.ts'
-import type { Session } from './peer-connection.ts'
+import type { PeerConnection } from './peer-connection.ts'
 
 export interface HeartbeatInit {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: NetworkMetrics
-  readonly sessions: () => Iterable<Session>
-  readonly onSuspect?: (session: Session) => void
+  readonly conns: () => Iterable<PeerConnection>
+  readonly onSuspect?: (conn: PeerConnection) => void
 }
 
 /** Beats on every verified connection that was dialled here, and judges every peer's silence. Returns what stops it. */
-export function startHeartbeat({ clock, logger, metrics, sessions, onSuspect }: HeartbeatInit): () => void {
+export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: HeartbeatInit): () => void {
   let due = 0
   let cancel = (): void => undefined
   const arm = (): void => {
@@ -28,25 +28,25 @@ export function startHeartbeat({ clock, logger, metrics, sessions, onSuspect }: 
     const late = Math.max(0, now - due)
     const beats = Math.round(due / TICK_MS) % TICKS_PER_BEAT === 0
     arm()
-    for (const session of sessions()) {
-      if (!session.usable) continue
-      if (beats && session.connection.direction === 'outbound') session.control?.send({ type: 'beat' })
-      judgeSession(session, now, late)
+    for (const conn of conns()) {
+      if (!conn.usable) continue
+      if (beats && conn.connection.direction === 'outbound') conn.control?.send({ type: 'beat' })
+      checkConnection(conn, now, late)
     }
   }
-  const judgeSession = (session: Session, now: number, late: number): void => {
-    const [liveness, verdict] = judge(session.liveness, now, late)
-    session.liveness = liveness
-    const silence = Math.round(now - liveness.heardAt)
+  const checkConnection = (conn: PeerConnection, now: number, late: number): void => {
+    const [liveness, verdict] = checkLiveness(conn.liveness, now, late)
+    conn.liveness = liveness
+    const silence = Math.round(now - liveness.lastReceivedAt)
     if (verdict === 'suspect') {
       metrics.suspects.add()
-      logger.info('%s has been silent for %d ms', session.peer, silence)
-      onSuspect?.(session)
+      logger.info('%s has been silent for %d ms', conn.peer, silence)
+      onSuspect?.(conn)
     } else if (verdict === 'recovered') {
-      logger.info('%s is heard again', session.peer)
+      logger.info('%s is heard again', conn.peer)
     } else if (verdict === 'dead') {
       metrics.lost('silent').add()
-      session.abort(new MosaikError('ERR_TIMEOUT', `${session.peer} was silent for ${silence} ms`))
+      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} was silent for ${silence} ms`))
     }
   }
   arm()
@@ -54,8 +54,8 @@ export function startHeartbeat({ clock, logger, metrics, sessions, onSuspect }: 
 }
 
 /** Answers the dialer's beat; not when it beats faster than it should, so that nobody can have us write without end. */
-export function answerBeat(session: Session, now: number): void {
-  if (!session.usable || session.connection.direction === 'outbound' || now - session.answeredAt < MIN_ANSWER_MS) return
-  session.answeredAt = now
-  session.control?.send({ type: 'beat' })
+export function answerBeat(conn: PeerConnection, now: number): void {
+  if (!conn.usable || conn.connection.direction === 'outbound' || now - conn.answeredAt < MIN_ANSWER_MS) return
+  conn.answeredAt = now
+  conn.control?.send({ type: 'beat' })
 }

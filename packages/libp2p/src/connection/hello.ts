@@ -17,7 +17,7 @@ import {
 import { type Ack, CONTROL_VERSION, type Hello } from './control-stream.ts'
 
 /** Why a hello is refused. */
-export interface Refusal {
+export interface HelloRefusal {
   readonly reason: CloseReason
   /** For the metric. */
   readonly label: string
@@ -27,17 +27,17 @@ export interface Refusal {
 export type AckFields = Pick<Ack, 'version' | 'proof' | 'incarnation'>
 
 /** What this node says in a hello or an ack, and what it expects of the other's. */
-export interface Greeting {
+export interface HelloExchange {
   hello(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation' | 'secretProofs'>
   /** Returns the fields of the ack, or why the hello is refused. Warns if the secrets do not match. */
-  judgeHello(peer: PeerId, hello: Hello): AckFields | Refusal
+  checkHello(peer: PeerId, hello: Hello): AckFields | HelloRefusal
   /** Undefined when the ack is good. */
-  judgeAck(peer: PeerId, ack: Ack): MosaikError | undefined
+  checkAck(peer: PeerId, ack: Ack): MosaikError | undefined
   /** Returns the error for a refusal that the peer has sent. Warns if the secrets do not match. */
   refusedBy(peer: PeerId, code: number, detail: string): MosaikError
 }
 
-export interface GreetingInit {
+export interface HelloExchangeInit {
   readonly id: PeerId
   readonly networkId: NetworkId
   readonly secrets: NetworkSecrets
@@ -52,9 +52,9 @@ const MISMATCHES = {
   DifferentSecret: { acceptor: 'different', dialer: 'different' },
 } as const satisfies Record<string, Record<string, SecretMismatch>>
 
-const OTHER_NETWORK: Refusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
+const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
-export function createGreeting({ id, networkId, secrets, keys }: GreetingInit, incarnation: string): Greeting {
+export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
   // A node that requires a secret proves the name under another id, which nodes of earlier releases refuse.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
@@ -65,7 +65,7 @@ export function createGreeting({ id, networkId, secrets, keys }: GreetingInit, i
       ...fields(networkProof(secrets.isOpen ? networkId : closedId, id, peer)),
       ...(keys.length > 0 && { secretProofs: keys.map((key) => secretProof(key, 'hello', id, peer)) }),
     }),
-    judgeHello: (peer, { version, proof, secretProofs = [] }) => {
+    checkHello: (peer, { version, proof, secretProofs = [] }) => {
       if (version !== CONTROL_VERSION) {
         const detail = `control version ${CONTROL_VERSION} is spoken here, not ${version}`
         return { reason: CloseReasons.ProtocolViolation, label: 'version', detail }
@@ -79,7 +79,7 @@ export function createGreeting({ id, networkId, secrets, keys }: GreetingInit, i
       secrets.report(peer, MISMATCHES[detail].acceptor)
       return { reason: CloseReasons.DifferentNetwork, label: 'secret', detail }
     },
-    judgeAck: (peer, { version, proof }) => {
+    checkAck: (peer, { version, proof }) => {
       if (version !== CONTROL_VERSION) {
         return new MosaikError('ERR_UNREACHABLE', `${peer} speaks control version ${version}, not ${CONTROL_VERSION}`)
       }
@@ -102,10 +102,10 @@ export function differentNetwork(peer: PeerId, more = ''): MosaikError {
 
 const isEqual = (a: UniqueId, b: UniqueId): boolean => timingSafeEqual(toBytes(a), toBytes(b))
 
-export const CLOSING: Refusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
+export const CLOSING: HelloRefusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
 /** Two nodes use one secret key. Both are told by whoever they connect to. */
-export const TWIN: CloseReason = { code: 409, name: 'SecretKeyInUse' }
-export const TWIN_REFUSAL: Refusal = { reason: TWIN, label: 'twin', detail: 'another node uses the same secret key' }
+export const DUPLICATE_KEY: CloseReason = { code: 409, name: 'SecretKeyInUse' }
+export const DUPLICATE_KEY_REFUSAL: HelloRefusal = { reason: DUPLICATE_KEY, label: 'twin', detail: 'another node uses the same secret key' }
 
 /** Cost of one guess at a secret, and of one secret at the start of a node: 16 MiB of memory. These values are part of the protocol. */
 const SCRYPT = { N: 2 ** 14, r: 8, p: 1 } as const

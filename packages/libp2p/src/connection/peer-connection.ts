@@ -11,7 +11,7 @@ import type { OpenStream } from '../stream/byte-stream.ts'
  * lives until its streams end. `leaving`: one side has said goodbye. `foreign`: of another network, or of no network at
  * all, and tolerated as it is (a relay, a server of a table); Mosaik's streams are refused. `closed`: gone.
  */
-export type SessionState = 'new' | 'verified' | 'retired' | 'leaving' | 'foreign' | 'closed'
+export type PeerConnectionState = 'new' | 'verified' | 'retired' | 'leaving' | 'foreign' | 'closed'
 
 /** A stream of the peer that came before the connection was verified. */
 export interface HeldStream {
@@ -20,7 +20,7 @@ export interface HeldStream {
 }
 
 /** What is known of one libp2p connection. */
-export class Session {
+export class PeerConnection {
   readonly key: string
   readonly peer: PeerId
   readonly connection: Connection
@@ -28,20 +28,20 @@ export class Session {
   readonly source: Promise<string | undefined>
   readonly streams: Set<OpenStream> = new Set()
   readonly outcome: PromiseWithResolvers<void> = Promise.withResolvers<void>()
-  state: SessionState = 'new'
+  state: PeerConnectionState = 'new'
   control: ControlChannel | undefined
   /** True once the peer has sent its hello. */
   hasHello = false
   /** The ack for an accepted hello, which may have to wait for this node's own hello. */
   ack: AckFields | undefined
   /** What the peer says of ways to a better connection. Empty when the connection has ended before. */
-  readonly ways: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
+  readonly tlsPorts: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
   /** The connection on which the hello was said instead. */
   successor: Connection | undefined
   held: HeldStream[] = []
   inbound = 0
   /** This side has said goodbye. */
-  isParting = false
+  hasSentBye = false
   liveness: Liveness
   /** When a beat of the dialer was last answered. */
   answeredAt: number = Number.NEGATIVE_INFINITY
@@ -54,7 +54,7 @@ export class Session {
     this.peer = connection.remotePeer.toString() as PeerId
     this.connection = connection
     this.source = sourceFor(connection.remoteAddr.toString())
-    this.liveness = { heardAt: clock.monotonic(), suspect: false }
+    this.liveness = { lastReceivedAt: clock.monotonic(), suspect: false }
     this.outcome.promise.catch(() => undefined) // Whoever asks for it hears of a failure.
   }
 
@@ -90,7 +90,7 @@ export class Session {
     this.state = 'closed'
     this.cancelDeadline()
     this.outcome.reject(error)
-    this.ways.resolve([])
+    this.tlsPorts.resolve([])
     for (const { stream } of this.held) stream.abort(error)
     this.held = []
     this.control?.abort(error)

@@ -3,13 +3,13 @@ import type { Clock, Logger, PeerId } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
 import { raceSignal } from 'race-signal'
-import type { AddressBook } from '../dial/logic/address-book.ts'
+import type { DialAddressBook } from '../dial/logic/address-book.ts'
 import { dialOrder, isTcpText } from '../dial/logic/dial-order.ts'
 import { udpAddresses } from '../transport/quic/address.ts'
 import type { OwnQuic } from '../transport/quic/transport.ts'
 import { quicOf } from '../nat/observed-address.ts'
-import type { Session } from './peer-connection.ts'
-import type { Ways } from './transport-selector.ts'
+import type { PeerConnection } from './peer-connection.ts'
+import type { TransportSelector } from './transport-selector.ts'
 
 /** Time for the peer's process to answer over QUIC, and after that over TCP, ms. */
 const ANSWER_MS = 1000
@@ -20,16 +20,16 @@ const PROBE_PROTOCOL = '/mosaik/probe'
 /** The first line of libp2p's protocol negotiation, which the other side repeats. */
 const NEGOTIATION_HEADER = Buffer.from('\x13/multistream/1.0.0\n')
 
-export interface TcpFallbackInit {
+export interface QuicFallbackInit {
   readonly clock: Clock
   readonly logger: Logger
   readonly libp2p: Libp2p
-  readonly book: AddressBook
-  readonly ways: Ways
+  readonly book: DialAddressBook
+  readonly selector: TransportSelector
   /** Aborts when the endpoint closes. */
   readonly signal: AbortSignal
   /** The verified connection to a peer. */
-  readonly current: (peer: PeerId) => Session | undefined
+  readonly current: (peer: PeerId) => PeerConnection | undefined
   /** Replaces the connection to a peer by one at this address. */
   readonly upgrade: (peer: PeerId, address: string) => Promise<void>
 }
@@ -38,9 +38,9 @@ export interface TcpFallbackInit {
  * Replaces a silent TCP connection by QUIC if the peer's process answers there and still not over TCP. That happens on a path that loses
  * large packets, where new TCP connections succeed until they carry data. A busy peer answers on neither, and keeps its connection.
  */
-export async function fallBackToQuic(session: Session, init: TcpFallbackInit): Promise<void> {
+export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackInit): Promise<void> {
   const { clock, logger, signal } = init
-  const { peer, connection } = session
+  const { peer, connection } = conn
   if (!isTcpText(connection.remoteAddr.toString())) return
   const address = await answeringQuicAddress(peer, init)
   if (address === undefined || signal.aborted) return logger.debug('%s does not answer over QUIC either', peer)
@@ -59,12 +59,12 @@ export async function fallBackToQuic(session: Session, init: TcpFallbackInit): P
   )
     return
   logger.warn('%s moves to %s, since TCP no longer carries data; check the MTU of the path to it', peer, address)
-  init.ways.avoidTcp(peer)
-  if (init.current(peer) === session) await init.upgrade(peer, address)
-  session.abort(new MosaikError('ERR_TIMEOUT', 'TCP no longer carries data'))
+  init.selector.avoidTcp(peer)
+  if (init.current(peer) === conn) await init.upgrade(peer, address)
+  conn.abort(new MosaikError('ERR_TIMEOUT', 'TCP no longer carries data'))
 }
 
-async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closing }: TcpFallbackInit): Promise<string | undefined> {
+async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closing }: QuicFallbackInit): Promise<string | undefined> {
   const quic = quicOf(libp2p)
   if (quic === undefined) return undefined
   const signal = AbortSignal.any([closing, AbortSignal.timeout(ANSWER_MS)])

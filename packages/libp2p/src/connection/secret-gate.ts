@@ -3,14 +3,14 @@
 import { abortable, MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { Connection, Stream, StreamMuxer } from '@libp2p/interface'
-import { MAX_HELD, type Connections } from './manager.ts'
+import { MAX_HELD, type ConnectionManager } from './manager.ts'
 import type { NetworkMetrics } from '../metrics.ts'
-import { varied, type NodeComponents } from '../host.ts'
-import { SEEN_PROTOCOL } from '../nat/observed-address.ts'
+import { withOverrides, type NodeComponents } from '../host.ts'
+import { OBSERVED_ADDRESS_PROTOCOL } from '../nat/observed-address.ts'
 import { PUBLIC_PROTOCOL } from '../rendezvous/kad/config.ts'
-import { CONTROL_PROTOCOL, WAYS_PROTOCOL } from './control-stream.ts'
+import { CONTROL_PROTOCOL, PORTS_PROTOCOL } from './control-stream.ts'
 
-const HANDSHAKE = [CONTROL_PROTOCOL, WAYS_PROTOCOL]
+const HANDSHAKE = [CONTROL_PROTOCOL, PORTS_PROTOCOL]
 /** Protocols that this node uses as a client of the public DHT, whose servers do not have the secret. */
 const PUBLIC_CLIENT = [PUBLIC_PROTOCOL, '/ipfs/id/1.0.0', '/ipfs/ping/1.0.0']
 
@@ -22,7 +22,7 @@ interface ConnectionInternals {
 }
 
 export interface GateInit {
-  readonly connections: Connections
+  readonly connections: ConnectionManager
   readonly metrics: NetworkMetrics
   /** True if this node also admits nodes without a secret. */
   readonly isOpen: boolean
@@ -39,20 +39,19 @@ export function gateConnection(connection: Connection, init: GateInit): void {
 }
 
 /** Resolves when the handshake on this connection has succeeded or failed. */
-async function handshakeEnd(connection: Connection, connections: Connections): Promise<void> {
+async function handshakeEnd(connection: Connection, connections: ConnectionManager): Promise<void> {
   await Promise.resolve() // The session is created later in the same event.
-  await connections.sessionOf(connection)?.outcome.promise.catch(() => undefined)
+  await connections.peerConnectionOf(connection)?.outcome.promise.catch(() => undefined)
 }
 
 function gateOutboundStreams(connection: Connection, { connections, isOpen }: GateInit): void {
   const newStream = connection.newStream.bind(connection)
   connection.newStream = async (protocols, options) => {
     const isAmong = (allowed: readonly string[]): boolean => [protocols].flat().every((protocol) => allowed.includes(protocol))
-    if (connections.sessionOf(connection)?.isProven === true || isAmong(HANDSHAKE)) return newStream(protocols, options)
+    if (connections.peerConnectionOf(connection)?.isProven === true || isAmong(HANDSHAKE)) return newStream(protocols, options)
     await abortable(handshakeEnd(connection, connections), options?.signal)
-    const session = connections.sessionOf(connection)
-    if (isOpen || session?.isProven === true || (session?.state === 'foreign' && isAmong(PUBLIC_CLIENT)))
-      return newStream(protocols, options)
+    const conn = connections.peerConnectionOf(connection)
+    if (isOpen || conn?.isProven === true || (conn?.state === 'foreign' && isAmong(PUBLIC_CLIENT))) return newStream(protocols, options)
     throw new MosaikError('ERR_DIFFERENT_NETWORK', `${connection.remotePeer} has not proven the network secret on this connection`)
   }
 }
@@ -60,16 +59,16 @@ function gateOutboundStreams(connection: Connection, { connections, isOpen }: Ga
 /** Gives the connection its own view of the registrar. A peer that has not proven the secret cannot even list the other protocols. */
 function restrictProtocols(connection: Connection, { connections }: GateInit): void {
   const isServed = (protocol: string): boolean => {
-    if (connections.sessionOf(connection)?.isProven === true) return true
+    if (connections.peerConnectionOf(connection)?.isProven === true) return true
     // A verified peer asks for its observed address on a second connection, without a hello.
-    if (protocol === SEEN_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
+    if (protocol === OBSERVED_ADDRESS_PROTOCOL) return connections.current(connection.remotePeer.toString() as PeerId) !== undefined
     return HANDSHAKE.includes(protocol)
   }
   const internals = connection as unknown as ConnectionInternals
   const { registrar, peerStore } = internals.components
   internals.components = {
     peerStore,
-    registrar: varied(registrar, {
+    registrar: withOverrides(registrar, {
       getProtocols: () => registrar.getProtocols().filter(isServed),
       getHandler: (protocol) => {
         if (isServed(protocol)) return registrar.getHandler(protocol)

@@ -2,7 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import type { ByteStream, Clock, Logger } from '@mosaik/core'
 import type { Stream } from '@libp2p/interface'
 import type { NetworkMetrics } from '../metrics.ts'
-import type { Session } from './peer-connection.ts'
+import type { PeerConnection } from './peer-connection.ts'
 import { createByteStream, type OpenStream } from '../stream/byte-stream.ts'
 import { duplexOf } from '../stream/libp2p-duplex.ts'
 
@@ -13,24 +13,24 @@ export const MAX_INBOUND = 16_384
 export const UNREAD_MS = 10_000
 const SWEEP_MS = 1000
 
-export interface StreamsInit {
+export interface OpenStreamsInit {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: NetworkMetrics
   /** Called when a stream has ended, or its reader has been told of the end. */
-  readonly onProgress: (session: Session) => void
+  readonly onProgress: (conn: PeerConnection) => void
 }
 
 /** All open streams of an endpoint, and who serves those of the peers. */
-export class Streams {
-  readonly #init: StreamsInit
+export class OpenStreams {
+  readonly #init: OpenStreamsInit
   readonly #handlers = new Map<string, (stream: ByteStream) => void>()
   /** Oldest first, with the time at which each becomes overdue. */
   readonly #unread = new Map<OpenStream, number>()
   #inbound = 0
   #cancelSweep: (() => void) | undefined
 
-  constructor(init: StreamsInit) {
+  constructor(init: OpenStreamsInit) {
     this.#init = init
   }
 
@@ -47,18 +47,18 @@ export class Streams {
   }
 
   /** A stream that this side has opened. */
-  outbound(session: Session, protocol: string, stream: Stream): ByteStream {
-    return this.#track(session, protocol, stream, 'outbound')
+  outbound(conn: PeerConnection, protocol: string, stream: Stream): ByteStream {
+    return this.#track(conn, protocol, stream, 'outbound')
   }
 
   /** A stream that a verified peer has opened: hands it to the protocol's handler, or refuses it. */
-  inbound(session: Session, protocol: string, stream: Stream): void {
+  inbound(conn: PeerConnection, protocol: string, stream: Stream): void {
     const accept = this.#handlers.get(protocol)
     if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve ${protocol}`)
-    if (session.inbound >= MAX_INBOUND_PER_PEER)
-      return this.#refuse(stream, 'peer-limit', `${session.peer} has ${MAX_INBOUND_PER_PEER} streams open`)
+    if (conn.inbound >= MAX_INBOUND_PER_PEER)
+      return this.#refuse(stream, 'peer-limit', `${conn.peer} has ${MAX_INBOUND_PER_PEER} streams open`)
     if (this.#inbound >= MAX_INBOUND) return this.#refuse(stream, 'limit', `${MAX_INBOUND} streams are open`)
-    const opened = this.#track(session, protocol, stream, 'inbound')
+    const opened = this.#track(conn, protocol, stream, 'inbound')
     try {
       accept(opened)
     } catch (error) {
@@ -76,19 +76,19 @@ export class Streams {
     this.#handlers.clear()
   }
 
-  #track(session: Session, protocol: string, stream: Stream, direction: 'inbound' | 'outbound'): OpenStream {
+  #track(conn: PeerConnection, protocol: string, stream: Stream, direction: 'inbound' | 'outbound'): OpenStream {
     const duplex = duplexOf(stream)
     const { ingress, egress } = this.#init.metrics
-    const progress = (): void => this.#init.onProgress(session)
+    const progress = (): void => this.#init.onProgress(conn)
     const onBug = (error: unknown): void => this.#init.logger.error('a reader of %s threw: %s', protocol, (error as Error)?.stack ?? error)
-    const opened = createByteStream({ peerId: session.peer, protocol, direction, duplex, ingress, egress, onEnd: progress, onBug })
+    const opened = createByteStream({ peerId: conn.peer, protocol, direction, duplex, ingress, egress, onEnd: progress, onBug })
     const weight = direction === 'inbound' ? 1 : 0
-    session.streams.add(opened)
-    session.inbound += weight
+    conn.streams.add(opened)
+    conn.inbound += weight
     this.#inbound += weight
     duplex.watch(() => {
-      session.streams.delete(opened)
-      session.inbound -= weight
+      conn.streams.delete(opened)
+      conn.inbound -= weight
       this.#inbound -= weight
       this.#unread.delete(opened)
       progress()

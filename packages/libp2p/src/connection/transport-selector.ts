@@ -1,40 +1,40 @@
 import { joinAddress, splitAddress } from '@mosaik/core'
 import type { Clock, Logger, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
-import type { AddressBook } from '../dial/logic/address-book.ts'
+import type { DialAddressBook } from '../dial/logic/address-book.ts'
 import { isNear, isTcpText, isTlsText } from '../dial/logic/dial-order.ts'
-import { MAX_WAYS } from './control-stream.ts'
+import { MAX_TLS_PORTS } from './control-stream.ts'
 import { logFailure } from '../guard.ts'
-import type { Node } from '../node.ts'
+import type { Libp2pNode } from '../node.ts'
 import { quicAnswers, tcpAnswers } from '../transport/probes.ts'
-import { placeOf } from '../transport/tls/address.ts'
+import { socketAddressOf } from '../transport/tls/address.ts'
 import type { TlsConnection } from '../transport/tls/connection.ts'
 import { NEAR_MS } from '../transport/tls/transport.ts'
 
 /** For so long a peer that offers TLS may keep the hello waiting, ms. */
-const TRY_MS = 1000
+const TLS_DIAL_MS = 1000
 /** A port that did not answer is left alone for this time, ms. */
-const REST_MS = 60_000
+const FAILED_ADDRESS_MS = 60_000
 /** Time for which TCP is not used with a peer to which it carried no data, ms. */
 const AVOID_TCP_MS = 3_600_000
-const MAX_CLOSED = 1024
+const MAX_REMEMBERED = 1024
 
-export interface WaysInit {
+export interface TransportSelectorInit {
   readonly clock: Clock
   readonly logger: Logger
-  readonly node: Node
-  readonly book: AddressBook
+  readonly node: Libp2pNode
+  readonly book: DialAddressBook
 }
 
 /** Moves new connections between machines that are near each other to TLS, before anything has happened on them, and back to QUIC when TCP fails. */
-export class Ways {
-  readonly #init: WaysInit
+export class TransportSelector {
+  readonly #init: TransportSelectorInit
   /** Addresses that were dialled in vain, with the time until which they are left alone; oldest first. */
-  readonly #closed = new Map<string, number>()
+  readonly #failed = new Map<string, number>()
   /** Peers to which TCP carried no data, with the time until which it is avoided; oldest first. */
   readonly #withoutTcp = new Map<string, number>()
 
-  constructor(init: WaysInit) {
+  constructor(init: TransportSelectorInit) {
     this.#init = init
     init.node.onStalled.add(
       (connection) => void this.#leaveIfBlocked(connection).catch(logFailure(init.logger, 'probing a stalled connection')),
@@ -42,32 +42,32 @@ export class Ways {
   }
 
   /** True for a direct connection to this machine or a private network that is not over TLS. */
-  mayBeBetter({ remoteAddr }: Connection): boolean {
+  mayPreferTls({ remoteAddr }: Connection): boolean {
     const address = remoteAddr.toString()
     return /^\/ip[46]\//.test(address) && !isTlsText(address) && isNear(address)
   }
 
   /** The ports at which the other side of a connection can have TLS. */
-  offered({ remoteAddr, remotePeer }: Connection): number[] {
+  tlsPorts({ remoteAddr, remotePeer }: Connection): number[] {
     const family = /^\/ip[46]\//.exec(remoteAddr.toString())?.[0]
     if (family === undefined || this.#avoidsTcp(remotePeer.toString())) return []
     const own = this.#init.node.internals.transportManager.getAddrs().map(String)
     const ports = own.filter((address) => address.startsWith(family) && isTlsText(address)).map((address) => Number(address.split('/')[4]))
-    return [...new Set(ports)].slice(0, MAX_WAYS)
+    return [...new Set(ports)].slice(0, MAX_TLS_PORTS)
   }
 
   /** Without those that did not answer lately, unless there are no others. */
-  open(addresses: readonly string[], peer?: PeerId): readonly string[] {
+  withoutRecentFailures(addresses: readonly string[], peer?: PeerId): readonly string[] {
     const avoidsTcp = peer !== undefined && this.#avoidsTcp(peer)
-    const open = addresses.filter((address) => !this.#isClosed(address) && !(avoidsTcp && isTcpText(address)))
-    return open.length > 0 ? open : addresses
+    const usable = addresses.filter((address) => !this.#hasFailedRecently(address) && !(avoidsTcp && isTcpText(address)))
+    return usable.length > 0 ? usable : addresses
   }
 
   /** Stops dialling and offering TCP to a peer, for `AVOID_TCP_MS` or until `allowTcp`. */
   avoidTcp(peer: PeerId): void {
     this.#withoutTcp.delete(peer)
     this.#withoutTcp.set(peer, this.#init.clock.monotonic() + AVOID_TCP_MS)
-    if (this.#withoutTcp.size > MAX_CLOSED) this.#withoutTcp.delete(this.#withoutTcp.keys().next().value as string)
+    if (this.#withoutTcp.size > MAX_REMEMBERED) this.#withoutTcp.delete(this.#withoutTcp.keys().next().value as string)
   }
 
   allowTcp(peer: PeerId): void {
@@ -75,22 +75,22 @@ export class Ways {
   }
 
   /** Dials the peer of a connection at these ports. Answers the connection over TLS, if there is one now. */
-  async take(connection: Connection, ports: readonly number[]): Promise<Connection | undefined> {
+  async dialTls(connection: Connection, ports: readonly number[]): Promise<Connection | undefined> {
     const { logger, node, book } = this.#init
     if (!node.isOwn(connection) || this.#avoidsTcp(connection.remotePeer.toString())) return undefined
     const { remoteAddr, remotePeer } = connection
     const peer = remotePeer.toString() as PeerId
     const host = remoteAddr.toString().split('/').slice(0, 3).join('/')
-    const signal = AbortSignal.timeout(TRY_MS)
+    const signal = AbortSignal.timeout(TLS_DIAL_MS)
     for (const address of ports.map((port) => `${host}/tcp/${port}/tls`)) {
-      if (this.#isClosed(address)) continue
+      if (this.#hasFailedRecently(address)) continue
       try {
         const better = await node.dial(joinAddress(address, peer), signal)
         book.learn(peer, [address])
         return better
       } catch (error) {
         logger.info('%s stays on %s, since %s cannot be dialled: %s', peer, remoteAddr.toString(), address, (error as Error).message)
-        this.#close(address)
+        this.#markFailed(address)
       }
     }
     return undefined
@@ -100,22 +100,22 @@ export class Ways {
   async #leaveIfBlocked(connection: TlsConnection): Promise<void> {
     const peer = connection.remotePeer.toString() as PeerId
     const { address } = splitAddress(connection.remoteAddr.toString())
-    const { host, port } = placeOf(connection.remoteAddr)
+    const { host, port } = socketAddressOf(connection.remoteAddr)
     const quic = this.#init.book.get(peer).find((known) => /^\/ip[46]\/([^/]+)\/udp\/\d+\/quic-v1$/.exec(known)?.[1] === host)
     if (quic === undefined || !isNear(address)) return
     if (!(await quicAnswers(host, Number(quic.split('/')[4]), NEAR_MS)) || !connection.isSilent) return
     if ((await tcpAnswers(host, port, NEAR_MS)) || !connection.isSilent) return
     this.#init.logger.info('%s moves to %s, since TCP no longer gets through to %s', peer, quic, address)
-    this.#close(address)
+    this.#markFailed(address)
     connection.abort(new Error('TCP no longer gets through'))
   }
 
-  #close(address: string): void {
-    this.#closed.delete(address)
-    this.#closed.set(address, this.#init.clock.monotonic() + REST_MS)
-    for (const oldest of this.#closed.keys()) {
-      if (this.#closed.size <= MAX_CLOSED && this.#isClosed(oldest)) break
-      this.#closed.delete(oldest)
+  #markFailed(address: string): void {
+    this.#failed.delete(address)
+    this.#failed.set(address, this.#init.clock.monotonic() + FAILED_ADDRESS_MS)
+    for (const oldest of this.#failed.keys()) {
+      if (this.#failed.size <= MAX_REMEMBERED && this.#hasFailedRecently(oldest)) break
+      this.#failed.delete(oldest)
     }
   }
 
@@ -123,7 +123,7 @@ export class Ways {
     return (this.#withoutTcp.get(peer) ?? 0) > this.#init.clock.monotonic()
   }
 
-  #isClosed(address: string): boolean {
-    return (this.#closed.get(address) ?? 0) > this.#init.clock.monotonic()
+  #hasFailedRecently(address: string): boolean {
+    return (this.#failed.get(address) ?? 0) > this.#init.clock.monotonic()
   }
 }

@@ -1,20 +1,20 @@
 import { abortable, deadline, isPeerId, joinAddress, MosaikError, sleep, splitAddress } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
 import type { Connection } from '@libp2p/interface'
-import type { Connections } from '../connection/manager.ts'
-import { Handshakes, isPatient, isTimeout, type HandshakesInit } from './pending-handshakes.ts'
-import type { AddressBook } from './logic/address-book.ts'
+import type { ConnectionManager } from '../connection/manager.ts'
+import { PendingHandshakes, isSharedHandshake, isTimeout, type PendingHandshakesInit } from './pending-handshakes.ts'
+import type { DialAddressBook } from './logic/address-book.ts'
 import type { NetworkMetrics } from '../metrics.ts'
-import { Race } from './happy-eyeballs.ts'
-import type { Session } from '../connection/peer-connection.ts'
-import type { Ways } from '../connection/transport-selector.ts'
+import { HappyEyeballs } from './happy-eyeballs.ts'
+import type { PeerConnection } from '../connection/peer-connection.ts'
+import type { TransportSelector } from '../connection/transport-selector.ts'
 
 /** Transport dials under way at once, over all peers; more wait for their turn. */
 export const MAX_PARALLEL_DIALS = 64
 /** Time for which a dial waits for one address, ms. */
 const ADDRESS_MS = 5000
 /** A peer that runs on this machine or on the local network is shown within this time, ms. */
-const SHOWN_MS = 1000
+const DISCOVERY_WAIT_MS = 1000
 const LIBP2P_SELF_DIAL = 'Can not dial self'
 const SELF_DIAL = "this node's own peer id answered: the address leads back to this node, or another node uses the same secret key"
 
@@ -23,14 +23,14 @@ export interface DialerInit {
   readonly clock: Clock
   /** Aborts when the endpoint closes. */
   readonly closing: AbortSignal
-  readonly connections: Connections
-  readonly book: AddressBook
+  readonly connections: ConnectionManager
+  readonly book: DialAddressBook
   readonly metrics: NetworkMetrics
   /** Where peers are looked for without an address, in words. They show a peer that starts a moment later. */
-  readonly places: readonly string[]
+  readonly searchedPlaces: readonly string[]
   /** Dials one address by whichever transport takes it. */
-  readonly dial: HandshakesInit['dial']
-  readonly ways: Ways
+  readonly dial: PendingHandshakesInit['dial']
+  readonly selector: TransportSelector
   /** The addresses that an address stands for; mostly itself. */
   readonly lookUp: (address: string, signal: AbortSignal) => Promise<readonly string[]>
   /** The multiaddrs that an address given by the caller stands for, with DNS names resolved. */
@@ -42,7 +42,7 @@ export interface DialerInit {
 
 /** One dial to one peer, or to one address, shared by everyone who wants it. */
 interface SharedDial {
-  readonly race: Race
+  readonly race: HappyEyeballs
   readonly controller: AbortController
   waiting: number
 }
@@ -51,7 +51,7 @@ interface SharedDial {
 interface Upgrade {
   readonly peer: PeerId
   /** The addresses are not remembered. */
-  readonly isPassing: boolean
+  readonly isEphemeral: boolean
 }
 
 /** Finds and verifies peers. */
@@ -59,21 +59,21 @@ export class Dialer {
   readonly #init: DialerInit
   readonly #shared = new Map<string, SharedDial>()
   readonly #queue: (() => void)[] = []
-  readonly #handshakes: Handshakes
+  readonly #handshakes: PendingHandshakes
   #free = MAX_PARALLEL_DIALS
 
   constructor(init: DialerInit) {
     this.#init = init
-    this.#handshakes = new Handshakes({
+    this.#handshakes = new PendingHandshakes({
       clock: init.clock,
       closing: init.closing,
       dial: (address, signal, onStalled) => this.#countedDial(address, signal, onStalled),
-      hello: (connection) => init.connections.sessionOf(connection)?.outcome.promise,
+      hello: (connection) => init.connections.peerConnectionOf(connection)?.outcome.promise,
     })
   }
 
   /** A verified connection to a peer id or an address. Rejects with why there is none, or with the signal's reason. */
-  async connect(to: string, signal: AbortSignal): Promise<Session> {
+  async connect(to: string, signal: AbortSignal): Promise<PeerConnection> {
     const { address, peerId } = splitAddress(to)
     if (peerId === undefined) return this.#reachAny(address, signal)
     if (peerId === this.#init.id) throw new MosaikError('ERR_UNREACHABLE', `${to} is this node itself`)
@@ -93,22 +93,22 @@ export class Dialer {
   }
 
   /** Connects to the first peer that answers at an address without a peer id. */
-  async #reachAny(address: string, signal: AbortSignal): Promise<Session> {
+  async #reachAny(address: string, signal: AbortSignal): Promise<PeerConnection> {
     const { candidates, id, listensAt } = this.#init
     const others = (await candidates(address, signal)).filter((each) => !listensAt(each) && splitAddress(each).peerId !== id)
     if (others.length === 0) throw new MosaikError('ERR_UNREACHABLE', `${address} is this node itself`)
     return this.#share(address, others, undefined, signal)
   }
 
-  async #reach(peer: PeerId, known: readonly string[], signal: AbortSignal, given?: string): Promise<Session> {
+  async #reach(peer: PeerId, known: readonly string[], signal: AbortSignal, given?: string): Promise<PeerConnection> {
     const addresses = await this.#resolved(known, peer, signal, given)
     return this.#init.connections.current(peer) ?? this.#share(peer, addresses, peer, signal)
   }
 
-  /** The addresses of a peer that is known, shows within `SHOWN_MS`, or is found; none when it has connected meanwhile. */
+  /** The addresses of a peer that is known, shows within `DISCOVERY_WAIT_MS`, or is found; none when it has connected meanwhile. */
   async #find(peer: PeerId, signal: AbortSignal): Promise<readonly string[]> {
-    const { book, clock, connections, places, seek } = this.#init
-    const until = clock.monotonic() + (places.length > 0 ? SHOWN_MS : 0)
+    const { book, clock, connections, searchedPlaces, seek } = this.#init
+    const until = clock.monotonic() + (searchedPlaces.length > 0 ? DISCOVERY_WAIT_MS : 0)
     let isSeeking: boolean | undefined
     for (;;) {
       const known = book.get(peer)
@@ -118,18 +118,18 @@ export class Dialer {
         void seek?.(peer).then(() => (isSeeking = false))
       }
       if (!isSeeking && clock.monotonic() >= until) break
-      await sleep(clock, SHOWN_MS / 20, { signal })
+      await sleep(clock, DISCOVERY_WAIT_MS / 20, { signal })
     }
     throw new MosaikError(
       'ERR_UNREACHABLE',
-      `no address is known for ${peer}: looked among the peers known to this node${places.map((place) => `, ${place}`).join('')}; use an address ending in /p2p/${peer}, or learn(peer, addresses) first`,
+      `no address is known for ${peer}: looked among the peers known to this node${searchedPlaces.map((place) => `, ${place}`).join('')}; use an address ending in /p2p/${peer}, or learn(peer, addresses) first`,
     )
   }
 
   /** Dials a connected peer anew; the new connection replaces the one there is. */
-  async upgrade(peer: PeerId, addresses: readonly string[], signal: AbortSignal, isPassing = false): Promise<void> {
+  async upgrade(peer: PeerId, addresses: readonly string[], signal: AbortSignal, isEphemeral = false): Promise<void> {
     const { upgrades } = this.#init.connections
-    const upgrade: Upgrade = { peer, isPassing }
+    const upgrade: Upgrade = { peer, isEphemeral }
     upgrades.add(upgrade)
     try {
       await this.#race(addresses, peer, signal, upgrade).result
@@ -145,17 +145,17 @@ export class Dialer {
       ...(given === undefined ? [] : [candidates(given, signal)]),
       ...addresses.map((address) => lookUp(joinAddress(address, peer), signal)),
     ])
-    const places = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+    const resolved = found.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
     const failed = found.find((each) => each.status === 'rejected')
-    if (places.length === 0 && failed !== undefined) throw failed.reason
-    return places.map((place) => splitAddress(place).address)
+    if (resolved.length === 0 && failed !== undefined) throw failed.reason
+    return resolved.map((each) => splitAddress(each).address)
   }
 
   /** Merges dials to the same target. The dial ends when the last who wants it has given up. */
-  async #share(key: string, addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal): Promise<Session> {
+  async #share(key: string, addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal): Promise<PeerConnection> {
     signal.throwIfAborted()
     let shared = this.#shared.get(key)
-    if (shared?.race.add(this.#init.ways.open(addresses, peer)) !== true) {
+    if (shared?.race.add(this.#init.selector.withoutRecentFailures(addresses, peer)) !== true) {
       const controller = new AbortController()
       const started: SharedDial = { race: this.#race(addresses, peer, controller.signal), controller, waiting: 0 }
       const forget = (): void => void (this.#shared.get(key) === started && this.#shared.delete(key))
@@ -174,19 +174,22 @@ export class Dialer {
     }
   }
 
-  #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Race {
-    const { clock, connections, ways } = this.#init
-    const attempt = (address: string, either: AbortSignal): Promise<Session> => this.#attempt(address, peer, either, upgrade)
+  #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): HappyEyeballs {
+    const { clock, connections, selector } = this.#init
+    const attempt = (address: string, either: AbortSignal): Promise<PeerConnection> => this.#attempt(address, peer, either, upgrade)
     // The other side may be first.
     const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
-    const arrival = (either: AbortSignal): Promise<Session> => connections.verifiedSession(peer!, either)
-    const race = new Race({ clock, peer, attempt, signal, ...(mayArrive && { arrival }) }, ways.open(addresses, peer))
+    const arrival = (either: AbortSignal): Promise<PeerConnection> => connections.whenVerified(peer!, either)
+    const race = new HappyEyeballs(
+      { clock, peer, attempt, signal, ...(mayArrive && { arrival }) },
+      selector.withoutRecentFailures(addresses, peer),
+    )
     // TCP that loses large packets is better than no connection.
-    if (peer !== undefined) race.result.catch(() => ways.allowTcp(peer))
+    if (peer !== undefined) race.result.catch(() => selector.allowTcp(peer))
     return race
   }
 
-  async #attempt(address: string, peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Promise<Session> {
+  async #attempt(address: string, peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): Promise<PeerConnection> {
     const { connections, book } = this.#init
     const target = peer === undefined ? address : joinAddress(address, peer)
     const connection = await this.#dial(target, signal)
@@ -196,13 +199,13 @@ export class Dialer {
       throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${found}`)
     }
     try {
-      const session = await abortable(connections.settled(connection, signal), signal)
-      if (isPeerId(found) && upgrade?.isPassing !== true) book.learn(found, [splitAddress(address).address])
-      return session
+      const conn = await abortable(connections.settled(connection, signal), signal)
+      if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
+      return conn
     } catch (error) {
       // The peer may have moved to a connection that upgrades another, and ended that one: this side then hears of it in a moment.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      const isAwaited = isPatient(target) && isTimeout(signal.reason) // The next caller joins this hello.
+      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // The next caller joins this hello.
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error
     }
@@ -215,7 +218,7 @@ export class Dialer {
     const busy = (): MosaikError =>
       new MosaikError('ERR_TIMEOUT', 'not tried: the host accepts TCP, and a TLS handshake is still under way')
     if (released !== undefined) await deadline(clock, ADDRESS_MS, () => released, busy, { signal })
-    await this.#turn(signal)
+    await this.#acquireSlot(signal)
     const controller = new AbortController()
     const onAbort = (): void => controller.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
@@ -228,7 +231,7 @@ export class Dialer {
     } finally {
       cancel()
       signal.removeEventListener('abort', onAbort)
-      this.#release()
+      this.#releaseSlot()
     }
   }
 
@@ -243,7 +246,7 @@ export class Dialer {
     }
   }
 
-  async #turn(signal: AbortSignal): Promise<void> {
+  async #acquireSlot(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted()
     if (this.#free > 0) {
       this.#free--
@@ -255,13 +258,13 @@ export class Dialer {
       await abortable(promise, signal)
     } catch (error) {
       const at = this.#queue.indexOf(resolve)
-      if (at === -1) this.#release()
+      if (at === -1) this.#releaseSlot()
       else this.#queue.splice(at, 1)
       throw error
     }
   }
 
-  #release(): void {
+  #releaseSlot(): void {
     const next = this.#queue.shift()
     if (next === undefined) this.#free++
     else next()

@@ -1,24 +1,24 @@
 import { abortable, MosaikError } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
 import { byPreference, dialOrder, staggerMs } from './logic/dial-order.ts'
-import type { Session } from '../connection/peer-connection.ts'
+import type { PeerConnection } from '../connection/peer-connection.ts'
 
-export interface RaceInit {
+export interface HappyEyeballsInit {
   readonly clock: Clock
   /** Whose addresses they are, if that is known. */
   readonly peer: PeerId | undefined
   /** Dials one address. */
-  readonly attempt: (address: string, signal: AbortSignal) => Promise<Session>
+  readonly attempt: (address: string, signal: AbortSignal) => Promise<PeerConnection>
   /** Resolves when the peer has connected by itself. */
-  readonly arrival?: (signal: AbortSignal) => Promise<Session>
+  readonly arrival?: (signal: AbortSignal) => Promise<PeerConnection>
   readonly signal: AbortSignal
 }
 
 /** Tries all addresses, each a little after the one before, until one of them, or the peer itself, brings a verified connection. */
-export class Race {
-  readonly result: Promise<Session>
-  readonly #init: RaceInit
-  readonly #end = Promise.withResolvers<Session>()
+export class HappyEyeballs {
+  readonly result: Promise<PeerConnection>
+  readonly #init: HappyEyeballsInit
+  readonly #end = Promise.withResolvers<PeerConnection>()
   readonly #over = new AbortController()
   readonly #signal: AbortSignal
   readonly #candidates: string[] = []
@@ -27,7 +27,7 @@ export class Race {
   #isStarting = false
   #isLost = false
 
-  constructor(init: RaceInit, addresses: readonly string[]) {
+  constructor(init: HappyEyeballsInit, addresses: readonly string[]) {
     this.#init = init
     this.#signal = AbortSignal.any([init.signal, this.#over.signal])
     this.result = abortable(this.#end.promise, init.signal).finally(() => this.#over.abort(new Error('another address was faster')))

@@ -10,11 +10,11 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import { guarded } from '../guard.ts'
-import type { Node } from '../node.ts'
+import type { Libp2pNode } from '../node.ts'
 import type { ResolvedOptions } from '../options.ts'
 import { interfacesFailure } from '../system.ts'
 import { toNextTick } from '../timers.ts'
-import { distance, isTlsText, isUnspecified, isZoneless, spread } from './logic/dial-order.ts'
+import { distance, isTlsText, isUnspecified, isZoneless, spreadByDistance } from './logic/dial-order.ts'
 import { dialableOf } from './target.ts'
 
 /** How often the interfaces of the machine are looked at, ms. */
@@ -33,7 +33,7 @@ export interface OwnAddresses {
 }
 
 /** Follows the listeners of a started node, the machine's interfaces, and what is announced besides. */
-export function watchAddresses(node: Node, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
+export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
   const { id } = options
   const announced = new Map<string, readonly string[]>()
   const watch = createWatch<readonly string[]>([])
@@ -48,12 +48,12 @@ export function watchAddresses(node: Node, options: ResolvedOptions, clock: Cloc
     all.splice(1, 0, ...[...announced.values()].flat())
     // Released nodes that are given several addresses of one peer get no further when they have no transport for the first one.
     const ordered = [...all.filter((address) => !isTlsText(address)), ...all.filter(isTlsText)]
-    const next = spread(
+    const next = spreadByDistance(
       ordered.map((address) => joinAddress(address, id)),
       MAX_ADDRESSES,
     )
     if (next.join() === watch.value.join()) return
-    node.tell(next)
+    node.setAdvertised(next)
     watch.set(Object.freeze(next))
   }
   const onChange = guarded(logger, 'updating the addresses of this node', refresh)

@@ -9,7 +9,7 @@ export const BUSY_PEER_MS = 60_000
 /** While more handshakes than this are pending, none outlives its callers. */
 export const MAX_PENDING = 256
 
-export interface HandshakesInit {
+export interface PendingHandshakesInit {
   readonly clock: Clock
   /** Aborts when the endpoint closes. */
   readonly closing: AbortSignal
@@ -37,26 +37,26 @@ interface Handshake {
  * that takes longer usually waits for a busy peer, and a second one would only add to that peer's work. A handshake therefore outlives
  * callers that time out, the next caller joins it, and other transports to the same host wait for it.
  */
-export class Handshakes {
-  readonly #init: HandshakesInit
+export class PendingHandshakes {
+  readonly #init: PendingHandshakesInit
   /** By address, which ends in the peer id. */
   readonly #pending = new Map<string, Handshake>()
   /** Addresses at which waiting was in vain. A proxy may accept TCP for a peer that only QUIC reaches. */
-  readonly #mute = new Set<string>()
-  readonly #muteExpiry: Expiry<string>
+  readonly #unresponsive = new Set<string>()
+  readonly #unresponsiveExpiry: Expiry<string>
 
-  constructor(init: HandshakesInit) {
+  constructor(init: PendingHandshakesInit) {
     this.#init = init
-    this.#muteExpiry = new Expiry(init.clock, BUSY_PEER_MS, (address) => this.#mute.delete(address))
+    this.#unresponsiveExpiry = new Expiry(init.clock, BUSY_PEER_MS, (address) => this.#unresponsive.delete(address))
     init.closing.addEventListener('abort', () => {
-      this.#muteExpiry.close()
+      this.#unresponsiveExpiry.close()
       for (const { controller } of this.#pending.values()) controller.abort(init.closing.reason)
     })
   }
 
   /** Dials an address, or joins the handshake that is under way there. */
   async dial(address: string, signal: AbortSignal): Promise<Connection> {
-    if (!isPatient(address) || this.#mute.has(address)) return this.#init.dial(address, signal)
+    if (!isSharedHandshake(address) || this.#unresponsive.has(address)) return this.#init.dial(address, signal)
     const handshake = this.#pending.get(address) ?? this.#start(address)
     handshake.callers++
     try {
@@ -97,8 +97,8 @@ export class Handshakes {
     this.#pending.set(address, handshake)
     const onFailure = (): void => {
       if (!handshake.isOverdue || signal.aborted) return
-      this.#mute.add(address)
-      this.#muteExpiry.start(address)
+      this.#unresponsive.add(address)
+      this.#unresponsiveExpiry.start(address)
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
@@ -122,7 +122,7 @@ export class Handshakes {
 }
 
 /** True for a near TLS address of one peer. Without a peer id it may be a load balancer's, where another dial finds a node that is well. */
-export const isPatient = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
+export const isSharedHandshake = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
 
 const targetOf = (address: string): string => `${splitAddress(address).peerId} ${hostOf(address)}`
 

@@ -13,20 +13,31 @@ import {
   type WatchSource,
 } from '@mosaik/core'
 import { logFailure } from '../guard.ts'
-import { componentsOf, type Host } from '../host.ts'
+import { componentsOf, type ServiceHost } from '../host.ts'
 import { Expiry, toNextTick } from '../timers.ts'
-import { createStanding, STANDING } from './peer-score.ts'
-import { BUSY_MS, createRouter, isWhole, Pace, PROTOCOL, QUIET_MS, runHeartbeat, sendTogether, startRouter, stopRouter } from './router.ts'
-import { Carrier } from './streams.ts'
+import { createPeerScore, PEER_SCORE_LIMITS } from './peer-score.ts'
+import {
+  BUSY_MS,
+  createRouter,
+  isMeshComplete,
+  HeartbeatSchedule,
+  GOSSIP_PROTOCOL,
+  QUIET_MS,
+  runHeartbeat,
+  batchMessages,
+  startRouter,
+  stopRouter,
+} from './router.ts'
+import { GossipStreams } from './streams.ts'
 
 const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
 /** What too much talk weighs beside a rejected message. */
-const FLOOD_FAULT = 0.05
+const FLOOD_PENALTY = 0.05
 /** Points of the router's score per fault. Below 0 a peer leaves the mesh, below -80 (8 faults) nothing of it is heard. */
-const POINTS_PER_FAULT = -10
+const POINTS_PER_PENALTY = -10
 
 /** Time for which the standing of a disconnected peer is kept, ms. Its faults have faded to 1/64 by then. */
-const STANDING_MS = 60_000
+const SCORE_RETENTION_MS = 60_000
 
 /** Events after which the router may have something to mend. */
 const CHANGES = ['subscription-change', 'gossipsub:graft', 'gossipsub:prune'] as const
@@ -47,22 +58,22 @@ export interface GossipPart {
  * Serves gossipsub, whose router is loaded when the first peer connects. Messages are anonymous (`StrictNoSign`) and named by the hash of their topic and content, so what
  * is announced twice travels once; whatever must be attributed carries its own signature.
  */
-export async function createGossip(host: Host): Promise<GossipPart> {
+export async function createGossip(host: ServiceHost): Promise<GossipPart> {
   const gossip = new GossipOverRouter(host)
   await gossip.start()
   return { gossip, close: () => gossip.close() }
 }
 
 class GossipOverRouter implements Gossip {
-  readonly #host: Host
+  readonly #host: ServiceHost
   readonly #logger: Logger
-  readonly #carrier: Carrier
+  readonly #gossipStreams: GossipStreams
   /** Undefined until it has started. */
   #router: GossipSub | undefined
   #starting: Promise<void> | undefined
-  readonly #standing = createStanding(STANDING)
+  readonly #peerScore = createPeerScore(PEER_SCORE_LIMITS)
   readonly #departed: Expiry<PeerId>
-  readonly #pace: Pace
+  readonly #schedule: HeartbeatSchedule
   #interval: number = BUSY_MS
   #cancelHeartbeat = (): void => {}
   readonly #topics = new Map<string, Topic>()
@@ -70,17 +81,17 @@ class GossipOverRouter implements Gossip {
   #unsubscribe: readonly (() => void)[] = []
   #closed = false
 
-  constructor(host: Host) {
+  constructor(host: ServiceHost) {
     const { clock, prng } = host
     const components = componentsOf(host.libp2p)
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:gossip')
     this.#counters = createCounters(host)
-    this.#departed = new Expiry(clock, STANDING_MS, (peer) => this.#standing.forget(peer))
-    this.#pace = new Pace(clock.monotonic())
-    this.#carrier = new Carrier({
+    this.#departed = new Expiry(clock, SCORE_RETENTION_MS, (peer) => this.#peerScore.forget(peer))
+    this.#schedule = new HeartbeatSchedule(clock.monotonic())
+    this.#gossipStreams = new GossipStreams({
       registrar: components.registrar,
-      protocol: PROTOCOL,
+      protocol: GOSSIP_PROTOCOL,
       maxBuffered: MAX_BUFFERED_BYTES,
       clock,
       prng,
@@ -90,18 +101,18 @@ class GossipOverRouter implements Gossip {
 
   async start(): Promise<void> {
     const host = this.#host
-    await this.#carrier.listen()
+    await this.#gossipStreams.listen()
     this.#unsubscribe = [
       host.onVerified((peer, connection) => {
         this.#departed.cancel(peer)
         if (this.#router === undefined) return this.#needRouter()
         this.#onChange()
-        this.#carrier.use(peer, connection)
+        this.#gossipStreams.use(peer, connection)
       }),
       host.onLost((peer) => {
         this.#departed.start(peer)
         this.#onChange()
-        this.#carrier.drop(peer)
+        this.#gossipStreams.drop(peer)
         this.#refreshAll()
       }),
     ]
@@ -117,9 +128,9 @@ class GossipOverRouter implements Gossip {
 
   async #startRouter(): Promise<void> {
     const host = this.#host
-    const score = (peer: string): number => POINTS_PER_FAULT * this.#standing.faults(peer, this.#now())
-    const router = await createRouter(componentsOf(host.libp2p), this.#carrier, score)
-    sendTogether(router, (task) => host.clock.turn(task))
+    const score = (peer: string): number => POINTS_PER_PENALTY * this.#peerScore.penalty(peer, this.#now())
+    const router = await createRouter(componentsOf(host.libp2p), this.#gossipStreams, score)
+    batchMessages(router, (task) => host.clock.turn(task))
     // One validator for every topic, also for those that were never joined: nothing is cached or forwarded unseen.
     const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
     router.topicValidators = { get: () => validate } as unknown as GossipSub['topicValidators']
@@ -131,11 +142,11 @@ class GossipOverRouter implements Gossip {
     this.#router = router
     if (this.#closed) return
     for (const name of this.#topics.keys()) router.subscribe(name)
-    this.#pace.changed(this.#now())
+    this.#schedule.changed(this.#now())
     this.#scheduleHeartbeat(router, BUSY_MS)
     for (const peer of host.connections.value) {
       const connection = host.connection(peer)
-      if (connection !== undefined) this.#carrier.use(peer, connection)
+      if (connection !== undefined) this.#gossipStreams.use(peer, connection)
     }
   }
 
@@ -160,14 +171,14 @@ class GossipOverRouter implements Gossip {
     for (const remove of this.#unsubscribe) remove()
     this.#cancelHeartbeat()
     this.#departed.close()
-    this.#carrier.close()
+    this.#gossipStreams.close()
     await this.#starting
     if (this.#router !== undefined) await stopRouter(this.#router)
   }
 
   #onChange(): void {
     if (this.#closed || this.#router === undefined) return
-    this.#pace.changed(this.#now())
+    this.#schedule.changed(this.#now())
     if (this.#interval === QUIET_MS) this.#scheduleHeartbeat(this.#router, BUSY_MS)
   }
 
@@ -183,8 +194,8 @@ class GossipOverRouter implements Gossip {
   async #heartbeat(router: GossipSub): Promise<void> {
     await runHeartbeat(router).catch((error: unknown) => this.#logger.warn('a heartbeat of the gossip router failed: %o', error))
     if (this.#closed) return
-    this.#scheduleHeartbeat(router, this.#pace.next(this.#now(), isWhole(router)))
-    this.#carrier.check(new Set(router.getPeers().map(String)))
+    this.#scheduleHeartbeat(router, this.#schedule.next(this.#now(), isMeshComplete(router)))
+    this.#gossipStreams.repair(new Set(router.getPeers().map(String)))
     this.#refreshAll()
   }
 
@@ -205,7 +216,7 @@ class GossipOverRouter implements Gossip {
       return
     }
     this.#counters.published.add()
-    this.#pace.message()
+    this.#schedule.message()
     this.#router
       ?.publish(name, new Uint8Array(data))
       .catch((error: unknown) => this.#logger.warn('gossip on %s was not sent: %o', name, error))
@@ -219,18 +230,18 @@ class GossipOverRouter implements Gossip {
   }
 
   #validate(peer: PeerId, message: Message): TopicValidatorResult {
-    this.#pace.message()
-    const verdict = this.#judge(peer, message)
+    this.#schedule.message()
+    const verdict = this.#checkMessage(peer, message)
     this.#counters[verdict].add()
-    if (verdict === 'reject') this.#standing.fault(peer, 1, this.#now())
+    if (verdict === 'reject') this.#peerScore.penalize(peer, 1, this.#now())
     return verdict as TopicValidatorResult // the enum has the same texts
   }
 
-  #judge(peer: PeerId, { topic, data }: Message): GossipVerdict {
+  #checkMessage(peer: PeerId, { topic, data }: Message): GossipVerdict {
     const joined = this.#topics.get(topic)
-    if (joined === undefined || !this.#carrier.has(peer)) return 'ignore'
-    if (!this.#standing.allow(peer, this.#now())) {
-      this.#standing.fault(peer, FLOOD_FAULT, this.#now())
+    if (joined === undefined || !this.#gossipStreams.has(peer)) return 'ignore'
+    if (!this.#peerScore.allow(peer, this.#now())) {
+      this.#peerScore.penalize(peer, FLOOD_PENALTY, this.#now())
       return 'ignore'
     }
     if (data.byteLength > MAX_GOSSIP_BYTES) return 'reject'
@@ -247,7 +258,7 @@ class GossipOverRouter implements Gossip {
     const topic = this.#topics.get(name)
     if (topic === undefined || this.#router === undefined) return
     const subscribers = this.#router.getSubscribers(name).map(String) as PeerId[]
-    const next = new Set(subscribers.filter((peer) => this.#carrier.has(peer)))
+    const next = new Set(subscribers.filter((peer) => this.#gossipStreams.has(peer)))
     if (!sameMembers(next, topic.neighbours.value)) topic.neighbours.set(next)
   }
 
@@ -262,7 +273,7 @@ interface Counters extends Readonly<Record<GossipVerdict, Counter>> {
   readonly unheard: Counter
 }
 
-function createCounters({ metrics, labels }: Host): Counters {
+function createCounters({ metrics, labels }: ServiceHost): Counters {
   const received = (verdict: GossipVerdict): Counter => metrics.counter('mosaik.gossip.received', { ...labels, verdict })
   return {
     accept: received('accept'),

@@ -1,5 +1,5 @@
 /** How well a peer behaves, and how much of it is heard. */
-export interface StandingLimits {
+export interface PeerScoreLimits {
   /** Messages per second that are heard from one peer in the long run. */
   readonly rate: number
   /** Messages that may come at once after a quiet time. */
@@ -14,41 +14,41 @@ export interface StandingLimits {
  * Senders are heard up to this. A node may have one neighbour, which passes on what all others say, four messages each, when a network of 16 384 nodes starts at once. In
  * the long run a hub for 1 000 nodes that announce every 15 s stays below a fifth of the rate.
  */
-export const STANDING: StandingLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
+export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
 
 /** What is known of each sender: a token bucket and a sum of faults that fades. Pure: the caller says what time it is. */
-export interface Standing {
+export interface PeerScore {
   /** Takes a token. False: the sender says too much, the message is to be dropped. */
   allow(peer: string, now: number): boolean
   /** Counts a fault; a rejected message weighs 1. */
-  fault(peer: string, weight: number, now: number): void
+  penalize(peer: string, weight: number, now: number): void
   /** The faded sum of faults, 0 for whoever is not known. */
-  faults(peer: string, now: number): number
+  penalty(peer: string, now: number): number
   forget(peer: string): void
   readonly size: number
 }
 
 interface Record {
   tokens: number
-  faults: number
+  penalty: number
   /** When `tokens` and `faults` were last brought up to date. */
   at: number
 }
 
-export function createStanding(limits: StandingLimits): Standing {
+export function createPeerScore(limits: PeerScoreLimits): PeerScore {
   const records = new Map<string, Record>()
 
   const refresh = (record: Record, now: number): Record => {
     const elapsed = Math.max(0, now - record.at)
     record.tokens = Math.min(limits.burst, record.tokens + (elapsed * limits.rate) / 1000)
-    record.faults *= 2 ** (-elapsed / limits.halfLife)
+    record.penalty *= 2 ** (-elapsed / limits.halfLife)
     record.at = now
     return record
   }
 
   const touch = (peer: string, now: number): Record => {
     const found = records.get(peer)
-    const record = found === undefined ? { tokens: limits.burst, faults: 0, at: now } : refresh(found, now)
+    const record = found === undefined ? { tokens: limits.burst, penalty: 0, at: now } : refresh(found, now)
     records.delete(peer)
     records.set(peer, record)
     if (records.size > limits.peers) {
@@ -65,12 +65,12 @@ export function createStanding(limits: StandingLimits): Standing {
       record.tokens -= 1
       return true
     },
-    fault(peer, weight, now) {
-      touch(peer, now).faults += weight
+    penalize(peer, weight, now) {
+      touch(peer, now).penalty += weight
     },
-    faults(peer, now) {
+    penalty(peer, now) {
       const record = records.get(peer)
-      return record === undefined ? 0 : refresh(record, now).faults
+      return record === undefined ? 0 : refresh(record, now).penalty
     },
     forget: (peer) => void records.delete(peer),
     get size() {

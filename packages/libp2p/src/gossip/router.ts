@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { GossipSub, GossipSubComponents } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_BYTES } from '@mosaik/core'
-import type { Carrier } from './streams.ts'
+import type { GossipStreams } from './streams.ts'
 
 /** The router mends its meshes this often while something changes, ms, and this often while nothing does. */
 export const BUSY_MS = 2_000
@@ -15,7 +15,7 @@ const FEW_MESSAGES = 64
  * When the gossip router's next heartbeat is due. Peers are grafted as they join and messages pushed at once, so a router
  * that has everyone in its mesh has nothing to do between changes; but each heartbeat of each node costs CPU for ever.
  */
-export class Pace {
+export class HeartbeatSchedule {
   #changedAt: number
   #messages = 0
 
@@ -32,17 +32,17 @@ export class Pace {
     this.#messages++
   }
 
-  /** Called at a heartbeat. `isWhole`: every subscriber is in the mesh, so that nobody has to be told of messages. */
-  next(now: number, isWhole: boolean): number {
+  /** Called at a heartbeat. `isMeshComplete`: every subscriber is in the mesh, so that nobody has to be told of messages. */
+  next(now: number, isMeshComplete: boolean): number {
     const messages = this.#messages
     this.#messages = 0
-    const isQuiet = now - this.#changedAt > SETTLING_MS && messages <= (isWhole ? FEW_MESSAGES : 0)
+    const isQuiet = now - this.#changedAt > SETTLING_MS && messages <= (isMeshComplete ? FEW_MESSAGES : 0)
     return isQuiet ? QUIET_MS : BUSY_MS
   }
 }
 
 /** The newest version of the protocol, and no other: both ends are Mosaik. */
-export const PROTOCOL = '/meshsub/1.2.0'
+export const GOSSIP_PROTOCOL = '/meshsub/1.2.0'
 /** Largest RPC that is read: a message, or an answer to IWANT with several. */
 const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 
@@ -53,11 +53,15 @@ const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
 /** Loads and creates the gossipsub router, not started yet. `score` is what is held against a peer, 0 or less. */
-export async function createRouter(components: GossipSubComponents, carrier: Carrier, score: (peer: string) => number): Promise<GossipSub> {
+export async function createRouter(
+  components: GossipSubComponents,
+  gossipStreams: GossipStreams,
+  score: (peer: string) => number,
+): Promise<GossipSub> {
   const { gossipsub, StrictNoSign } = await import('@libp2p/gossipsub')
   return gossipsub({
     ...MESH,
-    protocols: [PROTOCOL],
+    protocols: [GOSSIP_PROTOCOL],
     globalSignaturePolicy: StrictNoSign,
     msgIdFn: ({ topic, data }) => createHash('sha256').update(topic).update('\0').update(data).digest().subarray(0, 20),
     fallbackToFloodsub: false,
@@ -91,7 +95,7 @@ export async function createRouter(components: GossipSubComponents, carrier: Car
     peerStore: components.peerStore,
     connectionManager: components.connectionManager,
     logger: components.logger,
-    registrar: carrier.registrar,
+    registrar: gossipStreams.registrar,
   })
 }
 
@@ -128,7 +132,7 @@ const BATCH_MESSAGES = 256
  * Has the router send in one piece what it has for a peer in one turn. Renewals of many nodes come together, and each of them would be framed, sent, read and taken
  * apart by itself.
  */
-export function sendTogether(router: GossipSub, turn: (task: () => void) => void): void {
+export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)
   const send = inner.sendRpc.bind(router)
   const batches = new Map<string, { readonly messages: Rpc['messages'][number][]; bytes: number }>()
@@ -157,7 +161,7 @@ export const stopRouter = (router: GossipSub): Promise<void> => internals(router
 export const runHeartbeat = (router: GossipSub): Promise<void> => internals(router).heartbeat()
 
 /** Every subscriber of every topic that was joined is in its mesh. */
-export function isWhole(router: GossipSub): boolean {
+export function isMeshComplete(router: GossipSub): boolean {
   for (const [topic, mesh] of internals(router).mesh) if (router.getSubscribers(topic).length > mesh.size) return false
   return true
 }

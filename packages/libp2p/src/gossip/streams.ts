@@ -15,7 +15,7 @@ const MAX_PARKED = 1024
 /** One stream each way is what gossip needs; a second one exists while the first is replaced. */
 const MAX_STREAMS = 4
 
-export interface CarrierOptions {
+export interface GossipStreamsOptions {
   readonly registrar: Registrar
   readonly protocol: string
   /** Bytes that may wait for a slow reader; above, its stream is reset and opened anew. */
@@ -37,17 +37,17 @@ interface Parked {
  * nobody), and loses none of them for good: a stream that ends while the peer stays is opened again, and with it the
  * peer hears our topics again.
  */
-export class Carrier {
+export class GossipStreams {
   /** What the router gets instead of libp2p's registrar. */
   readonly registrar: Registrar
-  readonly #options: CarrierOptions
-  readonly #lines = new Map<string, Line>()
+  readonly #options: GossipStreamsOptions
+  readonly #peers = new Map<string, PeerStreams>()
   readonly #parked = new Set<Parked>()
   readonly #closed = new AbortController()
   #topology: Topology | undefined
   #accept: StreamHandler | undefined
 
-  constructor(options: CarrierOptions) {
+  constructor(options: GossipStreamsOptions) {
     this.#options = options
     this.registrar = this.#facade()
   }
@@ -60,45 +60,45 @@ export class Carrier {
 
   /** This connection is the verified one of its peer from now on. */
   use(peer: string, connection: Connection): void {
-    let line = this.#lines.get(peer)
-    if (line?.connection === connection) return
-    if (line === undefined) {
-      line = newLine(connection, this.#delays())
-      this.#lines.set(peer, line)
+    let peerStreams = this.#peers.get(peer)
+    if (peerStreams?.connection === connection) return
+    if (peerStreams === undefined) {
+      peerStreams = newPeerStreams(connection, this.#delays())
+      this.#peers.set(peer, peerStreams)
     } else {
       // The old stream would live until the old connection goes; moving at once keeps both ends on one connection.
-      line.connection = connection
-      line.delays = this.#delays()
-      takeOutbound(line)?.abort(new Error('moved to a newer connection'))
+      peerStreams.connection = connection
+      peerStreams.delays = this.#delays()
+      takeOutbound(peerStreams)?.abort(new Error('moved to a newer connection'))
     }
     for (const entry of this.#parked) {
       if (entry.connection !== connection) continue
       entry.cancel()
       this.#parked.delete(entry)
-      this.#deliver(line, entry.stream)
+      this.#deliver(peerStreams, entry.stream)
     }
-    void this.#open(peer, line)
+    void this.#open(peer, peerStreams)
   }
 
   drop(peer: string): void {
-    const line = this.#lines.get(peer)
-    if (line === undefined) return
-    this.#lines.delete(peer)
-    release(line, 'the connection is gone')
-    void this.#topology?.onDisconnect?.(line.connection.remotePeer)
+    const peerStreams = this.#peers.get(peer)
+    if (peerStreams === undefined) return
+    this.#peers.delete(peer)
+    release(peerStreams, 'the connection is gone')
+    void this.#topology?.onDisconnect?.(peerStreams.connection.remotePeer)
   }
 
   has(peer: string): boolean {
-    return this.#lines.has(peer)
+    return this.#peers.has(peer)
   }
 
   /** Repairs what the router let go of: `known` are the peers that it still knows. */
-  check(known: ReadonlySet<string>): void {
-    for (const [peer, line] of this.#lines) {
-      if (known.has(peer) || line.outbound === undefined) continue
+  repair(known: ReadonlySet<string>): void {
+    for (const [peer, peerStreams] of this.#peers) {
+      if (known.has(peer) || peerStreams.outbound === undefined) continue
       this.#options.logger.debug('the gossip router let go of %s, starting over with it', peer)
-      release(line, 'the gossip router gave this peer up')
-      this.#retry(peer, line)
+      release(peerStreams, 'the gossip router gave this peer up')
+      this.#retry(peer, peerStreams)
     }
   }
 
@@ -110,8 +110,8 @@ export class Carrier {
       entry.stream.abort(new Error(reason))
     }
     this.#parked.clear()
-    for (const line of this.#lines.values()) release(line, reason)
-    this.#lines.clear()
+    for (const peerStreams of this.#peers.values()) release(peerStreams, reason)
+    this.#peers.clear()
   }
 
   #facade(): Registrar {
@@ -135,10 +135,10 @@ export class Carrier {
     return backoff(RETRY, this.#options.prng)
   }
 
-  async #open(peer: string, line: Line): Promise<void> {
-    if (line.opening || line.outbound !== undefined || this.#lines.get(peer) !== line) return
-    const { connection } = line
-    line.opening = true
+  async #open(peer: string, peerStreams: PeerStreams): Promise<void> {
+    if (peerStreams.opening || peerStreams.outbound !== undefined || this.#peers.get(peer) !== peerStreams) return
+    const { connection } = peerStreams
+    peerStreams.opening = true
     try {
       const signal = AbortSignal.any([AbortSignal.timeout(OPEN_TIMEOUT), this.#closed.signal])
       const stream = await connection.newStream(this.#options.protocol, {
@@ -146,61 +146,62 @@ export class Carrier {
         maxOutboundStreams: MAX_STREAMS,
         runOnLimitedConnection: true,
       })
-      if (this.#lines.get(peer) !== line || line.connection !== connection) stream.abort(new Error('the connection was replaced'))
-      else this.#adopt(peer, line, stream)
+      if (this.#peers.get(peer) !== peerStreams || peerStreams.connection !== connection)
+        stream.abort(new Error('the connection was replaced'))
+      else this.#adopt(peer, peerStreams, stream)
     } catch (error) {
       this.#options.logger.debug('gossip stream to %s did not open: %o', peer, error)
     } finally {
-      line.opening = false
+      peerStreams.opening = false
     }
-    if (line.outbound === undefined) this.#retry(peer, line)
+    if (peerStreams.outbound === undefined) this.#retry(peer, peerStreams)
   }
 
   /** Hands an open stream to the router. */
-  #adopt(peer: string, line: Line, stream: Stream): void {
+  #adopt(peer: string, peerStreams: PeerStreams, stream: Stream): void {
     const { clock, maxBuffered } = this.#options
-    line.outbound = stream
-    line.openedAt = clock.monotonic()
+    peerStreams.outbound = stream
+    peerStreams.openedAt = clock.monotonic()
     stream.maxWriteBufferLength = maxBuffered
     stream.addEventListener('close', () => {
-      if (line.outbound !== stream) return
-      takeOutbound(line)
-      if (clock.monotonic() - line.openedAt > HEALTHY_AFTER) line.delays = this.#delays()
-      this.#retry(peer, line)
+      if (peerStreams.outbound !== stream) return
+      takeOutbound(peerStreams)
+      if (clock.monotonic() - peerStreams.openedAt > HEALTHY_AFTER) peerStreams.delays = this.#delays()
+      this.#retry(peer, peerStreams)
     })
-    const face = outboundFace(line.connection, stream, () => clock.turn(() => this.#onReady(line, stream)))
-    void this.#topology?.onConnect?.(line.connection.remotePeer, face)
+    const proxy = outboundProxy(peerStreams.connection, stream, () => clock.turn(() => this.#onReady(peerStreams, stream)))
+    void this.#topology?.onConnect?.(peerStreams.connection.remotePeer, proxy)
   }
 
-  #onReady(line: Line, stream: Stream): void {
-    if (line.outbound !== stream) return
-    line.ready = true
-    const { waiting } = line
-    line.waiting = undefined
-    if (waiting !== undefined) this.#deliver(line, waiting)
+  #onReady(peerStreams: PeerStreams, stream: Stream): void {
+    if (peerStreams.outbound !== stream) return
+    peerStreams.ready = true
+    const { waiting } = peerStreams
+    peerStreams.waiting = undefined
+    if (waiting !== undefined) this.#deliver(peerStreams, waiting)
   }
 
-  #retry(peer: string, line: Line): void {
-    if (this.#closed.signal.aborted || this.#lines.get(peer) !== line || line.cancelRetry !== undefined) return
-    line.cancelRetry = this.#options.clock.after(line.delays.next().value as number, () => {
-      line.cancelRetry = undefined
-      void this.#open(peer, line)
+  #retry(peer: string, peerStreams: PeerStreams): void {
+    if (this.#closed.signal.aborted || this.#peers.get(peer) !== peerStreams || peerStreams.cancelRetry !== undefined) return
+    peerStreams.cancelRetry = this.#options.clock.after(peerStreams.delays.next().value as number, () => {
+      peerStreams.cancelRetry = undefined
+      void this.#open(peer, peerStreams)
     })
   }
 
   #onStream(stream: Stream, connection: Connection): void {
     if (this.#closed.signal.aborted) return stream.abort(this.#closed.signal.reason as Error)
-    const line = this.#lines.get(connection.remotePeer.toString())
-    if (line !== undefined && line.connection === connection) this.#deliver(line, stream)
+    const peerStreams = this.#peers.get(connection.remotePeer.toString())
+    if (peerStreams !== undefined && peerStreams.connection === connection) this.#deliver(peerStreams, stream)
     else this.#park(stream, connection)
   }
 
   /** Gives an inbound stream to the router, now or when it is ready. The newest one counts. */
-  #deliver(line: Line, stream: Stream): void {
-    const slot = line.ready ? 'inbound' : 'waiting'
-    line[slot]?.abort(new Error('replaced by a newer gossip stream'))
-    line[slot] = stream
-    if (line.ready) void this.#accept?.(inboundFace(stream), inboundConnection(line.connection))
+  #deliver(peerStreams: PeerStreams, stream: Stream): void {
+    const slot = peerStreams.ready ? 'inbound' : 'waiting'
+    peerStreams[slot]?.abort(new Error('replaced by a newer gossip stream'))
+    peerStreams[slot] = stream
+    if (peerStreams.ready) void this.#accept?.(inboundProxy(stream), inboundConnection(peerStreams.connection))
   }
 
   #park(stream: Stream, connection: Connection): void {
@@ -218,7 +219,7 @@ export class Carrier {
 }
 
 /** The gossip streams of one peer. */
-interface Line {
+interface PeerStreams {
   connection: Connection
   /** Ours to write on. */
   outbound: Stream | undefined
@@ -234,7 +235,7 @@ interface Line {
   cancelRetry: (() => void) | undefined
 }
 
-function newLine(connection: Connection, delays: Iterator<number>): Line {
+function newPeerStreams(connection: Connection, delays: Iterator<number>): PeerStreams {
   return {
     connection,
     delays,
@@ -249,28 +250,28 @@ function newLine(connection: Connection, delays: Iterator<number>): Line {
 }
 
 /** Takes our stream off the line; it is the caller's to end. */
-function takeOutbound(line: Line): Stream | undefined {
-  const { outbound } = line
-  line.outbound = undefined
-  line.ready = false
-  line.cancelRetry?.()
-  line.cancelRetry = undefined
+function takeOutbound(peerStreams: PeerStreams): Stream | undefined {
+  const { outbound } = peerStreams
+  peerStreams.outbound = undefined
+  peerStreams.ready = false
+  peerStreams.cancelRetry?.()
+  peerStreams.cancelRetry = undefined
   return outbound
 }
 
 /** Ends every stream of the line. */
-function release(line: Line, reason: string): void {
-  const streams = [takeOutbound(line), line.inbound, line.waiting]
-  line.inbound = undefined
-  line.waiting = undefined
+function release(peerStreams: PeerStreams, reason: string): void {
+  const streams = [takeOutbound(peerStreams), peerStreams.inbound, peerStreams.waiting]
+  peerStreams.inbound = undefined
+  peerStreams.waiting = undefined
   for (const stream of streams) stream?.abort(new Error(reason))
 }
 
 /** What the gossip router is given in place of libp2p's connections and streams: just what it uses, and no way around the carrier. */
 
 /** A connection on which the router finds one open stream to write on; `taken` is called when it asks for it. */
-function outboundFace(connection: Connection, stream: Stream, taken: () => void): Connection {
-  const face = {
+function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
+  const proxy = {
     protocol: stream.protocol,
     send: (data: Uint8Array) => stream.send(data),
     addEventListener: stream.addEventListener.bind(stream),
@@ -280,7 +281,7 @@ function outboundFace(connection: Connection, stream: Stream, taken: () => void)
   } as unknown as Stream
   const newStream = async (): Promise<Stream> => {
     taken()
-    return face
+    return proxy
   }
   return { ...inboundConnection(connection), newStream }
 }
@@ -299,7 +300,7 @@ function inboundConnection(connection: Connection): Connection {
 }
 
 /** A stream to read from. Its end, clean or not, is only an end: the router would forget the peer's topics over a reset. */
-function inboundFace(stream: Stream): Stream {
+function inboundProxy(stream: Stream): Stream {
   return {
     protocol: stream.protocol,
     [Symbol.asyncIterator]: async function* () {

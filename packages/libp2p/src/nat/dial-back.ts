@@ -3,13 +3,13 @@ import { type CanonicalValue, componentLogger, type Logger, MosaikError, type Pe
 import { multiaddr } from '@multiformats/multiaddr'
 import { distance } from '../dial/logic/dial-order.ts'
 import { logFailure } from '../guard.ts'
-import { componentsOf, type Host } from '../host.ts'
+import { componentsOf, type ServiceHost } from '../host.ts'
 import { framed } from './frames.ts'
-import { seenBy } from './observed-address.ts'
+import { observedAddress } from './observed-address.ts'
 import { publicHost } from './public-address.ts'
 
 /** One peer asks another to dial some of its ports at the address where it is seen. */
-export const REACH_PROTOCOL = '/mosaik/reach/1.0'
+export const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'
 /** Ports that are asked for and dialled. */
 const MAX_PORTS = 4
 const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/
@@ -27,48 +27,48 @@ const MAX_ANSWERED = 4_096
 type Family = '/ip4/' | '/ip6/'
 
 /** Where this node is seen. */
-interface Place {
+interface Observation {
   readonly host: string
   readonly reached: Reached
   /** When it is time for another check. */
   readonly dueAt: number
 }
 
-const NOWHERE: Reached = new Map()
+const NONE_REACHED: Reached = new Map()
 
 /**
  * Finds out at which public addresses this node can be dialled although it does not have them itself: behind the 1:1 NAT of a cloud, or in a
  * container with a port let through. A verified peer on the internet is asked where it sees this node, and to dial it there. What it reached
  * is announced.
  */
-export async function createReach(host: Host): Promise<{ close(): Promise<void> }> {
-  const reach = new Reach(host)
+export async function createDialBack(host: ServiceHost): Promise<{ close(): Promise<void> }> {
+  const dialBack = new DialBack(host)
   const { registrar } = componentsOf(host.libp2p)
-  await registrar.handle(REACH_PROTOCOL, (stream, connection) => reach.answer(stream, connection), { maxInboundStreams: 1 })
-  const remove = host.onVerified((_, connection) => reach.connected(connection))
+  await registrar.handle(DIAL_BACK_PROTOCOL, (stream, connection) => dialBack.answer(stream, connection), { maxInboundStreams: 1 })
+  const remove = host.onVerified((_, connection) => dialBack.connected(connection))
   return {
     async close() {
       remove()
-      reach.close()
-      await registrar.unhandle(REACH_PROTOCOL)
+      dialBack.close()
+      await registrar.unhandle(DIAL_BACK_PROTOCOL)
     },
   }
 }
 
-class Reach {
-  readonly #host: Host
+class DialBack {
+  readonly #host: ServiceHost
   readonly #logger: Logger
   readonly #closed = new AbortController()
-  readonly #places = new Map<Family, Place>()
+  readonly #observations = new Map<Family, Observation>()
   /** Peers that were answered lately, with the time; oldest first. */
   readonly #answered = new Map<PeerId, number>()
   #checks: Promise<void> = Promise.resolve()
   /** No check before this time; a new connection may bring one forward to it. */
-  #rest = 0
+  #notBefore = 0
   #due = Number.POSITIVE_INFINITY
   #cancel = (): void => undefined
 
-  constructor(host: Host) {
+  constructor(host: ServiceHost) {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:reach')
   }
@@ -79,7 +79,7 @@ class Reach {
   }
 
   connected(connection: Connection): void {
-    if (isPublic(connection)) this.#checkAt(this.#rest)
+    if (isPublic(connection)) this.#checkAt(this.#notBefore)
   }
 
   /** Plans a check, unless there will be one earlier. */
@@ -90,7 +90,7 @@ class Reach {
     this.#due = time
     this.#cancel = clock.after(Math.max(0, time - clock.monotonic()), () => {
       this.#due = Number.POSITIVE_INFINITY
-      this.#rest = clock.monotonic() + ASK_INTERVAL
+      this.#notBefore = clock.monotonic() + ASK_INTERVAL
       this.#checks = this.#checks.then(() => this.#check()).catch(logFailure(this.#logger, 'an address check'))
     })
   }
@@ -112,13 +112,13 @@ class Reach {
 
   /** Returns the pause before the next check, ms. */
   async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
-    const host = publicHost(await seenBy(this.#host.libp2p, connection, signal))
+    const host = publicHost(await observedAddress(this.#host.libp2p, connection, signal))
     if (host === undefined) return CHECK_INTERVAL
     const family: Family = host.includes(':') ? '/ip6/' : '/ip4/'
     const now = this.#host.clock.monotonic()
-    const last = this.#places.get(family)
+    const last = this.#observations.get(family)
     if (last?.host === host && now < last.dueAt) return last.dueAt - now
-    const before = last?.host === host ? last.reached : NOWHERE
+    const before = last?.host === host ? last.reached : NONE_REACHED
     this.#learn(family, { host, reached: before, dueAt: now })
     const ports = this.#has(host, before) ? [] : this.#ports(family)
     const answers = ports.length === 0 ? [] : await askToDial(connection, ports, signal)
@@ -145,14 +145,14 @@ class Reach {
     return [...new Set(ports)].filter((port) => PORT.test(port)).slice(0, MAX_PORTS)
   }
 
-  #learn(family: Family, place: Place): void {
-    const before = this.#places.get(family)?.reached ?? NOWHERE
-    this.#places.set(family, place)
-    for (const address of place.reached.keys()) if (!before.has(address)) this.#logger.info('reachable at %s', address)
-    for (const address of before.keys()) if (!place.reached.has(address)) this.#logger.info('no longer reachable at %s', address)
+  #learn(family: Family, observation: Observation): void {
+    const before = this.#observations.get(family)?.reached ?? NONE_REACHED
+    this.#observations.set(family, observation)
+    for (const address of observation.reached.keys()) if (!before.has(address)) this.#logger.info('reachable at %s', address)
+    for (const address of before.keys()) if (!observation.reached.has(address)) this.#logger.info('no longer reachable at %s', address)
     this.#host.announce(
       'reach',
-      [...this.#places.values()].flatMap(({ reached }) => [...reached.keys()]),
+      [...this.#observations.values()].flatMap(({ reached }) => [...reached.keys()]),
     )
   }
 
@@ -163,7 +163,7 @@ class Reach {
     const address = connection.remoteAddr.toString()
     const host = publicHost(address)
     try {
-      if (host === undefined || !isPublic(connection) || this.#host.connection(peer) !== connection || !this.#isTurnOf(peer))
+      if (host === undefined || !isPublic(connection) || this.#host.connection(peer) !== connection || !this.#tryAdmit(peer))
         throw new MosaikError('ERR_PROTOCOL', `only a verified peer on the internet is dialled, once in ${ANSWER_INTERVAL / 1_000} s`)
       const frames = framed(stream)
       const ports = readPorts(await frames.read(signal))
@@ -176,7 +176,7 @@ class Reach {
     }
   }
 
-  #isTurnOf(peer: PeerId): boolean {
+  #tryAdmit(peer: PeerId): boolean {
     const now = this.#host.clock.monotonic()
     for (const [other, time] of this.#answered) {
       if (now - time < ANSWER_INTERVAL) break
@@ -207,7 +207,7 @@ class Reach {
 const isPublic = ({ remoteAddr }: Connection): boolean => distance(remoteAddr.toString()) === 'public'
 
 async function askToDial(connection: Connection, ports: readonly string[], signal: AbortSignal): Promise<readonly CanonicalValue[]> {
-  const stream = await connection.newStream(REACH_PROTOCOL, { signal })
+  const stream = await connection.newStream(DIAL_BACK_PROTOCOL, { signal })
   try {
     const frames = framed(stream)
     await frames.write([...ports], signal)

@@ -1,13 +1,13 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import { backoff, componentLogger, type Gauge, joinAddress, type Logger, MosaikError, type PeerId, sleep } from '@mosaik/core'
 import { logFailure } from '../guard.ts'
-import { componentsOf, type Host } from '../host.ts'
+import { componentsOf, type ServiceHost } from '../host.ts'
 import { Expiry } from '../timers.ts'
 import { framed } from './frames.ts'
-import { type Door, Doors } from './hole-punch.ts'
-import { createPaths, type Paths, REST } from './logic/punch-plan.ts'
-import { MAX_OFFERED, type Offer, offerFrame, readDoor, readOffer } from './logic/upgrade-offer.ts'
-import { publicPlace } from './public-address.ts'
+import { type PunchedPort, HolePuncher } from './hole-punch.ts'
+import { createPunchPlan, type PunchPlan, COOLDOWN_MS } from './logic/punch-plan.ts'
+import { MAX_OFFERED, type UpgradeOffer, offerFrame, readPunchedPort, readOffer } from './logic/upgrade-offer.ts'
+import { publicUdpAddress } from './public-address.ts'
 
 /** Where two peers on a relayed connection tell each other how to be dialled directly. The old version knows no doors. */
 export const UPGRADE_PROTOCOL = '/mosaik/upgrade/1.1'
@@ -16,7 +16,7 @@ export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
 /** The peer's own addresses have this time to themselves: two nodes behind one router meet there, and few routers lead back to themselves. */
-const DOOR_DELAY = 250
+const PUNCHED_PORT_DELAY = 250
 /** A pair that could not be connected directly is tried again, since networks change; ever more rarely, and never before a new door is allowed. */
 const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
 const MAX_STREAMS = 4
@@ -25,8 +25,8 @@ const MAX_STREAMS = 4
  * Direct connections for peers that met through a relay. The side that dialled the relayed connection opens the protocol and dials the
  * other's addresses and door; where that fails, the other side dials back.
  */
-export async function createUpgrades(host: Host): Promise<{ close(): Promise<void> }> {
-  const upgrades = new Upgrades(host)
+export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {
+  const upgrades = new DirectUpgrades(host)
   await upgrades.start()
   return upgrades
 }
@@ -36,20 +36,20 @@ interface Attempt {
   readonly peer: PeerId
   readonly relayed: Connection
   /** The door that this side has made. */
-  door?: Door | undefined
+  ownPort?: PunchedPort | undefined
   /** The door of the other side, as this one dials it. */
-  entrance?: string
+  peerPort?: string
   /** Why the peer stays on the relay, should it. */
   why?: string
 }
 
-class Upgrades {
-  readonly #host: Host
+class DirectUpgrades {
+  readonly #host: ServiceHost
   readonly #logger: Logger
-  readonly #paths: Paths = createPaths()
+  readonly #plan: PunchPlan = createPunchPlan()
   /** Disconnected peers that were relayed. */
   readonly #departed: Expiry<PeerId>
-  readonly #doors: Doors
+  readonly #holePuncher: HolePuncher
   readonly #closed = new AbortController()
   readonly #running = new Set<Promise<void>>()
   readonly #answering = new Set<PeerId>()
@@ -58,12 +58,12 @@ class Upgrades {
   readonly #punched = new WeakSet<Connection>()
   #removals: readonly (() => void)[] = []
 
-  constructor(host: Host) {
+  constructor(host: ServiceHost) {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:upgrade')
     this.#gauge = host.metrics.gauge('mosaik.network.connections.relayed', host.labels)
-    this.#departed = new Expiry(host.clock, REST, (peer) => this.#paths.forget(peer))
-    this.#doors = new Doors(host, this.#logger, this.#paths)
+    this.#departed = new Expiry(host.clock, COOLDOWN_MS, (peer) => this.#plan.forget(peer))
+    this.#holePuncher = new HolePuncher(host, this.#logger, this.#plan)
   }
 
   async start(): Promise<void> {
@@ -76,10 +76,10 @@ class Upgrades {
       host.onVerified((peer, connection) => this.#consider(peer, connection)),
       host.onLost((peer) => {
         this.#note(peer, false)
-        if (this.#paths.has(peer)) this.#departed.start(peer)
+        if (this.#plan.has(peer)) this.#departed.start(peer)
       }),
       host.onBroken((peer, connection) => {
-        if (this.#punched.has(connection)) this.#paths.broke(peer, host.clock.monotonic())
+        if (this.#punched.has(connection)) this.#plan.broke(peer, host.clock.monotonic())
       }),
     ]
     for (const peer of host.connections.value) {
@@ -93,7 +93,7 @@ class Upgrades {
     this.#closed.abort(new MosaikError('ERR_CLOSED', 'the endpoint is closed'))
     this.#departed.close()
     await Promise.all(this.#running)
-    this.#doors.close()
+    this.#holePuncher.close()
     const { registrar } = componentsOf(this.#host.libp2p)
     await Promise.all([UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL].map((protocol) => registrar.unhandle(protocol)))
   }
@@ -123,10 +123,10 @@ class Upgrades {
     const signal = AbortSignal.any([this.#closed.signal, gone.signal])
     const pause = (ms: number): Promise<void> => sleep(clock, ms, { signal }).catch(() => {})
     const delays = backoff(RETRY, prng)
-    const rest = this.#paths.rest(peer, clock.monotonic())
-    if (rest > 0) {
-      this.#tellWhy(peer, 'direct connections to it break')
-      await pause(rest)
+    const cooldown = this.#plan.cooldown(peer, clock.monotonic())
+    if (cooldown > 0) {
+      this.#logRelayReason(peer, 'direct connections to it break')
+      await pause(cooldown)
     }
     while (!this.#closed.signal.aborted && this.#host.connection(peer) === relayed && relayed.status === 'open') {
       const attempt: Attempt = { peer, relayed }
@@ -142,30 +142,30 @@ class Upgrades {
    * How the peer is connected after an exchange. What the exchange said of it does not count: the relayed connection, and the exchange with
    * it, may end as soon as there is a direct one.
    */
-  #conclude({ peer, relayed, door, entrance, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
+  #conclude({ peer, relayed, ownPort, peerPort, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
     const current = this.#host.connection(peer)
     if (this.#closed.signal.aborted || current === undefined || (isRelayed(current) && current !== relayed)) return undefined
     if (current === relayed) {
-      if (why !== undefined) this.#tellWhy(peer, why)
+      if (why !== undefined) this.#logRelayReason(peer, why)
       return 'relayed'
     }
-    const isInside = entrance !== undefined && current.remoteAddr.toString().startsWith(entrance)
-    if (!isInside && door?.listener.isTaken !== true) return 'direct'
+    const isAtPeerPort = peerPort !== undefined && current.remoteAddr.toString().startsWith(peerPort)
+    if (!isAtPeerPort && ownPort?.listener.isTaken !== true) return 'direct'
     this.#punched.add(current)
-    this.#paths.passed(peer)
+    this.#plan.succeeded(peer)
     this.#logger.info('connected to %s directly, through both NATs', peer)
     return 'punched'
   }
 
-  #tellWhy(peer: PeerId, why: string): void {
-    if (this.#paths.isNews(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
+  #logRelayReason(peer: PeerId, why: string): void {
+    if (this.#plan.isNewReason(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
   }
 
   /** One exchange, from the side that dialled. */
   async #ask(attempt: Attempt): Promise<void> {
     const { peer, relayed } = attempt
     const signal = this.#within(EXCHANGE_TIMEOUT)
-    const { from, why } = await this.#doors.origin(relayed, signal)
+    const { from, why } = await this.#holePuncher.origin(relayed, signal)
     const protocols = [UPGRADE_PROTOCOL, OLD_UPGRADE_PROTOCOL]
     const stream = await relayed.newStream(protocols, { signal, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
     const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
@@ -179,8 +179,8 @@ class Upgrades {
         await frames.write(true, signal).catch(() => {})
         return
       }
-      attempt.door = await this.#doors.make(peer, relayed, theirs.from, signal)
-      await frames.write(isOld ? false : attempt.door === undefined ? {} : { door: attempt.door.address }, signal)
+      attempt.ownPort = await this.#holePuncher.punch(peer, relayed, theirs.from, signal)
+      await frames.write(isOld ? false : attempt.ownPort === undefined ? {} : { door: attempt.ownPort.address }, signal)
       await frames.read(signal)
       await stream.close({ signal })
     } catch (error) {
@@ -204,14 +204,14 @@ class Upgrades {
       const isOld = stream.protocol === OLD_UPGRADE_PROTOCOL
       const frames = framed(stream)
       const theirs = readOffer(await frames.read(signal), peer)
-      const [{ from, why }, door] = isOld
+      const [{ from, why }, ownPort] = isOld
         ? [{ why: 'an older version there' }]
-        : await Promise.all([this.#doors.origin(relayed, signal), this.#doors.make(peer, relayed, theirs.from, signal)])
-      attempt.door = door
+        : await Promise.all([this.#holePuncher.origin(relayed, signal), this.#holePuncher.punch(peer, relayed, theirs.from, signal)])
+      attempt.ownPort = ownPort
       attempt.why = whyRelayed(why, theirs)
-      await frames.write(offerFrame({ addresses: direct(this.#host), from, door: door?.address }, isOld), signal)
+      await frames.write(offerFrame({ addresses: direct(this.#host), from, door: ownPort?.address }, isOld), signal)
       const answer = await frames.read(signal)
-      if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readDoor(answer) }), signal)
+      if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readPunchedPort(answer) }), signal)
       await stream.close({ signal })
     } catch (error) {
       this.#logger.debug('the upgrade with %s ended: %o', peer, error)
@@ -223,21 +223,21 @@ class Upgrades {
   }
 
   /** Dials the peer's addresses, and a little later its door beside them. True when there is a direct connection. */
-  async #dial(attempt: Attempt, { addresses, door }: Offer): Promise<boolean> {
+  async #dial(attempt: Attempt, { addresses, door }: UpgradeOffer): Promise<boolean> {
     const { peer } = attempt
     const race = new AbortController()
     const signal = AbortSignal.any([race.signal, this.#within(DIAL_TIMEOUT)])
     const ordinary = addresses.length === 0 ? Promise.reject(new Error('no addresses')) : this.#host.upgrade(peer, addresses, { signal })
-    const place = publicPlace(door ?? '')
+    const udpAddress = publicUdpAddress(door ?? '')
     const enter = async (): Promise<void> => {
-      if (place === undefined) throw new Error('no door')
+      if (udpAddress === undefined) throw new Error('no door')
       const isConnected = ordinary.then(
         () => true,
         () => false,
       )
-      if ((await Promise.race([isConnected, sleep(this.#host.clock, DOOR_DELAY, { signal })])) === true) return
-      attempt.entrance = `/ip${place.family}/${place.host}/udp/${place.port}/quic-v1`
-      await this.#host.upgrade(peer, [joinAddress(attempt.entrance, peer)], { signal, isPassing: true })
+      if ((await Promise.race([isConnected, sleep(this.#host.clock, PUNCHED_PORT_DELAY, { signal })])) === true) return
+      attempt.peerPort = `/ip${udpAddress.family}/${udpAddress.host}/udp/${udpAddress.port}/quic-v1`
+      await this.#host.upgrade(peer, [joinAddress(attempt.peerPort, peer)], { signal, isEphemeral: true })
     }
     try {
       await Promise.any([ordinary, enter()])
@@ -262,9 +262,9 @@ export function isRelayed(connection: Connection): boolean {
 }
 
 /** Own addresses that need no relay. */
-function direct(host: Host): string[] {
+function direct(host: ServiceHost): string[] {
   return host.addresses.value.filter((address) => !address.includes('/p2p-circuit')).slice(0, MAX_OFFERED)
 }
 
-const whyRelayed = (why: string | undefined, theirs: Offer): string =>
+const whyRelayed = (why: string | undefined, theirs: UpgradeOffer): string =>
   why ?? (theirs.from === undefined ? 'no UDP there' : 'nothing came through (symmetric NAT?)')

@@ -4,49 +4,49 @@ import type { Connection } from '@libp2p/interface'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { guarded } from '../guard.ts'
-import type { Paths } from './logic/punch-plan.ts'
+import type { PunchPlan } from './logic/punch-plan.ts'
 import type { UdpAddress } from '../transport/quic/address.ts'
-import type { QuicDoor } from '../transport/quic/punch-port.ts'
-import type { Host } from '../host.ts'
-import { publicPlace } from './public-address.ts'
-import { askAt, quicOf } from './observed-address.ts'
+import type { PunchPort } from '../transport/quic/punch-port.ts'
+import type { ServiceHost } from '../host.ts'
+import { publicUdpAddress } from './public-address.ts'
+import { observedAddressAt, quicOf } from './observed-address.ts'
 
 /** Open doors of a node; beyond them peers stay on their relay. */
-const MAX_DOORS = 64
+const MAX_PUNCH_PORTS = 64
 /** Doors that are made at once; others wait for their turn, at most as long as their exchange. */
 const LANES = 4
 /** How long the relay may take to say where it sees a port, ms. */
 const ASK_TIMEOUT = 2_000
 const LOOPBACK = { 4: '127.0.0.1', 6: '::1' } as const
 
-export interface Door {
+export interface PunchedPort {
   readonly address: string
-  readonly listener: QuicDoor
+  readonly listener: PunchPort
 }
 
 /** Where this node's dials come from, as a relay sees it, or why that is not known. */
 export type Origin = { readonly from: string; readonly why?: undefined } | { readonly from?: undefined; readonly why: string }
 
 /** UDP ports that are each open for one peer, through this node's NAT. */
-export class Doors {
-  readonly #host: Host
+export class HolePuncher {
+  readonly #host: ServiceHost
   readonly #logger: Logger
-  readonly #paths: Paths
+  readonly #plan: PunchPlan
   readonly #gauge: Gauge
-  readonly #open = new Set<QuicDoor>()
+  readonly #open = new Set<PunchPort>()
   readonly #lanes: Promise<unknown>[] = Array.from({ length: LANES }, () => Promise.resolve())
   #lane = 0
 
-  constructor(host: Host, logger: Logger, paths: Paths) {
+  constructor(host: ServiceHost, logger: Logger, plan: PunchPlan) {
     this.#host = host
     this.#logger = logger
-    this.#paths = paths
+    this.#plan = plan
     this.#gauge = host.metrics.gauge('mosaik.network.doors', host.labels)
   }
 
   /** Closes the doors that still wait for their peer. The others end with their connections, which have yet to say goodbye. */
   close(): void {
-    for (const door of [...this.#open]) if (!door.isTaken) door.close()
+    for (const port of [...this.#open]) if (!port.isTaken) port.close()
   }
 
   /** Asks the relay of a connection where this node's dials come from. */
@@ -56,36 +56,36 @@ export class Doors {
     if (quic === undefined) return { why: 'the stock half of QUIC makes no doors' }
     if (relay === undefined) return { why: 'the relay has no public QUIC address' }
     try {
-      const seen = await askAt(quic, relay, relayOf(relayed), AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)]))
-      return publicPlace(seen) === undefined ? { why: `the relay sees this node at ${seen}` } : { from: seen }
+      const seen = await observedAddressAt(quic, relay, relayOf(relayed), AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)]))
+      return publicUdpAddress(seen) === undefined ? { why: `the relay sees this node at ${seen}` } : { from: seen }
     } catch (error) {
       return { why: MosaikError.is(error) ? error.message : 'no UDP here' }
     }
   }
 
   /** Makes a door for a peer whose dials come from `from`, when it is its turn. Undefined where that is not possible or not allowed. */
-  async make(peer: PeerId, relayed: Connection, from: string | undefined, signal: AbortSignal): Promise<Door | undefined> {
-    const towards = publicPlace(from ?? '')
+  async punch(peer: PeerId, relayed: Connection, from: string | undefined, signal: AbortSignal): Promise<PunchedPort | undefined> {
+    const towards = publicUdpAddress(from ?? '')
     const relay = this.#relays(relayed).find(({ family }) => family === towards?.family)
     if (towards === undefined || relay === undefined) return undefined
-    const way = { relay, id: relayOf(relayed), towards }
+    const route = { relay, id: relayOf(relayed), towards }
     const lane = this.#lane++ % LANES
-    const made = this.#lanes[lane]!.then(() => this.#tryToMake(peer, way, signal))
-    this.#lanes[lane] = made
-    return made
+    const punched = this.#lanes[lane]!.then(() => this.#tryToPunch(peer, route, signal))
+    this.#lanes[lane] = punched
+    return punched
   }
 
-  async #tryToMake(peer: PeerId, way: Way, signal: AbortSignal): Promise<Door | undefined> {
+  async #tryToPunch(peer: PeerId, route: PunchRoute, signal: AbortSignal): Promise<PunchedPort | undefined> {
     if (signal.aborted) return undefined
     // The other lanes may each be making one.
-    if (this.#open.size > MAX_DOORS - LANES) {
+    if (this.#open.size > MAX_PUNCH_PORTS - LANES) {
       this.#logger.warn('no door for %s: %d are open', peer, this.#open.size)
       return undefined
     }
-    const hops = this.#paths.door(peer, this.#host.clock.monotonic())
+    const hops = this.#plan.nextHopLimit(peer, this.#host.clock.monotonic())
     if (hops === undefined) return undefined
     try {
-      return await this.#make(peer, way, hops, signal)
+      return await this.#punch(peer, route, hops, signal)
     } catch (error) {
       this.#logger.debug('no door for %s: %o', peer, error)
       return undefined
@@ -96,10 +96,10 @@ export class Doors {
    * The QUIC library cannot dial from a port that it listens on, but a mapping of the NAT outlives the socket that made it. So a plain socket
    * asks the relay where it is seen and opens the NAT to the peer, and QUIC then listens on its port.
    */
-  async #make(peer: PeerId, way: Way, hops: number, outer: AbortSignal): Promise<Door | undefined> {
+  async #punch(peer: PeerId, route: PunchRoute, hops: number, outer: AbortSignal): Promise<PunchedPort | undefined> {
     const quic = quicOf(this.#host.libp2p)
     if (quic === undefined) return undefined
-    const { family } = way.relay
+    const { family } = route.relay
     const socket = createSocket({ type: family === 4 ? 'udp4' : 'udp6', ipv6Only: family === 6 })
     let port: number
     let seen: string
@@ -107,24 +107,24 @@ export class Doors {
       socket.bind({ port: 0, exclusive: true })
       await once(socket, 'listening')
       port = socket.address().port
-      forward(socket, way.relay, this.#logger)
+      forward(socket, route.relay, this.#logger)
       const signal = AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)])
-      seen = await askAt(quic, { family, host: LOOPBACK[family], port }, way.id, signal)
+      seen = await observedAddressAt(quic, { family, host: LOOPBACK[family], port }, route.id, signal)
       socket.setTTL(hops)
-      await new Promise((resolve) => socket.send(Uint8Array.of(0), way.towards.port, way.towards.host, resolve))
+      await new Promise((resolve) => socket.send(Uint8Array.of(0), route.towards.port, route.towards.host, resolve))
     } finally {
       socket.close()
     }
     await once(socket, 'close')
-    const place = publicPlace(seen)
-    if (place === undefined) return undefined
+    const udpAddress = publicUdpAddress(seen)
+    if (udpAddress === undefined) return undefined
     const listener = quic.listenFor(peer, { family, port }, () => {
       this.#open.delete(listener)
       this.#gauge.set(this.#open.size)
     })
     this.#open.add(listener)
     this.#gauge.set(this.#open.size)
-    return { address: `/ip${family}/${place.host}/udp/${place.port}`, listener }
+    return { address: `/ip${family}/${udpAddress.host}/udp/${udpAddress.port}`, listener }
   }
 
   /** Where the relay of a connection listens with QUIC on the internet, the address in use first. */
@@ -138,11 +138,11 @@ export class Doors {
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),
       ...known(id as PeerId),
       ...through.filter((address) => address.includes(`/p2p/${id}/p2p-circuit`)),
-    ].flatMap((address) => (address.includes('/quic-v1') ? (publicPlace(address) ?? []) : []))
+    ].flatMap((address) => (address.includes('/quic-v1') ? (publicUdpAddress(address) ?? []) : []))
   }
 }
 
-interface Way {
+interface PunchRoute {
   readonly relay: UdpAddress
   /** The relay's peer id. */
   readonly id: string

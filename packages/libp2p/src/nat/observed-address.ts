@@ -3,22 +3,22 @@ import { byteStream } from '@libp2p/utils'
 import { MosaikError } from '@mosaik/core'
 import type { Libp2p } from 'libp2p'
 import { raceSignal } from 'race-signal'
-import { componentsOf, type Host } from '../host.ts'
+import { componentsOf, type ServiceHost } from '../host.ts'
 import type { UdpAddress } from '../transport/quic/address.ts'
 import type { NativeConnection } from '../transport/quic/native.ts'
 import { isOwnQuic, type OwnQuic } from '../transport/quic/transport.ts'
-import { publicPlace } from './public-address.ts'
+import { publicUdpAddress } from './public-address.ts'
 
 /** Its server sends one line, the remote address of the connection, and ends the stream. */
-export const SEEN_PROTOCOL = '/mosaik/seen/1.0'
+export const OBSERVED_ADDRESS_PROTOCOL = '/mosaik/seen/1.0'
 const ANSWER_TIMEOUT = 5_000
 const MAX_STREAMS = 4
 const MAX_LINE_BYTES = 512
 /** Both lines of libp2p's negotiation at once, each behind its length. */
-const QUESTION = Buffer.from(`\x13/multistream/1.0.0\n\x11${SEEN_PROTOCOL}\n`)
+const QUESTION = Buffer.from(`\x13/multistream/1.0.0\n\x11${OBSERVED_ADDRESS_PROTOCOL}\n`)
 
 /** Tells whoever asks where their connection comes from. */
-export async function serveSeen({ libp2p }: Host): Promise<{ close(): Promise<void> }> {
+export async function serveObservedAddress({ libp2p }: ServiceHost): Promise<{ close(): Promise<void> }> {
   const { registrar } = componentsOf(libp2p)
   const answer = async (stream: Stream, { remoteAddr }: Connection): Promise<void> => {
     const signal = AbortSignal.timeout(ANSWER_TIMEOUT)
@@ -29,8 +29,8 @@ export async function serveSeen({ libp2p }: Host): Promise<{ close(): Promise<vo
       stream.abort(error as Error)
     }
   }
-  await registrar.handle(SEEN_PROTOCOL, answer, { maxInboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
-  return { close: () => registrar.unhandle(SEEN_PROTOCOL) }
+  await registrar.handle(OBSERVED_ADDRESS_PROTOCOL, answer, { maxInboundStreams: MAX_STREAMS, runOnLimitedConnection: true })
+  return { close: () => registrar.unhandle(OBSERVED_ADDRESS_PROTOCOL) }
 }
 
 /** The node's QUIC, unless it is the stock half. */
@@ -43,14 +43,14 @@ export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
  * older one may have survived a change of address, which its other end then does not tell. It is asked on that one nevertheless where
  * it can have no second one: at a door, or where several nodes stand behind one address.
  */
-export async function seenBy(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
-  const place = publicPlace(connection.remoteAddr.toString())
+export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
+  const udpAddress = publicUdpAddress(connection.remoteAddr.toString())
   const quic = quicOf(libp2p)
-  if (quic !== undefined && place !== undefined && connection.direction === 'outbound') {
-    const seen = await askAt(quic, place, connection.remotePeer.toString(), signal).catch(() => undefined)
+  if (quic !== undefined && udpAddress !== undefined && connection.direction === 'outbound') {
+    const seen = await observedAddressAt(quic, udpAddress, connection.remotePeer.toString(), signal).catch(() => undefined)
     if (seen !== undefined) return seen
   }
-  const stream = await connection.newStream(SEEN_PROTOCOL, { signal, runOnLimitedConnection: true })
+  const stream = await connection.newStream(OBSERVED_ADDRESS_PROTOCOL, { signal, runOnLimitedConnection: true })
   try {
     const line = await byteStream(stream, { maxBufferSize: MAX_LINE_BYTES }).read({ signal })
     return Buffer.from(line?.subarray() ?? [])
@@ -62,8 +62,8 @@ export async function seenBy(libp2p: Libp2p, connection: Connection, signal: Abo
 }
 
 /** Asks the peer at a UDP port where it sees the question come from, past libp2p. */
-export async function askAt(quic: OwnQuic, place: UdpAddress, peer: string, signal: AbortSignal): Promise<string> {
-  const connection = await quic.connectTo(place, signal)
+export async function observedAddressAt(quic: OwnQuic, udpAddress: UdpAddress, peer: string, signal: AbortSignal): Promise<string> {
+  const connection = await quic.connectTo(udpAddress, signal)
   try {
     if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`))
       throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${connection.remoteMultiaddr()}`)
@@ -87,6 +87,6 @@ async function ask(connection: NativeConnection): Promise<string> {
     answer = Buffer.concat([answer, chunk])
   }
   const [, agreed, seen] = answer.toString().split('\n')
-  if (!agreed?.endsWith(SEEN_PROTOCOL) || seen === undefined) throw new Error('no answer')
+  if (!agreed?.endsWith(OBSERVED_ADDRESS_PROTOCOL) || seen === undefined) throw new Error('no answer')
   return seen
 }

@@ -36,7 +36,7 @@ export function publicHost(address: string): string | undefined {
 }
 
 /** The UDP port of a host on the internet that an address names: `/ip4/203.0.113.7/udp/4001`, whatever follows. */
-export function publicPlace(address: string): UdpAddress | undefined {
+export function publicUdpAddress(address: string): UdpAddress | undefined {
   const host = publicHost(address)
   const port = Number(/^\/ip[46]\/[^/]+\/udp\/(\d{1,5})(?:\/|$)/.exec(address)?.[1])
   return host !== undefined && port > 0 && port < 65_536 ? { family: host.includes(':') ? 6 : 4, host, port } : undefined

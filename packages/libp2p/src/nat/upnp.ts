@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { isIP } from 'node:net'
 import { start, stop } from '@libp2p/interface'
 import { type Clock, componentLogger, type Logger, sleep } from '@mosaik/core'
-import { componentsOf, type Host } from '../host.ts'
+import { componentsOf, type ServiceHost } from '../host.ts'
 import { type InterfaceAddress, interfaceAddresses } from '../system.ts'
 
 /** Ports that a router maps for us stay mapped for 12 min beyond the last renewal. */
@@ -13,7 +13,7 @@ const MAPPING_TTL = 12 * 60_000
  * Asks the router to map the listening ports (UPnP), and keeps the mappings while the endpoint lives. What it maps is
  * trusted and becomes an address of the node. No router, or one that refuses, is normal: nothing but the log says so.
  */
-export async function createPortMapping(host: Host): Promise<{ close(): Promise<void> }> {
+export async function createPortMapping(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const logger = componentLogger(host.logger, 'mosaik:upnp')
   const { uPnPNAT } = await import('@libp2p/upnp-nat') // hundreds of modules that hardly anybody needs
   const mapper = uPnPNAT({ portMappingDescription: 'mosaik', portMappingTTL: MAPPING_TTL, autoConfirmAddress: true })(

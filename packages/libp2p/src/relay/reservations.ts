@@ -3,8 +3,8 @@ import { lpStream } from '@libp2p/utils'
 import { componentLogger, createWatch, type Gauge, type Logger, MosaikError, sleep, type Watch, type WatchSource } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { varint } from 'multiformats'
-import { isTlsText, spread } from '../dial/logic/dial-order.ts'
-import type { Host } from '../host.ts'
+import { isTlsText, spreadByDistance } from '../dial/logic/dial-order.ts'
+import type { ServiceHost } from '../host.ts'
 
 const RESERVE_TIMEOUT = 10_000
 /** How often a slot is renewed, ms. Relays keep one for at least an hour; the expiry that they state is ignored, since their clock may differ. */
@@ -13,14 +13,14 @@ const RENEW_INTERVAL = 30 * 60_000
 const MAX_ADDRESSES = 8
 
 /** The slots that this node holds at relays. Its addresses through them are announced. */
-export class HeldSlots {
+export class Reservations {
   readonly logger: Logger
-  readonly #host: Host
+  readonly #host: ServiceHost
   readonly #gauge: Gauge
   readonly #addresses = new Map<string, readonly string[]>()
   readonly #held: WatchSource<ReadonlySet<string>> = createWatch<ReadonlySet<string>>(new Set())
 
-  constructor(host: Host) {
+  constructor(host: ServiceHost) {
     this.#host = host
     this.logger = componentLogger(host.logger, 'mosaik:relay')
     this.#gauge = host.metrics.gauge('mosaik.relay.reservations', host.labels)
@@ -61,7 +61,7 @@ export class HeldSlots {
 }
 
 /** Settles when the slot is to be renewed: after a while, or when its connection is gone. */
-async function renewalDue(host: Host, connection: Connection, signal: AbortSignal): Promise<void> {
+async function renewalDue(host: ServiceHost, connection: Connection, signal: AbortSignal): Promise<void> {
   const gone = new AbortController()
   const onClose = (): void => gone.abort()
   connection.addEventListener('close', onClose, { once: true })
@@ -71,16 +71,16 @@ async function renewalDue(host: Host, connection: Connection, signal: AbortSigna
 }
 
 /** The connection, or another one to the same relay that took its place. */
-function openConnection(host: Host, last: Connection): Connection | undefined {
+function openConnection(host: ServiceHost, last: Connection): Connection | undefined {
   if (last.status === 'open') return last
   return host.libp2p.getConnections(last.remotePeer).find(({ status }) => status === 'open')
 }
 
 /** Where this node is reached through a relay: by the address we know it by, and by those it gives out. Released nodes cannot dial TLS. */
-function relayedAddresses(host: Host, server: string, { remotePeer }: Connection, given: readonly string[]): readonly string[] {
+function relayedAddresses(host: ServiceHost, server: string, { remotePeer }: Connection, given: readonly string[]): readonly string[] {
   const suffix = `/p2p/${remotePeer}`
   const whole = [server, ...given.filter((text) => !isTlsText(text))].map((text) => (text.endsWith(suffix) ? text : `${text}${suffix}`))
-  return spread(whole, MAX_ADDRESSES).map((text) => `${text}/p2p-circuit/p2p/${host.id}`)
+  return spreadByDistance(whole, MAX_ADDRESSES).map((text) => `${text}/p2p-circuit/p2p/${host.id}`)
 }
 
 export const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'

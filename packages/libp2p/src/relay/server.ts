@@ -1,7 +1,7 @@
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import { type Connection, type PeerId as Libp2pPeerId, start, stop } from '@libp2p/interface'
 import type { PeerId } from '@mosaik/core'
-import { componentsOf, type Host, varied } from '../host.ts'
+import { componentsOf, type ServiceHost, withOverrides } from '../host.ts'
 import { MAX_RELAYED, STOP_PROTOCOL } from './transport.ts'
 
 /**
@@ -20,7 +20,7 @@ const HOP_TIMEOUT = 10_000
 const VERIFY_TIMEOUT = 3_000
 
 /** Relays for peers of the network (`relay: { serve: true }`), and for nobody else. */
-export async function createRelayServer(host: Host, limits: typeof LIMITS = LIMITS): Promise<{ close(): Promise<void> }> {
+export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS = LIMITS): Promise<{ close(): Promise<void> }> {
   const denied = async (asking: Libp2pPeerId): Promise<boolean> => {
     const peer = asking.toString() as PeerId
     const signal = AbortSignal.any([host.signal, AbortSignal.timeout(VERIFY_TIMEOUT)])
@@ -49,7 +49,7 @@ export async function createRelayServer(host: Host, limits: typeof LIMITS = LIMI
     registrar: components.registrar,
     addressManager: components.addressManager,
     // Of several connections to the holder of a slot only the verified one lasts.
-    connectionManager: varied(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
+    connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
       denyOutboundRelayedConnection: async (asking) => isFull() || denied(asking),

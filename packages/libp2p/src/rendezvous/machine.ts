@@ -2,17 +2,17 @@ import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { componentLogger, type Logger, MosaikError } from '@mosaik/core'
-import type { Host } from '../host.ts'
+import type { ServiceHost } from '../host.ts'
 import { interfaceAddresses, isOutOfResources } from '../system.ts'
-import { addressesIn, entryOf, type MachineEntry, nameOf, networkTag, textOf } from './logic/machine-entry.ts'
-import { Audience, type PeerSource } from './source.ts'
+import { decodeEntry, parseEntryFileName, type MachineEntry, entryFileName, networkTag, encodeEntry } from './logic/machine-entry.ts'
+import { PeerListeners, type PeerSource } from './source.ts'
 
 /** How often a node looks whether the directory has changed, ms. */
-const LOOK_MS = 250
+const POLL_MS = 250
 /** An entry that was removed, or could not be written, is written again after this time, ms. */
 const WRITE_AGAIN_MS = 5_000
 /** Peers are told one at a time, since a node hears of the others from the first one; the next after this time, ms. */
-const LONELY_MS = 500
+const ISOLATED_MS = 500
 /** The same while the node is connected: so that two halves of a network meet. */
 const CONNECTED_MS = 10_000
 /** Entries remembered, of all networks; more are not looked at. */
@@ -25,37 +25,37 @@ const MAX_ENTRIES = 8_192
  * Throws `ERR_STORAGE` when others may write to the directory. Any other failure is logged as a warning, once, and the node
  * goes on without.
  */
-export function createMachinePeers(host: Host): PeerSource {
+export function createMachinePeers(host: ServiceHost): PeerSource {
   const peers = new MachinePeers(host)
   peers.start()
   return peers
 }
 
 class MachinePeers implements PeerSource {
-  readonly #host: Host
+  readonly #host: ServiceHost
   readonly #logger: Logger
   readonly #directory = new MachineDirectory()
   readonly #me: MachineEntry
   readonly #serial: string
-  readonly #audience: Audience
+  readonly #listeners: PeerListeners
   /** By the names of their files: addresses of peers of this network, nothing of others. */
   readonly #entries = new Map<string, readonly string[]>()
   /** Whose turn it is to be told. It begins anywhere, so that not everybody dials the same peers. */
-  #turn: number
-  #tellAt = 0
+  #cursor: number
+  #nextReportAt = 0
   #own: { readonly name: string; readonly text: string } | undefined
   #written = 0
   #writeAgainAt = 0
   #hasWarned = false
   #cancel = (): void => {}
 
-  constructor(host: Host) {
+  constructor(host: ServiceHost) {
     this.#host = host
     this.#logger = componentLogger(host.logger, 'mosaik:machine')
-    this.#audience = new Audience(this.#logger)
-    this.#me = { network: networkTag(host.networkId), peer: host.id, pid: process.pid, start: startOf(process.pid) ?? '' }
+    this.#listeners = new PeerListeners(this.#logger)
+    this.#me = { network: networkTag(host.networkId), peer: host.id, pid: process.pid, start: processStartOf(process.pid) ?? '' }
     this.#serial = host.prng.uint32().toString(36)
-    this.#turn = host.prng.uint32()
+    this.#cursor = host.prng.uint32()
   }
 
   start(): void {
@@ -65,30 +65,30 @@ class MachinePeers implements PeerSource {
       if (MosaikError.is(error)) throw error
       this.#warn(error)
     }
-    this.#cancel = this.#host.clock.after(LOOK_MS, () => this.#look())
+    this.#cancel = this.#host.clock.after(POLL_MS, () => this.#poll())
   }
 
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void {
-    const stop = this.#audience.add(found)
-    this.#tellAt = 0
-    this.#tellNext()
+    const stop = this.#listeners.add(found)
+    this.#nextReportAt = 0
+    this.#reportNext()
     return stop
   }
 
   async close(): Promise<void> {
     this.#cancel()
-    this.#audience.clear()
+    this.#listeners.clear()
     if (this.#own !== undefined) this.#directory.remove(this.#own.name)
   }
 
-  #look(): void {
-    this.#cancel = this.#host.clock.after(LOOK_MS, () => this.#look())
+  #poll(): void {
+    this.#cancel = this.#host.clock.after(POLL_MS, () => this.#poll())
     try {
       this.#update()
     } catch (error) {
       this.#warn(error)
     }
-    this.#tellNext()
+    this.#reportNext()
   }
 
   /** Written before read: of two nodes that start at once, one at least finds the other. */
@@ -101,12 +101,12 @@ class MachinePeers implements PeerSource {
   }
 
   #write(): void {
-    const text = textOf(this.#host.addresses.value)
+    const text = encodeEntry(this.#host.addresses.value)
     const now = this.#host.clock.monotonic()
     if (this.#own?.text === text || now < this.#writeAgainAt) return
     this.#writeAgainAt = now + WRITE_AGAIN_MS
     const before = this.#own
-    const name = nameOf(this.#me, `${this.#serial}-${++this.#written}`)
+    const name = entryFileName(this.#me, `${this.#serial}-${++this.#written}`)
     this.#directory.write(name, text)
     this.#own = { name, text }
     if (before !== undefined) this.#directory.remove(before.name)
@@ -118,28 +118,28 @@ class MachinePeers implements PeerSource {
     const hosts = new Set(interfaceAddresses().map(({ address }) => address))
     for (const name of names) {
       if (this.#entries.size >= MAX_ENTRIES) return
-      const entry = name === this.#own?.name || this.#entries.has(name) ? undefined : entryOf(name)
+      const entry = name === this.#own?.name || this.#entries.has(name) ? undefined : parseEntryFileName(name)
       if (entry === undefined) continue
-      if (startOf(entry.pid) !== entry.start) this.#directory.remove(name)
+      if (processStartOf(entry.pid) !== entry.start) this.#directory.remove(name)
       else if (entry.network !== this.#me.network) this.#entries.set(name, [])
-      else this.#meet(name, entry, addressesIn(this.#directory.read(name), entry.peer, hosts))
+      else this.#addEntry(name, entry, decodeEntry(this.#directory.read(name), entry.peer, hosts))
     }
   }
 
   #onRemoved(name: string): void {
     this.#entries.delete(name)
-    const entry = entryOf(name)
+    const entry = parseEntryFileName(name)
     if (entry?.network !== this.#me.network) return
     // A node whose addresses change writes a new file before it removes the old one.
     if (!this.#entries.keys().some((other) => other.startsWith(`${entry.network}.${entry.peer}.`))) this.#host.departed(entry.peer)
   }
 
   /** @param addresses undefined while the file is being written */
-  #meet(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
+  #addEntry(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) return
-    const isTwin = peer === this.#host.id
-    this.#entries.set(name, isTwin ? [] : addresses)
-    if (isTwin) {
+    const hasSameKey = peer === this.#host.id
+    this.#entries.set(name, hasSameKey ? [] : addresses)
+    if (hasSameKey) {
       this.#logger.warn(
         'process %d runs with the same secret key as this node (%s): others take the two for one. Give each its own',
         pid,
@@ -148,17 +148,17 @@ class MachinePeers implements PeerSource {
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
       // Newcomers dial those who are there, unless these cannot be dialled.
-      if (this.#host.addresses.value.length === 0) this.#audience.tell(addresses)
+      if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
 
-  #tellNext(): void {
+  #reportNext(): void {
     const now = this.#host.clock.monotonic()
-    if (this.#audience.isEmpty || now < this.#tellAt) return
-    this.#tellAt = now + (this.#host.connections.value.size === 0 ? LONELY_MS : CONNECTED_MS)
+    if (this.#listeners.isEmpty || now < this.#nextReportAt) return
+    this.#nextReportAt = now + (this.#host.connections.value.size === 0 ? ISOLATED_MS : CONNECTED_MS)
     const all = [...this.#entries.values()].filter((addresses) => addresses.length > 0)
-    const next = all[this.#turn++ % all.length]
-    if (next !== undefined) this.#audience.tell(next)
+    const next = all[this.#cursor++ % all.length]
+    if (next !== undefined) this.#listeners.emit(next)
   }
 
   #warn(error: unknown): void {
@@ -238,12 +238,12 @@ class MachineDirectory {
     const found = lstatSync(this.#path)
     const user = process.getuid?.() // undefined on Windows, where it is below a directory of the user's
     const mode = found.mode & 0o777
-    let fault: string | undefined
-    if (!found.isDirectory()) fault = 'is not a directory'
-    else if (user !== undefined && found.uid !== user) fault = `belongs to user ${found.uid}, not to user ${user}`
-    else if (user !== undefined && (mode & 0o022) !== 0) fault = `can be written by others (mode ${mode.toString(8)} instead of 700)`
-    if (fault === undefined) return found.mtimeMs
-    const what = `${this.#path}, by which processes of this machine find each other, ${fault}`
+    let problem: string | undefined
+    if (!found.isDirectory()) problem = 'is not a directory'
+    else if (user !== undefined && found.uid !== user) problem = `belongs to user ${found.uid}, not to user ${user}`
+    else if (user !== undefined && (mode & 0o022) !== 0) problem = `can be written by others (mode ${mode.toString(8)} instead of 700)`
+    if (problem === undefined) return found.mtimeMs
+    const what = `${this.#path}, by which processes of this machine find each other, ${problem}`
     throw new MosaikError('ERR_STORAGE', `${what}; remove it, name another in MOSAIK_MACHINE_DIR, or set MOSAIK_ZERO_CONFIG=off`, {
       value: this.#path,
     })
@@ -255,7 +255,7 @@ class MachineDirectory {
  * Undefined when it has ended. Only Linux has it at hand; elsewhere all begin alike.
  * Throws when this process is out of file descriptors or memory, so that a live process is not taken for an ended one.
  */
-function startOf(pid: number): string | undefined {
+function processStartOf(pid: number): string | undefined {
   try {
     process.kill(pid, 0)
   } catch {

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import { componentLogger, deriveId, isAddress, type Logger, type NetworkId, splitAddress } from '@mosaik/core'
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, type Packet } from 'dns-packet'
 import { guarded } from '../guard.ts'
-import type { Host } from '../host.ts'
+import type { ServiceHost } from '../host.ts'
 import { type InterfaceAddress, interfaceAddresses } from '../system.ts'
-import { Audience, type PeerSource } from './source.ts'
+import { PeerListeners, type PeerSource } from './source.ts'
 
 /** How often the local network is asked, ms. */
 const INTERVAL = 10_000
@@ -19,11 +19,11 @@ export function serviceTagOf(network: NetworkId): string {
 }
 
 /** Asks the local network for peers of this network and answers those who ask. A socket that cannot be had is logged; nothing depends on it. */
-export async function createLocalPeers(host: Host, open: typeof openMulticast = openMulticast): Promise<PeerSource> {
+export async function createMdnsPeers(host: ServiceHost, open: typeof openMulticast = openMulticast): Promise<PeerSource> {
   const logger = componentLogger(host.logger, 'mosaik:mdns')
   const service = serviceTagOf(host.networkId)
   const name = Buffer.from(host.prng.bytes(NAME_BYTES)).toString('hex')
-  const audience = new Audience(logger)
+  const listeners = new PeerListeners(logger)
   const remembered = new Map<string, readonly string[]>()
 
   const onPeer = (id: string, addresses: readonly string[]): void => {
@@ -34,21 +34,21 @@ export async function createLocalPeers(host: Host, open: typeof openMulticast = 
       const [oldest] = remembered.keys()
       if (oldest !== undefined) remembered.delete(oldest)
     }
-    audience.tell(addresses)
+    listeners.emit(addresses)
   }
 
   let multicast: Multicast | undefined
   let cancel = (): void => {}
   const onPacket = (packet: Uint8Array): void => {
-    const said = read(service, packet)
-    if (said?.type === 'peer') onPeer(said.id, said.addresses)
-    if (said?.type !== 'question') return
+    const message = decodeMessage(service, packet)
+    if (message?.type === 'peer') onPeer(message.id, message.addresses)
+    if (message?.type !== 'question') return
     const direct = host.addresses.value.filter((address) => !address.includes('/p2p-circuit'))
-    if (direct.length > 0) multicast?.send(answer(service, name, direct))
+    if (direct.length > 0) multicast?.send(encodeResponse(service, name, direct))
   }
   const ask = (): void => {
     cancel = host.clock.after(INTERVAL, ask)
-    multicast?.send(question(service))
+    multicast?.send(encodeQuery(service))
   }
   try {
     multicast = await open(onPacket, logger)
@@ -58,9 +58,9 @@ export async function createLocalPeers(host: Host, open: typeof openMulticast = 
   }
 
   return {
-    onLocalPeer: (found) => audience.add(found, remembered.values()),
+    onLocalPeer: (found) => listeners.add(found, remembered.values()),
     async close() {
-      audience.clear()
+      listeners.clear()
       cancel()
       await multicast?.close()
     },
@@ -75,13 +75,15 @@ const MAX_ADDRESSES = 16
 const PREFIX = 'dnsaddr='
 
 /** What a packet of the local network says of one service. */
-export type Said = { readonly type: 'question' } | { readonly type: 'peer'; readonly id: string; readonly addresses: readonly string[] }
+export type MdnsMessage =
+  | { readonly type: 'question' }
+  | { readonly type: 'peer'; readonly id: string; readonly addresses: readonly string[] }
 
 /** Asks who offers `service`. */
-export const question = (service: string): Uint8Array => encode({ type: 'query', questions: [{ name: service, type: 'PTR' }] })
+export const encodeQuery = (service: string): Uint8Array => encode({ type: 'query', questions: [{ name: service, type: 'PTR' }] })
 
 /** Tells that `name` offers `service` at `addresses`, each ending in `/p2p/<peer id>`. */
-export function answer(service: string, name: string, addresses: readonly string[]): Uint8Array {
+export function encodeResponse(service: string, name: string, addresses: readonly string[]): Uint8Array {
   const texts = addresses.map((address) => `${PREFIX}${address}`).filter((text) => text.length <= MAX_TEXT)
   const full = `${name}.${service}`
   return encode({
@@ -95,7 +97,7 @@ export function answer(service: string, name: string, addresses: readonly string
 }
 
 /** What a packet says of `service`, if anything. */
-export function read(service: string, bytes: Uint8Array): Said | undefined {
+export function decodeMessage(service: string, bytes: Uint8Array): MdnsMessage | undefined {
   const packet = decoded(bytes)
   if (packet?.type === 'query') return packet.questions?.some(({ name }) => name === service) === true ? { type: 'question' } : undefined
   const records = [...(packet?.answers ?? []), ...(packet?.additionals ?? [])]

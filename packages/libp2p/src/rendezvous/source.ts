@@ -10,7 +10,7 @@ export interface PeerSource {
 }
 
 /** Those who are told which peers a source finds. */
-export class Audience {
+export class PeerListeners {
   readonly #logger: Logger
   readonly #listeners = new Set<(addresses: readonly string[]) => void>()
 
@@ -30,7 +30,7 @@ export class Audience {
     return () => void this.#listeners.delete(listener)
   }
 
-  tell(addresses: readonly string[]): void {
+  emit(addresses: readonly string[]): void {
     for (const listener of this.#listeners) this.#call(listener, addresses)
   }
 

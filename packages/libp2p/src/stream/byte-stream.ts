@@ -32,7 +32,7 @@ class DuplexByteStream implements OpenStream {
   readonly protocol: string
   readonly direction: 'inbound' | 'outbound'
   readonly #init: ByteStreamInit
-  readonly #faces: { readonly readable: ReadableStream<Uint8Array>; readonly writable: WritableStream<Uint8Array> }
+  readonly #webStreams: { readonly readable: ReadableStream<Uint8Array>; readonly writable: WritableStream<Uint8Array> }
   #sending = true
   attached = false
   ended = false
@@ -42,15 +42,15 @@ class DuplexByteStream implements OpenStream {
     this.peerId = init.peerId
     this.protocol = init.protocol
     this.direction = init.direction
-    this.#faces = webFaces(this)
+    this.#webStreams = webFaces(this)
   }
 
   get readable(): ReadableStream<Uint8Array> {
-    return this.#faces.readable
+    return this.#webStreams.readable
   }
 
   get writable(): WritableStream<Uint8Array> {
-    return this.#faces.writable
+    return this.#webStreams.writable
   }
 
   attach(sink: ByteSink): void {
@@ -60,21 +60,21 @@ class DuplexByteStream implements OpenStream {
     duplex.attach({
       onData: (chunk) => {
         ingress.add(chunk.byteLength)
-        this.#tell(() => sink.onData(chunk))
+        this.#callSink(() => sink.onData(chunk))
       },
-      onDrain: () => this.#tell(() => sink.onDrain()),
+      onDrain: () => this.#callSink(() => sink.onDrain()),
       onEnd: () => {
         this.ended = true
-        this.#tell(() => sink.onEnd())
+        this.#callSink(() => sink.onEnd())
         onEnd()
       },
-      onClosed: (error) => this.#tell(() => sink.onClose(error)),
+      onClosed: (error) => this.#callSink(() => sink.onClose(error)),
     })
     duplex.resume()
   }
 
   /** A reader that throws, though it must not, ends its stream and nothing else. */
-  #tell(call: () => void): void {
+  #callSink(call: () => void): void {
     try {
       call()
     } catch (error) {

@@ -26,9 +26,9 @@ export class Libp2pDuplex implements Duplex {
   #held: Uint8Array[] = []
   #batch: Uint8Array[] = []
   #batched = 0
-  /** This side's half and the peer's. `told` means that the sink knows. */
+  /** This side's half and the peer's. `delivered` means that the sink knows. */
   #outbound: 'open' | 'ending' | 'finished' = 'open'
-  #inbound: 'open' | 'ended' | 'told' = 'open'
+  #inbound: 'open' | 'ended' | 'delivered' = 'open'
   #closed: { readonly error: Error | undefined } | undefined
 
   constructor(stream: Stream) {
@@ -160,14 +160,14 @@ export class Libp2pDuplex implements Duplex {
     if (sink === undefined) return
     const failed = this.#closed?.error !== undefined
     if (this.#inbound === 'ended' && !failed && this.#stream.readBufferLength === 0 && this.#held.length === 0) {
-      this.#inbound = 'told'
+      this.#inbound = 'delivered'
       sink.onEnd()
     }
-    if (this.#inbound === 'told' && this.#outbound === 'finished' && this.#closed === undefined) {
+    if (this.#inbound === 'delivered' && this.#outbound === 'finished' && this.#closed === undefined) {
       this.#onClose(undefined)
       return
     }
-    if (this.#closed === undefined || !(failed || this.#inbound === 'told')) return
+    if (this.#closed === undefined || !(failed || this.#inbound === 'delivered')) return
     this.#sink = undefined
     sink.onClosed(this.#closed.error)
   }

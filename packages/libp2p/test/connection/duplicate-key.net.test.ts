@@ -2,7 +2,7 @@ import { generateSecretKey } from '@mosaik/core'
 import type { Endpoint, Logger } from '@mosaik/core'
 import { expect, it, onTestFinished } from 'vitest'
 import { createEndpoint } from '../../src/index.ts'
-import { Runs } from '../../src/connection/logic/duplicate-key.ts'
+import { DuplicateKeyDetector } from '../../src/connection/logic/duplicate-key.ts'
 import { eventually } from '../support/raw-host.ts'
 
 it('two nodes with one secret key are both told by a third, and then one of them stays connected', async () => {
@@ -43,15 +43,15 @@ it('two nodes with one secret key are both told by a third, and then one of them
 })
 
 it('a node that starts anew, however often, is no twin, nor is one whose last hello comes late', () => {
-  const runs = new Runs()
+  const runs = new DuplicateKeyDetector()
   const peer = 'peer' as Endpoint['id']
   for (const run of 'abcdefgh') expect(runs.admits(peer, run, true)).toBe(true)
-  expect(runs.areTwo(peer)).toBe(false)
-  const single = new Runs()
+  expect(runs.hasDuplicate(peer)).toBe(false)
+  const single = new DuplicateKeyDetector()
   for (const run of ['a', 'b', 'a']) single.admits(peer, run, true)
-  expect(single.areTwo(peer)).toBe(false)
+  expect(single.hasDuplicate(peer)).toBe(false)
   for (const run of ['b', 'a']) expect(single.admits(peer, run, true)).toBe(true)
-  expect(single.areTwo(peer)).toBe(true)
+  expect(single.hasDuplicate(peer)).toBe(true)
   expect(single.admits(peer, 'b', true)).toBe(false)
   expect(single.admits(peer, 'b', false)).toBe(true)
 })

@@ -1,16 +1,16 @@
 import { createMetrics, silentLogger } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
-import { watchMoves } from '../../src/connection/network-change.ts'
+import { watchNetworkChanges } from '../../src/connection/network-change.ts'
 import { networkMetrics } from '../../src/metrics.ts'
-import type { Session } from '../../src/connection/peer-connection.ts'
+import type { PeerConnection } from '../../src/connection/peer-connection.ts'
 
 /** A connection that refuses a probe after `answerMs`, or never. */
-function session(
+function conn(
   world: ReturnType<typeof simWorld>,
   answerMs: number | undefined,
-): { readonly it: Session; probes: number; ended: boolean } {
-  const state = { it: {} as Session, probes: 0, ended: false }
+): { readonly it: PeerConnection; probes: number; ended: boolean } {
+  const state = { it: {} as PeerConnection, probes: 0, ended: false }
   const newStream = (_protocol: string, { signal }: { readonly signal: AbortSignal }): Promise<never> => {
     state.probes += 1
     return new Promise((_resolve, reject) => {
@@ -18,7 +18,7 @@ function session(
       signal.addEventListener('abort', () => reject(signal.reason))
     })
   }
-  state.it = { peer: 'a peer', usable: true, connection: { newStream }, abort: () => (state.ended = true) } as unknown as Session
+  state.it = { peer: 'a peer', usable: true, connection: { newStream }, abort: () => (state.ended = true) } as unknown as PeerConnection
   return state
 }
 
@@ -27,9 +27,9 @@ it('a machine that has lost an address, or slept, ends the connections that do n
   let hosts = new Set(['10.0.0.1', '10.0.0.2'])
   let slept = 0
   const clock = { ...bound(world.clock), now: () => world.clock.now() + slept }
-  const [good, dead] = [session(world, 1400), session(world, undefined)]
+  const [good, dead] = [conn(world, 1400), conn(world, undefined)]
   const metrics = networkMetrics(createMetrics(), { network: 'n' })
-  const stop = watchMoves({ clock, logger: silentLogger, metrics, sessions: () => [good.it, dead.it] }, () => hosts)
+  const stop = watchNetworkChanges({ clock, logger: silentLogger, metrics, conns: () => [good.it, dead.it] }, () => hosts)
   await world.run('10s')
   hosts = new Set([...hosts, '10.0.0.3'])
   await world.run('10s')
@@ -55,11 +55,11 @@ it.each([
 ])('a connection ends before its probe only when its own address is replaced: %o', async ({ now, route, ends }) => {
   await using world = simWorld({ seed: 1 })
   let hosts = new Set(['10.0.0.1', '10.0.0.2'])
-  const one = session(world, 1400)
+  const one = conn(world, 1400)
   Object.assign(one.it, { source: Promise.resolve('10.0.0.1') })
   const metrics = networkMetrics(createMetrics(), { network: 'n' })
-  const stop = watchMoves(
-    { clock: world.clock, logger: silentLogger, metrics, sessions: () => [one.it] },
+  const stop = watchNetworkChanges(
+    { clock: world.clock, logger: silentLogger, metrics, conns: () => [one.it] },
     () => hosts,
     async () => (world.clock.monotonic() > 600 ? route : undefined),
   )

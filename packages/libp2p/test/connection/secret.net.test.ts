@@ -24,19 +24,19 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { encodeControl } from '../../src/connection/control-stream.ts'
 import { deriveKeys, secretProof } from '../../src/connection/hello.ts'
-import { Connections } from '../../src/connection/manager.ts'
+import { ConnectionManager } from '../../src/connection/manager.ts'
 import { gateConnection } from '../../src/connection/secret-gate.ts'
-import { Ways } from '../../src/connection/transport-selector.ts'
+import { TransportSelector } from '../../src/connection/transport-selector.ts'
 import { createAddressBook } from '../../src/dial/logic/address-book.ts'
-import { componentsOf, type Host, type NodeParts } from '../../src/host.ts'
+import { componentsOf, type ServiceHost, type NodeParts } from '../../src/host.ts'
 import { createEndpoint, type EndpointOptions } from '../../src/index.ts'
 import { networkMetrics } from '../../src/metrics.ts'
-import { askAt, quicOf } from '../../src/nat/observed-address.ts'
-import { createNode, type Node, startNode, stopNode } from '../../src/node.ts'
+import { observedAddressAt, quicOf } from '../../src/nat/observed-address.ts'
+import { createNode, type Libp2pNode, startNode, stopNode } from '../../src/node.ts'
 import { resolveOptions } from '../../src/options.ts'
-import { settingsOf } from '../../src/rendezvous/kad/config.ts'
-import { openSession } from '../../src/rendezvous/kad/dht.ts'
-import { createIdentity } from '../../src/rendezvous/kad/identify.ts'
+import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
+import { joinKadDht } from '../../src/rendezvous/kad/dht.ts'
+import { createIdentify } from '../../src/rendezvous/kad/identify.ts'
 import { eventually } from '../support/raw-host.ts'
 
 const NETWORK = 'secret-test'
@@ -65,15 +65,15 @@ async function startServer(options: EndpointOptions): Promise<Endpoint> {
 }
 
 /** Starts a libp2p node with the transports of an endpoint, which sends no hello. */
-async function startPlain(parts: NodeParts = {}, options: EndpointOptions = {}): Promise<Node> {
+async function startPlain(parts: NodeParts = {}, options: EndpointOptions = {}): Promise<Libp2pNode> {
   const node = await createNode(resolveOptions({ listen: [QUIC], logger: false, ...options }), parts)
   await startNode(node)
   onTestFinished(() => stopNode(node))
   return node
 }
 
-const addressOf = ({ internals, libp2p }: Node): string => `${internals.transportManager.getAddrs()[0]}/p2p/${libp2p.peerId}`
-const dial = (node: Node, endpoint: Endpoint): Promise<Connection> =>
+const addressOf = ({ internals, libp2p }: Libp2pNode): string => `${internals.transportManager.getAddrs()[0]}/p2p/${libp2p.peerId}`
+const dial = (node: Libp2pNode, endpoint: Endpoint): Promise<Connection> =>
   node.dial(endpoint.addresses[0]!, AbortSignal.timeout(patience.timeout))
 
 /** Returns the protocols that the other end lists when it is asked with `ls` of multistream-select. */
@@ -194,15 +194,15 @@ test('a private DHT stores and returns records only for nodes with the secret', 
 })
 
 /** Joins the public DHT behind the gate, as an endpoint does. An endpoint's bootstrap nodes are on the internet, so this one is put together here. */
-async function joinPublicDht(server: Node): Promise<{ readonly id: PeerId; readonly session: RendezvousSession }> {
+async function joinPublicDht(server: Libp2pNode): Promise<{ readonly id: PeerId; readonly session: RendezvousSession }> {
   const options = resolveOptions({ secret, listen: [QUIC], logger: false })
   const node = await createNode(options, {})
   const { id, secrets, logger } = options
   const parts = { id, logger, clock: systemClock, prng: systemPrng, networkId: uniqueId(NETWORK) }
   const metrics = networkMetrics(options.metrics, {})
-  const ways = new Ways({ ...parts, node, book: createAddressBook() })
+  const selector = new TransportSelector({ ...parts, node, book: createAddressBook() })
   const keys = await deriveKeys(secrets, parts.networkId)
-  const connections = new Connections({ ...parts, secrets, keys, metrics, ways, onShutdown() {}, onStream() {} })
+  const connections = new ConnectionManager({ ...parts, secrets, keys, metrics, selector, onShutdown() {}, onStream() {} })
   componentsOf(node.libp2p).events.addEventListener('connection:open', ({ detail }) => {
     gateConnection(detail, { connections, metrics, isOpen: false })
     connections.opened(detail)
@@ -219,13 +219,13 @@ async function joinPublicDht(server: Node): Promise<{ readonly id: PeerId; reado
     tolerate: (rule: (peer: PeerId) => boolean) => (connections.tolerated.add(rule), () => {}),
     retainRecords: () => () => {},
     recordProtocols: async () => {},
-  } as unknown as Host
-  const identity = createIdentity(host)
+  } as unknown as ServiceHost
+  const identifyService = createIdentify(host)
   const local = { bootstrap: [multiaddr(addressOf(server))], isClosed: true }
-  const session = await openSession(host, identity, { ...settingsOf({ kind: 'public' }), ...local })
+  const session = await joinKadDht(host, identifyService, { ...kadSettingsOf({ kind: 'public' }), ...local })
   onTestFinished(async () => {
     closing.abort()
-    await Promise.all([session.close(), identity.close(), connections.close(new MosaikError('ERR_CLOSED', 'the test has ended'))])
+    await Promise.all([session.close(), identifyService.close(), connections.close(new MosaikError('ERR_CLOSED', 'the test has ended'))])
     await stopNode(node)
   })
   return { id, session }
@@ -244,7 +244,7 @@ test('a verified peer learns its observed address on a second connection, and a 
   const secretKey = generateSecretKey()
   const [server, member, sameKey] = [await start({ secret }), await start({ secret, secretKey }), await startPlain({}, { secretKey })]
   const place = { family: 4, host: '127.0.0.1', port: Number(server.addresses[0]!.split('/')[4]) } as const
-  const ask = (): Promise<string> => askAt(quicOf(sameKey.libp2p)!, place, server.id, AbortSignal.timeout(patience.timeout))
+  const ask = (): Promise<string> => observedAddressAt(quicOf(sameKey.libp2p)!, place, server.id, AbortSignal.timeout(patience.timeout))
   await expect(ask()).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
   await member.connect(server.addresses[0]!)
   expect(await ask()).toMatch(/^\/ip4\/127\.0\.0\.1\/udp\//)

@@ -1,6 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { isIdle, NO_PAIR, pairStep, type PairEffect, type PairEvent, type PairState } from '../../src/connection/logic/tie-break.ts'
+import {
+  isIdle,
+  INITIAL_TIE_BREAK,
+  tieBreakStep,
+  type TieBreakEffect,
+  type TieBreakEvent,
+  type TieBreakState,
+} from '../../src/connection/logic/tie-break.ts'
 
 /** Messages on a connection, in order per direction, as the driver would send them. */
 type Message =
@@ -13,7 +20,7 @@ const other = (side: SideName): SideName => (side === 'small' ? 'large' : 'small
 
 /** Two peers and the connections between them, one step at a time. */
 class World {
-  readonly states: Record<SideName, PairState> = { small: NO_PAIR, large: NO_PAIR }
+  readonly states: Record<SideName, TieBreakState> = { small: INITIAL_TIE_BREAK, large: INITIAL_TIE_BREAK }
   readonly queues = new Map<string, Message[]>()
   readonly closed = new Set<string>()
   readonly verified = new Set<string>()
@@ -34,13 +41,13 @@ class World {
     for (const side of ['small', 'large'] as const) this.send(side, key, { type: 'close' })
   }
 
-  step(side: SideName, event: PairEvent): void {
-    const [state, effects] = pairStep(this.states[side], event, side === 'small')
+  step(side: SideName, event: TieBreakEvent): void {
+    const [state, effects] = tieBreakStep(this.states[side], event, side === 'small')
     this.states[side] = state
     for (const effect of effects) this.run(side, effect)
   }
 
-  run(side: SideName, effect: PairEffect): void {
+  run(side: SideName, effect: TieBreakEffect): void {
     if (effect.type === 'lost') return
     const { key } = effect
     const incarnation = this.incarnations[side]
@@ -109,7 +116,7 @@ describe('pairing', () => {
         expect(world.states.small.current?.key).toBeDefined()
         expect(world.states.large.current?.key).toBe(world.states.small.current?.key)
         expect(world.hurt).toEqual([])
-        expect([world.states.small.greeting, world.states.small.waiting, world.states.small.parked]).toEqual([undefined, [], []])
+        expect([world.states.small.pendingHello, world.states.small.waiting, world.states.small.parked]).toEqual([undefined, [], []])
       }),
       { numRuns: 3000 },
     )
@@ -142,7 +149,7 @@ describe('pairing', () => {
     const world = new World()
     const old = world.dial('large')
     world.settle([0])
-    world.states.large = NO_PAIR
+    world.states.large = INITIAL_TIE_BREAK
     world.incarnations.large = 'l2'
     world.attempts.large = 0
     const fresh = world.dial('large')

@@ -3,22 +3,30 @@ import type { Connection } from '@libp2p/interface'
 import { createNetworkSecrets, generateSecretKey, MosaikError, peerIdOf, silentLogger, uniqueId } from '@mosaik/core'
 import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
 import { expect, onTestFinished, test } from 'vitest'
-import { Connections } from '../../src/connection/manager.ts'
-import { Ways } from '../../src/connection/transport-selector.ts'
+import { ConnectionManager } from '../../src/connection/manager.ts'
+import { TransportSelector } from '../../src/connection/transport-selector.ts'
 import { Dialer, type DialerInit } from '../../src/dial/dialer.ts'
 import { lookUp } from '../../src/dial/dns.ts'
 import { createAddressBook } from '../../src/dial/logic/address-book.ts'
 import { metricsOf } from '../../src/guard.ts'
 import { networkMetrics } from '../../src/metrics.ts'
-import type { Node } from '../../src/node.ts'
+import type { Libp2pNode } from '../../src/node.ts'
 
 const peer = peerIdOf(generateSecretKey())
 
-function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { readonly dialer: Dialer; readonly connections: Connections } {
+function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): {
+  readonly dialer: Dialer
+  readonly connections: ConnectionManager
+} {
   const id = peerIdOf(generateSecretKey())
   const metrics = networkMetrics(metricsOf(undefined), {})
-  const ways = new Ways({ clock, logger: silentLogger, node: { onStalled: new Set() } as Node, book: createAddressBook() })
-  const connections = new Connections({
+  const selector = new TransportSelector({
+    clock,
+    logger: silentLogger,
+    node: { onStalled: new Set() } as Libp2pNode,
+    book: createAddressBook(),
+  })
+  const connections = new ConnectionManager({
     id,
     networkId: uniqueId('x'),
     secrets: createNetworkSecrets({}, silentLogger, clock),
@@ -27,7 +35,7 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
     prng,
     logger: silentLogger,
     metrics,
-    ways,
+    selector,
     onShutdown() {},
     onStream() {},
   })
@@ -40,8 +48,8 @@ function dialerWith(init: Pick<DialerInit, 'dial'> & Partial<DialerInit>): { rea
       connections,
       book: createAddressBook(),
       metrics,
-      places: [],
-      ways,
+      searchedPlaces: [],
+      selector,
       lookUp,
       candidates: lookUp,
       listensAt: () => false,
@@ -120,7 +128,7 @@ test('an upgrade that is given up during the hello leaves its connection, to whi
 
 test('an upgrade at a passing address leaves nothing in the address book', async () => {
   const book = createAddressBook()
-  const connections = { upgrades: new Set(), isUpgrading: () => true, settled: async () => ({}) } as unknown as Connections
+  const connections = { upgrades: new Set(), isUpgrading: () => true, settled: async () => ({}) } as unknown as ConnectionManager
   const dial = async (): Promise<Connection> => ({ remotePeer: peer }) as unknown as Connection
   const { dialer } = dialerWith({ book, connections, dial })
   await dialer.upgrade(peer, ['/ip4/127.0.0.1/tcp/1'], AbortSignal.timeout(5_000), true)

@@ -12,13 +12,13 @@ import {
 import { simWorld } from '@mosaik/core/testing'
 import type { Connection } from '@libp2p/interface'
 import { expect, onTestFinished, test } from 'vitest'
-import { Connections } from '../../src/connection/manager.ts'
+import { ConnectionManager } from '../../src/connection/manager.ts'
 import { Dialer, MAX_PARALLEL_DIALS } from '../../src/dial/dialer.ts'
 import { MAX_PENDING } from '../../src/dial/pending-handshakes.ts'
 import { createAddressBook } from '../../src/dial/logic/address-book.ts'
 import { networkMetrics } from '../../src/metrics.ts'
-import type { Node } from '../../src/node.ts'
-import { Ways } from '../../src/connection/transport-selector.ts'
+import type { Libp2pNode } from '../../src/node.ts'
+import { TransportSelector } from '../../src/connection/transport-selector.ts'
 
 const idOf = (n: number) => peerIdOf(secretKey(n.toString(16).padStart(64, '0')))
 const [SELF, PEER] = [idOf(0), idOf(1)]
@@ -40,18 +40,18 @@ function scene(known: readonly string[] = [QUIC, TLS]) {
   const now = (): number => Math.round(clock.monotonic() - began)
   const [registry, book, closing, dials] = [createMetrics(), createAddressBook(), new AbortController(), [] as Dial[]]
   const metrics = networkMetrics(registry, {})
-  const ways = new Ways({ clock, logger: silentLogger, node: { onStalled: new Set() } as Node, book })
-  const shared = { id: SELF, clock, metrics, ways }
+  const selector = new TransportSelector({ clock, logger: silentLogger, node: { onStalled: new Set() } as Libp2pNode, book })
+  const shared = { id: SELF, clock, metrics, selector }
   const secrets = createNetworkSecrets({}, silentLogger, clock)
   const rest = { networkId: uniqueId('x'), secrets, keys: [], prng: world.prng, logger: silentLogger, onShutdown() {}, onStream() {} }
-  const connections = new Connections({ ...shared, ...rest })
+  const connections = new ConnectionManager({ ...shared, ...rest })
   const same = async (address: string): Promise<string[]> => [address]
   const dialer = new Dialer({
     ...shared,
     closing: closing.signal,
     connections,
     book,
-    places: [],
+    searchedPlaces: [],
     lookUp: same,
     candidates: same,
     listensAt: () => false,

@@ -1,6 +1,6 @@
 import type { GossipSub } from '@libp2p/gossipsub'
 import { expect, test } from 'vitest'
-import { sendTogether } from '../../src/gossip/router.ts'
+import { batchMessages } from '../../src/gossip/router.ts'
 
 interface Rpc {
   readonly subscriptions: readonly string[]
@@ -19,7 +19,7 @@ function setUp(peers: readonly string[]) {
     },
   }
   const tasks: (() => void)[] = []
-  sendTogether(router as unknown as GossipSub, (task) => void tasks.push(task))
+  batchMessages(router as unknown as GossipSub, (task) => void tasks.push(task))
   const say = (peer: string, length: number): boolean =>
     router.sendRpc(peer, { subscriptions: [], messages: [{ data: new Uint8Array(length) }] })
   const endTurn = (): void => tasks.splice(0).forEach((task) => task())

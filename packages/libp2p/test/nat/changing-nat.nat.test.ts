@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { latencyBound } from '../../../../tools/test/time.ts'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Lab } from './lab.ts'
-import { meet, startBehind, startRelay, WAYS, type Peer } from './peers.ts'
+import { meet, startBehind, startRelay, ROUTES, type Peer } from './peers.ts'
 
 describeInLab('nodes behind NATs', () => {
   let lab: Lab
@@ -20,7 +20,7 @@ describeInLab('nodes behind NATs', () => {
   afterAll(() => lab[Symbol.asyncDispose]())
 
   const punched = async (from: Peer, to: Peer, before = 0): Promise<void> =>
-    from.until('a way through both NATs', ({ lines }) => lines.slice(before).some(WAYS.punched(to.id)), 10_000)
+    from.until('a way through both NATs', ({ lines }) => lines.slice(before).some(ROUTES.punched(to.id)), 10_000)
 
   const lost = async (from: Peer, to: Peer, before: number): Promise<void> => {
     const isEnd = (line: string): boolean => line.startsWith(`connection to ${to.id} ended`) && !line.endsWith('by agreement')
@@ -40,8 +40,8 @@ describeInLab('nodes behind NATs', () => {
 
   test('meet at their private addresses where they share a router', async () => {
     await meet(home1, beside1)
-    await home1.until('a direct connection', ({ lines }) => lines.some(WAYS.direct(beside1.id)))
-    expect(home1.lines.find(WAYS.direct(beside1.id))).toContain('/ip4/10.0.0.3/')
+    await home1.until('a direct connection', ({ lines }) => lines.some(ROUTES.direct(beside1.id)))
+    expect(home1.lines.find(ROUTES.direct(beside1.id))).toContain('/ip4/10.0.0.3/')
   })
 
   test('stay connected when their gateways forget mappings after a second', async () => {

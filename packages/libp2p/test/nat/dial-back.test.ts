@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { afterCheck, readPorts } from '../../src/nat/dial-back.ts'
-import { isPublicHost, publicPlace } from '../../src/nat/public-address.ts'
+import { isPublicHost, publicUdpAddress } from '../../src/nat/public-address.ts'
 
 describe('addresses at which a node was reached', () => {
   const answers = (...entries: [string, boolean][]): ReadonlyMap<string, boolean> => new Map(entries)
@@ -44,8 +44,8 @@ it.each([
 })
 
 it('reads the UDP port of a public host out of an address, and nothing else', () => {
-  expect(publicPlace('/ip4/203.0.113.7/udp/4001/quic-v1/p2p/x')).toEqual({ family: 4, host: '203.0.113.7', port: 4001 })
-  expect(publicPlace('/ip6/2a01:4f8::1/udp/9')).toEqual({ family: 6, host: '2a01:4f8::1', port: 9 })
+  expect(publicUdpAddress('/ip4/203.0.113.7/udp/4001/quic-v1/p2p/x')).toEqual({ family: 4, host: '203.0.113.7', port: 4001 })
+  expect(publicUdpAddress('/ip6/2a01:4f8::1/udp/9')).toEqual({ family: 6, host: '2a01:4f8::1', port: 9 })
   for (const address of [
     '/ip4/10.0.0.2/udp/4001',
     '/ip4/203.0.113.7/tcp/4001',
@@ -54,7 +54,7 @@ it('reads the UDP port of a public host out of an address, and nothing else', ()
     '/dns/a.b/udp/1',
     '',
   ])
-    expect(publicPlace(address), address).toBeUndefined()
+    expect(publicUdpAddress(address), address).toBeUndefined()
 })
 
 it('a check names at most four ports, each with its transport', () => {

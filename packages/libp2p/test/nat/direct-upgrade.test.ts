@@ -1,8 +1,8 @@
 import { generateSecretKey, peerIdOf } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import { MAX_OFFERED, offerFrame, readDoor, readOffer } from '../../src/nat/logic/upgrade-offer.ts'
-import { createPaths, DOOR_INTERVAL, MAX_PATHS, REST, UNSTEADY } from '../../src/nat/logic/punch-plan.ts'
+import { MAX_OFFERED, offerFrame, readPunchedPort, readOffer } from '../../src/nat/logic/upgrade-offer.ts'
+import { createPunchPlan, PUNCH_INTERVAL, MAX_PUNCH_PLANS, COOLDOWN_MS, FLAP_WINDOW_MS } from '../../src/nat/logic/punch-plan.ts'
 
 const peer = peerIdOf(generateSecretKey())
 const other = peerIdOf(generateSecretKey())
@@ -28,43 +28,43 @@ describe('what the sides of an upgrade tell each other', () => {
   })
 
   it('may end with a door', () => {
-    expect(readDoor({ door: '/ip4/203.0.113.7/udp/3' })).toBe('/ip4/203.0.113.7/udp/3')
+    expect(readPunchedPort({ door: '/ip4/203.0.113.7/udp/3' })).toBe('/ip4/203.0.113.7/udp/3')
     for (const frame of [true, false, null, {}, [], 'door', { door: 4 }, { door: '' }])
-      expect(readDoor(frame), String(frame)).toBeUndefined()
+      expect(readPunchedPort(frame), String(frame)).toBeUndefined()
   })
 })
 
 describe('the ways to peers behind NATs', () => {
   it('a door in vain is followed by the next one after 30 s, which reaches further', () => {
-    const paths = createPaths()
-    expect(paths.door(peer, 0)).toBe(5)
-    expect(paths.door(peer, DOOR_INTERVAL - 1)).toBeUndefined()
-    expect(paths.door(other, 1)).toBe(5)
-    expect(paths.door(peer, DOOR_INTERVAL)).toBe(64)
-    expect(paths.door(peer, 2 * DOOR_INTERVAL)).toBe(5)
+    const plan = createPunchPlan()
+    expect(plan.nextHopLimit(peer, 0)).toBe(5)
+    expect(plan.nextHopLimit(peer, PUNCH_INTERVAL - 1)).toBeUndefined()
+    expect(plan.nextHopLimit(other, 1)).toBe(5)
+    expect(plan.nextHopLimit(peer, PUNCH_INTERVAL)).toBe(64)
+    expect(plan.nextHopLimit(peer, 2 * PUNCH_INTERVAL)).toBe(5)
   })
 
   it('after a connection the next door need not wait', () => {
-    const paths = createPaths()
-    paths.door(peer, 0)
-    paths.passed(peer)
-    expect(paths.door(peer, 1)).toBe(64)
+    const plan = createPunchPlan()
+    plan.nextHopLimit(peer, 0)
+    plan.succeeded(peer)
+    expect(plan.nextHopLimit(peer, 1)).toBe(64)
   })
 
   it('one that breaks twice within 2 min is left alone for 10 min', () => {
-    const paths = createPaths()
-    paths.broke(peer, 0)
-    paths.broke(peer, UNSTEADY)
-    expect(paths.rest(peer, UNSTEADY)).toBe(0)
-    paths.broke(peer, 2 * UNSTEADY - 1)
-    expect(paths.rest(peer, 2 * UNSTEADY)).toBe(REST - 1)
-    expect(paths.rest(peer, 2 * UNSTEADY + REST)).toBe(0)
+    const plan = createPunchPlan()
+    plan.broke(peer, 0)
+    plan.broke(peer, FLAP_WINDOW_MS)
+    expect(plan.cooldown(peer, FLAP_WINDOW_MS)).toBe(0)
+    plan.broke(peer, 2 * FLAP_WINDOW_MS - 1)
+    expect(plan.cooldown(peer, 2 * FLAP_WINDOW_MS)).toBe(COOLDOWN_MS - 1)
+    expect(plan.cooldown(peer, 2 * FLAP_WINDOW_MS + COOLDOWN_MS)).toBe(0)
   })
 
   it('each reason is news once, and so many peers are remembered', () => {
-    const paths = createPaths()
-    expect([paths.isNews(peer, 'a'), paths.isNews(peer, 'b'), paths.isNews(peer, 'a')]).toEqual([true, true, false])
-    for (let i = 0; i < MAX_PATHS; i++) paths.rest(`${other}${i}` as typeof other, 0)
-    expect(paths.isNews(peer, 'a')).toBe(true)
+    const plan = createPunchPlan()
+    expect([plan.isNewReason(peer, 'a'), plan.isNewReason(peer, 'b'), plan.isNewReason(peer, 'a')]).toEqual([true, true, false])
+    for (let i = 0; i < MAX_PUNCH_PLANS; i++) plan.cooldown(`${other}${i}` as typeof other, 0)
+    expect(plan.isNewReason(peer, 'a')).toBe(true)
   })
 })

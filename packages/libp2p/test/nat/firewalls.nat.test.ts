@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Lab } from './lab.ts'
-import { isRelayed, meet, startPeer, WAYS } from './peers.ts'
+import { isRelayed, meet, startPeer, ROUTES } from './peers.ts'
 
 const network = (site: number): string => `2001:db8:${site}::`
 
@@ -40,7 +40,7 @@ describeInLab('two nodes behind firewalls of IPv6', () => {
     // Without this connection, the dial of the other node's circuit would reach the relay by IPv4.
     await a.until('a slot at the relay', ({ addresses }) => addresses.some(isRelayed))
     await meet(a, b)
-    await a.until('a way through both firewalls', ({ lines }) => lines.some(WAYS.punched(b.id)))
+    await a.until('a way through both firewalls', ({ lines }) => lines.some(ROUTES.punched(b.id)))
     await a.until('IPv6', ({ lines }) => lines.some((line) => line.startsWith(`connected to ${b.id} at /ip6/${network(3)}2/udp/`)))
   }, 120_000)
 })

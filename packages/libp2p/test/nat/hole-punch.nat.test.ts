@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { describeInLab } from './in-lab.ts'
 import { makeLab, type Site } from './lab.ts'
-import { meet, startBehind, startPeer, startRelay, WAYS, type Peer } from './peers.ts'
+import { meet, startBehind, startPeer, startRelay, ROUTES, type Peer } from './peers.ts'
 
 const KINDS: readonly Site[] = ['home', 'bare', 'symmetric', 'cloud', 'docker', 'tcp']
 /** Who dials through the relay, and to whom: in the order of KINDS. */
-const TABLE: readonly (readonly (keyof typeof WAYS)[])[] = [
+const TABLE: readonly (readonly (keyof typeof ROUTES)[])[] = [
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
   ['relayed', 'relayed', 'relayed', 'direct', 'direct', 'relayed'],
@@ -32,8 +32,8 @@ describeInLab('two nodes that meet at a relay', () => {
           const way = TABLE[i]![j]!
           await meet(from, to)
           const what = `${KINDS[i]} to ${KINDS[j]} being ${way}`
-          await from.until(what, ({ lines }) => lines.some(WAYS[way](to.id)))
-          expect(from.lines.some(WAYS[way === 'relayed' ? 'direct' : 'relayed'](to.id)), what).toBe(false)
+          await from.until(what, ({ lines }) => lines.some(ROUTES[way](to.id)))
+          expect(from.lines.some(ROUTES[way === 'relayed' ? 'direct' : 'relayed'](to.id)), what).toBe(false)
         }),
       )
     }
@@ -45,7 +45,7 @@ describeInLab('two nodes that meet at a relay', () => {
     const [sym] = (await startBehind(lab, relay, ['sym'])) as [Peer]
     const cloud = await startPeer(lab, 'cloud', { listen: [] })
     await meet(cloud, sym)
-    await cloud.until('a way through both NATs', ({ lines }) => lines.some(WAYS.punched(sym.id)))
-    await sym.until('the same', ({ lines }) => lines.some(WAYS.punched(cloud.id)))
+    await cloud.until('a way through both NATs', ({ lines }) => lines.some(ROUTES.punched(sym.id)))
+    await sym.until('the same', ({ lines }) => lines.some(ROUTES.punched(cloud.id)))
   }, 120_000)
 })

@@ -5,17 +5,17 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { afterEach, expect, test } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
-import { createPaths } from '../../src/nat/logic/punch-plan.ts'
-import { createNode, type Node } from '../../src/node.ts'
+import { createPunchPlan } from '../../src/nat/logic/punch-plan.ts'
+import { createNode, type Libp2pNode } from '../../src/node.ts'
 import { componentsOf } from '../../src/host.ts'
 import { resolveOptions } from '../../src/options.ts'
 import { circuitTransport } from '../../src/relay/transport.ts'
 import { createRelayClient } from '../../src/relay/client.ts'
-import { Doors } from '../../src/nat/hole-punch.ts'
+import { HolePuncher } from '../../src/nat/hole-punch.ts'
 import { framed } from '../../src/nat/frames.ts'
 import { quicOf } from '../../src/nat/observed-address.ts'
 import { createRelayServer } from '../../src/relay/server.ts'
-import { createUpgrades, OLD_UPGRADE_PROTOCOL, UPGRADE_PROTOCOL } from '../../src/nat/direct-upgrade.ts'
+import { createDirectUpgrades, OLD_UPGRADE_PROTOCOL, UPGRADE_PROTOCOL } from '../../src/nat/direct-upgrade.ts'
 import { countingMetrics, eventually, rawHost, type RawHost } from '../support/raw-host.ts'
 
 const cleanups: (() => Promise<void>)[] = []
@@ -23,7 +23,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-async function node(): Promise<Node> {
+async function node(): Promise<Libp2pNode> {
   const made = await createNode(resolveOptions({ listen: [], logger: silentLogger }), {})
   await made.libp2p.start()
   cleanups.push(async () => made.libp2p.stop())
@@ -62,14 +62,17 @@ test('no datagram goes to an address that is not one host on the internet', asyn
   const host = await rawHost()
   cleanups.push(host.stop)
   const turns: string[] = []
-  const doors = new Doors(host, silentLogger, { ...createPaths(), door: (peer) => void turns.push(peer) as undefined })
+  const holePuncher = new HolePuncher(host, silentLogger, {
+    ...createPunchPlan(),
+    nextHopLimit: (peer) => void turns.push(peer) as undefined,
+  })
   const relay = `/ip4/203.0.113.1/udp/4001/quic-v1/p2p/${peerIdOf(generateSecretKey())}`
   const relayed = { remoteAddr: multiaddr(`${relay}/p2p-circuit/p2p/${host.id}`), remotePeer: host.libp2p.peerId } as Connection
-  const make = (from: string | undefined): Promise<unknown> => doors.make(host.id, relayed, from, AbortSignal.timeout(1_000))
+  const punch = (from: string | undefined): Promise<unknown> => holePuncher.punch(host.id, relayed, from, AbortSignal.timeout(1_000))
   const hosts = ['10.0.0.1', '127.0.0.1', '169.254.169.254', '192.168.1.1', '224.0.0.251', '255.255.255.255', '0.0.0.0']
-  for (const from of [undefined, '', '/dns/example.org/udp/1', ...hosts.map((each) => `/ip4/${each}/udp/9`)]) await make(from)
+  for (const from of [undefined, '', '/dns/example.org/udp/1', ...hosts.map((each) => `/ip4/${each}/udp/9`)]) await punch(from)
   expect(turns).toEqual([])
-  await make('/ip4/203.0.113.9/udp/9')
+  await punch('/ip4/203.0.113.9/udp/9')
   expect(turns).toEqual([host.id])
 })
 
@@ -90,7 +93,7 @@ async function acrossRelay(): Promise<{ a: RawHost; b: RawHost; address: string;
 }
 
 async function upgrades(host: RawHost): Promise<void> {
-  const made = await createUpgrades(host)
+  const made = await createDirectUpgrades(host)
   cleanups.push(() => made.close())
 }
 

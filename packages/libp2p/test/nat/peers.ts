@@ -110,7 +110,7 @@ export async function meet(from: Peer, to: Peer): Promise<void> {
 export const isRelayed = (address: string): boolean => address.includes('/p2p-circuit/')
 
 /** What a peer logs when it has left the relay by a door, directly in any way, or not at all. */
-export const WAYS = {
+export const ROUTES = {
   punched: (id: string) => (line: string) => line === `connected to ${id} directly, through both NATs`,
   direct: (id: string) => (line: string) => line.startsWith(`connected to ${id} at `) && !line.includes('/p2p-circuit'),
   relayed: (id: string) => (line: string) => line.startsWith(`${id} stays on the relay: `),

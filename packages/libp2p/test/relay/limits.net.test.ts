@@ -2,7 +2,7 @@ import { silentLogger } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, expect, test } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
-import type { Host } from '../../src/host.ts'
+import type { ServiceHost } from '../../src/host.ts'
 import { createNode } from '../../src/node.ts'
 import { resolveOptions } from '../../src/options.ts'
 import { createRelayClient, type RelayClient } from '../../src/relay/client.ts'
@@ -16,13 +16,13 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-async function start(changes: Partial<Host> = {}): Promise<Host> {
+async function start(changes: Partial<ServiceHost> = {}): Promise<ServiceHost> {
   const host = await rawHost({ listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], parts: { transports: [circuitTransport] } })
   cleanups.push(host.stop)
   return { ...host, ...changes }
 }
 
-async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promise<{ relay: string; holder: Host }> {
+async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promise<{ relay: string; holder: ServiceHost }> {
   const server = await start()
   const relaying = await createRelayServer(server, limits)
   cleanups.push(relaying.close)
@@ -32,7 +32,7 @@ async function relayed(limits?: Parameters<typeof createRelayServer>[1]): Promis
   return { relay, holder }
 }
 
-function takeSlot(host: Host, relay: string): RelayClient {
+function takeSlot(host: ServiceHost, relay: string): RelayClient {
   const client = createRelayClient(host, [relay])
   cleanups.push(client.close)
   return client

@@ -1,9 +1,9 @@
 import { type Endpoint, type RendezvousSession, silentLogger, uniqueId } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
 import { createEndpoint, type EndpointOptions } from '../../src/index.ts'
-import { settingsOf } from '../../src/rendezvous/kad/config.ts'
-import { openSession, Publication } from '../../src/rendezvous/kad/dht.ts'
-import { createIdentity } from '../../src/rendezvous/kad/identify.ts'
+import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
+import { joinKadDht, PublishedRecords } from '../../src/rendezvous/kad/dht.ts'
+import { createIdentify } from '../../src/rendezvous/kad/identify.ts'
 import { rawHost, type RawHost } from '../support/raw-host.ts'
 
 const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
@@ -61,7 +61,7 @@ test('the public table is told no private addresses', async () => {
   const host = await rawHost()
   cleanups.push(host.stop)
   const [near, far] = ['/ip4/10.0.0.1/udp/1/quic-v1', '/ip4/11.0.0.1/udp/1/quic-v1']
-  const own = new Publication(host, settingsOf({ kind: 'public' }))
+  const own = new PublishedRecords(host, kadSettingsOf({ kind: 'public' }))
   host.announce('test', [near])
   expect(own.addresses).toEqual([])
   host.announce('test', [near, far])
@@ -76,8 +76,8 @@ test('a record of a table that keeps it for long is published again only with ot
   }
   const [hub, host] = [await node(), await node()]
   const open = async (on: RawHost, bootstrap: string[], validity?: number): Promise<RendezvousSession> => {
-    const settings = { ...settingsOf({ kind: 'private', bootstrap, serve: bootstrap.length === 0 }), renewal: 60_000 }
-    const session = await openSession(on, createIdentity(on), settings, validity)
+    const settings = { ...kadSettingsOf({ kind: 'private', bootstrap, serve: bootstrap.length === 0 }), renewal: 60_000 }
+    const session = await joinKadDht(on, createIdentify(on), settings, validity)
     cleanups.push(() => session.close())
     return session
   }

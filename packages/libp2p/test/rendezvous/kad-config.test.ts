@@ -3,20 +3,20 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { sha256 } from 'multiformats/hashes/sha2'
 import { expect, test } from 'vitest'
 import { cidOf, loadKad } from '../../src/rendezvous/kad/dht.ts'
-import { settingsOf } from '../../src/rendezvous/kad/config.ts'
+import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
 
 const id = uniqueId('somewhere')
 const peer = { id: {} as never, multiaddrs: [multiaddr('/ip4/127.0.0.1/udp/1/quic-v1'), multiaddr('/ip4/8.8.8.8/udp/1/quic-v1')] }
 
 test('a private table speaks its own protocol, keeps local addresses and serves when told to', async () => {
-  const settings = settingsOf({ kind: 'private', bootstrap: ['/ip4/127.0.0.1/udp/1/quic-v1'], serve: true })
+  const settings = kadSettingsOf({ kind: 'private', bootstrap: ['/ip4/127.0.0.1/udp/1/quic-v1'], serve: true })
   expect(settings.kad).toMatchObject({ protocol: '/mosaik/kad/1.0.0', clientMode: false })
   expect((await loadKad(settings)).init.peerInfoMapper?.(peer).multiaddrs).toHaveLength(2)
-  expect(settingsOf({ kind: 'private', bootstrap: [], serve: false }).kad.clientMode).toBe(true)
+  expect(kadSettingsOf({ kind: 'private', bootstrap: [], serve: false }).kad.clientMode).toBe(true)
 })
 
 test('the public table is that of IPFS, asked as a client, without local addresses', async () => {
-  const settings = settingsOf({ kind: 'public' })
+  const settings = kadSettingsOf({ kind: 'public' })
   expect(settings.kad).toMatchObject({ protocol: '/ipfs/kad/1.0.0', clientMode: true })
   expect((await loadKad(settings)).init.peerInfoMapper?.(peer).multiaddrs.map(String)).toEqual(['/ip4/8.8.8.8/udp/1/quic-v1'])
   expect(settings.serve).toBe(false)
@@ -25,12 +25,12 @@ test('the public table is that of IPFS, asked as a client, without local address
 
 test('neither table stores values', async () => {
   for (const table of [{ kind: 'public' }, { kind: 'private', bootstrap: [], serve: true }] as const) {
-    await expect(settingsOf(table).kad.validators?.['pk']?.(new Uint8Array(), new Uint8Array())).rejects.toThrow(/provider records only/)
+    await expect(kadSettingsOf(table).kad.validators?.['pk']?.(new Uint8Array(), new Uint8Array())).rejects.toThrow(/provider records only/)
   }
 })
 
 test.each(['', 'nonsense', '/ip4/999.0.0.1/udp/1/quic-v1', '/nothing/here'])('the bootstrap address %j is refused', (text) => {
-  expect(() => settingsOf({ kind: 'private', bootstrap: [text], serve: false })).toThrow(
+  expect(() => kadSettingsOf({ kind: 'private', bootstrap: [text], serve: false })).toThrow(
     expect.objectContaining({ code: 'ERR_INVALID_OPTION' }),
   )
 })

@@ -3,7 +3,7 @@ import { seededPrng, uniqueId } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { slotsOf } from '../../src/rendezvous/mainline/keys.ts'
-import { openTable } from '../../src/rendezvous/mainline/dht.ts'
+import { openMainlineDht } from '../../src/rendezvous/mainline/dht.ts'
 import { alarms, damaged, MemorySocket, pick } from '../support/fuzz.ts'
 
 /** A bencoded value. Strings hold one byte per character. */
@@ -49,7 +49,7 @@ async function survives(mutations: readonly ((t: string) => Buffer)[]): Promise<
     if (mutate !== undefined) socket.emit('message', mutate(t), { address, port })
     socket.emit('message', packet({ y: 'r', t, r: ITEM }), { address, port })
   }
-  const table = await openTable(
+  const dht = await openMainlineDht(
     world.clock,
     ['192.0.2.1:1'],
     new AbortController().signal,
@@ -59,15 +59,15 @@ async function survives(mutations: readonly ((t: string) => Buffer)[]): Promise<
   try {
     for (const [index, mutation] of mutations.entries()) {
       mutate = mutation
-      const item = await table.get(PLACE).catch(() => undefined)
+      const item = await dht.get(PLACE).catch(() => undefined)
       if (item !== undefined) expect(text(item.bytes)).toBe('hello')
-      if (index % 16 === 0) await table.put(PLACE, { bytes: Uint8Array.of(1), seq: 8 }).catch(() => undefined)
+      if (index % 16 === 0) await dht.put(PLACE, { bytes: Uint8Array.of(1), seq: 8 }).catch(() => undefined)
       expect(logged).toEqual([])
     }
     mutate = undefined
-    expect(await table.get(PLACE)).toEqual({ bytes: Buffer.from('hello'), seq: 7 })
+    expect(await dht.get(PLACE)).toEqual({ bytes: Buffer.from('hello'), seq: 7 })
   } finally {
-    table.close()
+    dht.close()
   }
 }
 

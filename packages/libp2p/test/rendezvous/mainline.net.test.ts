@@ -15,8 +15,8 @@ import { systemClock } from '@mosaik/core/system'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { latencyBound } from '../../../../tools/test/time.ts'
 import { createEndpoint } from '../../src/index.ts'
-import { openTable, type Table } from '../../src/rendezvous/mainline/dht.ts'
-import { placeOf, seal, slotsOf, unseal } from '../../src/rendezvous/mainline/keys.ts'
+import { openMainlineDht, type MainlineDht } from '../../src/rendezvous/mainline/dht.ts'
+import { dhtKeyOf, seal, slotsOf, unseal } from '../../src/rendezvous/mainline/keys.ts'
 import { createMainlinePeers } from '../../src/rendezvous/mainline/peers.ts'
 import type { PeerSource } from '../../src/rendezvous/source.ts'
 import { startMainline } from '../support/mainline.ts'
@@ -24,7 +24,7 @@ import { eventually, rawHost, type RawHost } from '../support/raw-host.ts'
 
 const NETWORK = 'mainline'
 
-interface Node {
+interface Libp2pNode {
   readonly id: PeerId
   readonly host: RawHost
   readonly source: PeerSource
@@ -42,7 +42,7 @@ interface StartOptions {
 }
 
 /** A node that dials whom it is shown while it is alone. */
-async function start(mainlineNodes: readonly string[], options: StartOptions = {}): Promise<Node> {
+async function start(mainlineNodes: readonly string[], options: StartOptions = {}): Promise<Libp2pNode> {
   const { secretKey = generateSecretKey(), network = NETWORK, logger = silentLogger } = options
   const host = await rawHost({
     network,
@@ -65,7 +65,7 @@ async function start(mainlineNodes: readonly string[], options: StartOptions = {
   return { id: host.id, host, source, shown, learned, stop }
 }
 
-const isConnected = ({ host }: Node): boolean => host.connections.value.size > 0
+const isConnected = ({ host }: Libp2pNode): boolean => host.connections.value.size > 0
 
 it('nodes find each other by the name of their network, and nobody else', async () => {
   const { addresses, records } = await startMainline(20)
@@ -80,20 +80,20 @@ it('nodes find each other by the name of their network, and nobody else', async 
 })
 
 /** A client of the DHT, to put there what nodes then find. */
-async function client(addresses: readonly string[]): Promise<Table> {
-  const table = await openTable(systemClock, addresses.slice(0, 1), new AbortController().signal)
-  onTestFinished(() => table.close())
-  return table
+async function client(addresses: readonly string[]): Promise<MainlineDht> {
+  const dht = await openMainlineDht(systemClock, addresses.slice(0, 1), new AbortController().signal)
+  onTestFinished(() => dht.close())
+  return dht
 }
 
 const network = uniqueId(NETWORK)
 
 it('a node that has moved is found by its id', async () => {
   const { addresses } = await startMainline(20)
-  const table = await client(addresses)
+  const dht = await client(addresses)
   const secretKey = generateSecretKey()
-  const publishes = async ({ id, host }: Node): Promise<void> => {
-    const published = async (): Promise<unknown> => unseal(network, (await table.get(placeOf(network, id)))?.bytes ?? new Uint8Array())
+  const publishes = async ({ id, host }: Libp2pNode): Promise<void> => {
+    const published = async (): Promise<unknown> => unseal(network, (await dht.get(dhtKeyOf(network, id)))?.bytes ?? new Uint8Array())
     await vi.waitFor(async () => expect(await published()).toMatchObject({ addresses: host.addresses.value }), { timeout: 15_000 })
   }
   const before = await start(addresses, { secretKey })
@@ -108,13 +108,13 @@ it('a node that has moved is found by its id', async () => {
 
 it('nodes meet where all slots name peers that have just gone', async () => {
   const { addresses } = await startMainline(20)
-  const table = await client(addresses)
+  const dht = await client(addresses)
   const at = Date.now()
   const gone = (): Uint8Array => {
     const peer = peerIdOf(generateSecretKey())
     return seal(network, { peer, at, addresses: [`/ip4/127.0.0.1/udp/1/quic-v1/p2p/${peer}`] })
   }
-  await Promise.all(slotsOf(network).map((slot) => table.put(slot, { bytes: gone(), seq: at })))
+  await Promise.all(slotsOf(network).map((slot) => dht.put(slot, { bytes: gone(), seq: at })))
   const nodes = await Promise.all([start(addresses), start(addresses)])
   await eventually('the two have met', () => nodes.every(isConnected), 20_000)
 })
@@ -136,9 +136,9 @@ async function startHostile(): Promise<string> {
 
 it('nodes meet among garbage in all slots and broken answers', async () => {
   const { addresses } = await startMainline(20)
-  const table = await client(addresses)
+  const dht = await client(addresses)
   const seq = Date.now() + 86_400_000
-  await Promise.all(slotsOf(network).map((slot, index) => table.put(slot, { bytes: Buffer.alloc(100 * index + 1, index), seq })))
+  await Promise.all(slotsOf(network).map((slot, index) => dht.put(slot, { bytes: Buffer.alloc(100 * index + 1, index), seq })))
   const hostile = await startHostile()
   const nodes = await Promise.all(addresses.slice(0, 2).map((address) => start([hostile, address])))
   await eventually('the two have met', () => nodes.every(isConnected), 20_000)
@@ -171,8 +171,8 @@ it('an endpoint publishes what it announces, and its id is an address', async ()
   vi.stubEnv('MOSAIK_ZERO_CONFIG', 'internet')
   onTestFinished(() => void vi.unstubAllEnvs())
   const { addresses: mainlineNodes } = await startMainline(20)
-  const open = async (place: string): Promise<Endpoint> => {
-    vi.stubEnv('MOSAIK_MACHINE_DIR', `${process.env['MOSAIK_MACHINE_DIR']}/${place}`)
+  const open = async (dhtKey: string): Promise<Endpoint> => {
+    vi.stubEnv('MOSAIK_MACHINE_DIR', `${process.env['MOSAIK_MACHINE_DIR']}/${dhtKey}`)
     const address = `/ip4/127.0.0.1/udp/${await freePort()}/quic-v1`
     const options = { zeroConfig: true, mdns: false, listen: [address], announce: [address], logger: silentLogger, mainlineNodes }
     const endpoint = await createEndpoint(NETWORK, options)

@@ -2,38 +2,44 @@ import { generateSecretKey, type PeerId, peerIdFromPublicKey, peerIdOf, secretKe
 import { expect, it } from 'vitest'
 import { resolveOptions } from '../../src/options.ts'
 import { seal, slotsOf, unseal } from '../../src/rendezvous/mainline/keys.ts'
-import { isAnswer } from '../../src/rendezvous/mainline/logic/krpc-response.ts'
-import { type PeerRecord, recordIn, RENEWAL_MS, slotFor, textOf } from '../../src/rendezvous/mainline/logic/record.ts'
+import { isKrpcResponse } from '../../src/rendezvous/mainline/logic/krpc-response.ts'
+import {
+  type MainlineRecord,
+  decodeRecord,
+  RECORD_RENEWAL_MS,
+  chooseSlot,
+  encodeRecord,
+} from '../../src/rendezvous/mainline/logic/record.ts'
 
 const ALICE = peerIdOf(secretKey('alice'))
 const BOB = peerIdOf(secretKey('bob'))
 const NOW = 1_800_000_000_000
 const network = uniqueId('my-app')
 
-const record = (peer: PeerId = ALICE, at = NOW, address = '/ip4/192.0.2.1/udp/4001/quic-v1'): PeerRecord => ({
+const record = (peer: PeerId = ALICE, at = NOW, address = '/ip4/192.0.2.1/udp/4001/quic-v1'): MainlineRecord => ({
   peer,
   at,
   addresses: [`${address}/p2p/${peer}`],
 })
 
 it('a record comes back as it was, with as many addresses as there is room for', () => {
-  expect(recordIn(textOf(record()))).toEqual(record())
+  expect(decodeRecord(encodeRecord(record()))).toEqual(record())
   const relayed = Array.from({ length: 40 }, (_, n) => `/ip4/192.0.2.${n}/udp/4001/quic-v1/p2p/${BOB}/p2p-circuit/p2p/${ALICE}`)
-  const text = textOf({ ...record(), addresses: relayed })
-  expect(text).toHaveLength(textOf(record()).length)
-  expect(recordIn(text)?.addresses).toEqual(relayed.slice(0, 8))
+  const text = encodeRecord({ ...record(), addresses: relayed })
+  expect(text).toHaveLength(encodeRecord(record()).length)
+  expect(decodeRecord(text)?.addresses).toEqual(relayed.slice(0, 8))
 })
 
 it.each(['', 'nonsense', `${NOW}\n${ALICE}`, `${NOW}\nme\n/ip4/192.0.2.1/udp/1`, `soon\n${ALICE}\n/ip4/192.0.2.1/udp/1`])(
   '%j is not a record',
   (text) => {
-    expect(recordIn(text)).toBeUndefined()
+    expect(decodeRecord(text)).toBeUndefined()
   },
 )
 
 it('drops what is not an address of the peer', () => {
   const lines = [String(NOW), ALICE, 'nonsense', `/ip4/192.0.2.1/udp/1/p2p/${BOB}`, '/ip4/192.0.2.2/udp/2/quic-v1']
-  expect(recordIn(lines.join('\n'))?.addresses).toEqual([`/ip4/192.0.2.2/udp/2/quic-v1/p2p/${ALICE}`])
+  expect(decodeRecord(lines.join('\n'))?.addresses).toEqual([`/ip4/192.0.2.2/udp/2/quic-v1/p2p/${ALICE}`])
 })
 
 it('is read with the name of the network only, looks different each time, and fits', () => {
@@ -53,19 +59,19 @@ it('is read with the name of the network only, looks different each time, and fi
 it('takes a slot that is empty or old, keeps its own, and others only when it is lost', () => {
   const peers = Array.from({ length: 4 }, () => ({ record: record(peerIdOf(generateSecretKey())) }))
   const [old, ahead, empty] = [
-    { record: record(BOB, NOW - RENEWAL_MS - 1) },
-    { record: record(BOB, NOW + RENEWAL_MS + 1) },
+    { record: record(BOB, NOW - RECORD_RENEWAL_MS - 1) },
+    { record: record(BOB, NOW + RECORD_RENEWAL_MS + 1) },
     { record: undefined },
   ]
-  expect(slotFor(record(), [...peers, empty], false, 0.99)).toEqual([empty])
-  expect(slotFor(record(), [old, ...peers, ahead], false, 0)).toEqual([old])
-  expect(slotFor(record(), [old, ...peers, ahead], false, 0.99)).toEqual([ahead])
-  expect(slotFor(record(), peers, false, 0.5)).toEqual([])
-  expect(slotFor(record(), peers, true, 0.5)).toEqual([peers[2]])
-  expect(slotFor(record(), [], true, 0.5)).toEqual([])
-  expect(slotFor(record(), [empty, { record: record() }], true, 0)).toEqual([])
-  for (const mine of [record(ALICE, NOW - RENEWAL_MS - 1), record(ALICE, NOW, '/ip4/192.0.2.9/udp/1')])
-    expect(slotFor(record(), [empty, { record: mine }], false, 0)).toEqual([{ record: mine }])
+  expect(chooseSlot(record(), [...peers, empty], false, 0.99)).toEqual([empty])
+  expect(chooseSlot(record(), [old, ...peers, ahead], false, 0)).toEqual([old])
+  expect(chooseSlot(record(), [old, ...peers, ahead], false, 0.99)).toEqual([ahead])
+  expect(chooseSlot(record(), peers, false, 0.5)).toEqual([])
+  expect(chooseSlot(record(), peers, true, 0.5)).toEqual([peers[2]])
+  expect(chooseSlot(record(), [], true, 0.5)).toEqual([])
+  expect(chooseSlot(record(), [empty, { record: record() }], true, 0)).toEqual([])
+  for (const mine of [record(ALICE, NOW - RECORD_RENEWAL_MS - 1), record(ALICE, NOW, '/ip4/192.0.2.9/udp/1')])
+    expect(chooseSlot(record(), [empty, { record: mine }], false, 0)).toEqual([{ record: mine }])
 })
 
 it('among 200 nodes that come and go within two hours, the slots always name one that is there', () => {
@@ -76,7 +82,7 @@ it('among 200 nodes that come and go within two hours, the slots always name one
     end: now + 2 * life * prng.float(),
   })
   const nodes = Array.from({ length: 200 }, () => born(NOW))
-  const slots = Array.from({ length: 8 }, (): { record: PeerRecord | undefined } => ({ record: undefined }))
+  const slots = Array.from({ length: 8 }, (): { record: MainlineRecord | undefined } => ({ record: undefined }))
   const alive: number[] = []
   let writes = 0
   for (let now = NOW; now < NOW + 24 * life; now += minute) {
@@ -84,7 +90,7 @@ it('among 200 nodes that come and go within two hours, the slots always name one
       if (node.end < now) nodes[index] = born(now)
       if (prng.float() > 0.1) continue // a round every ten minutes
       const own = record(nodes[index]!.peer, now)
-      for (const slot of slotFor(own, slots, false, prng.float())) writes += Number((slot.record = own) === own)
+      for (const slot of chooseSlot(own, slots, false, prng.float())) writes += Number((slot.record = own) === own)
     }
     alive.push(slots.filter(({ record }) => nodes.some(({ peer }) => peer === record?.peer)).length)
   }
@@ -107,7 +113,7 @@ it.each([
   [`d1:rd${id}9:__proto__d4:salti5eee1:t2:ab1:y1:re`, false],
   [`d1:rd${id}1:v99:cut`, false],
 ])('%j is an answer: %s', (packet, expected) => {
-  expect(isAnswer(packet)).toBe(expected)
+  expect(isKrpcResponse(packet)).toBe(expected)
 })
 
 it('refuses nodes that cannot be asked, with the form to write', () => {

@@ -1,8 +1,8 @@
 import { createWatch, peerIdOf, secretKey, seededPrng, uniqueId } from '@mosaik/core'
 import { simWorld } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
-import type { Host } from '../../src/host.ts'
-import { answer, createLocalPeers, openMulticast, question, serviceTagOf } from '../../src/rendezvous/mdns.ts'
+import type { ServiceHost } from '../../src/host.ts'
+import { encodeResponse, createMdnsPeers, openMulticast, encodeQuery, serviceTagOf } from '../../src/rendezvous/mdns.ts'
 import { alarms, damaged, MemorySocket, pick } from '../support/fuzz.ts'
 
 const [ME, OTHER] = [peerIdOf(secretKey('me')), peerIdOf(secretKey('other'))]
@@ -40,7 +40,9 @@ it('survives malformed mDNS packets, reports only printable addresses, and still
   const socket = new MemorySocket()
   const system = { createSocket: () => socket, interfaceAddresses: () => [{ name: 'lan', family: 'IPv4', address: '192.0.2.1' }] }
   const host = { id: ME, networkId, logger: alarms(logged), clock: world.clock, prng, addresses: createWatch([at(ME)]) }
-  const local = await createLocalPeers(host as unknown as Host, (onPacket, logger) => openMulticast(onPacket, logger, system as never))
+  const local = await createMdnsPeers(host as unknown as ServiceHost, (onPacket, logger) =>
+    openMulticast(onPacket, logger, system as never),
+  )
   const found: string[] = []
   local.onLocalPeer((addresses) => found.push(...addresses))
 
@@ -51,7 +53,7 @@ it('survives malformed mDNS packets, reports only printable addresses, and still
     )
     const header = [0, mostly(0x8400, [0, 0xffff]), mostly(0, [1, 200]), mostly(records.length + 1, [0, 1, 200]), 0, 0].map(u16)
     const packet = Buffer.concat([...header, record(NAME, PTR, NAME), ...records])
-    socket.emit('message', pick(prng, [packet, packet, damaged(prng, packet), damaged(prng, question(SERVICE))]))
+    socket.emit('message', pick(prng, [packet, packet, damaged(prng, packet), damaged(prng, encodeQuery(SERVICE))]))
   }
   expect(found.length).toBeGreaterThan(10)
   expect(found.filter((address) => !/^\/[!-~]+$/.test(address))).toEqual([])
@@ -60,8 +62,8 @@ it('survives malformed mDNS packets, reports only printable addresses, and still
   const sent: Buffer[] = []
   socket.onSend = (packet) => sent.push(packet)
   found.length = 0
-  socket.emit('message', answer(SERVICE, 'other', [at(OTHER)]))
-  socket.emit('message', question(SERVICE))
+  socket.emit('message', encodeResponse(SERVICE, 'other', [at(OTHER)]))
+  socket.emit('message', encodeQuery(SERVICE))
   await world.run('1s')
   expect(found).toEqual([at(OTHER)])
   expect(sent.map((packet) => packet.includes(at(ME)))).toEqual([true])

@@ -3,8 +3,8 @@ import { createWatch, silentLogger, uniqueId } from '@mosaik/core'
 import { systemClock as clock, systemPrng as prng } from '@mosaik/core/system'
 import { type Answer, encode } from 'dns-packet'
 import { expect, test } from 'vitest'
-import type { Host } from '../../src/host.ts'
-import { answer, createLocalPeers, openMulticast, question, read, serviceTagOf } from '../../src/rendezvous/mdns.ts'
+import type { ServiceHost } from '../../src/host.ts'
+import { encodeResponse, createMdnsPeers, openMulticast, encodeQuery, decodeMessage, serviceTagOf } from '../../src/rendezvous/mdns.ts'
 import type { PeerSource } from '../../src/rendezvous/source.ts'
 
 const ME = '12D3KooWRBy97UB99e3J6hiPesre1MZeuNQvfan4gBziswrRJsNK'
@@ -22,7 +22,7 @@ async function join(...addresses: string[]): Promise<Lan> {
   const sent: Uint8Array[] = []
   let hear = (_packet: Uint8Array): void => {}
   const host = { id: ME, networkId: uniqueId('lan'), logger: silentLogger, clock, prng, addresses: createWatch(addresses) }
-  const local = await createLocalPeers(host as unknown as Host, async (onPacket) => {
+  const local = await createMdnsPeers(host as unknown as ServiceHost, async (onPacket) => {
     hear = onPacket
     return { send: (packet) => void sent.push(packet), close: async () => {} }
   })
@@ -41,14 +41,14 @@ test('peers become addresses to dial, also for those who listen later; not this 
   const early: string[] = []
   const late: string[] = []
   const stop = local.onLocalPeer((addresses) => early.push(...addresses))
-  hear(answer(SERVICE, 'a', [at('10.0.0.1', OTHER)]))
-  hear(answer(SERVICE, 'b', [at('10.0.0.2', ME)]))
-  hear(answer(SERVICE, 'c', []))
+  hear(encodeResponse(SERVICE, 'a', [at('10.0.0.1', OTHER)]))
+  hear(encodeResponse(SERVICE, 'b', [at('10.0.0.2', ME)]))
+  hear(encodeResponse(SERVICE, 'c', []))
   expect(early).toEqual([at('10.0.0.1', OTHER)])
   local.onLocalPeer((addresses) => late.push(...addresses))
   expect(late).toEqual(early)
   stop()
-  hear(answer(SERVICE, 'a', [at('10.0.0.3', OTHER)]))
+  hear(encodeResponse(SERVICE, 'a', [at('10.0.0.3', OTHER)]))
   expect(early).toHaveLength(1)
   expect(late).toHaveLength(2)
   await local.close()
@@ -57,10 +57,10 @@ test('peers become addresses to dial, also for those who listen later; not this 
 test('a node asks at once, and answers with the addresses that need no relay, private and public', async () => {
   const direct = [at('10.0.0.1', ME), at('11.0.0.1', ME)]
   const { local, sent, hear } = await join(...direct, `${at('11.0.0.9', OTHER)}/p2p-circuit/p2p/${ME}`)
-  expect(sent.map((packet) => read(SERVICE, packet))).toEqual([{ type: 'question' }])
-  hear(question(SERVICE))
-  hear(question(serviceTagOf(uniqueId('other lan'))))
-  expect(sent.slice(1).map((packet) => read(SERVICE, packet))).toEqual([{ type: 'peer', id: ME, addresses: direct }])
+  expect(sent.map((packet) => decodeMessage(SERVICE, packet))).toEqual([{ type: 'question' }])
+  hear(encodeQuery(SERVICE))
+  hear(encodeQuery(serviceTagOf(uniqueId('other lan'))))
+  expect(sent.slice(1).map((packet) => decodeMessage(SERVICE, packet))).toEqual([{ type: 'peer', id: ME, addresses: direct }])
   await local.close()
 })
 
@@ -71,11 +71,11 @@ test('a listener that throws disturbs nobody, and a network that cannot be asked
     throw new Error('a bug of the caller')
   })
   local.onLocalPeer((addresses) => heard.push(...addresses))
-  hear(answer(SERVICE, 'a', [at('10.0.0.1', OTHER)]))
+  hear(encodeResponse(SERVICE, 'a', [at('10.0.0.1', OTHER)]))
   expect(heard).toHaveLength(1)
   await local.close()
-  const host = { networkId: uniqueId('lan'), logger: silentLogger, prng } as unknown as Host
-  await (await createLocalPeers(host, () => Promise.reject(new Error('no multicast here')))).close()
+  const host = { networkId: uniqueId('lan'), logger: silentLogger, prng } as unknown as ServiceHost
+  await (await createMdnsPeers(host, () => Promise.reject(new Error('no multicast here')))).close()
 })
 
 test('packets are those of libp2p, and what is none of them says nothing', () => {
@@ -83,12 +83,12 @@ test('packets are those of libp2p, and what is none of them says nothing', () =>
   const records: Answer[] = [{ name, type: 'TXT', data: [`dnsaddr=${at('10.0.0.1', OTHER)}`, 'else'] }]
   const answers: Answer[] = [{ name: SERVICE, type: 'PTR', data: name }]
   const said = { type: 'peer', id: OTHER, addresses: [at('10.0.0.1', OTHER)] }
-  expect(read(SERVICE, encode({ type: 'response', answers: [...answers, ...records] }))).toEqual(said)
-  expect(read(SERVICE, encode({ type: 'response', answers, additionals: records }))).toEqual(said)
-  expect(read(SERVICE, encode({ type: 'response', answers: records }))).toBeUndefined()
-  expect(read(SERVICE, new Uint8Array([1, 2, 3]))).toBeUndefined()
+  expect(decodeMessage(SERVICE, encode({ type: 'response', answers: [...answers, ...records] }))).toEqual(said)
+  expect(decodeMessage(SERVICE, encode({ type: 'response', answers, additionals: records }))).toEqual(said)
+  expect(decodeMessage(SERVICE, encode({ type: 'response', answers: records }))).toBeUndefined()
+  expect(decodeMessage(SERVICE, new Uint8Array([1, 2, 3]))).toBeUndefined()
   const long = `/dns4/${'a'.repeat(250)}/udp/1/quic-v1/p2p/${OTHER}`
-  expect(read(SERVICE, answer(SERVICE, 'a', [long, at('10.0.0.1', OTHER)]))).toEqual(said)
+  expect(decodeMessage(SERVICE, encodeResponse(SERVICE, 'a', [long, at('10.0.0.1', OTHER)]))).toEqual(said)
 })
 
 test('every packet leaves by each interface, whatever the default route', async () => {

@@ -1,9 +1,9 @@
 import { type RendezvousSession, uniqueId } from '@mosaik/core'
 import { afterEach, expect, test } from 'vitest'
 import { latencyBound } from '../../../../tools/test/time.ts'
-import { settingsOf } from '../../src/rendezvous/kad/config.ts'
-import { openSession } from '../../src/rendezvous/kad/dht.ts'
-import { createIdentity } from '../../src/rendezvous/kad/identify.ts'
+import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
+import { joinKadDht } from '../../src/rendezvous/kad/dht.ts'
+import { createIdentify } from '../../src/rendezvous/kad/identify.ts'
 import { createRendezvous, type RendezvousPart } from '../../src/rendezvous/rendezvous.ts'
 import { eventually, rawHost, type RawHost, type RawHostOptions } from '../support/raw-host.ts'
 
@@ -15,13 +15,13 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-interface Node {
+interface Libp2pNode {
   readonly host: RawHost
   readonly part: RendezvousPart
   readonly address: string
 }
 
-async function node(options: RawHostOptions = {}): Promise<Node> {
+async function node(options: RawHostOptions = {}): Promise<Libp2pNode> {
   const host = await rawHost({ listen: QUIC, ...options })
   const part = await createRendezvous(host)
   cleanups.push(async () => {
@@ -103,7 +103,7 @@ test('a bootstrap node that comes up later is found', async () => {
 
 test('a record that is not renewed runs out', async () => {
   const boot = await node()
-  const hub = await openSession(boot.host, createIdentity(boot.host), settingsOf({ kind: 'private', bootstrap: [], serve: true }), 1_000)
+  const hub = await joinKadDht(boot.host, createIdentify(boot.host), kadSettingsOf({ kind: 'private', bootstrap: [], serve: true }), 1_000)
   cleanups.push(() => hub.close())
   const other = await node()
   const session = await other.part.rendezvous.join({ kind: 'private', bootstrap: [boot.address], serve: false })

@@ -1,7 +1,7 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/core'
 import { expect, it, vi } from 'vitest'
-import { addressesIn, entryOf, nameOf, networkTag, textOf } from '../../src/rendezvous/logic/machine-entry.ts'
-import { waysOf } from '../../src/rendezvous/logic/zero-config.ts'
+import { decodeEntry, parseEntryFileName, entryFileName, networkTag, encodeEntry } from '../../src/rendezvous/logic/machine-entry.ts'
+import { discoverySourcesOf } from '../../src/rendezvous/logic/zero-config.ts'
 import { resolveOptions } from '../../src/options.ts'
 
 const ALICE = peerIdOf(secretKey('alice'))
@@ -18,9 +18,9 @@ it.each([
   ['internet', undefined, 'lan', ['machine', 'mdns']],
   ['machine', true, 'off', []],
 ] as const)('zeroConfig %s with mdns %s and the limit %s looks by %j', (asked, mdns, limit, expected) => {
-  const { publicTable, ...ways } = waysOf(asked, mdns, limit)
-  expect(Object.entries(ways).flatMap(([way, isOn]) => (isOn ? [way] : []))).toEqual(expected)
-  expect(publicTable).toBe(limit === 'internet')
+  const { publicDht, ...sources } = discoverySourcesOf(asked, mdns, limit)
+  expect(Object.entries(sources).flatMap(([way, isOn]) => (isOn ? [way] : []))).toEqual(expected)
+  expect(publicDht).toBe(limit === 'internet')
 })
 
 it('refuses other values of the option and of its variable, with the choices', () => {
@@ -35,21 +35,21 @@ it('refuses other values of the option and of its variable, with the choices', (
 
 it('an entry is named without the name of its network', () => {
   const entry = { network: networkTag(uniqueId('my-app')), peer: ALICE, pid: 7, start: '123' }
-  const name = nameOf(entry, 'x-1')
-  expect(entryOf(name)).toEqual(entry)
+  const name = entryFileName(entry, 'x-1')
+  expect(parseEntryFileName(name)).toEqual(entry)
   expect(name).not.toContain(uniqueId('my-app').slice(0, 8))
-  expect(name).not.toBe(nameOf(entry, 'x-2'))
+  expect(name).not.toBe(entryFileName(entry, 'x-2'))
   for (const other of ['notes.txt', name.slice(1), name.replace(ALICE, 'me'), name.replace('.7.', '.-7.')])
-    expect(entryOf(other)).toBeUndefined()
+    expect(parseEntryFileName(other)).toBeUndefined()
 })
 
 it('an entry has the addresses that lead nowhere else, and is read without those that lead to another machine', () => {
   const [loopback, lan, relayed] = ['/ip4/127.0.0.1/tcp/1', '/ip4/10.0.0.7/tcp/1', `/ip4/10.0.0.8/tcp/1/p2p/${BOB}/p2p-circuit`]
-  expect(textOf([lan, loopback, relayed])).toBe(`${loopback}\n`)
-  expect(textOf([lan, relayed])).toBe(`${lan}\n`)
-  const read = (text: string, ...hosts: string[]): readonly string[] | undefined => addressesIn(text, ALICE, new Set(hosts))
+  expect(encodeEntry([lan, loopback, relayed])).toBe(`${loopback}\n`)
+  expect(encodeEntry([lan, relayed])).toBe(`${lan}\n`)
+  const read = (text: string, ...hosts: string[]): readonly string[] | undefined => decodeEntry(text, ALICE, new Set(hosts))
   expect(read(`${lan}\n${loopback}\n`)).toEqual([`${loopback}/p2p/${ALICE}`])
-  expect(read(textOf([lan]), '10.0.0.7')).toEqual([`${lan}/p2p/${ALICE}`])
+  expect(read(encodeEntry([lan]), '10.0.0.7')).toEqual([`${lan}/p2p/${ALICE}`])
   expect(read(`${loopback}/p2p/${BOB}\nnonsense\n`)).toEqual([])
   expect([read(''), read(loopback), read('\n')]).toEqual([undefined, undefined, []]) // the first two are being written
 })

@@ -2,11 +2,11 @@ import type { Prng } from '@mosaik/core'
 import { damaged, pick } from './fuzz.ts'
 
 /** Encodes a frame as docs/protocol/tls.md describes it. */
-export function frame(type: number, stream: number, rest: Uint8Array = Buffer.alloc(0), length: number = rest.length): Buffer {
+export function frame(type: number, stream: number, payload: Uint8Array = Buffer.alloc(0), length: number = payload.length): Buffer {
   const header = Buffer.alloc(8, type)
   header.writeUIntBE(length, 1, 3)
   header.writeUInt32BE(stream, 4)
-  return Buffer.concat([header, rest])
+  return Buffer.concat([header, payload])
 }
 
 const TYPES = [1, 1, 1, 1, 1, 2, 3, 4, 5, 6, 7, 0, 8, 255]
@@ -17,9 +17,9 @@ const RESTS = [[], [1], [0, 0, 0, 0], [0, 0, 1, 0], [255, 255, 255, 255], [0x1b,
 export function garbage(prng: Prng, payloads: readonly Uint8Array[]): Buffer[] {
   const opening = [1, 3, 5].map((stream) => frame(1, stream, pick(prng, payloads)))
   const others = Array.from({ length: 1 + (prng.uint32() % 12) }, () => {
-    const rest = pick(prng, [pick(prng, RESTS), pick(prng, RESTS), pick(prng, payloads), damaged(prng, pick(prng, payloads))])
-    const length = prng.float() < 0.05 ? pick(prng, [0, 1025, 65_537, 2 ** 24 - 1]) : rest.length
-    const bytes = frame(pick(prng, TYPES), pick(prng, STREAMS), rest, length)
+    const payload = pick(prng, [pick(prng, RESTS), pick(prng, RESTS), pick(prng, payloads), damaged(prng, pick(prng, payloads))])
+    const length = prng.float() < 0.05 ? pick(prng, [0, 1025, 65_537, 2 ** 24 - 1]) : payload.length
+    const bytes = frame(pick(prng, TYPES), pick(prng, STREAMS), payload, length)
     return prng.float() < 0.05 ? damaged(prng, bytes) : bytes
   })
   return [...opening, ...others]

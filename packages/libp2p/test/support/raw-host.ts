@@ -9,7 +9,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { Connection } from '@libp2p/interface'
 import { createLibp2p } from 'libp2p'
 import { quic } from '../../src/transport/quic/transport.ts'
-import type { Host, NodeParts } from '../../src/host.ts'
+import type { ServiceHost, NodeParts } from '../../src/host.ts'
 import type { ResolvedOptions } from '../../src/options.ts'
 
 export interface RawHostOptions {
@@ -21,7 +21,7 @@ export interface RawHostOptions {
   readonly options?: Partial<ResolvedOptions>
 }
 
-export interface RawHost extends Host, AsyncDisposable {
+export interface RawHost extends ServiceHost, AsyncDisposable {
   readonly tolerated: (peer: PeerId) => boolean
   stop(): Promise<void>
 }
@@ -94,7 +94,7 @@ export async function rawHost({ network = 'raw', listen, parts = {}, seed, metri
       relay: 'off',
       machine: false,
       mdns: false,
-      publicTable: true,
+      publicDht: true,
       upnp: false,
       secrets: { isOpen: true },
       ...options,
@@ -132,7 +132,7 @@ export async function rawHost({ network = 'raw', listen, parts = {}, seed, metri
 }
 
 /** Connects the first node to the second. */
-export const dial = (from: Host, to: Host): Promise<Connection> => from.libp2p.dial(to.libp2p.getMultiaddrs())
+export const dial = (from: ServiceHost, to: ServiceHost): Promise<Connection> => from.libp2p.dial(to.libp2p.getMultiaddrs())
 
 /** Waits until `holds`, looking every few milliseconds, and says what was waited for when it never does. */
 export async function eventually(what: string, holds: () => boolean, timeout = 10_000): Promise<void> {

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { createEndpoint } from '../../src/index.ts'
 import { TlsAcceptor } from '../../src/transport/tls/acceptor.ts'
 import { MUX_PROTOCOL } from '../../src/transport/tls/connection.ts'
-import { createIdentity } from '../../src/transport/tls/certificate.ts'
+import { createTlsIdentity } from '../../src/transport/tls/certificate.ts'
 import { alarms, damaged, pick } from '../support/fuzz.ts'
 import { frame, garbage } from '../support/mux-garbage.ts'
 
@@ -24,7 +24,7 @@ const closed = (socket: Socket): Promise<unknown> =>
   )
 
 const optionsOf = async (identity: PrivateKey): Promise<ConnectionOptions> => ({
-  secureContext: (await createIdentity(identity)).context,
+  secureContext: (await createTlsIdentity(identity)).context,
   ALPNProtocols: [MUX_PROTOCOL],
   rejectUnauthorized: false,
 })
@@ -95,7 +95,7 @@ it.each(['/tcp/0/tls', '/tcp/0'])('survives bad handshakes, certificates and fra
 
 it('closes silent and trickling handshakes at the time limit, and frees their places', async () => {
   const log = { trace() {}, error() {} }
-  const init = { identity: () => createIdentity(key), logger: { forComponent: () => log }, handshakeMs: 100, maxHandshakes: 2 }
+  const init = { identity: () => createTlsIdentity(key), logger: { forComponent: () => log }, handshakeMs: 100, maxHandshakes: 2 }
   const acceptor = new TlsAcceptor(init as never)
   const server = await acceptor.server
   onTestFinished(() => {

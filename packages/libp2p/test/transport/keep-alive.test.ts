@@ -1,6 +1,6 @@
 import { simWorld } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
-import { Pulse } from '../../src/transport/tls/keep-alive.ts'
+import { KeepAlive } from '../../src/transport/tls/keep-alive.ts'
 
 /** A pulse whose peer answers after 1 ms while it is there. */
 function scene(isDialer = true) {
@@ -8,10 +8,10 @@ function scene(isDialer = true) {
   const { clock } = world
   const seen = { asked: [] as number[], stalled: [] as number[], silent: [] as number[], isThere: true }
   const exchange = () => {
-    pulse.sent()
-    if (seen.isThere) clock.after(1, () => pulse.heard())
+    keepAlive.sent()
+    if (seen.isThere) clock.after(1, () => keepAlive.received())
   }
-  const pulse: Pulse = new Pulse({
+  const keepAlive: KeepAlive = new KeepAlive({
     clock,
     isDialer,
     ask: () => {
@@ -27,7 +27,7 @@ function scene(isDialer = true) {
       await world.run(everyMs)
     }
   }
-  return { world, pulse, seen, repeat, [Symbol.asyncDispose]: () => world.close() }
+  return { world, keepAlive, seen, repeat, [Symbol.asyncDispose]: () => world.close() }
 }
 
 it.each([2, 20, 100, 500, 5_000])('a peer that answers every %i ms is never asked', async (ms) => {
@@ -38,7 +38,7 @@ it.each([2, 20, 100, 500, 5_000])('a peer that answers every %i ms is never aske
 
 it.each([2, 20, 100])('a sender that gets no answers to a message every %i ms adds at most a quarter of them', async (ms) => {
   await using s = scene()
-  await s.repeat(1_000, ms, () => s.pulse.sent())
+  await s.repeat(1_000, ms, () => s.keepAlive.sent())
   expect(s.seen.asked.length).toBeLessThan(250)
   expect(s.seen.stalled).toEqual([])
 })
@@ -52,7 +52,7 @@ it.each([true, false])('a busy connection that falls silent is asked at once, an
   expect(s.seen.asked[0]! - since).toBeLessThan(35)
   expect(s.seen.stalled).toEqual([expect.closeTo(since + 250, -2)])
   expect(s.seen.silent).toEqual([expect.closeTo(since + 2_000, -2)])
-  s.pulse.stop()
+  s.keepAlive.stop()
   await s.world.run('3s')
   expect(s.seen.silent).toHaveLength(1)
 })

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { MAX_FLIGHT_BYTES, MIN_FLIGHT_BYTES, afterEcho, NO_FLIGHT, type Flight } from '../../src/transport/mux/sender.ts'
-import { FrameType, HEADER_BYTES, writeHeader } from '../../src/transport/mux/frames.ts'
-import { MAX_STREAMS } from '../../src/transport/mux/mux.ts'
-import { INITIAL_WINDOW_BYTES, MAX_WINDOW_BYTES } from '../../src/transport/mux/pipe.ts'
+import { MuxFrameType, MUX_HEADER_BYTES, writeHeader } from '../../src/transport/mux/frames.ts'
+import { MAX_MUX_STREAMS } from '../../src/transport/mux/mux.ts'
+import { INITIAL_STREAM_WINDOW, MAX_STREAM_WINDOW } from '../../src/transport/mux/pipe.ts'
 import type { Pipe } from '../../src/stream/duplex.ts'
 import { hear, muxPair, muxSide, type MuxSide } from '../support/mux-pair.ts'
 
@@ -18,11 +18,11 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-function frame(type: number, stream: number, rest: Uint8Array | string = ''): Uint8Array {
-  const bytes = Buffer.from(rest)
-  const all = new Uint8Array(HEADER_BYTES + bytes.length)
-  writeHeader(all, 0, type as FrameType, stream, bytes.length)
-  all.set(bytes, HEADER_BYTES)
+function frame(type: number, stream: number, payload: Uint8Array | string = ''): Uint8Array {
+  const bytes = Buffer.from(payload)
+  const all = new Uint8Array(MUX_HEADER_BYTES + bytes.length)
+  writeHeader(all, 0, type as MuxFrameType, stream, bytes.length)
+  all.set(bytes, MUX_HEADER_BYTES)
   return all
 }
 
@@ -114,15 +114,15 @@ describe('streams over one connection', () => {
     write()
     await until(() => acceptor.opened.length === 1)
     const quick = await dialer.mux.open()
-    pour(quick, new Uint8Array(4 * MAX_WINDOW_BYTES), 64 * KIB)
+    pour(quick, new Uint8Array(4 * MAX_STREAM_WINDOW), 64 * KIB)
     await until(() => acceptor.opened.length === 2)
     const atQuick = hear(acceptor.opened[1]!)
     await until(() => atQuick.events.includes('end'))
-    expect(atQuick.bytes()).toHaveLength(4 * MAX_WINDOW_BYTES)
-    expect(sent).toBeLessThanOrEqual(INITIAL_WINDOW_BYTES + 256 * KIB)
+    expect(atQuick.bytes()).toHaveLength(4 * MAX_STREAM_WINDOW)
+    expect(sent).toBeLessThanOrEqual(INITIAL_STREAM_WINDOW + 256 * KIB)
     const before = sent
     hear(acceptor.opened[0]!)
-    await until(() => sent > before + 2 * MAX_WINDOW_BYTES)
+    await until(() => sent > before + 2 * MAX_STREAM_WINDOW)
     slow.reset(new Error('the test is over'))
   })
 
@@ -153,7 +153,7 @@ describe('bulk on the same connection', () => {
     const wire: { bytes: Uint8Array; done: () => void }[] = []
     const { mux } = muxSide(true, (bytes, done) => wire.push({ bytes: Uint8Array.from(bytes), done }))
     const bulk = await Promise.all(Array.from({ length: 8 }, () => mux.open()))
-    const credit = uint32(MAX_WINDOW_BYTES - INITIAL_WINDOW_BYTES)
+    const credit = uint32(MAX_STREAM_WINDOW - INITIAL_STREAM_WINDOW)
     for (const pipe of bulk) {
       const write = (): void => {
         while (pipe.send(new Uint8Array(64 * KIB)));
@@ -161,7 +161,7 @@ describe('bulk on the same connection', () => {
       hear(pipe, { onDrain: write })
       write()
       await turn()
-      mux.push(frame(FrameType.Credit, Number(pipe.id), credit))
+      mux.push(frame(MuxFrameType.Credit, Number(pipe.id), credit))
     }
     const flow = async (): Promise<number> => {
       let bytes = 0
@@ -182,7 +182,7 @@ describe('bulk on the same connection', () => {
     small.send(Buffer.from('urgent'))
     await turn()
     expect(wire).toHaveLength(1)
-    expect(Buffer.from(wire[0]!.bytes).indexOf('urgent')).toBe(HEADER_BYTES)
+    expect(Buffer.from(wire[0]!.bytes).indexOf('urgent')).toBe(MUX_HEADER_BYTES)
   })
 
   it('takes turns with other bulk', async () => {
@@ -215,13 +215,13 @@ describe('bulk on the same connection', () => {
 describe('limits', () => {
   it('an open beyond them waits for its turn or its signal', async () => {
     const { dialer } = muxPair()
-    const pipes = await Promise.all(Array.from({ length: MAX_STREAMS }, () => dialer.mux.open()))
+    const pipes = await Promise.all(Array.from({ length: MAX_MUX_STREAMS }, () => dialer.mux.open()))
     const stop = new AbortController()
     const [given, waiting] = [dialer.mux.open(stop.signal), dialer.mux.open()]
     stop.abort(new Error('given up'))
     await expect(given).rejects.toThrow('given up')
     pipes[5]!.reset(new Error('make room'))
-    expect((await waiting).id).toBe(String(2 * MAX_STREAMS + 1))
+    expect((await waiting).id).toBe(String(2 * MAX_MUX_STREAMS + 1))
   })
 
   it('a stream that comes nevertheless is reset', async () => {
@@ -230,33 +230,33 @@ describe('limits', () => {
       sent.push(Buffer.from(bytes))
       setImmediate(done)
     })
-    for (let n = 0; n <= MAX_STREAMS; n++) side.mux.push(frame(FrameType.Data, 2 * n + 1, 'x'))
+    for (let n = 0; n <= MAX_MUX_STREAMS; n++) side.mux.push(frame(MuxFrameType.Data, 2 * n + 1, 'x'))
     await until(() => sent.length > 0)
-    expect(side.opened).toHaveLength(MAX_STREAMS)
-    expect(sent[0]![0]).toBe(FrameType.Reset)
+    expect(side.opened).toHaveLength(MAX_MUX_STREAMS)
+    expect(sent[0]![0]).toBe(MuxFrameType.Reset)
     expect(side.failure).toBeUndefined()
   })
 
   it('a peer that makes this side answer and reads nothing is cut off', async () => {
     const side = muxSide(false, () => undefined)
-    for (let n = 0; n < 20_000; n++) side.mux.push(frame(FrameType.Mark, 0))
+    for (let n = 0; n < 20_000; n++) side.mux.push(frame(MuxFrameType.Mark, 0))
     expect(side.failure?.message).toMatch(/does not read/)
   })
 })
 
 describe('frames that break the rules end the connection', () => {
-  const data = (stream: number, bytes = 1): Uint8Array => frame(FrameType.Data, stream, new Uint8Array(bytes))
+  const data = (stream: number, bytes = 1): Uint8Array => frame(MuxFrameType.Data, stream, new Uint8Array(bytes))
   const cases: [string, readonly Uint8Array[], RegExp][] = [
-    ['too long for data', [Uint8Array.of(FrameType.Data, 1, 0, 1, 0, 0, 0, 1)], /65537 bytes; at most 65536/],
-    ['too long for anything else', [Uint8Array.of(FrameType.Credit, 0, 4, 1, 0, 0, 0, 1)], /1025 bytes; at most 1024/],
+    ['too long for data', [Uint8Array.of(MuxFrameType.Data, 1, 0, 1, 0, 0, 0, 1)], /65537 bytes; at most 65536/],
+    ['too long for anything else', [Uint8Array.of(MuxFrameType.Credit, 0, 4, 1, 0, 0, 0, 1)], /1025 bytes; at most 1024/],
     ['data for a stream that only this side can open', [data(2)], /not opened/],
-    ['a credit for a stream that is not open', [frame(FrameType.Credit, 1, uint32(1))], /not open/],
+    ['a credit for a stream that is not open', [frame(MuxFrameType.Credit, 1, uint32(1))], /not open/],
     ['data without credit', [data(1, 64 * KIB), data(1, 64 * KIB), data(1)], /credit/],
-    ['data behind the end', [data(1), frame(FrameType.End, 1), data(1)], /behind its end/],
-    ['two ends', [data(1), frame(FrameType.End, 1), frame(FrameType.End, 1)], /ended twice/],
-    ['a short credit', [data(1), frame(FrameType.Credit, 1, 'abc')], /credit of 3 bytes/],
-    ['endless credit', [data(1), frame(FrameType.Credit, 1, uint32(MAX_WINDOW_BYTES))], /more credit/],
-    ['an echo without a mark', [frame(FrameType.Echo, 0)], /echo without a mark/],
+    ['data behind the end', [data(1), frame(MuxFrameType.End, 1), data(1)], /behind its end/],
+    ['two ends', [data(1), frame(MuxFrameType.End, 1), frame(MuxFrameType.End, 1)], /ended twice/],
+    ['a short credit', [data(1), frame(MuxFrameType.Credit, 1, 'abc')], /credit of 3 bytes/],
+    ['endless credit', [data(1), frame(MuxFrameType.Credit, 1, uint32(MAX_STREAM_WINDOW))], /more credit/],
+    ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /echo without a mark/],
   ]
   const acceptor = (): MuxSide => muxSide(false, (_, done) => setImmediate(done))
 
@@ -270,7 +270,7 @@ describe('frames that break the rules end the connection', () => {
     const side = acceptor()
     side.mux.push(data(1))
     side.opened[0]!.reset(new Error('enough'))
-    for (const bytes of [data(1), frame(FrameType.Credit, 1, uint32(9)), frame(FrameType.End, 1), frame(77, 0, 'news'), data(3)])
+    for (const bytes of [data(1), frame(MuxFrameType.Credit, 1, uint32(9)), frame(MuxFrameType.End, 1), frame(77, 0, 'news'), data(3)])
       side.mux.push(bytes)
     expect(side.failure).toBeUndefined()
     expect(side.opened).toHaveLength(2)

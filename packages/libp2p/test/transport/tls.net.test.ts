@@ -6,7 +6,7 @@ import { createLibp2p, type Libp2p } from 'libp2p'
 import { afterEach, describe, expect, it } from 'vitest'
 import { TIME_FACTOR } from '../../../../tools/test/time.ts'
 import { MUX_PROTOCOL } from '../../src/transport/tls/connection.ts'
-import { createIdentity } from '../../src/transport/tls/certificate.ts'
+import { createTlsIdentity } from '../../src/transport/tls/certificate.ts'
 import { tls } from '../../src/transport/tls/transport.ts'
 
 const nodes: Libp2p[] = []
@@ -31,7 +31,7 @@ async function secure(port: number, options: ConnectionOptions): Promise<TLSSock
 }
 
 const identity = async (): Promise<ConnectionOptions> => ({
-  secureContext: (await createIdentity(await generateKeyPair('Ed25519'))).context,
+  secureContext: (await createTlsIdentity(await generateKeyPair('Ed25519'))).context,
   ALPNProtocols: [MUX_PROTOCOL],
 })
 

@@ -4,7 +4,7 @@ import type { Logger } from '@mosaik/core'
 import { createNetwork, defineMap, defineOnce, definePriorityQueue, defineSet, defineStream, defineVec, groupKey } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import { expect, it } from 'vitest'
-import { expectOthers } from '../../src/warn-no-peers.ts'
+import { warnIfNoPeers } from '../../src/warn-no-peers.ts'
 import { codeOf, stage } from './support.ts'
 
 const machine = { name: 'none', apply: () => 0, query: () => 0, snapshot: () => 0, install: () => {} }
@@ -193,10 +193,10 @@ it('a node that looks for others by the name of the network says when it finds n
   await stage('lonely', async ({ node, pass }) => {
     const { logger, warnings } = listener()
     const one = await node({ logger })
-    expectOthers(one)
+    warnIfNoPeers(one)
     await pass(11_000)
     expect(warnings.splice(0)).toEqual([expect.stringContaining('others need the same network name')])
-    expectOthers(await node({ logger }))
+    warnIfNoPeers(await node({ logger }))
     await pass(11_000)
     expect(warnings).toEqual([])
   })

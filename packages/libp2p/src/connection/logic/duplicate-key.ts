@@ -7,7 +7,7 @@ const MAX_FORMER = 3
 /** A run may come back so often in place of another: the first time proves nothing, and then each of the two is told. */
 const MAX_RETURNS = 3
 
-interface Seen {
+interface Incarnations {
   /** Incarnations of a node are random, one for each run. */
   readonly current: string
   readonly former: readonly string[]
@@ -18,8 +18,8 @@ interface Seen {
  * The runs of each peer that were connected here. One that comes back after another has taken its place is alive beside that one: two nodes use one
  * secret key, and would take each other's connection for ever.
  */
-export class Runs {
-  readonly #peers = new Map<PeerId, Seen>()
+export class DuplicateKeyDetector {
+  readonly #peers = new Map<PeerId, Incarnations>()
 
   /** A run wants to connect. False where it has a twin that is connected, and both have been told. */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
@@ -39,7 +39,7 @@ export class Runs {
   }
 
   /** True when two runs of the peer are alive. */
-  areTwo(peer: PeerId): boolean {
+  hasDuplicate(peer: PeerId): boolean {
     return (this.#peers.get(peer)?.returns ?? 0) > 1
   }
 }

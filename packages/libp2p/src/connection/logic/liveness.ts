@@ -11,20 +11,20 @@ export const DEAD_MS = 15_000
 
 export interface Liveness {
   /** When something was last heard, by our monotonic clock. */
-  readonly heardAt: number
+  readonly lastReceivedAt: number
   readonly suspect: boolean
 }
 
-export type Verdict = 'well' | 'suspect' | 'recovered' | 'dead'
+export type LivenessVerdict = 'well' | 'suspect' | 'recovered' | 'dead'
 
 /**
  * Judges a peer at a tick. `late`: by how much this tick came too late. For so long we did not listen ourselves, so the
  * silence does not count against the peer.
  */
-export function judge(state: Liveness, now: number, late: number): readonly [Liveness, Verdict] {
-  const heardAt = Math.min(now, state.heardAt + late)
-  const silence = now - heardAt
-  if (silence >= DEAD_MS) return [{ heardAt, suspect: true }, 'dead']
-  if (silence >= SUSPECT_MS) return [{ heardAt, suspect: true }, state.suspect ? 'well' : 'suspect']
-  return [{ heardAt, suspect: false }, state.suspect ? 'recovered' : 'well']
+export function checkLiveness(state: Liveness, now: number, late: number): readonly [Liveness, LivenessVerdict] {
+  const lastReceivedAt = Math.min(now, state.lastReceivedAt + late)
+  const silence = now - lastReceivedAt
+  if (silence >= DEAD_MS) return [{ lastReceivedAt, suspect: true }, 'dead']
+  if (silence >= SUSPECT_MS) return [{ lastReceivedAt, suspect: true }, state.suspect ? 'well' : 'suspect']
+  return [{ lastReceivedAt, suspect: false }, state.suspect ? 'recovered' : 'well']
 }

@@ -10,14 +10,14 @@
 /** A connection, by the driver's name for it. */
 export type ConnectionKey = string
 
-export interface PairState {
+export interface TieBreakState {
   readonly current: Current | undefined
   /** Our hello that has no answer yet. */
-  readonly greeting: ConnectionKey | undefined
+  readonly pendingHello: ConnectionKey | undefined
   /** Connections that we have dialled and that wait behind `greeting`. */
   readonly waiting: readonly Dialled[]
   /** Hellos of the peer that wait for the answer to ours. */
-  readonly parked: readonly Greeted[]
+  readonly parked: readonly ReceivedHello[]
 }
 
 export interface Current {
@@ -35,20 +35,20 @@ export interface Dialled {
   readonly upgrade: boolean
 }
 
-export interface Greeted {
+export interface ReceivedHello {
   readonly key: ConnectionKey
   readonly incarnation: string
   readonly attempt: number
   readonly upgrade: boolean
 }
 
-export type PairEvent =
+export type TieBreakEvent =
   | ({ readonly type: 'dialled' } & Dialled)
-  | ({ readonly type: 'hello' } & Greeted)
+  | ({ readonly type: 'hello' } & ReceivedHello)
   | { readonly type: 'acked'; readonly key: ConnectionKey; readonly incarnation: string; readonly crossing: number }
   | { readonly type: 'gone'; readonly key: ConnectionKey }
 
-export type PairEffect =
+export type TieBreakEffect =
   | ({ readonly type: 'greet' } & Dialled)
   | { readonly type: 'ack'; readonly key: ConnectionKey }
   /** One connection too many, which nothing depends on. */
@@ -60,10 +60,14 @@ export type PairEffect =
   | { readonly type: 'verified'; readonly key: ConnectionKey }
   | { readonly type: 'lost' }
 
-export const NO_PAIR: PairState = Object.freeze({ current: undefined, greeting: undefined, waiting: [], parked: [] })
+export const INITIAL_TIE_BREAK: TieBreakState = Object.freeze({ current: undefined, pendingHello: undefined, waiting: [], parked: [] })
 
 /** One step. `smaller`: our peer id sorts before the other's. */
-export function pairStep(state: PairState, event: PairEvent, smaller: boolean): readonly [PairState, readonly PairEffect[]] {
+export function tieBreakStep(
+  state: TieBreakState,
+  event: TieBreakEvent,
+  smaller: boolean,
+): readonly [TieBreakState, readonly TieBreakEffect[]] {
   switch (event.type) {
     case 'dialled':
       return onDialled(state, event)
@@ -77,52 +81,52 @@ export function pairStep(state: PairState, event: PairEvent, smaller: boolean): 
 }
 
 /** True when nothing is left to remember. */
-export const isIdle = (state: PairState): boolean =>
-  state.current === undefined && state.greeting === undefined && state.waiting.length === 0 && state.parked.length === 0
+export const isIdle = (state: TieBreakState): boolean =>
+  state.current === undefined && state.pendingHello === undefined && state.waiting.length === 0 && state.parked.length === 0
 
-type Step = readonly [PairState, readonly PairEffect[]]
+type Step = readonly [TieBreakState, readonly TieBreakEffect[]]
 
-function onDialled(state: PairState, { key, attempt, upgrade }: Dialled): Step {
+function onDialled(state: TieBreakState, { key, attempt, upgrade }: Dialled): Step {
   if (state.current !== undefined && !upgrade) return [state, [{ type: 'drop', key }]]
-  if (state.greeting !== undefined) return [{ ...state, waiting: [...state.waiting, { key, attempt, upgrade }] }, []]
-  return [{ ...state, greeting: key }, [{ type: 'greet', key, attempt, upgrade }]]
+  if (state.pendingHello !== undefined) return [{ ...state, waiting: [...state.waiting, { key, attempt, upgrade }] }, []]
+  return [{ ...state, pendingHello: key }, [{ type: 'greet', key, attempt, upgrade }]]
 }
 
-function onHello(state: PairState, { key, incarnation, attempt, upgrade }: Greeted, smaller: boolean): Step {
-  const { current, greeting } = state
+function onHello(state: TieBreakState, { key, incarnation, attempt, upgrade }: ReceivedHello, smaller: boolean): Step {
+  const { current, pendingHello } = state
   if (current?.incarnation === incarnation && attempt <= current.floor) return [state, [{ type: 'drop', key }]]
-  if (greeting !== undefined && smaller) return [{ ...state, parked: [...state.parked, { key, incarnation, attempt, upgrade }] }, []]
-  const effects: PairEffect[] = [{ type: 'ack', key }]
-  if (greeting !== undefined) effects.push({ type: 'drop', key: greeting })
-  return settle({ ...state, greeting: undefined }, { key, incarnation, floor: attempt }, upgrade, effects)
+  if (pendingHello !== undefined && smaller) return [{ ...state, parked: [...state.parked, { key, incarnation, attempt, upgrade }] }, []]
+  const effects: TieBreakEffect[] = [{ type: 'ack', key }]
+  if (pendingHello !== undefined) effects.push({ type: 'drop', key: pendingHello })
+  return settle({ ...state, pendingHello: undefined }, { key, incarnation, floor: attempt }, upgrade, effects)
 }
 
-function onAcked(state: PairState, { key, incarnation, crossing }: PairEvent & { type: 'acked' }): Step {
-  if (state.greeting !== key) return [state, []]
-  return settle({ ...state, greeting: undefined }, { key, incarnation, floor: crossing }, true, [])
+function onAcked(state: TieBreakState, { key, incarnation, crossing }: TieBreakEvent & { type: 'acked' }): Step {
+  if (state.pendingHello !== key) return [state, []]
+  return settle({ ...state, pendingHello: undefined }, { key, incarnation, floor: crossing }, true, [])
 }
 
 /** A new current connection: everything else of this pair goes. */
-function settle(state: PairState, current: Current, gentle: boolean, effects: PairEffect[]): Step {
+function settle(state: TieBreakState, current: Current, gentle: boolean, effects: TieBreakEffect[]): Step {
   const before = state.current
   effects.push({ type: 'verified', key: current.key })
   if (before !== undefined)
     effects.push({ type: gentle && before.incarnation === current.incarnation ? 'retire' : 'replace', key: before.key })
   for (const { key } of [...state.waiting, ...state.parked]) effects.push({ type: 'drop', key })
-  return [{ current, greeting: undefined, waiting: [], parked: [] }, effects]
+  return [{ current, pendingHello: undefined, waiting: [], parked: [] }, effects]
 }
 
-function onGone(state: PairState, key: ConnectionKey): Step {
+function onGone(state: TieBreakState, key: ConnectionKey): Step {
   const waiting = state.waiting.filter((each) => each.key !== key)
   const parked = state.parked.filter((each) => each.key !== key)
   if (state.current?.key === key) return next({ ...state, current: undefined, waiting, parked }, [{ type: 'lost' }])
-  const greeting = state.greeting === key ? undefined : state.greeting
-  return next({ ...state, greeting, waiting, parked }, [])
+  const pendingHello = state.pendingHello === key ? undefined : state.pendingHello
+  return next({ ...state, pendingHello, waiting, parked }, [])
 }
 
 /** With no hello of ours under way: the latest held-back hello is answered, or the next of ours said. */
-function next(state: PairState, effects: PairEffect[]): Step {
-  if (state.greeting !== undefined) return [state, effects]
+function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
+  if (state.pendingHello !== undefined) return [state, effects]
   const held = state.parked.at(-1)
   if (held !== undefined) {
     effects.push({ type: 'ack', key: held.key })
@@ -132,5 +136,5 @@ function next(state: PairState, effects: PairEffect[]): Step {
   const [first, ...waiting] = state.waiting
   if (first === undefined) return [state, effects]
   effects.push({ type: 'greet', ...first })
-  return [{ ...state, greeting: first.key, waiting }, effects]
+  return [{ ...state, pendingHello: first.key, waiting }, effects]
 }

@@ -1,15 +1,15 @@
 import type { PeerId } from '@mosaik/core'
-import { spread } from './dial-order.ts'
+import { spreadByDistance } from './dial-order.ts'
 
 /** Peers remembered, as many as a catalog holds; the one touched longest ago is forgotten first. */
-export const MAX_PEERS = 16_384
+export const MAX_BOOK_PEERS = 16_384
 /** Addresses per peer; the newest of each distance win. */
-export const MAX_ADDRESSES = 16
+export const MAX_BOOK_ADDRESSES = 16
 /** Departed peers whose addresses are kept, since a peer may restart at the same address; the earliest to depart is forgotten first. */
-export const MAX_DEPARTED = 128
+export const MAX_BOOK_DEPARTED = 128
 
 /** Where peers may be found. Bounded. */
-export interface AddressBook {
+export interface DialAddressBook {
   /** The addresses of a peer, without `/p2p/<id>`, the most promising first. */
   get(peer: PeerId): readonly string[]
   /** Puts addresses first, in their order. */
@@ -19,21 +19,21 @@ export interface AddressBook {
   returned(peer: PeerId): void
 }
 
-export function createAddressBook(): AddressBook {
+export function createAddressBook(): DialAddressBook {
   const peers = new Map<PeerId, readonly string[]>()
   const departed = new Set<PeerId>()
   return {
     get: (peer) => peers.get(peer) ?? [],
     learn: (peer, addresses) => {
       if (addresses.length === 0) return
-      const merged = spread([...addresses, ...(peers.get(peer) ?? [])], MAX_ADDRESSES)
+      const merged = spreadByDistance([...addresses, ...(peers.get(peer) ?? [])], MAX_BOOK_ADDRESSES)
       departed.delete(peer)
       peers.delete(peer)
       peers.set(peer, merged)
-      if (peers.size > MAX_PEERS) peers.delete(peers.keys().next().value as PeerId)
+      if (peers.size > MAX_BOOK_PEERS) peers.delete(peers.keys().next().value as PeerId)
     },
     departed: (peer) => {
-      if (!peers.has(peer) || departed.add(peer).size <= MAX_DEPARTED) return
+      if (!peers.has(peer) || departed.add(peer).size <= MAX_BOOK_DEPARTED) return
       const earliest = departed.values().next().value as PeerId
       departed.delete(earliest)
       peers.delete(earliest)

@@ -39,7 +39,7 @@ export const isUnspecified = (address: string): boolean => /^\/(?:ip4\/0\.0\.0\.
  * At most `max` of the addresses, in their order: of each distance in turn, the first ones. A machine with many private networks would
  * otherwise crowd out its one public address.
  */
-export function spread(addresses: readonly string[], max: number): string[] {
+export function spreadByDistance(addresses: readonly string[], max: number): string[] {
   const all = [...new Set(addresses)]
   if (all.length <= max) return all
   const count = { local: 0, private: 0, public: 0, relay: 0 }
@@ -55,7 +55,7 @@ export function spread(addresses: readonly string[], max: number): string[] {
  */
 export function dialOrder(addresses: readonly string[]): string[] {
   const dialable = addresses.filter((address) => !isUnspecified(address) && !isZoneless(address))
-  return spread(dialable, MAX_CANDIDATES).toSorted(byPreference)
+  return spreadByDistance(dialable, MAX_CANDIDATES).toSorted(byPreference)
 }
 
 /** Compares two addresses by their place in `dialOrder`. */

@@ -22,7 +22,7 @@ const PUBLIC_BOOTSTRAP = [
 ] as const
 
 /** What a table is made of. */
-export interface TableSettings {
+export interface KadSettings {
   readonly name: 'private' | 'public'
   readonly bootstrap: readonly Multiaddr[]
   readonly serve: boolean
@@ -34,11 +34,11 @@ export interface TableSettings {
 }
 
 /** Settings of the table that `join` names. Throws `ERR_INVALID_OPTION` for a malformed bootstrap address. */
-export function settingsOf(table: RendezvousTable): TableSettings {
-  return table.kind === 'private' ? privateTable(table.bootstrap, table.serve) : publicTable()
+export function kadSettingsOf(table: RendezvousTable): KadSettings {
+  return table.kind === 'private' ? privateDht(table.bootstrap, table.serve) : publicDht()
 }
 
-function privateTable(bootstrap: readonly string[], serve: boolean): TableSettings {
+function privateDht(bootstrap: readonly string[], serve: boolean): KadSettings {
   return {
     name: 'private',
     bootstrap: bootstrap.map(parse),
@@ -57,7 +57,7 @@ function privateTable(bootstrap: readonly string[], serve: boolean): TableSettin
   }
 }
 
-function publicTable(): TableSettings {
+function publicDht(): KadSettings {
   return {
     name: 'public',
     bootstrap: PUBLIC_BOOTSTRAP.map((text) => multiaddr(text)),

@@ -16,10 +16,10 @@ import {
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import { CID } from 'multiformats/cid'
 import { sha256 } from 'multiformats/hashes/sha2'
-import { distance, spread } from '../../dial/logic/dial-order.ts'
-import { componentsOf, type Host, varied } from '../../host.ts'
-import { RECORD_VALIDITY, type TableSettings } from './config.ts'
-import type { Identity } from './identify.ts'
+import { distance, spreadByDistance } from '../../dial/logic/dial-order.ts'
+import { componentsOf, type ServiceHost, withOverrides } from '../../host.ts'
+import { RECORD_VALIDITY, type KadSettings } from './config.ts'
+import type { Identify } from './identify.ts'
 import { createRecordStore } from './record-store.ts'
 
 /** Longest time that one `provide` or `find` takes. */
@@ -28,12 +28,12 @@ const MAX_ADDRESSES = 16
 const STORE_LIMITS = { validity: RECORD_VALIDITY, records: 8_192, perProvider: 64, valueBytes: 8_192 } as const
 
 /** What kad-dht's object has and its interface does not show. */
-interface KadInside extends EventTarget {
+interface KadInternals extends EventTarget {
   readonly routingTable: { readonly size: number; find(peer: Libp2pPeerId): Promise<Libp2pPeerId | undefined> }
   readonly providers: { addProvider(cid: CID, provider: Libp2pPeerId): Promise<void>; getProviders(cid: CID): Promise<Libp2pPeerId[]> }
 }
 
-const insideOf = (kad: KadDHT): KadInside => kad as unknown as KadInside
+const internalsOf = (kad: KadDHT): KadInternals => kad as unknown as KadInternals
 
 /** The name of a key in a table: CID v1, raw codec, sha2-256 of the key's 32 bytes. */
 export async function cidOf(key: UniqueId): Promise<CID> {
@@ -41,28 +41,25 @@ export async function cidOf(key: UniqueId): Promise<CID> {
 }
 
 /** Joins a table: starts a kad-dht on the running node and keeps looking for its bootstrap nodes in the background. */
-export async function openSession(
-  host: Host,
-  identity: Identity,
-  settings: TableSettings,
+export async function joinKadDht(
+  host: ServiceHost,
+  identifyService: Identify,
+  settings: KadSettings,
   validity: number = RECORD_VALIDITY,
 ): Promise<RendezvousSession> {
-  const own = new Publication(host, settings)
-  const kad = await createKad(host, settings, own, await identity.ensure(), validity)
+  const own = new PublishedRecords(host, settings)
+  const kad = await createKad(host, settings, own, await identifyService.ensure(), validity)
   await start(kad)
-  return new TableSession(host, identity, settings, own, kad)
+  return new KadRendezvous(host, identifyService, settings, own, kad)
 }
 
 /** Loads kad-dht, now that a table is joined: it takes megabytes that most programs never need. */
-export async function loadKad({
-  kad,
-  isClosed,
-}: TableSettings): Promise<{ readonly kadDHT: typeof KadFactory; readonly init: KadDHTInit }> {
+export async function loadKad({ kad, isClosed }: KadSettings): Promise<{ readonly kadDHT: typeof KadFactory; readonly init: KadDHTInit }> {
   const { kadDHT, passthroughMapper, removePrivateAddressesMapper } = await import('@libp2p/kad-dht')
   return { kadDHT, init: { ...kad, peerInfoMapper: isClosed ? passthroughMapper : removePrivateAddressesMapper } }
 }
 
-async function createKad(host: Host, settings: TableSettings, own: Publication, ping: Ping, validity: number): Promise<KadDHT> {
+async function createKad(host: ServiceHost, settings: KadSettings, own: PublishedRecords, ping: Ping, validity: number): Promise<KadDHT> {
   const components = componentsOf(host.libp2p)
   const { kadDHT, init } = await loadKad(settings)
   const kad = kadDHT(init)({
@@ -71,14 +68,14 @@ async function createKad(host: Host, settings: TableSettings, own: Publication, 
     peerId: components.peerId,
     privateKey: components.privateKey,
     registrar: components.registrar,
-    addressManager: varied(components.addressManager, { getAddresses: () => own.addresses.map((address) => multiaddr(address)) }),
+    addressManager: withOverrides(components.addressManager, { getAddresses: () => own.addresses.map((address) => multiaddr(address)) }),
     peerStore: components.peerStore,
     connectionManager: components.connectionManager,
     events: components.events,
     logger: components.logger,
   })
   // What the table says of addresses goes where libp2p looks when the table wants to dial.
-  insideOf(kad).addEventListener('peer', (event) => {
+  internalsOf(kad).addEventListener('peer', (event) => {
     const { id, multiaddrs } = (event as CustomEvent<PeerInfo>).detail
     if (multiaddrs.length === 0 || id.equals(components.peerId)) return
     components.peerStore.merge(id, { multiaddrs: multiaddrs.slice(0, MAX_ADDRESSES) }).catch((error: unknown) => {
@@ -88,33 +85,33 @@ async function createKad(host: Host, settings: TableSettings, own: Publication, 
   return kad
 }
 
-class TableSession implements RendezvousSession {
-  readonly #host: Host
-  readonly #settings: TableSettings
+class KadRendezvous implements RendezvousSession {
+  readonly #host: ServiceHost
+  readonly #settings: KadSettings
   readonly #kad: KadDHT
-  readonly #inside: KadInside
+  readonly #internals: KadInternals
   readonly #closed = new AbortController()
   readonly #bootstrap: readonly Multiaddr[]
   readonly #background: readonly Promise<void>[]
-  readonly #own: Publication
+  readonly #own: PublishedRecords
   /** A table is made up of whoever takes part in it, of whichever network. With a secret, a private one has only verified peers. */
-  readonly #intolerant: () => void
+  readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
   readonly #closing = createClosing()
 
-  constructor(host: Host, identity: Identity, settings: TableSettings, own: Publication, kad: KadDHT) {
+  constructor(host: ServiceHost, identifyService: Identify, settings: KadSettings, own: PublishedRecords, kad: KadDHT) {
     this.#host = host
     this.#own = own
     this.#settings = settings
     this.#kad = kad
-    this.#inside = insideOf(kad)
+    this.#internals = internalsOf(kad)
     const admitsStrangers = settings.name === 'public' || host.options.secrets.isOpen
-    this.#intolerant = host.tolerate((peer) => admitsStrangers || host.connections.value.has(peer))
-    this.#releaseRecords = host.retainRecords(async (peer) => (await this.#inside.routingTable.find(peer)) !== undefined)
+    this.#stopTolerating = host.tolerate((peer) => admitsStrangers || host.connections.value.has(peer))
+    this.#releaseRecords = host.retainRecords(async (peer) => (await this.#internals.routingTable.find(peer)) !== undefined)
     this.#bootstrap = settings.bootstrap.filter((address) => !address.toString().endsWith(`/p2p/${host.id}`))
     const { signal } = this.#closed
     const populated = (): boolean => this.#populated
-    this.#background = this.#bootstrap.map((address) => keepBootstrap({ host, address, signal, populated, introduce: identity.ask }))
+    this.#background = this.#bootstrap.map((address) => keepBootstrap({ host, address, signal, populated, introduce: identifyService.ask }))
   }
 
   async provide(key: UniqueId, options?: WaitOptions): Promise<void> {
@@ -123,7 +120,7 @@ class TableSession implements RendezvousSession {
     if (this.#own.isCurrent(key) || (this.#own.addresses.length === 0 && !this.#own.isWaiting)) return
     const { serve, name } = this.#settings
     const cid = await cidOf(key)
-    if (serve) await this.#inside.providers.addProvider(cid, this.#host.libp2p.peerId)
+    if (serve) await this.#internals.providers.addProvider(cid, this.#host.libp2p.peerId)
     if (this.#alone) return
     const signal = this.#bounded(options)
     let stored = serve ? 1 : 0
@@ -138,7 +135,7 @@ class TableSession implements RendezvousSession {
     try {
       await abortable(store(), signal)
     } catch (error) {
-      if (stored === 0 || this.#isCut(options)) throw this.#failure('provide', options, error)
+      if (stored === 0 || this.#isAborted(options)) throw this.#failure('provide', options, error)
     }
     if (stored > 0) {
       this.#own.note(key, addresses)
@@ -152,7 +149,7 @@ class TableSession implements RendezvousSession {
     const cid = await cidOf(key)
     const seen = new Set<string>([this.#host.id])
     if (this.#settings.serve) {
-      const held = await this.#inside.providers.getProviders(cid)
+      const held = await this.#internals.providers.getProviders(cid)
       yield* this.#fresh(
         held.map((id) => ({ id, multiaddrs: [] })),
         seen,
@@ -169,7 +166,7 @@ class TableSession implements RendezvousSession {
       }
     } catch (error) {
       // Time is up after some answers: those were the answers.
-      if (seen.size > 1 && !this.#isCut(options)) return
+      if (seen.size > 1 && !this.#isAborted(options)) return
       throw this.#failure('find', options, error)
     } finally {
       void events.return?.(undefined)?.catch(() => {})
@@ -182,7 +179,7 @@ class TableSession implements RendezvousSession {
 
   async #close(): Promise<void> {
     this.#closed.abort(this.#closedError('the session'))
-    this.#intolerant()
+    this.#stopTolerating()
     this.#releaseRecords()
     await Promise.all(this.#background)
     await this.#kad.setMode('client')
@@ -190,7 +187,7 @@ class TableSession implements RendezvousSession {
   }
 
   get #populated(): boolean {
-    return this.#inside.routingTable.size > 0
+    return this.#internals.routingTable.size > 0
   }
 
   /** A serving node without anybody to look for is the table by itself; whoever comes asks it. */
@@ -208,7 +205,7 @@ class TableSession implements RendezvousSession {
     return AbortSignal.any(options?.signal === undefined ? signals : [...signals, options.signal])
   }
 
-  #isCut(options: WaitOptions | undefined): boolean {
+  #isAborted(options: WaitOptions | undefined): boolean {
     return this.#closed.signal.aborted || options?.signal?.aborted === true
   }
 
@@ -243,16 +240,16 @@ class TableSession implements RendezvousSession {
 }
 
 /** Texts to dial a provider by: those that came with the answer, or those that are known anyway. */
-async function addressesOf(host: Host, provider: PeerInfo): Promise<readonly string[]> {
+async function addressesOf(host: ServiceHost, provider: PeerInfo): Promise<readonly string[]> {
   const id = provider.id.toString()
   const given = provider.multiaddrs.length > 0 ? provider.multiaddrs : await stored(host, provider.id)
-  return spread(
+  return spreadByDistance(
     given.map((address) => withPeer(address.toString(), id)),
     MAX_ADDRESSES,
   )
 }
 
-async function stored(host: Host, peer: Libp2pPeerId): Promise<PeerInfo['multiaddrs']> {
+async function stored(host: ServiceHost, peer: Libp2pPeerId): Promise<PeerInfo['multiaddrs']> {
   try {
     return (await host.libp2p.peerStore.get(peer)).addresses.map(({ multiaddr }) => multiaddr)
   } catch {
@@ -266,12 +263,12 @@ const withPeer = (address: string, id: string): string => (address.endsWith(`/p2
 const MAX_KEYS = 64
 
 /** What a node publishes of itself in one table, and since when. */
-export class Publication {
-  readonly #host: Host
-  readonly #settings: TableSettings
+export class PublishedRecords {
+  readonly #host: ServiceHost
+  readonly #settings: KadSettings
   readonly #published = new Map<UniqueId, { readonly at: number; readonly addresses: string }>()
 
-  constructor(host: Host, settings: TableSettings) {
+  constructor(host: ServiceHost, settings: KadSettings) {
     this.#host = host
     this.#settings = settings
   }
@@ -314,7 +311,7 @@ const DIAL_TIMEOUT = 5_000
 const CHECK_INTERVAL = 2_000
 
 interface BootstrapOptions {
-  readonly host: Host
+  readonly host: ServiceHost
   readonly address: Multiaddr
   readonly signal: AbortSignal
   /** Whether the table knows anybody. */
@@ -344,7 +341,7 @@ async function keepBootstrap({ host, address, signal, populated, introduce }: Bo
 }
 
 /** The connection, or another one to the same peer that took its place. */
-function current(host: Host, last: Connection | undefined): Connection | undefined {
+function current(host: ServiceHost, last: Connection | undefined): Connection | undefined {
   if (last === undefined || last.status === 'open') return last
   return host.libp2p.getConnections(last.remotePeer).find((connection) => connection.status === 'open')
 }

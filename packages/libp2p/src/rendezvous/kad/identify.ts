@@ -1,7 +1,7 @@
 import { type Connection, start, stop } from '@libp2p/interface'
 import type { Ping } from '@libp2p/ping'
 import { logFailure } from '../../guard.ts'
-import { componentsOf, type Host } from '../../host.ts'
+import { componentsOf, type ServiceHost } from '../../host.ts'
 
 const IDENTIFY_TIMEOUT = 5_000
 /** Changes of this node within this time are pushed to its peers together, ms. */
@@ -11,7 +11,7 @@ const PUSH_MS = 1_000
  * libp2p's identify and ping, started when a table is first joined: kad-dht learns through them who serves it and at
  * which addresses. Nodes without a table do not pay for them on every connection.
  */
-export interface Identity {
+export interface Identify {
   /** Starts them once, and asks whoever is connected already. */
   ensure(): Promise<Ping>
   /** Asks again, since the other side may have joined the table meanwhile. Never rejects. */
@@ -19,10 +19,10 @@ export interface Identity {
   close(): Promise<void>
 }
 
-export function createIdentity(host: Host): Identity {
+export function createIdentify(host: ServiceHost): Identify {
   const components = componentsOf(host.libp2p)
   let cancelPush = (): void => {}
-  let started: Promise<{ readonly ping: Ping; readonly ask: Identity['ask']; readonly parts: readonly unknown[] }> | undefined
+  let started: Promise<{ readonly ping: Ping; readonly ask: Identify['ask']; readonly parts: readonly unknown[] }> | undefined
 
   const begin = async () => {
     const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])

@@ -17,19 +17,19 @@ export interface MachineEntry {
 export const networkTag = (network: NetworkId): string => deriveId(network, 'machine').slice(0, 16)
 
 /** @param serial makes the name unique among the files of a process; without dots */
-export function nameOf({ network, peer, pid, start }: MachineEntry, serial: string): string {
+export function entryFileName({ network, peer, pid, start }: MachineEntry, serial: string): string {
   return [network, peer, pid, start, serial].join('.')
 }
 
 /** Undefined for a file that is not an entry. */
-export function entryOf(name: string): MachineEntry | undefined {
+export function parseEntryFileName(name: string): MachineEntry | undefined {
   const [network = '', peer, pid = '', start = '', serial] = name.split('.')
   if (!/^[0-9a-f]{16}$/.test(network) || !isPeerId(peer) || !/^[1-9]\d*$/.test(pid) || serial === undefined) return undefined
   return { network, peer, pid: Number(pid), start }
 }
 
 /** What an entry's file holds: an address a line. Addresses that lead nowhere but to this machine are enough where there are any. */
-export function textOf(addresses: readonly string[]): string {
+export function encodeEntry(addresses: readonly string[]): string {
   const local = addresses.filter((address) => distance(address) === 'local')
   const told = local.length > 0 ? local : addresses.filter((address) => distance(address) !== 'relay')
   return [...told.slice(0, MAX_ADDRESSES), ''].join('\n')
@@ -41,7 +41,7 @@ export function textOf(addresses: readonly string[]): string {
  *
  * @param hosts IP addresses of this machine
  */
-export function addressesIn(text: string, peer: PeerId, hosts: ReadonlySet<string>): readonly string[] | undefined {
+export function decodeEntry(text: string, peer: PeerId, hosts: ReadonlySet<string>): readonly string[] | undefined {
   if (!text.endsWith('\n')) return undefined
   const isHere = (address: string): boolean => distance(address) === 'local' || hosts.has(address.split('/')[2] ?? '')
   return text

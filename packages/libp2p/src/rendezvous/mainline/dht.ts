@@ -6,8 +6,8 @@ import { isIP } from 'node:net'
 import { type Clock, deadline, type Logger, MosaikError, peerIdFromPublicKey, silentLogger, verify } from '@mosaik/core'
 import { askDns } from '../../dial/dns.ts'
 import { guarded } from '../../guard.ts'
-import type { OwnPlace, Place } from './keys.ts'
-import { isAnswer } from './logic/krpc-response.ts'
+import type { WritableDhtKey, DhtKey } from './keys.ts'
+import { isKrpcResponse } from './logic/krpc-response.ts'
 
 /** Longest time that one `get` or `put` takes, ms. Most take a few seconds, until the last node that is gone has been waited for. */
 const QUERY_MS = 15_000
@@ -15,31 +15,31 @@ const QUERY_MS = 15_000
 const CONCURRENCY = 64
 
 /** The newest value under a key that nodes of the DHT returned. */
-export interface Item {
+export interface MainlineItem {
   readonly bytes: Uint8Array
   /** The highest wins. */
   readonly seq: number
 }
 
 /** A client of the Mainline DHT. */
-export interface Table {
+export interface MainlineDht {
   /** Undefined where nothing is. Rejects with `ERR_UNREACHABLE` when nobody answers, with `ERR_TIMEOUT` or with `ERR_CLOSED`. */
-  get(place: Place): Promise<Item | undefined>
+  get(dhtKey: DhtKey): Promise<MainlineItem | undefined>
   /** Rejects as `get` does, and when every node asked has an item with this `seq` or a higher one. */
-  put(place: OwnPlace, item: Item): Promise<void>
+  put(dhtKey: WritableDhtKey, item: MainlineItem): Promise<void>
   close(): void
 }
 
 /** @param nodes `host:port` of those to ask first. Rejects with `ERR_UNREACHABLE` when no name among them resolves, or with the signal's reason. */
-export async function openTable(
+export async function openMainlineDht(
   clock: Clock,
   nodes: readonly string[],
   signal: AbortSignal,
   logger: Logger = silentLogger,
   openSocket: () => Socket = () => createSocket('udp4'),
-): Promise<Table> {
+): Promise<MainlineDht> {
   const bootstrap = await resolved(nodes, signal)
-  const dht = new DHT({ bootstrap, concurrency: CONCURRENCY, socket: new AskingSocket(openSocket(), logger), verify: isSigned })
+  const dht = new DHT({ bootstrap, concurrency: CONCURRENCY, socket: new ReadOnlySocket(openSocket(), logger), verify: isSigned })
   const closed = new AbortController()
   let failure: Error | undefined
   const onFailure = (error: Error): void => {
@@ -103,7 +103,7 @@ const READ_ONLY = Buffer.from('2:roi1e')
 const TAIL_BYTES = 14
 
 /** What `bittorrent-dht` needs of a UDP socket. It passes on well-formed answers only, so this node serves no queries. */
-class AskingSocket extends EventEmitter {
+class ReadOnlySocket extends EventEmitter {
   readonly #socket: Socket
   #isClosed = false
 
@@ -112,7 +112,7 @@ class AskingSocket extends EventEmitter {
     this.#socket = socket
     const onPacket = (packet: Buffer, from: RemoteInfo): void => {
       if (this.#isClosed) return
-      if (isAnswer(packet.toString('latin1'))) this.emit('message', packet, from)
+      if (isKrpcResponse(packet.toString('latin1'))) this.emit('message', packet, from)
       else logger.debug('dropped a packet from %s: not a well-formed KRPC response', from.address)
     }
     this.#socket.on('message', guarded(logger, 'handling a KRPC response', onPacket))

@@ -1,27 +1,27 @@
 import { backoff, componentLogger, type Logger, type PeerId, sleep } from '@mosaik/core'
 import { distance } from '../../dial/logic/dial-order.ts'
 import { logFailure } from '../../guard.ts'
-import type { Host } from '../../host.ts'
-import { Audience, type PeerSource } from '../source.ts'
-import { openTable, type Table } from './dht.ts'
-import { type OwnPlace, ownPlaceOf, type Place, placeOf, seal, slotsOf, unseal } from './keys.ts'
-import { isCurrent, type PeerRecord, recordIn, slotFor, textOf } from './logic/record.ts'
+import type { ServiceHost } from '../../host.ts'
+import { PeerListeners, type PeerSource } from '../source.ts'
+import { openMainlineDht, type MainlineDht } from './dht.ts'
+import { type WritableDhtKey, ownDhtKeyOf, type DhtKey, dhtKeyOf, seal, slotsOf, unseal } from './keys.ts'
+import { isRecordCurrent, type MainlineRecord, decodeRecord, chooseSlot, encodeRecord } from './logic/record.ts'
 
 /** Pauses between rounds while no peer is connected, or after a round that has failed. */
-const LONELY = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
+const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
 /** Shortest pause between rounds of a connected node; the longest is a third more. Such rounds let two halves of a network meet, ms. */
 const SETTLED_MS = 10 * 60_000
 /** How often a pausing node checks its connections and addresses, ms. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** Time for which the answer of the last look-up of a peer holds, ms. */
 const SEEK_AGAIN_MS = 15_000
 /** Look-ups remembered for that; the oldest is forgotten. */
 const MAX_SOUGHT = 256
 
 /** What one place held when it was read. */
-interface Seen<P extends Place> {
-  readonly place: P
-  readonly record: PeerRecord | undefined
+interface ReadResult<P extends DhtKey> {
+  readonly dhtKey: P
+  readonly record: MainlineRecord | undefined
   /** 0 where nothing was. */
   readonly seq: number
 }
@@ -32,49 +32,49 @@ interface Seen<P extends Place> {
  *
  * @param isClosed whether private and loopback addresses are of use, as in tests
  */
-export function createMainlinePeers(host: Host, isClosed = false): PeerSource {
+export function createMainlinePeers(host: ServiceHost, isClosed = false): PeerSource {
   const peers = new MainlinePeers(host, isClosed)
   peers.run().catch(logFailure(host.logger, 'the search in the Mainline DHT'))
   return peers
 }
 
 class MainlinePeers implements PeerSource {
-  readonly #host: Host
+  readonly #host: ServiceHost
   readonly #isClosed: boolean
   readonly #logger: Logger
-  readonly #audience: Audience
-  readonly #own: OwnPlace
-  readonly #slots: readonly OwnPlace[]
+  readonly #listeners: PeerListeners
+  readonly #own: WritableDhtKey
+  readonly #slots: readonly WritableDhtKey[]
   readonly #sought = new Map<PeerId, { readonly at: number; readonly done: Promise<void> }>()
   readonly #closing = new AbortController()
-  #table: Promise<Table> | undefined
+  #dht: Promise<MainlineDht> | undefined
   /** Records of other peers that the last round found. */
-  #found: readonly PeerRecord[] = []
+  #found: readonly MainlineRecord[] = []
   #hasWarned = false
 
-  constructor(host: Host, isClosed: boolean) {
+  constructor(host: ServiceHost, isClosed: boolean) {
     this.#host = host
     this.#isClosed = isClosed
     this.#logger = componentLogger(host.logger, 'mosaik:mainline')
-    this.#audience = new Audience(this.#logger)
-    this.#own = ownPlaceOf(host.networkId, host.options.secretKey)
+    this.#listeners = new PeerListeners(this.#logger)
+    this.#own = ownDhtKeyOf(host.networkId, host.options.secretKey)
     this.#slots = slotsOf(host.networkId)
   }
 
   /** Reads and publishes until the end. Never rejects. */
   async run(): Promise<void> {
     const { prng } = this.#host
-    let delays = backoff(LONELY, prng)
+    let delays = backoff(ISOLATED_BACKOFF, prng)
     while (!this.#closing.signal.aborted) {
       const addresses = this.#addresses
       const isSettled = (await this.#try(addresses)) && !this.#isAlone
-      if (isSettled) delays = backoff(LONELY, prng)
+      if (isSettled) delays = backoff(ISOLATED_BACKOFF, prng)
       await this.#pause(isSettled ? SETTLED_MS * (1 + prng.float() / 3) : delays.next().value, addresses)
     }
   }
 
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void {
-    return this.#audience.add(
+    return this.#listeners.add(
       found,
       this.#found.map(({ addresses }) => addresses),
     )
@@ -93,7 +93,7 @@ class MainlinePeers implements PeerSource {
 
   async close(): Promise<void> {
     this.#closing.abort()
-    this.#audience.clear()
+    this.#listeners.clear()
     await this.#leave()
   }
 
@@ -116,7 +116,7 @@ class MainlinePeers implements PeerSource {
     const wasAlone = this.#isAlone
     const isQuiet = (): boolean => this.#addresses.join() === published.join() && (wasAlone || !this.#isAlone)
     for (let left = ms; !signal.aborted && left > 0 && isQuiet(); left = end - clock.monotonic())
-      await sleep(clock, Math.min(left, LOOK_MS), { signal }).catch(() => {})
+      await sleep(clock, Math.min(left, POLL_MS), { signal }).catch(() => {})
   }
 
   /** Whether a round has worked. After a failure the next one begins with another socket. */
@@ -135,44 +135,44 @@ class MainlinePeers implements PeerSource {
     }
   }
 
-  #open(): Promise<Table> {
-    return (this.#table ??= openTable(this.#host.clock, this.#host.options.mainlineNodes, this.#closing.signal, this.#logger))
+  #open(): Promise<MainlineDht> {
+    return (this.#dht ??= openMainlineDht(this.#host.clock, this.#host.options.mainlineNodes, this.#closing.signal, this.#logger))
   }
 
   async #leave(): Promise<void> {
-    const table = this.#table
-    this.#table = undefined
-    const left = await table?.catch(() => undefined)
+    const dht = this.#dht
+    this.#dht = undefined
+    const left = await dht?.catch(() => undefined)
     left?.close()
   }
 
   /** Reads every place, and writes where this node's record is missing or outdated. False when that did not work everywhere. */
-  async #round(table: Table, addresses: readonly string[]): Promise<boolean> {
+  async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host
-    const own = recordIn(textOf({ peer: id, at: clock.now(), addresses }))
-    const places = await Promise.allSettled([this.#own, ...this.#slots].map((place) => this.#read(table, place)))
-    const read = places.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
-    if (read.length === 0) throw places.find((each) => each.status === 'rejected')?.reason
-    const mine = read.filter(({ place }) => place === this.#own)
-    const slots = read.filter(({ place }) => place !== this.#own)
-    const isLost = this.#isAlone && this.#found.length > 0
+    const own = decodeRecord(encodeRecord({ peer: id, at: clock.now(), addresses }))
+    const results = await Promise.allSettled([this.#own, ...this.#slots].map((dhtKey) => this.#read(dht, dhtKey)))
+    const read = results.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+    if (read.length === 0) throw results.find((each) => each.status === 'rejected')?.reason
+    const mine = read.filter(({ dhtKey }) => dhtKey === this.#own)
+    const slots = read.filter(({ dhtKey }) => dhtKey !== this.#own)
+    const isIsolated = this.#isAlone && this.#found.length > 0
     this.#found = slots.flatMap(({ record }) => (record === undefined || record.peer === id ? [] : record))
     if (own === undefined) return true
-    const outdated = [...mine.filter(({ record }) => !isCurrent(own, record)), ...slotFor(own, slots, isLost, prng.float())]
-    return (await Promise.all(outdated.map((seen) => this.#write(table, seen, own)))).every(Boolean)
+    const outdated = [...mine.filter(({ record }) => !isRecordCurrent(own, record)), ...chooseSlot(own, slots, isIsolated, prng.float())]
+    return (await Promise.all(outdated.map((seen) => this.#write(dht, seen, own)))).every(Boolean)
   }
 
   /** Reads a place, and tells who is there. */
-  async #read<P extends Place>(table: Table, place: P): Promise<Seen<P>> {
-    const item = await table.get(place)
+  async #read<P extends DhtKey>(dht: MainlineDht, dhtKey: P): Promise<ReadResult<P>> {
+    const item = await dht.get(dhtKey)
     const record = item && unseal(this.#host.networkId, item.bytes)
-    if (record !== undefined && record.peer !== this.#host.id) this.#audience.tell(record.addresses)
-    return { place, record, seq: item?.seq ?? 0 }
+    if (record !== undefined && record.peer !== this.#host.id) this.#listeners.emit(record.addresses)
+    return { dhtKey, record, seq: item?.seq ?? 0 }
   }
 
-  async #write(table: Table, { place, seq }: Seen<OwnPlace>, own: PeerRecord): Promise<boolean> {
+  async #write(dht: MainlineDht, { dhtKey, seq }: ReadResult<WritableDhtKey>, own: MainlineRecord): Promise<boolean> {
     try {
-      await table.put(place, { bytes: seal(this.#host.networkId, own), seq: Math.max(own.at, seq + 1) })
+      await dht.put(dhtKey, { bytes: seal(this.#host.networkId, own), seq: Math.max(own.at, seq + 1) })
       return true
     } catch (error) {
       this.#logger.debug('could not publish a record, retrying: %s', (error as Error).message)
@@ -182,7 +182,7 @@ class MainlinePeers implements PeerSource {
 
   async #seek(peer: PeerId): Promise<void> {
     try {
-      const { record } = await this.#read(await this.#open(), placeOf(this.#host.networkId, peer))
+      const { record } = await this.#read(await this.#open(), dhtKeyOf(this.#host.networkId, peer))
       if (record?.peer === peer) this.#host.learn(peer, record.addresses)
     } catch (error) {
       this.#logger.debug('could not look for %s: %s', peer, (error as Error).message)

@@ -1,6 +1,6 @@
 // The frames of a connection over TLS. Byte layout and rules: docs/protocol/tls.md.
 
-export const FrameType = {
+export const MuxFrameType = {
   /** Bytes of a stream; the first one opens it. */
   Data: 1,
   /** The sender will send no more on this stream. */
@@ -15,18 +15,18 @@ export const FrameType = {
   Mark: 6,
   Echo: 7,
 } as const
-export type FrameType = (typeof FrameType)[keyof typeof FrameType]
+export type MuxFrameType = (typeof MuxFrameType)[keyof typeof MuxFrameType]
 
 /** Type u8, length of the rest u24, stream u32. */
-export const HEADER_BYTES = 8
+export const MUX_HEADER_BYTES = 8
 /** Longest rest of a data frame: for as long, no other stream gets its turn. */
 export const MAX_DATA_BYTES: number = 64 * 1024
 /** Longest rest of any other frame. */
-export const MAX_REST_BYTES = 1024
+export const MAX_PAYLOAD_BYTES = 1024
 
 const EMPTY = new Uint8Array(0)
 
-export function writeHeader(into: Uint8Array, at: number, type: FrameType, stream: number, length: number): void {
+export function writeHeader(into: Uint8Array, at: number, type: MuxFrameType, stream: number, length: number): void {
   into[at] = type
   into[at + 1] = length >>> 16
   into[at + 2] = length >>> 8
@@ -37,25 +37,25 @@ export function writeHeader(into: Uint8Array, at: number, type: FrameType, strea
   into[at + 7] = stream
 }
 
-export interface FrameHandler {
+export interface MuxFrameHandler {
   /** A piece of a data frame, as it came; an empty frame is one empty piece. */
   onData(stream: number, piece: Uint8Array): void
   /** Any other frame, whole. */
-  onFrame(type: number, stream: number, rest: Uint8Array): void
+  onFrame(type: number, stream: number, payload: Uint8Array): void
 }
 
 /** Takes frames out of the bytes of a connection. Keeps nothing but a header and the rest of one short frame. */
-export class FrameReader {
-  readonly #handler: FrameHandler
-  readonly #header = new Uint8Array(HEADER_BYTES)
+export class MuxFrameReader {
+  readonly #handler: MuxFrameHandler
+  readonly #header = new Uint8Array(MUX_HEADER_BYTES)
   #headerBytes = 0
   #type = 0
   #stream = 0
   /** What is still to come of the rest. */
   #missing = 0
-  #rest: Uint8Array = EMPTY
+  #payload: Uint8Array = EMPTY
 
-  constructor(handler: FrameHandler) {
+  constructor(handler: MuxFrameHandler) {
     this.#handler = handler
   }
 
@@ -68,12 +68,12 @@ export class FrameReader {
         const piece = chunk.subarray(at, Math.min(end, at + this.#missing))
         at += piece.length
         this.#take(piece)
-      } else if (this.#headerBytes === 0 && end - at >= HEADER_BYTES) {
+      } else if (this.#headerBytes === 0 && end - at >= MUX_HEADER_BYTES) {
         this.#begin(chunk, at)
-        at += HEADER_BYTES
+        at += MUX_HEADER_BYTES
       } else {
         this.#header[this.#headerBytes++] = chunk[at++] as number
-        if (this.#headerBytes < HEADER_BYTES) continue
+        if (this.#headerBytes < MUX_HEADER_BYTES) continue
         this.#headerBytes = 0
         this.#begin(this.#header, 0)
       }
@@ -84,7 +84,7 @@ export class FrameReader {
     this.#type = bytes[at] as number
     this.#missing = ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)
     this.#stream = uint32(bytes, at + 4)
-    const longest = this.#type === FrameType.Data ? MAX_DATA_BYTES : MAX_REST_BYTES
+    const longest = this.#type === MuxFrameType.Data ? MAX_DATA_BYTES : MAX_PAYLOAD_BYTES
     if (this.#missing > longest)
       throw new Error(`a frame of type ${this.#type} with ${this.#missing} bytes; at most ${longest} are allowed`)
     if (this.#missing === 0) this.#take(EMPTY)
@@ -92,12 +92,12 @@ export class FrameReader {
 
   #take(piece: Uint8Array): void {
     this.#missing -= piece.length
-    if (this.#type === FrameType.Data) return this.#handler.onData(this.#stream, piece)
-    this.#rest = this.#rest.length === 0 ? piece : Buffer.concat([this.#rest, piece])
+    if (this.#type === MuxFrameType.Data) return this.#handler.onData(this.#stream, piece)
+    this.#payload = this.#payload.length === 0 ? piece : Buffer.concat([this.#payload, piece])
     if (this.#missing > 0) return
-    const rest = this.#rest
-    this.#rest = EMPTY
-    this.#handler.onFrame(this.#type, this.#stream, rest)
+    const payload = this.#payload
+    this.#payload = EMPTY
+    this.#handler.onFrame(this.#type, this.#stream, payload)
   }
 }
 

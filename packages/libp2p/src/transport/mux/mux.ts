@@ -2,17 +2,17 @@ import { createFifo, type Fifo } from '@mosaik/core'
 import { raceSignal } from 'race-signal'
 import type { Pipe } from '../../stream/duplex.ts'
 import type { PipeSource } from '../../stream/pipe-muxer.ts'
-import { FrameReader, FrameType, type FrameHandler } from './frames.ts'
+import { MuxFrameReader, MuxFrameType, type MuxFrameHandler } from './frames.ts'
 import { MuxPipe, type PipeHost } from './pipe.ts'
-import { Sender, type Carrier, type Source } from './sender.ts'
+import { MuxSender, type MuxWriter, type SendSource } from './sender.ts'
 
 /** Open streams per connection and side. An open beyond it waits for its turn or its signal; one that comes nevertheless is reset. */
-export const MAX_STREAMS = 1024
+export const MAX_MUX_STREAMS = 1024
 const MAX_NUMBER = 2 ** 32 - 1
 /** Memory for unread bytes of all streams together, beside the initial window of each. */
 const MAX_LENT_BYTES = 16 * 1024 * 1024
 
-export interface MuxInit extends Carrier {
+export interface MuxInit extends MuxWriter {
   readonly isDialer: boolean
   readonly now: () => number
   /** Called when the peer breaks the rules or does not read: the connection has to end. */
@@ -20,10 +20,10 @@ export interface MuxInit extends Carrier {
 }
 
 /** Many streams over one reliable connection. Frames and rules: docs/protocol/tls.md. */
-export class Mux implements PipeSource, PipeHost, FrameHandler {
+export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly now: () => number
-  readonly #reader: FrameReader = new FrameReader(this)
-  readonly #sender: Sender
+  readonly #reader: MuxFrameReader = new MuxFrameReader(this)
+  readonly #sender: MuxSender
   readonly #onFailure: (error: Error) => void
   readonly #pipes = new Map<number, MuxPipe>()
   readonly #waiting: Fifo<() => void> = createFifo()
@@ -39,13 +39,13 @@ export class Mux implements PipeSource, PipeHost, FrameHandler {
   constructor(init: MuxInit) {
     this.now = init.now
     this.#onFailure = init.onFailure
-    this.#sender = new Sender(init, init.now, (error) => this.#fail(error))
+    this.#sender = new MuxSender(init, init.now, (error) => this.#fail(error))
     this.#next = init.isDialer ? 1 : 2
     this.#latest = init.isDialer ? 0 : -1
   }
 
   async open(signal?: AbortSignal): Promise<Pipe> {
-    while (this.#own >= MAX_STREAMS && this.#ended === undefined) {
+    while (this.#own >= MAX_MUX_STREAMS && this.#ended === undefined) {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
@@ -96,20 +96,20 @@ export class Mux implements PipeSource, PipeHost, FrameHandler {
     pipe?.onData(piece)
   }
 
-  onFrame(type: number, stream: number, rest: Uint8Array): void {
-    if (type === FrameType.Mark) return this.control(FrameType.Echo, 0, new Uint8Array(rest)) // A view would keep its whole chunk.
-    if (type === FrameType.Echo) return this.#sender.echoed()
-    if (type > FrameType.Echo) return // a later version's
+  onFrame(type: number, stream: number, payload: Uint8Array): void {
+    if (type === MuxFrameType.Mark) return this.control(MuxFrameType.Echo, 0, new Uint8Array(payload)) // A view would keep its whole chunk.
+    if (type === MuxFrameType.Echo) return this.#sender.echoed()
+    if (type > MuxFrameType.Echo) return // a later version's
     const pipe = this.#pipes.get(stream)
-    if (pipe !== undefined) return pipe.onFrame(type, rest)
+    if (pipe !== undefined) return pipe.onFrame(type, payload)
     if (!this.#isPast(stream)) throw new Error(`a frame of type ${type} for stream ${stream}, which is not open`)
   }
 
-  control(type: FrameType, stream: number, rest: Uint8Array): void {
-    this.#sender.control(type, stream, rest)
+  control(type: MuxFrameType, stream: number, payload: Uint8Array): void {
+    this.#sender.control(type, stream, payload)
   }
 
-  ready(source: Source): void {
+  ready(source: SendSource): void {
     this.#sender.ready(source)
   }
 
@@ -132,8 +132,8 @@ export class Mux implements PipeSource, PipeHost, FrameHandler {
     this.#latest = stream
     const pipe = new MuxPipe(this, stream, true)
     this.#pipes.set(stream, pipe)
-    if (this.#pipes.size - this.#own > MAX_STREAMS) {
-      pipe.reset(new Error(`${MAX_STREAMS} streams are open`))
+    if (this.#pipes.size - this.#own > MAX_MUX_STREAMS) {
+      pipe.reset(new Error(`${MAX_MUX_STREAMS} streams are open`))
       return undefined
     }
     if (this.#onPipe === undefined) this.#early.push(pipe)

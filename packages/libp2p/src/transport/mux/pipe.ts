@@ -1,16 +1,16 @@
 import { createFifo, singleLine, type Fifo } from '@mosaik/core'
 import { PipeResetError, type DuplexSink, type Pipe } from '../../stream/duplex.ts'
-import { FrameType, MAX_DATA_BYTES, uint32 } from './frames.ts'
-import type { Batch, Source } from './sender.ts'
+import { MuxFrameType, MAX_DATA_BYTES, uint32 } from './frames.ts'
+import type { FrameBatch, SendSource } from './sender.ts'
 
 /** Unread bytes that the peer may have under way on a new stream. */
-export const INITIAL_WINDOW_BYTES: number = 128 * 1024
+export const INITIAL_STREAM_WINDOW: number = 128 * 1024
 /** The same for a stream whose reader keeps up. */
-export const MAX_WINDOW_BYTES: number = 2 * 1024 * 1024
+export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
 /** So much may wait to be sent before the writer is stopped. */
 const HIGH_WATER_BYTES = 256 * 1024
 /** A stream that sends more within a lap lets others go first. */
-const FEW_BYTES = 16 * 1024
+const BULK_BYTES = 16 * 1024
 /** A window holds what is read in four times this, ms, so that no path is too long for it. */
 const QUARTER_MS = 25
 const MAX_REASON_BYTES = 256
@@ -18,8 +18,8 @@ const NOTHING = new Uint8Array(0)
 
 /** What a stream needs of its connection. */
 export interface PipeHost {
-  control(type: FrameType, stream: number, rest: Uint8Array): void
-  ready(source: Source): void
+  control(type: MuxFrameType, stream: number, payload: Uint8Array): void
+  ready(source: SendSource): void
   /** By a monotonic clock, ms. */
   now(): number
   /** Asks for memory beyond the initial window. Answers how much there is; a negative number returns it. */
@@ -34,7 +34,7 @@ interface Chunk {
 }
 
 /** One stream of a multiplexed connection. */
-export class MuxPipe implements Pipe, Source {
+export class MuxPipe implements Pipe, SendSource {
   readonly id: string
   readonly #stream: number
   readonly #host: PipeHost
@@ -42,17 +42,17 @@ export class MuxPipe implements Pipe, Source {
   #sink: DuplexSink | undefined
   #paused = false
   readonly #held: Fifo<Uint8Array> = createFifo()
-  #inbound: 'open' | 'ended' | 'told' | 'stopped' = 'open'
+  #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
   /** What the peer may have under way in all, may still send, and what was read since it was last told. */
-  #window = INITIAL_WINDOW_BYTES
-  #allowed = INITIAL_WINDOW_BYTES
+  #window = INITIAL_STREAM_WINDOW
+  #allowed = INITIAL_STREAM_WINDOW
   #taken = 0
   #grantedAt = 0
   readonly #queue: Fifo<Chunk> = createFifo()
   /** How much of the first chunk has been sent. */
   #offset = 0
   #queued = 0
-  #credit = INITIAL_WINDOW_BYTES
+  #credit = INITIAL_STREAM_WINDOW
   /** It is among those that wait for their turn. */
   #isReady = false
   #starved = false
@@ -92,7 +92,7 @@ export class MuxPipe implements Pipe, Source {
     this.#sink = undefined
     this.#paused = true
     this.#taken -= unread.length
-    if (this.#inbound === 'told') this.#inbound = 'ended'
+    if (this.#inbound === 'delivered') this.#inbound = 'ended'
   }
 
   pause(): void {
@@ -131,22 +131,22 @@ export class MuxPipe implements Pipe, Source {
     if (this.#closed || this.#inbound !== 'open') return
     this.#held.clear()
     this.#inbound = 'stopped'
-    this.#control(FrameType.Stop)
+    this.#control(MuxFrameType.Stop)
     this.#settle()
   }
 
   reset(error: Error): void {
     if (this.#closed) return
     const reason = Buffer.from(singleLine(error.message)).subarray(0, MAX_REASON_BYTES)
-    if (this.#isKnown) this.#host.control(FrameType.Reset, this.#stream, reason)
+    if (this.#isKnown) this.#host.control(MuxFrameType.Reset, this.#stream, reason)
     this.close(error)
   }
 
   isBulk(lap: number): boolean {
-    return this.#burstIn(lap) + this.#queued > FEW_BYTES
+    return this.#burstIn(lap) + this.#queued > BULK_BYTES
   }
 
-  write(batch: Batch, lap: number): boolean {
+  write(batch: FrameBatch, lap: number): boolean {
     this.#isReady = false
     if (this.#closed) return false
     this.#isKnown = true
@@ -154,7 +154,7 @@ export class MuxPipe implements Pipe, Source {
     if (chunk !== undefined && this.#credit > 0) this.#writeChunk(batch, chunk, lap)
     if (this.#queue.length === 0 && this.#outbound === 'ending') {
       this.#outbound = 'ended'
-      batch.frame(FrameType.End, this.#stream, NOTHING)
+      batch.frame(MuxFrameType.End, this.#stream, NOTHING)
       this.#settle()
     }
     this.#isReady = this.#queue.length > 0 && this.#credit > 0
@@ -168,7 +168,7 @@ export class MuxPipe implements Pipe, Source {
 
   /** A piece of data from the peer. Throws an `Error` when the peer breaks the rules. */
   onData(piece: Uint8Array): void {
-    if (this.#inbound === 'ended' || this.#inbound === 'told') throw new Error(`data on stream ${this.#stream} behind its end`)
+    if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`data on stream ${this.#stream} behind its end`)
     this.#allowed -= piece.length
     if (this.#allowed < 0) throw new Error(`more data on stream ${this.#stream} than it has credit for`)
     if (this.#closed || this.#inbound === 'stopped' || piece.length === 0) return
@@ -177,21 +177,21 @@ export class MuxPipe implements Pipe, Source {
   }
 
   /** Any other frame of this stream. Throws as `onData`. */
-  onFrame(type: number, rest: Uint8Array): void {
+  onFrame(type: number, payload: Uint8Array): void {
     switch (type) {
-      case FrameType.End:
-        if (this.#inbound === 'ended' || this.#inbound === 'told') throw new Error(`stream ${this.#stream} ended twice`)
-        this.#inbound = this.#inbound === 'stopped' ? 'told' : 'ended'
+      case MuxFrameType.End:
+        if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`stream ${this.#stream} ended twice`)
+        this.#inbound = this.#inbound === 'stopped' ? 'delivered' : 'ended'
         if (this.#outbound === 'ended') this.#host.over(this.#stream)
         return this.#flush()
-      case FrameType.Reset:
-        return this.close(new PipeResetError(singleLine(Buffer.from(rest.subarray(0, MAX_REASON_BYTES)).toString())))
-      case FrameType.Credit:
-        if (rest.length < 4) throw new Error(`a credit of ${rest.length} bytes`)
-        this.#credit += uint32(rest, 0)
-        if (this.#credit > MAX_WINDOW_BYTES) throw new Error(`more credit for stream ${this.#stream} than anyone may have`)
+      case MuxFrameType.Reset:
+        return this.close(new PipeResetError(singleLine(Buffer.from(payload.subarray(0, MAX_REASON_BYTES)).toString())))
+      case MuxFrameType.Credit:
+        if (payload.length < 4) throw new Error(`a credit of ${payload.length} bytes`)
+        this.#credit += uint32(payload, 0)
+        if (this.#credit > MAX_STREAM_WINDOW) throw new Error(`more credit for stream ${this.#stream} than anyone may have`)
         return this.#askForTurn()
-      case FrameType.Stop:
+      case MuxFrameType.Stop:
         if (this.#outbound !== 'open' && this.#outbound !== 'ending') return
         this.#outbound = 'stopped'
         if (this.#queue.length > 0) this.#onStopped()
@@ -207,14 +207,14 @@ export class MuxPipe implements Pipe, Source {
     this.#queue.clear()
     this.#queued = 0
     this.#host.over(this.#stream)
-    this.#host.lend(INITIAL_WINDOW_BYTES - this.#window)
+    this.#host.lend(INITIAL_STREAM_WINDOW - this.#window)
     for (const closing of this.#closing) closing(error)
-    this.#tellClosed()
+    this.#notifyClosed()
   }
 
-  #writeChunk(batch: Batch, { bytes, done }: Chunk, lap: number): void {
+  #writeChunk(batch: FrameBatch, { bytes, done }: Chunk, lap: number): void {
     const size = Math.min(bytes.length - this.#offset, this.#credit, MAX_DATA_BYTES)
-    batch.frame(FrameType.Data, this.#stream, bytes.subarray(this.#offset, this.#offset + size))
+    batch.frame(MuxFrameType.Data, this.#stream, bytes.subarray(this.#offset, this.#offset + size))
     this.#burst = this.#burstIn(lap) + size
     this.#credit -= size
     this.#queued -= size
@@ -238,8 +238,8 @@ export class MuxPipe implements Pipe, Source {
     this.#host.ready(this)
   }
 
-  #control(type: FrameType): void {
-    if (!this.#isKnown) this.#host.control(FrameType.Data, this.#stream, NOTHING)
+  #control(type: MuxFrameType): void {
+    if (!this.#isKnown) this.#host.control(MuxFrameType.Data, this.#stream, NOTHING)
     this.#isKnown = true
     this.#host.control(type, this.#stream, NOTHING)
   }
@@ -262,39 +262,39 @@ export class MuxPipe implements Pipe, Source {
   /** Lets the peer send as much as was read, a quarter of the window at a time, and widens the window of a quick reader. */
   #grant(bytes: number): void {
     this.#taken += bytes
-    if (this.#taken < this.#window / 4 || this.#inbound === 'ended' || this.#inbound === 'told') return
+    if (this.#taken < this.#window / 4 || this.#inbound === 'ended' || this.#inbound === 'delivered') return
     const now = this.#host.now()
     const isQuick = now - this.#grantedAt < QUARTER_MS
     this.#grantedAt = now
-    const more = isQuick ? this.#host.lend(Math.min(this.#window, MAX_WINDOW_BYTES - this.#window)) : 0
+    const more = isQuick ? this.#host.lend(Math.min(this.#window, MAX_STREAM_WINDOW - this.#window)) : 0
     const credit = this.#taken + more
     this.#window += more
     this.#allowed += credit
     this.#taken = 0
-    const rest = new Uint8Array(4)
-    new DataView(rest.buffer).setUint32(0, credit)
-    this.#host.control(FrameType.Credit, this.#stream, rest)
+    const payload = new Uint8Array(4)
+    new DataView(payload.buffer).setUint32(0, credit)
+    this.#host.control(MuxFrameType.Credit, this.#stream, payload)
   }
 
   /** Tells the sink, in order, what it may hear now. */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return
-    if (this.#closed) return this.#tellClosed()
+    if (this.#closed) return this.#notifyClosed()
     while (this.#held.length > 0 && !this.#paused && this.#sink === sink) this.#deliver(sink, this.#held.shift() as Uint8Array)
     if (this.#sink !== sink || this.#inbound !== 'ended' || this.#held.length > 0) return
-    this.#inbound = 'told'
+    this.#inbound = 'delivered'
     sink.onEnd()
     this.#settle()
   }
 
   #settle(): void {
     if (this.#outbound !== 'ended') return
-    if (this.#inbound === 'ended' || this.#inbound === 'told') this.#host.over(this.#stream)
-    if (this.#inbound === 'told' || this.#inbound === 'stopped') this.close(undefined)
+    if (this.#inbound === 'ended' || this.#inbound === 'delivered') this.#host.over(this.#stream)
+    if (this.#inbound === 'delivered' || this.#inbound === 'stopped') this.close(undefined)
   }
 
-  #tellClosed(): void {
+  #notifyClosed(): void {
     const sink = this.#sink
     if (!this.#closed || sink === undefined) return
     this.#sink = undefined

@@ -1,5 +1,5 @@
 import { createFifo, type Fifo } from '@mosaik/core'
-import { FrameType, HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
+import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
 /** How much bulk may be under way on a connection over TLS before the peer has read it. Small messages wait behind that at most. */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
@@ -28,25 +28,25 @@ export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean
 }
 
 /** What is under the frames: it takes one piece of bytes at a time. */
-export interface Carrier {
+export interface MuxWriter {
   /** `done` is called, never from within, when the next piece may come and this one may be written again. */
   write(bytes: Uint8Array, done: () => void): void
 }
 
 /** A stream that has something to send. */
-export interface Source {
+export interface SendSource {
   /** Has sent much lately, so that others go first. `lap` counts marks. */
   isBulk(lap: number): boolean
   /** Writes one data frame, and the end behind the last one. True when there is more. */
-  write(batch: Batch, lap: number): boolean
+  write(batch: FrameBatch, lap: number): boolean
 }
 
 /** Credits, echoes and resets that wait for a peer that does not read. */
 const MAX_CONTROLS = 16_384
 /** What a stream writes at a time: data, and the end behind it. */
-const TURN_BYTES: number = HEADER_BYTES + MAX_DATA_BYTES + HEADER_BYTES
+const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
 /** Four of the longest turns, and a mark. */
-const BATCH_BYTES: number = 4 * TURN_BYTES + HEADER_BYTES
+const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
 /** A batch up to this size is copied once more, so that its memory can be written again at once. */
 const SMALL_BYTES = 4096
 /** Memory of batches that is kept to be written again, by all connections of the process. */
@@ -54,19 +54,19 @@ const MAX_SPARE = 8
 const spare: Uint8Array[] = []
 
 /** Frames, one behind the other, that are written at once. */
-export class Batch {
+export class FrameBatch {
   readonly #memory: Uint8Array = spare.pop() ?? new Uint8Array(BATCH_BYTES)
   length = 0
 
   /** Room for another turn of a stream, or any other frame. */
   get hasRoom(): boolean {
-    return this.length + TURN_BYTES + HEADER_BYTES <= BATCH_BYTES
+    return this.length + TURN_BYTES + MUX_HEADER_BYTES <= BATCH_BYTES
   }
 
-  frame(type: FrameType, stream: number, rest: Uint8Array): void {
-    writeHeader(this.#memory, this.length, type, stream, rest.length)
-    this.#memory.set(rest, this.length + HEADER_BYTES)
-    this.length += HEADER_BYTES + rest.length
+  frame(type: MuxFrameType, stream: number, payload: Uint8Array): void {
+    writeHeader(this.#memory, this.length, type, stream, payload.length)
+    this.#memory.set(payload, this.length + MUX_HEADER_BYTES)
+    this.length += MUX_HEADER_BYTES + payload.length
   }
 
   get bytes(): Uint8Array {
@@ -82,13 +82,13 @@ export class Batch {
  * Decides what a connection sends next. Streams that send little go first, the others take turns; and of these no more is under way than the
  * peer reads within a millisecond or two, so that nothing waits long behind bulk.
  */
-export class Sender {
-  readonly #carrier: Carrier
+export class MuxSender {
+  readonly #writer: MuxWriter
   readonly #now: () => number
   readonly #onStuck: (error: Error) => void
-  readonly #few: Fifo<Source> = createFifo()
-  readonly #bulk: Fifo<Source> = createFifo()
-  readonly #controls: [FrameType, number, Uint8Array][] = []
+  readonly #interactive: Fifo<SendSource> = createFifo()
+  readonly #bulk: Fifo<SendSource> = createFifo()
+  readonly #controls: [MuxFrameType, number, Uint8Array][] = []
   /** What of bulk was sent before each mark, and when. */
   readonly #marks: Fifo<{ readonly bulk: number; readonly at: number }> = createFifo()
   #flight: Flight = NO_FLIGHT
@@ -105,24 +105,24 @@ export class Sender {
   #stopped = false
 
   /** `onStuck` is called when the peer makes us answer and does not read the answers. */
-  constructor(carrier: Carrier, now: () => number, onStuck: (error: Error) => void) {
-    this.#carrier = carrier
+  constructor(writer: MuxWriter, now: () => number, onStuck: (error: Error) => void) {
+    this.#writer = writer
     this.#now = now
     this.#onStuck = onStuck
   }
 
   /** A frame that goes before all data. */
-  control(type: FrameType, stream: number, rest: Uint8Array): void {
+  control(type: MuxFrameType, stream: number, payload: Uint8Array): void {
     if (this.#stopped) return
-    this.#controls.push([type, stream, rest])
+    this.#controls.push([type, stream, payload])
     if (this.#controls.length > MAX_CONTROLS) this.#onStuck(new Error(`the peer does not read: ${MAX_CONTROLS} frames wait for it`))
     else this.#schedule()
   }
 
   /** This stream has something to send, and did not before. */
-  ready(source: Source): void {
+  ready(source: SendSource): void {
     if (source.isBulk(this.#lap)) this.#bulk.push(source)
-    else this.#few.push(source)
+    else this.#interactive.push(source)
     this.#schedule()
   }
 
@@ -144,7 +144,7 @@ export class Sender {
 
   stop(): void {
     this.#stopped = true
-    this.#few.clear()
+    this.#interactive.clear()
     this.#bulk.clear()
     this.#controls.length = 0
   }
@@ -158,26 +158,26 @@ export class Sender {
   readonly #flush = (): void => {
     this.#scheduled = false
     if (this.#stopped || this.#writing) return
-    const batch = new Batch()
+    const batch = new FrameBatch()
     this.#fill(batch)
     if (batch.length === 0) return batch.free()
     const isSmall = batch.length <= SMALL_BYTES
     const bytes = isSmall ? Buffer.from(batch.bytes) : batch.bytes
     if (isSmall) batch.free()
     this.#writing = true
-    this.#carrier.write(bytes, () => {
+    this.#writer.write(bytes, () => {
       this.#writing = false
       if (!isSmall) batch.free()
       this.#flush()
     })
   }
 
-  #fill(batch: Batch): void {
+  #fill(batch: FrameBatch): void {
     const controls = this.#controls
     let count = 0
-    while (count < controls.length && batch.hasRoom) batch.frame(...(controls[count++] as [FrameType, number, Uint8Array]))
+    while (count < controls.length && batch.hasRoom) batch.frame(...(controls[count++] as [MuxFrameType, number, Uint8Array]))
     controls.splice(0, count)
-    while (this.#few.length > 0 && batch.length < BATCH_BYTES / 2) this.#giveTurn(this.#few, batch)
+    while (this.#interactive.length > 0 && batch.length < BATCH_BYTES / 2) this.#giveTurn(this.#interactive, batch)
     while (this.#bulk.length > 0 && batch.hasRoom && !this.#isFull) {
       const before = batch.length
       this.#giveTurn(this.#bulk, batch)
@@ -189,12 +189,12 @@ export class Sender {
     this.#isAsking = false
     this.#unmarked = 0
     this.#lap++
-    batch.frame(FrameType.Mark, 0, new Uint8Array(0))
+    batch.frame(MuxFrameType.Mark, 0, new Uint8Array(0))
     this.#marks.push({ bulk: this.#bulkSent, at: this.#now() })
   }
 
-  #giveTurn(sources: Fifo<Source>, batch: Batch): void {
-    const source = sources.shift() as Source
+  #giveTurn(sources: Fifo<SendSource>, batch: FrameBatch): void {
+    const source = sources.shift() as SendSource
     if (source.write(batch, this.#lap)) this.#bulk.push(source)
   }
 }

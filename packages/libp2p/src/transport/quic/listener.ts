@@ -16,8 +16,8 @@ export interface ListenerInit {
 }
 
 /** How often a listener looks at how many handshakes are half open, ms: while there are some, and while there are none. */
-const LOOK_MS = 100
-const LOOK_IDLE_MS = 500
+const POLL_MS = 100
+const IDLE_POLL_MS = 500
 
 /**
  * A bound UDP socket. The native side takes one handshake per call that waits for a connection, so there are always
@@ -33,7 +33,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   /** Calls that wait for a connection, and those that have had an answer. */
   #waiting = 0
   #answered = 0
-  #look: NodeJS.Timeout | undefined
+  #pollTimer: NodeJS.Timeout | undefined
 
   constructor(init: ListenerInit) {
     super()
@@ -46,7 +46,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
     const server = new this.#init.native.Server(this.#init.config, host, port)
     this.#server = server
     this.#socket = { family, host, port: server.port() }
-    this.#keepLooking(server)
+    this.#poll(server)
     this.safeDispatchEvent('listening')
   }
 
@@ -63,18 +63,18 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
     if (server === undefined) return
     this.#server = undefined
     this.#socket = undefined
-    clearTimeout(this.#look)
+    clearTimeout(this.#pollTimer)
     this.#closing.abort()
     for (const connection of this.#connections) connection.abort(new Error('the listener is closed'))
     await server.abort()
     this.safeDispatchEvent('close')
   }
 
-  #keepLooking(server: NativeServer): void {
+  #poll(server: NativeServer): void {
     if (this.#server !== server) return
     const halfOpen = this.#provide(server)
-    const wait = toNextTick(performance.now(), halfOpen > 0 ? LOOK_MS : LOOK_IDLE_MS)
-    this.#look = setTimeout(() => this.#keepLooking(server), wait).unref()
+    const wait = toNextTick(performance.now(), halfOpen > 0 ? POLL_MS : IDLE_POLL_MS)
+    this.#pollTimer = setTimeout(() => this.#poll(server), wait).unref()
   }
 
   /** Waits for as many connections as are half open, and some more. Answers how many are. */

@@ -1,7 +1,7 @@
 import { raceSignal } from 'race-signal'
 import { type DuplexSink, type Pipe, PipeResetError } from '../../stream/duplex.ts'
 import type { PipeSource } from '../../stream/pipe-muxer.ts'
-import { MAX_ACCEPTS, MAX_JOINED_BYTES, MAX_WRITE_BYTES, MIN_READ_BYTES, nextReadSize } from './limits.ts'
+import { MAX_ACCEPTS, MAX_JOINED_BYTES, MAX_NATIVE_WRITE_BYTES, MIN_READ_BYTES, nextReadSize } from './limits.ts'
 import type { NativeConnection, NativeStream } from './native.ts'
 
 const ignore = (): void => undefined
@@ -19,7 +19,7 @@ class QuicPipe implements Pipe {
   #reading = false
   #paused = false
   #held: Uint8Array[] = []
-  #inbound: 'open' | 'ended' | 'told' | 'stopped' = 'open'
+  #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
   readonly #queue: Uint8Array[] = []
   /** For each queued chunk, what to call when it is not needed any more. */
   readonly #dones: ((() => void) | undefined)[] = []
@@ -55,7 +55,7 @@ class QuicPipe implements Pipe {
     this.#sink = undefined
     this.#paused = true
     if (unread.byteLength > 0) this.#held.unshift(unread)
-    if (this.#inbound === 'told') this.#inbound = 'ended'
+    if (this.#inbound === 'delivered') this.#inbound = 'ended'
   }
 
   pause(): void {
@@ -77,7 +77,7 @@ class QuicPipe implements Pipe {
       this.#queued += chunk.byteLength
       if (!this.#writing) this.#write()
     }
-    if (this.#queued < MAX_WRITE_BYTES) return true
+    if (this.#queued < MAX_NATIVE_WRITE_BYTES) return true
     this.#starved = true
     return false
   }
@@ -146,13 +146,13 @@ class QuicPipe implements Pipe {
     const sink = this.#sink
     if (sink === undefined) return
     if (this.#closed) {
-      this.#tellClosed()
+      this.#notifyClosed()
       return
     }
     while (this.#held.length > 0 && !this.#paused && this.#sink === sink) sink.onData(this.#held.shift()!)
     if (this.#sink !== sink) return
     if (this.#inbound === 'ended' && this.#held.length === 0) {
-      this.#inbound = 'told'
+      this.#inbound = 'delivered'
       sink.onEnd()
       this.#settle()
     }
@@ -168,10 +168,10 @@ class QuicPipe implements Pipe {
   /** The next native write: one queued chunk as it is, or several copied together. */
   #take(): Uint8Array {
     const first = this.#queue[0]!
-    if (first.byteLength > MAX_WRITE_BYTES) {
-      this.#queue[0] = first.subarray(MAX_WRITE_BYTES)
-      this.#queued -= MAX_WRITE_BYTES
-      return first.subarray(0, MAX_WRITE_BYTES)
+    if (first.byteLength > MAX_NATIVE_WRITE_BYTES) {
+      this.#queue[0] = first.subarray(MAX_NATIVE_WRITE_BYTES)
+      this.#queued -= MAX_NATIVE_WRITE_BYTES
+      return first.subarray(0, MAX_NATIVE_WRITE_BYTES)
     }
     let count = 1
     let bytes = first.byteLength
@@ -194,7 +194,7 @@ class QuicPipe implements Pipe {
     if (this.#closed) return
     if (this.#queue.length > 0) this.#write()
     else if (this.#outbound === 'ending') this.#finish()
-    if (this.#starved && this.#queued < MAX_WRITE_BYTES) {
+    if (this.#starved && this.#queued < MAX_NATIVE_WRITE_BYTES) {
       this.#starved = false
       this.#sink?.onDrain()
     }
@@ -223,7 +223,7 @@ class QuicPipe implements Pipe {
   }
 
   #settle(): void {
-    if (this.#outbound === 'finished' && (this.#inbound === 'told' || this.#inbound === 'stopped')) this.#close(undefined)
+    if (this.#outbound === 'finished' && (this.#inbound === 'delivered' || this.#inbound === 'stopped')) this.#close(undefined)
   }
 
   #close(error: Error | undefined): void {
@@ -235,10 +235,10 @@ class QuicPipe implements Pipe {
     this.#dones.length = 0
     this.#queued = 0
     for (const closing of this.#closing) closing(error)
-    this.#tellClosed()
+    this.#notifyClosed()
   }
 
-  #tellClosed(): void {
+  #notifyClosed(): void {
     const sink = this.#sink
     if (!this.#closed || sink === undefined) return
     this.#sink = undefined

@@ -4,11 +4,11 @@ import type { QuicConnection } from './connection.ts'
 /** A door without its peer closes after this time, ms. */
 const WAIT_MS = 10_000
 /** Calls that wait for a handshake; one that is half open occupies one. */
-const HANDSHAKES = 2
+const PENDING_ACCEPTS = 2
 /** Handshakes of anybody; beyond them nobody else comes in. */
-const MAX_KNOCKS = 16
+const MAX_HANDSHAKES = 16
 
-export interface DoorInit {
+export interface PunchPortInit {
   readonly server: NativeServer
   /** The one who may come in. */
   readonly peer: string
@@ -19,17 +19,17 @@ export interface DoorInit {
 }
 
 /** A UDP port on which one peer may connect, once. It closes with that connection. */
-export class QuicDoor {
-  readonly #init: DoorInit
+export class PunchPort {
+  readonly #init: PunchPortInit
   readonly #timer: NodeJS.Timeout
   #state: 'waiting' | 'taken' | 'closed' = 'waiting'
   #isTaken = false
-  #knocks = 0
+  #handshakes = 0
 
-  constructor(init: DoorInit) {
+  constructor(init: PunchPortInit) {
     this.#init = init
     this.#timer = setTimeout(() => this.close(), WAIT_MS).unref()
-    for (let i = 0; i < HANDSHAKES; i++) this.#wait()
+    for (let i = 0; i < PENDING_ACCEPTS; i++) this.#wait()
   }
 
   /** True once the peer has come in, also when it has left. */
@@ -46,7 +46,7 @@ export class QuicDoor {
   }
 
   #wait(): void {
-    if (this.#state === 'closed' || this.#knocks++ >= MAX_KNOCKS) return
+    if (this.#state === 'closed' || this.#handshakes++ >= MAX_HANDSHAKES) return
     void this.#init.server
       .inboundConnection()
       .then((native) => this.#admit(native))

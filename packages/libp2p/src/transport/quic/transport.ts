@@ -15,7 +15,7 @@ import { QUIC_V1 } from '@multiformats/multiaddr-matcher'
 import { setTimeout } from 'node:timers/promises'
 import { raceSignal } from 'race-signal'
 import { QuicConnection } from './connection.ts'
-import { QuicDoor } from './punch-port.ts'
+import { PunchPort } from './punch-port.ts'
 import { QuicListener } from './listener.ts'
 import { udpAddresses, type UdpAddress } from './address.ts'
 import { DEFAULT_QUIC_LIMITS, type QuicLimits } from './limits.ts'
@@ -35,9 +35,9 @@ export function quic(limits: Partial<QuicLimits> = {}): (components: TransportCo
 /** What Mosaik's half of QUIC offers beside libp2p's interface. */
 export interface OwnQuic {
   /** Listens on a port for one peer. libp2p does not know this listener, so its address is told to nobody. */
-  listenFor(peer: string, place: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): QuicDoor
+  listenFor(peer: string, udpAddress: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): PunchPort
   /** A connection with nothing of libp2p on it. */
-  connectTo(place: UdpAddress, signal: AbortSignal): Promise<NativeConnection>
+  connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection>
 }
 
 export function isOwnQuic(transport: Transport): transport is Transport & OwnQuic {
@@ -45,7 +45,7 @@ export function isOwnQuic(transport: Transport): transport is Transport & OwnQui
 }
 
 /** Addresses of one name that are tried, and the time that each has to itself, ms. */
-const MAX_PLACES = 8
+const MAX_ADDRESSES = 8
 const STAGGER_MS = 100
 /** What the native side says of a dial that came among too many. Tried again so often, after pauses that double: 2 s in all. */
 const REFUSED = 'refused to accept a new connection'
@@ -86,7 +86,7 @@ class QuicTransport implements Transport, OwnQuic {
     return new QuicListener({ native: binding, config: acceptor, limits: this.#limits, logger: this.#components.logger, options })
   }
 
-  listenFor(peer: string, { family, port }: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): QuicDoor {
+  listenFor(peer: string, { family, port }: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): PunchPort {
     const { binding, acceptor } = this.#load()
     const server = new binding.Server(acceptor, family === 4 ? '0.0.0.0' : '::', port)
     const { logger, upgrader } = this.#components
@@ -100,7 +100,7 @@ class QuicTransport implements Transport, OwnQuic {
       return connection
     }
     const onFailure = (error: unknown): void => logger.forComponent('libp2p:mosaik:quic').trace('a handshake failed: %e', error)
-    return new QuicDoor({ server, peer, enter, onClosed, onFailure })
+    return new PunchPort({ server, peer, enter, onClosed, onFailure })
   }
 
   async dial(address: Multiaddr, options: DialTransportOptions): Promise<Connection> {
@@ -130,9 +130,9 @@ class QuicTransport implements Transport, OwnQuic {
     if (others.length === 0) return this.connectTo(first, outer)
     const race = new AbortController()
     const signal = AbortSignal.any([outer, race.signal])
-    const attempts = [first, ...others].slice(0, MAX_PLACES).map(async (place, i) => {
+    const attempts = [first, ...others].slice(0, MAX_ADDRESSES).map(async (udpAddress, i) => {
       await setTimeout(i * STAGGER_MS, undefined, { signal })
-      const connection = await this.connectTo(place, signal)
+      const connection = await this.connectTo(udpAddress, signal)
       // Two may answer in the same moment.
       if (race.signal.aborted) connection.abort()
       race.abort(new Error('another address was faster'))
@@ -147,10 +147,10 @@ class QuicTransport implements Transport, OwnQuic {
   }
 
   /** A listener refuses a part of what comes in one burst, and takes it a moment later. */
-  async connectTo(place: UdpAddress, signal: AbortSignal): Promise<NativeConnection> {
+  async connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection> {
     for (let tries = 0; ; tries++) {
       try {
-        return await this.#tryTo(place, signal)
+        return await this.#tryTo(udpAddress, signal)
       } catch (error) {
         if (signal.aborted || tries === REFUSALS || !(error as Error).message.includes(REFUSED)) throw error
       }

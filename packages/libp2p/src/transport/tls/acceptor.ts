@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { ComponentLogger, CreateListenerOptions, Logger } from '@libp2p/interface'
-import { type Identity, peerOf } from './certificate.ts'
+import { type TlsIdentity, verifyCertificate } from './certificate.ts'
 import { MUX_PROTOCOL, TlsConnection } from './connection.ts'
 
 /** A handshake may take this long, ms. */
@@ -10,7 +10,7 @@ export const HANDSHAKE_MS = 10_000
 export const MAX_HANDSHAKES = 1024
 
 export interface TlsAcceptorInit {
-  readonly identity: () => Promise<Identity>
+  readonly identity: () => Promise<TlsIdentity>
   readonly logger: ComponentLogger
   readonly options: CreateListenerOptions
   /** Defaults: `HANDSHAKE_MS` and `MAX_HANDSHAKES`. */
@@ -91,7 +91,7 @@ export class TlsAcceptor {
     socket.on('error', (error) => this.#log.trace('a connection failed: %s', error.message))
     try {
       if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error(`the peer did not offer ${MUX_PROTOCOL}`)
-      const remotePeer = await peerOf(socket.getPeerX509Certificate())
+      const remotePeer = await verifyCertificate(socket.getPeerX509Certificate())
       const connection = new TlsConnection({ socket, direction: 'inbound', remotePeer, log: this.#log })
       const { muxerFactory } = connection
       const { signal } = this.#closing

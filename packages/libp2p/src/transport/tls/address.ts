@@ -22,14 +22,14 @@ export function isTlsAddress(address: Multiaddr): boolean {
   return rest.length === 0 || (rest.length === 1 && rest[0] === CODE_P2P)
 }
 
-export interface TcpPlace {
+export interface TcpAddress {
   readonly host: string
   readonly port: number
   /** 0: either. */
   readonly family: 0 | 4 | 6
 }
 
-export function placeOf(address: Multiaddr): TcpPlace {
+export function socketAddressOf(address: Multiaddr): TcpAddress {
   const [host, tcp] = address.getComponents()
   const family = host?.code === CODE_IP4 || host?.code === CODE_DNS4 ? 4 : host?.code === CODE_IP6 || host?.code === CODE_DNS6 ? 6 : 0
   return { host: host?.value ?? '', port: Number(tcp?.value), family }

@@ -61,7 +61,7 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
 }
 
 /** The node whose certificate this is. Rejects for one that proves nobody. */
-export async function peerOf(certificate: X509Certificate | undefined): Promise<PeerId> {
+export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
   if (certificate === undefined) throw new Error('the peer has no certificate')
   // Wherever these bytes stand: only the owner of the named key can have signed the key that this connection was made with.
   const at = certificate.raw.indexOf(OID.identity)
@@ -98,7 +98,7 @@ function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
 }
 
 /** What both ends of a TLS connection are set up with. */
-export interface Identity {
+export interface TlsIdentity {
   readonly options: SecureContextOptions
   /** The same, ready for dials. */
   readonly context: SecureContext
@@ -108,7 +108,7 @@ const VERSION = 'TLSv1.3'
 /** The quickest first where the processor has AES. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
-export async function createIdentity(key: PrivateKey): Promise<Identity> {
+export async function createTlsIdentity(key: PrivateKey): Promise<TlsIdentity> {
   // The certificate itself proves a peer's id. Without an empty `ca`, Node would add its root certificates.
   const options = {
     ...(await createCertificate(key)),

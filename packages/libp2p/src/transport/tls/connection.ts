@@ -2,12 +2,12 @@ import { AbstractMultiaddrConnection } from '@libp2p/utils'
 import type { Logger, MessageStreamDirection, PeerId, StreamMuxerFactory } from '@libp2p/interface'
 import { systemClock } from '@mosaik/core/system'
 import type { TLSSocket } from 'node:tls'
-import { FrameType, HEADER_BYTES } from '../mux/frames.ts'
+import { MuxFrameType, MUX_HEADER_BYTES } from '../mux/frames.ts'
 import { Mux } from '../mux/mux.ts'
 import { tcpAnswers } from '../probes.ts'
 import { PipeMuxer } from '../../stream/pipe-muxer.ts'
 import { tlsAddress } from './address.ts'
-import { Pulse } from './keep-alive.ts'
+import { KeepAlive } from './keep-alive.ts'
 
 /** What TLS agrees on (ALPN), with the version of the frames. */
 export const MUX_PROTOCOL = 'mosaik-mux/1'
@@ -19,7 +19,7 @@ const KEEP_ALIVE_TRIES = 3
 const PROBE_MS = 900
 
 /** Has the kernel end the socket when the peer's machine is gone. */
-export function keepAlive(socket: TLSSocket): void {
+export function enableTcpKeepAlive(socket: TLSSocket): void {
   socket.setKeepAlive(true, KEEP_ALIVE_MS, KEEP_ALIVE_MS, KEEP_ALIVE_TRIES)
 }
 
@@ -40,7 +40,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
   readonly remotePeer: PeerId
   readonly #socket: TLSSocket
   readonly #mux: Mux
-  readonly #pulse: Pulse
+  readonly #keepAlive: KeepAlive
 
   constructor({ socket, direction, remotePeer, log, onStalled }: TlsConnectionInit) {
     const { remoteAddress: host = '', remotePort: port = 0 } = socket
@@ -49,7 +49,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     this.remotePeer = remotePeer
     this.#socket = socket
     const isDialer = direction === 'outbound'
-    const pulse = new Pulse({
+    const keepAlive = new KeepAlive({
       clock: systemClock,
       isDialer,
       ask: () => this.#mux.mark(),
@@ -58,34 +58,34 @@ export class TlsConnection extends AbstractMultiaddrConnection {
         if (isDialer) this.#probe(host, port).catch((error: unknown) => log.error('a probe failed: %e', error))
       },
     })
-    this.#pulse = pulse
+    this.#keepAlive = keepAlive
     this.#mux = new Mux({
       isDialer,
       now: () => performance.now(),
       write: (bytes, done) => {
-        pulse.sent()
+        keepAlive.sent()
         socket.write(bytes, done)
       },
       onFailure: (error) => this.abort(error),
     })
     socket.setNoDelay(true)
-    keepAlive(socket)
+    enableTcpKeepAlive(socket)
     socket.on('data', (chunk: Buffer) => {
       // A mark alone is the peer's own question, which also arrives over a path that is blocked in the other direction.
-      if (chunk.length !== HEADER_BYTES || chunk[0] !== FrameType.Mark) pulse.heard()
+      if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
       this.#mux.push(chunk)
     })
     socket.on('end', () => socket.destroy()) // The kernel tells it also of a process that was killed.
     socket.on('error', (error) => this.#gone(error))
     socket.on('close', () => {
-      pulse.stop()
+      keepAlive.stop()
       this.#gone()
     })
   }
 
   /** The peer was asked for a sign of life, and has not been heard since. */
   get isSilent(): boolean {
-    return this.#pulse.isSilent
+    return this.#keepAlive.isSilent
   }
 
   get muxerFactory(): StreamMuxerFactory {

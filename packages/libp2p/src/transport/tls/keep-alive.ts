@@ -19,7 +19,7 @@ const STALLED_MS = 250
 /** Silence after which the path may be dead, ms. */
 const SILENT_MS = 2000
 
-export interface PulseInit {
+export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
   /** Only the dialer watches a quiet connection: otherwise each answer would cause the next question. */
   readonly isDialer: boolean
@@ -35,12 +35,12 @@ export interface PulseInit {
  * Notices when a peer falls silent, the sooner the busier the connection is, and asks it for a sign of life. That also repairs a lost packet: TCP
  * repeats it as soon as a later one arrives, and otherwise only after 200 ms. Costs nothing while nothing is sent.
  */
-export class Pulse {
-  readonly #init: PulseInit
+export class KeepAlive {
+  readonly #init: KeepAliveInit
   #interval = QUIET_MS
   /** Reads and writes in this interval. */
   #traffic = 0
-  #wasHeard = false
+  #hasReceived = false
   /** Something was sent since the peer was last heard. */
   #isWaiting = false
   /** Sum of the waits without a word, ms. Not by the clock: the time for which this process was busy does not count. */
@@ -49,7 +49,7 @@ export class Pulse {
   #cancel: (() => void) | undefined
   #stopped = false
 
-  constructor(init: PulseInit) {
+  constructor(init: KeepAliveInit) {
     this.#init = init
   }
 
@@ -63,12 +63,12 @@ export class Pulse {
     this.#count()
   }
 
-  heard(): void {
+  received(): void {
     if (this.#silence > 0) {
       this.#cancel?.()
       this.#cancel = undefined
     }
-    this.#wasHeard = true
+    this.#hasReceived = true
     this.#isWaiting = this.#isStalled = false
     this.#silence = 0
     this.#count()
@@ -82,7 +82,7 @@ export class Pulse {
   #count(): void {
     this.#traffic++
     if (this.#cancel !== undefined) return
-    this.#wasHeard = true // a part of an interval is not silence
+    this.#hasReceived = true // a part of an interval is not silence
     this.#arm()
   }
 
@@ -98,10 +98,10 @@ export class Pulse {
   }
 
   readonly #tick = (): void => {
-    if (!this.#wasHeard) return this.#onSilence()
+    if (!this.#hasReceived) return this.#onSilence()
     this.#interval = nextInterval(this.#interval, this.#traffic)
     this.#traffic = 0
-    this.#wasHeard = false
+    this.#hasReceived = false
     this.#cancel = undefined
     if (this.#isWaiting || this.#interval < QUIET_MS) this.#arm()
   }

@@ -6,7 +6,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { TCP } from '@multiformats/multiaddr-matcher'
 import { isWildcard } from '../../system.ts'
 import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
-import { placeOf, wildcardAddresses } from './address.ts'
+import { socketAddressOf, wildcardAddresses } from './address.ts'
 
 /** A TCP port that speaks TLS. */
 export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
@@ -24,7 +24,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
       socket.on('error', () => undefined) // The TLS socket around it reports the same error.
       void this.#acceptor.accept(socket)
     })
-    const { host, port, family } = placeOf(address)
+    const { host, port, family } = socketAddressOf(address)
     // In a worker of node:cluster, only an exclusive socket is neither shared through the primary nor reported to it.
     server.listen({ host, port, ipv6Only: family === 6, exclusive: true })
     await once(server, 'listening')

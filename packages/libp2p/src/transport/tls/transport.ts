@@ -17,9 +17,9 @@ import { CODE_P2P, type Multiaddr } from '@multiformats/multiaddr'
 import { dnsAnswers } from '../../dial/dns.ts'
 import { isNear } from '../../dial/logic/dial-order.ts'
 import { TlsAcceptor } from './acceptor.ts'
-import { isTlsAddress, placeOf } from './address.ts'
-import { createIdentity, type Identity, peerOf } from './certificate.ts'
-import { keepAlive, MUX_PROTOCOL, type OnStalled, TlsConnection } from './connection.ts'
+import { isTlsAddress, socketAddressOf } from './address.ts'
+import { createTlsIdentity, type TlsIdentity, verifyCertificate } from './certificate.ts'
+import { enableTcpKeepAlive, MUX_PROTOCOL, type OnStalled, TlsConnection } from './connection.ts'
 import { TlsListener } from './listener.ts'
 
 export interface TlsComponents {
@@ -54,7 +54,7 @@ class TlsTransport implements SecureTransport {
   readonly [serviceCapabilities]: string[] = ['@libp2p/transport']
   readonly #components: TlsComponents
   readonly #onStalled: OnStalled | undefined
-  #identity: Promise<Identity> | undefined
+  #identity: Promise<TlsIdentity> | undefined
 
   constructor(components: TlsComponents, onStalled: OnStalled | undefined) {
     this.#onStalled = onStalled
@@ -82,7 +82,7 @@ class TlsTransport implements SecureTransport {
     await dnsAnswers(address, signal)
     const identity = await this.#own()
     signal.throwIfAborted()
-    const { host, port, family } = placeOf(address)
+    const { host, port, family } = socketAddressOf(address)
     const socket = connect({
       host,
       port,
@@ -95,7 +95,7 @@ class TlsTransport implements SecureTransport {
       if (isNear(address.toString())) expectSoon(socket)
       if (onHandshakeStalled !== undefined) socket.once('connect', () => detectStall(socket, host, port, onHandshakeStalled))
       await secured(socket, signal)
-      const remotePeer = await peerOf(socket.getPeerX509Certificate())
+      const remotePeer = await verifyCertificate(socket.getPeerX509Certificate())
       const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
       if (expected !== undefined && expected !== remotePeer.toString()) throw new Error(`another peer answered there: ${remotePeer}`)
       const log = this.#components.logger.forComponent('libp2p:mosaik:tls')
@@ -108,20 +108,20 @@ class TlsTransport implements SecureTransport {
     }
   }
 
-  #own(): Promise<Identity> {
-    this.#identity ??= createIdentity(this.#components.privateKey)
+  #own(): Promise<TlsIdentity> {
+    this.#identity ??= createTlsIdentity(this.#components.privateKey)
     return this.#identity
   }
 }
 
 function expectSoon(socket: Socket): void {
-  const judge = (): void => {
+  const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
   // The answer may be there already when this process was busy. Node reads it before the next immediate, but Deno needs further iterations of
   // its event loop. A busy period uses up only one of the steps.
   let steps = 0
-  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(judge), STEP_MS)
+  const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
 }
 
@@ -130,7 +130,7 @@ function expectSoon(socket: Socket): void {
  * at once. The peer's process serves its sockets in order, so it closes that connection only after it has answered a handshake that arrived.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
-  keepAlive(socket)
+  enableTcpKeepAlive(socket)
   let isOver = false
   let probe: Socket | undefined
   let timer: NodeJS.Timeout | undefined

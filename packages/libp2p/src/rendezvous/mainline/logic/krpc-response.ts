@@ -14,7 +14,7 @@ const ID_BYTES = 20
  *
  * @param packet a character a byte
  */
-export function isAnswer(packet: string): boolean {
+export function isKrpcResponse(packet: string): boolean {
   try {
     const message = new Reader(packet).read(0)
     if (!(message instanceof Map)) return false
