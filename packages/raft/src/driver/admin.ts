@@ -62,7 +62,7 @@ export class AdminServer {
     if (member === undefined) return GroupCloseReasons.GroupNotFound
     const refusal = await this.#refusal(link.peerId, request, member)
     if (refusal !== undefined) return refusal
-    member.init.logger.info('%s requests %s', link.peerId, request.action)
+    member.env.logger.info('%s requests %s', link.peerId, request.action)
     try {
       if (request.action === 'recover') await member.recover()
       else if (request.action === 'transfer') await member.transfer(request.to)
@@ -75,8 +75,8 @@ export class AdminServer {
     }
   }
 
-  async #refusal(caller: PeerId, request: SteerRequest, { init }: GroupMember): Promise<CloseReason | undefined> {
-    const { key, networkId, me, settings } = init
+  async #refusal(caller: PeerId, request: SteerRequest, { env }: GroupMember): Promise<CloseReason | undefined> {
+    const { key, networkId, me, settings } = env
     const expected = steerProof(secretOf(key), request, { networkId, caller, member: me })
     if (!isSameProof(request.proof, expected)) return GroupCloseReasons.InvalidProof
     if (settings.validators.length === 0) return undefined
@@ -103,7 +103,7 @@ const STALL_MS = 30_000
 
 /** Sends the member's state at one log index, and resolves when the caller has closed the link. Rejects with `ERR_OFFLINE` or `ERR_TIMEOUT`. */
 async function sendState(link: Link, member: GroupMember, isStale: boolean): Promise<void> {
-  const { clock, host } = member.init
+  const { clock, host } = member.env
   const take = (): readonly [StateHead, SnapshotSource] => {
     const { lineage, position } = member.view
     const source = host.source()

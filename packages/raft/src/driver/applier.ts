@@ -1,11 +1,11 @@
-import { canonical, decodeCanonical, type GroupId, type NetworkId } from '@mosaik/core'
+import { canonical, decodeCanonical } from '@mosaik/core'
 import { type BatchOutcome, ClientSessions, type StoredSession } from '../logic/client-sessions.ts'
 import {
   beginsStamps,
   commandAt,
   type CommandsData,
-  entryCountOf,
   type Entry,
+  entryCountOf,
   isLongWork,
   type PieceData,
   type Span,
@@ -15,6 +15,7 @@ import type { Steps } from '../merging.ts'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import type { ReceivedAnnex } from '../wire/annex.ts'
 import { bytes, count, listOf, malformed, UnsupportedError } from '../wire/shape.ts'
+import type { MemberEnvironment } from './context.ts'
 import { StateMerger } from './lineage/state-merger.ts'
 import type { MachineHost } from './machine-host.ts'
 import type { StateReceiver } from './snapshot/installer.ts'
@@ -35,13 +36,7 @@ export interface ApplyListener {
 
 const QUIET: ApplyListener = { opened: () => {}, applied: () => {}, expired: () => {}, restored: () => {} }
 
-export interface ApplierInit {
-  readonly host: MachineHost
-  /** Is told what becomes of commands. */
-  readonly listener: ApplyListener
-  readonly groupId: GroupId
-  readonly networkId: NetworkId
-}
+type ApplierEnvironment = Pick<MemberEnvironment, 'host' | 'groupId' | 'networkId'>
 
 export interface ApplyOptions {
   /** Tells no caller: the entries are not known to be committed, or have been applied before. Default false. */
@@ -54,20 +49,22 @@ const MACHINE = 1
 /** The replicated state of a member: the user's machine, and which commands it has had. */
 export class Applier {
   readonly merger: StateMerger
-  readonly #init: ApplierInit
+  readonly #env: ApplierEnvironment
+  readonly #listener: ApplyListener
   readonly #sessions = new ClientSessions()
   /** The machine as it was before the first command. */
   readonly #genesis: SnapshotSource
 
-  constructor(init: ApplierInit) {
-    this.#init = init
-    this.merger = new StateMerger(init.host.merging)
-    this.#genesis = init.host.source()
+  constructor(env: ApplierEnvironment, listener: ApplyListener) {
+    this.#env = env
+    this.#listener = listener
+    this.merger = new StateMerger(env.host.merging)
+    this.#genesis = env.host.source()
   }
 
   /** Applies entries of which none is long work. Throws `ERR_GROUP_FAILED`. */
   apply(entries: readonly Span[], options?: ApplyOptions): void {
-    const listener = options?.isQuiet === true ? QUIET : this.#init.listener
+    const listener = options?.isQuiet === true ? QUIET : this.#listener
     for (const { index, term, data } of entries) {
       if (data.kind === 'commands') this.#applyBatch(index, term, data, listener)
       else if (data.kind === 'run')
@@ -108,13 +105,13 @@ export class Applier {
 
   /** Views of the whole state as it is now: sessions and machine, the same items on every member. Throws `ERR_GROUP_FAILED`. */
   view(): readonly SnapshotSource[] {
-    const { host } = this.#init
+    const { host } = this.#env
     return [sessionSource(this.#sessions.store(), host), host.source()]
   }
 
   /** Builds another state aside. Throws `ERR_GROUP_FAILED`, and `ERR_PROTOCOL` for items that are none of a state. */
   receiver(annex?: ReceivedAnnex, options?: ApplyOptions): StateReceiver {
-    const { host } = this.#init
+    const { host } = this.#env
     const sessions = new SessionReceiver(host)
     const machine = host.receiver(annex?.stamps)
     return {
@@ -126,7 +123,7 @@ export class Applier {
       commit: () => {
         machine.commit()
         this.merger.restore(annex)
-        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#init.listener)
+        this.#restore(sessions.sessions, options?.isQuiet === true ? QUIET : this.#listener)
         return this.view()
       },
     }
@@ -134,7 +131,7 @@ export class Applier {
 
   /** Back to before the first command. */
   reset(): void {
-    const machine = this.#init.host.receiver()
+    const machine = this.#env.host.receiver()
     machine.add([...this.#genesis.items()])
     machine.commit()
     this.merger.restore(undefined)
@@ -167,7 +164,7 @@ export class Applier {
 
   /** Runs the commands of a batch, and returns their replies; none if a merge has brought the effect of any of them. */
   #run(index: Index, term: number, data: CommandsData): readonly unknown[] {
-    const { host, groupId, networkId } = this.#init
+    const { host, groupId, networkId } = this.#env
     const { merger } = this
     const { payloads } = data
     const { session, number } = data.caller ?? data

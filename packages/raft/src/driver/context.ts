@@ -1,13 +1,21 @@
-import type { Clock, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
-import type { Bonds, GroupLabel } from '../bond/types.ts'
-import type { GroupSettings } from '../options.ts'
+import type { Clock, CloseReason, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
+import type { Bonds, GroupLabel, Membership } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
+import type { Core } from '../logic/core.ts'
+import type { RestoredState } from '../logic/effects.ts'
+import type { Holdings } from '../logic/lineage/state.ts'
+import type { Preference } from '../logic/options.ts'
+import type { State } from '../logic/state.ts'
+import type { GroupSettings } from '../options.ts'
 import type { LogStore } from '../storage/types.ts'
 import type { GroupTransition } from '../types.ts'
-import type { MachineHost } from './machine-host.ts'
-import type { GroupMetrics } from './status/metrics.ts'
-import type { Ticker } from './ticker.ts'
 import type { BackgroundQueue } from './background-queue.ts'
+import type { LogWriter } from './log-writer.ts'
+import type { MachineHost } from './machine-host.ts'
+import type { Runner } from './runner.ts'
+import type { GroupMetrics } from './status/metrics.ts'
+import type { MemberView } from './status/view.ts'
+import type { Ticker } from './ticker.ts'
 
 /** What a member of a group is made of. */
 export interface MemberEnvironment {
@@ -43,4 +51,83 @@ export interface MemberEnvironment {
   readonly onTransition: (transition: GroupTransition) => void
   /** It is over: closed, or failed. */
   readonly onEnd: () => void
+}
+
+/**
+ * One incarnation of a member: a Raft core with its log writer, bonds and timers. A member that loses entries that it
+ * has acknowledged, or that moves to another lineage, continues as a new incarnation with a new id.
+ */
+export interface Incarnation {
+  readonly id: string
+  readonly core: Core
+  readonly runner: Runner
+  readonly writer: LogWriter
+  readonly membership: Membership
+  /** Bonded peers that have announced that they are handing over writes from another lineage. */
+  readonly handingOver: ReadonlySet<PeerId>
+  /**
+   * Advances the core's time. The member calls this twice per heartbeat interval; an idle core skips most ticks.
+   * `heard` maps each bonded peer to the ms since its last contact.
+   */
+  tick(now: number, heard: ReadonlyMap<PeerId, number>): void
+  /** Schedules an extra tick in `ms`, replacing any extra tick that is already scheduled. */
+  tickIn(ms: number): void
+  /** Whether the group is idle and its bonds are healthy, so that this member can tick rarely. */
+  canQuiesce(heard: ReadonlyMap<PeerId, number>): boolean
+  /** Reports to the core and the peers what this member could contribute to a merge, if that has changed. */
+  report(holdings: Holdings, isHandingOver: boolean): void
+  /** Raises this member's preference for voting and leading. */
+  prefer(preference: Preference): void
+  /** Sends a snapshot frame, which bypasses the core. Returns false if the frame was dropped. */
+  sendFrame(peer: PeerId, bytes: Uint8Array): boolean
+  /** Starts to leave the group. With `force`, the core announces its departure without handing over first. */
+  close(force: boolean): void
+  /** Ends this incarnation immediately. Its store keeps everything that was written. */
+  stop(reason?: CloseReason): Promise<void>
+}
+
+/**
+ * The state and operations that all components of one member share. `GroupMember` implements it and passes itself to
+ * each component. A component that calls other components lists them in an interface that extends this one.
+ */
+export interface DriverContext {
+  readonly env: MemberEnvironment
+  readonly view: MemberView
+  /** The current incarnation. Undefined until the store is open, and between two incarnations. */
+  readonly incarnation: Incarnation | undefined
+  /** The Raft state of the current incarnation, if there is one. */
+  readonly state: Readonly<State> | undefined
+  /** The highest preference for voting and leading among this member's handles. */
+  readonly preference: Preference
+  /** The error with which this member was closed or failed. Undefined while it runs. */
+  readonly ended: Error | undefined
+  /**
+   * Whether this member holds writes from another lineage that its current lineage may lack. New commands and strong
+   * reads wait for those writes, which preserves their order.
+   */
+  readonly isHandingOver: boolean
+  /** Describes, for error messages, why this member cannot complete calls now. */
+  missing(): string
+  /** Returns a random id for an incarnation or a client session. */
+  newId(): string
+  /** Resumes regular ticks if this member is quiescent. */
+  wake(): void
+  /** Passes this member's current holdings to `Incarnation.report`. */
+  reportHoldings(): void
+  /** Called when the current lineage has merged the state that this member had in `lineages`. */
+  onMerged(lineages: readonly string[]): void
+  /** Starts an incarnation, from `restored` or with an empty log. */
+  startIncarnation(id: string, restored: RestoredState | undefined): void
+  /**
+   * Ends the current incarnation, and resolves when all its committed entries are applied. Pending calls wait for the
+   * next incarnation.
+   */
+  stopIncarnation(reason: CloseReason): Promise<void>
+  /**
+   * Restarts this member as a new incarnation with an empty log, because entries that it acknowledged are lost or no
+   * longer count. `isSound` is true if its state still matches its log.
+   */
+  rejoin(reason: CloseReason, isSound: boolean): void
+  /** Stops this member with `error`. The node's other groups continue. */
+  fail(error: Error): void
 }

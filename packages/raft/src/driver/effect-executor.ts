@@ -1,5 +1,7 @@
-import { type CloseReason, CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
+import { CloseReasons, MosaikError, type PeerId } from '@mosaik/core'
+import type { Effect, SendEffect } from '../logic/effects.ts'
 import { type Entry, isLongWork, isRun, lastIndexOf, type Span } from '../logic/entry.ts'
+import type { Lineage } from '../logic/lineage/lineage.ts'
 import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
 import type { Steps } from '../merging.ts'
 import { compactEntryData } from '../wire/entry-codec.ts'
@@ -7,150 +9,146 @@ import type { Applier } from './applier.ts'
 import { ApplyQueue } from './apply-queue.ts'
 import type { PendingProposals } from './calls/pending-proposals.ts'
 import type { PendingReads } from './calls/pending-reads.ts'
-import type { MemberEnvironment } from './context.ts'
-import type { Incarnation, Wanted } from './incarnation.ts'
+import type { DriverContext, Incarnation } from './context.ts'
 import type { Contributor } from './lineage/contributor.ts'
 import { lineageEvent, TransitionReporter } from './lineage/events.ts'
 import type { LineageMigration } from './lineage/migration.ts'
 import type { Resubmission } from './lineage/resubmission.ts'
+import type { GracefulShutdown } from './shutdown.ts'
 import type { SnapshotManager } from './snapshot/manager.ts'
-import type { MemberView } from './status/view.ts'
 
-export interface PerformerInit {
-  readonly member: MemberEnvironment
-  readonly view: MemberView
+interface ExecutorContext extends DriverContext {
   readonly calls: PendingProposals
   readonly reads: PendingReads
-  readonly resubmission: Resubmission
-  readonly contributor: Contributor
   readonly applier: Applier
   readonly snapshots: SnapshotManager
+  readonly resubmission: Resubmission
+  readonly contributor: Contributor
   readonly migration: LineageMigration
-  /** The one that is lived now. */
-  readonly life: () => Incarnation | undefined
-  /** The entries that this member acknowledged are gone or no longer count. `isSound` says that its state matches its log. */
-  readonly onForfeited: (reason: CloseReason, isSound: boolean) => void
-  /** The state has been replaced, or has got stamps. */
-  readonly onReplaced: () => void
-  /** The group has let it go. */
-  readonly onDeparted: () => void
-  readonly onFailed: (error: Error) => void
+  readonly shutdown: GracefulShutdown
 }
 
+const STALLED = 'the store has not completed a write for %d ms; check the disk. A leader hands over if the other voters can continue'
 const POSTPONED =
   'the lineages %s and %s stay apart, since voters of an earlier version cannot merge them without losing writes; upgrade all members'
 
 /** Before a member applies this many entries it sends its acknowledgements, so that the leader does not wait for the member's machine. */
 const LONG_APPLY = 32
 
-/** Effects that are rare in every group. */
-type Rare = Exclude<Wanted, { type: 'apply' | 'committed' | 'accepted' | 'refused' | 'read-ready' | 'read-refused' | 'role' | 'leader' }>
-
 /** Does what the core of a member has decided. */
 export class EffectExecutor {
   readonly queue: ApplyQueue
-  readonly #init: PerformerInit
+  readonly #context: ExecutorContext
   readonly #transitions: TransitionReporter
 
-  constructor(init: PerformerInit) {
-    this.#init = init
-    this.#transitions = new TransitionReporter(init.member)
-    this.queue = new ApplyQueue(init.member.background, init.onFailed)
+  constructor(context: ExecutorContext) {
+    this.#context = context
+    this.#transitions = new TransitionReporter(context.env)
+    this.queue = new ApplyQueue(context.env.background, (error) => context.fail(error))
   }
 
-  perform(effect: Wanted): void {
-    const { view, calls, reads, member } = this.#init
-    const { metrics } = member
-    // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- #performRare has the others, all of them
+  /** Executes one effect of `incarnation`'s core. The most frequent effects come first. The runner handles `send` itself. */
+  execute(effect: Exclude<Effect, SendEffect>, incarnation: Incarnation): void {
+    const context = this.#context
+    const { env, view, calls, reads } = context
     switch (effect.type) {
+      case 'persist': {
+        const last = effect.entries.at(-1)
+        if (last !== undefined && incarnation.core.state.leading !== undefined) env.metrics.commits.begin(lastIndexOf(last))
+        return incarnation.writer.persist(effect)
+      }
       case 'apply':
-        if (lengthOf(effect.entries) >= LONG_APPLY) member.sendNow()
+        if (lengthOf(effect.entries) >= LONG_APPLY) env.sendNow()
         return this.queue.push(() => this.#apply(effect.entries))
       case 'committed':
-        metrics.commits.reached(effect.index)
+        env.metrics.commits.reached(effect.index)
         return view.committed.set(effect.index)
       case 'accepted':
-        metrics.forwards.completed(effect.id)
+        env.metrics.forwards.completed(effect.id)
         return calls.accepted(effect.id, effect.index)
-      case 'refused':
-        if (effect.id === 0) this.#init.contributor.lost()
-        return calls.markRetry()
       case 'read-ready':
         return reads.ready(effect.id)
+      case 'refused':
+        if (effect.id === 0) context.contributor.lost()
+        return calls.markRetry()
       case 'read-refused':
         return reads.refused(effect.id)
+      case 'prune':
+        return incarnation.writer.prune(effect.upTo)
+      case 'tick-in':
+        return incarnation.tickIn(effect.ms)
       case 'role':
-        metrics.role(effect.role)
+        env.metrics.role(effect.role)
         return view.role.set(effect.role)
       case 'leader':
         this.leaderChanged(effect.leader)
-        this.#transitions.leaderChanged(effect.leader, this.#init.life()?.core.state.lineage?.id, effect.term)
+        this.#transitions.leaderChanged(effect.leader, context.state?.lineage?.id, effect.term)
         return view.events.publish({ type: 'leader', leader: effect.leader, term: effect.term })
-      default:
-        return this.#performRare(effect)
-    }
-  }
-
-  /** Who leads, or that nobody is known to. */
-  leaderChanged(leader: PeerId | undefined): void {
-    const { view, calls, reads, resubmission, member, life } = this.#init
-    member.metrics.leaderChanged(leader)
-    if (leader === undefined) reads.restart()
-    view.leaderChanged(leader)
-    life()?.runner.withdraw()
-    for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)
-    this.#init.contributor.wake()
-  }
-
-  #performRare(effect: Rare): void {
-    const { view, snapshots, member, migration, onFailed, onForfeited, onDeparted } = this.#init
-    const { metrics } = member
-    const life = this.#init.life()
-    switch (effect.type) {
       case 'membership':
-        if (life === undefined) return
-        life.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== member.me))
-        return view.look(life)
-      case 'lineage': {
-        this.#transitions.entered(effect.lineage, view.lineage, life?.core.state.leading !== undefined)
-        view.lineage = effect.lineage.id
-        metrics.count('raft.lineages')
-        if (effect.lineage.parent !== undefined) metrics.count('raft.lineages.recovered')
-        return view.events.publish(lineageEvent(effect.lineage))
-      }
+        incarnation.membership.want(effect.configuration.voters.map(({ peerId }) => peerId).filter((peer) => peer !== env.me))
+        return view.update(incarnation)
       case 'take-snapshot':
-        return this.queue.push(() => this.#takeSnapshot(effect.snapshot, life))
+        return this.queue.push(() => this.#takeSnapshot(effect.snapshot, incarnation))
       case 'snapshot-settled':
-        return life?.writer.saving(snapshots.settle(effect.snapshot))
+        return incarnation.writer.saving(context.snapshots.settle(effect.snapshot))
       case 'need-snapshot':
-        return this.#fetchSnapshot(effect.snapshot, life)
-      case 'ended':
-        return member.logger.info('history %s ends here, and is taken in by %s', view.lineage, effect.by)
-      case 'merge-postponed':
-        return member.logger.warn(POSTPONED, view.lineage, effect.other)
-      case 'need-successor':
-        return migration.begin(effect)
+        return this.#fetchSnapshot(effect.snapshot, incarnation)
+      case 'store-stalled':
+        return env.logger.warn(STALLED, Math.round(effect.ms))
       case 'breach':
-        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
+        return context.rejoin({ ...CloseReasons.ProtocolViolation, detail: effect.reason }, true)
       case 'diverged':
-        metrics.count('raft.diverged')
-        view.events.publish({ type: 'diverged', peerId: effect.peerId, index: effect.index })
-        return onForfeited({ ...CloseReasons.ProtocolViolation, detail: `its log or state differs at ${effect.index}` }, false)
+        return this.#onDiverged(effect.peerId, effect.index)
       case 'fatal':
-        return onFailed(new MosaikError('ERR_GROUP_FAILED', effect.reason))
+        return context.fail(new MosaikError('ERR_GROUP_FAILED', effect.reason))
       case 'departed':
-        return onDeparted()
+        return context.shutdown.end()
+      case 'lineage':
+        return this.#enterLineage(effect.lineage, incarnation)
+      case 'ended':
+        return env.logger.info('history %s ends here, and is taken in by %s', view.lineage, effect.by)
+      case 'merge-postponed':
+        return env.logger.warn(POSTPONED, view.lineage, effect.other)
+      case 'need-successor':
+        return context.migration.begin(effect)
       default:
         effect satisfies never
     }
+  }
+
+  /** Notifies all components of the new leader, or that no leader is known. */
+  leaderChanged(leader: PeerId | undefined): void {
+    const { env, view, calls, reads, resubmission, contributor } = this.#context
+    env.metrics.leaderChanged(leader)
+    if (leader === undefined) reads.restart()
+    view.leaderChanged(leader)
+    this.#context.incarnation?.runner.withdraw()
+    for (const waiting of [calls, resubmission, reads]) waiting.leaderChanged(leader !== undefined)
+    contributor.wake()
+  }
+
+  #enterLineage(lineage: Lineage, { core }: Incarnation): void {
+    const { env, view } = this.#context
+    this.#transitions.entered(lineage, view.lineage, core.state.leading !== undefined)
+    view.lineage = lineage.id
+    env.metrics.count('raft.lineages')
+    if (lineage.parent !== undefined) env.metrics.count('raft.lineages.recovered')
+    view.events.publish(lineageEvent(lineage))
+  }
+
+  #onDiverged(peerId: PeerId, index: number): void {
+    const { env, view } = this.#context
+    env.metrics.count('raft.diverged')
+    view.events.publish({ type: 'diverged', peerId, index })
+    this.#context.rejoin({ ...CloseReasons.ProtocolViolation, detail: `its log or state differs at ${index}` }, false)
   }
 
   #apply(entries: readonly Span[]): Steps<void> | void {
     const last = entries.at(-1)
     if (last === undefined) return
     if (!isRun(last) && isLongWork(last.data)) return this.#applyLong(last)
-    const { applier, member } = this.#init
-    const { metrics, clock } = member
+    const { applier, env } = this.#context
+    const { metrics, clock } = env
     const began = clock.monotonic()
     applier.apply(entries)
     metrics.appliedSince(began)
@@ -159,49 +157,49 @@ export class EffectExecutor {
   }
 
   *#applyLong(entry: Entry): Steps<void> {
-    const { applier, life, onForfeited, onReplaced } = this.#init
+    const { applier } = this.#context
     if (entry.data.kind === 'piece' && applier.merger.mergesStates && !applier.merger.hasStamps) {
       this.queue.clear()
       const detail = `it has no stamps for the merge at ${entry.index}`
-      return life() === undefined ? undefined : onForfeited({ ...CloseReasons.GracefulShutdown, detail }, false)
+      return this.#context.incarnation === undefined ? undefined : this.#context.rejoin({ ...CloseReasons.GracefulShutdown, detail }, false)
     }
     yield* applier.applyLong(entry)
-    onReplaced()
+    this.#context.reportHoldings()
     this.#applied(entry)
   }
 
   #applied(last: Span): void {
     const [term, index] = [last.term, lastIndexOf(last)]
-    const { view, life, contributor } = this.#init
+    const { view, contributor } = this.#context
     view.position.set({ term, index })
-    life()?.runner.submit({ type: 'applied', index })
+    this.#context.incarnation?.runner.submit({ type: 'applied', index })
     if (contributor.pending !== undefined) contributor.wake()
   }
 
-  #takeSnapshot(snapshot: SnapshotMeta, life: Incarnation | undefined): void {
-    const { snapshots, applier, onFailed } = this.#init
-    if (this.#init.life() !== life) return
+  #takeSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
+    const { snapshots, applier } = this.#context
+    if (this.#context.incarnation !== incarnation) return
     snapshots.take(snapshot, applier.view()).then(
-      (taken) => taken !== undefined && life?.runner.submit({ type: 'snapshot-taken', index: snapshot.index, ...taken }),
-      (error: unknown) => onFailed(error as Error),
+      (taken) => taken !== undefined && incarnation.runner.submit({ type: 'snapshot-taken', index: snapshot.index, ...taken }),
+      (error: unknown) => this.#context.fail(error as Error),
     )
   }
 
   /** For the life that has asked for it only. */
-  #fetchSnapshot(snapshot: SnapshotMeta, life: Incarnation | undefined): void {
-    const { snapshots, view, onFailed } = this.#init
+  #fetchSnapshot(snapshot: SnapshotMeta, incarnation: Incarnation): void {
+    const { snapshots, view } = this.#context
     const { term, index } = snapshot
     snapshots.fetch(snapshot, {
       onSwapped: () => {
-        if (this.#init.life() !== life) return
+        if (this.#context.incarnation !== incarnation) return
         this.queue.clear()
-        this.#init.onReplaced()
+        this.#context.reportHoldings()
         view.committed.set(index)
         view.position.set({ term, index })
       },
-      onDone: () => life?.runner.submit({ type: 'snapshot-installed', snapshot }),
-      onGivenUp: () => life?.runner.submit({ type: 'snapshot-failed' }),
-      onError: onFailed,
+      onDone: () => incarnation.runner.submit({ type: 'snapshot-installed', snapshot }),
+      onGivenUp: () => incarnation.runner.submit({ type: 'snapshot-failed' }),
+      onError: (error) => this.#context.fail(error),
     })
   }
 }

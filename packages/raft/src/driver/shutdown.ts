@@ -1,30 +1,23 @@
-import { shortId } from '@mosaik/core'
-import type { Clock, Logger } from '@mosaik/core'
+import { shortId, sleep } from '@mosaik/core'
 import { laggingPeers, leavesLastCopy, leavesVoteBehind, peersBehind } from '../logic/membership/departure.ts'
 import type { State } from '../logic/state.ts'
-import type { Incarnation } from './incarnation.ts'
+import type { PendingProposals } from './calls/pending-proposals.ts'
+import type { DriverContext } from './context.ts'
+import type { LineageMigration } from './lineage/migration.ts'
 
 /** Limit of a `close()` that is given no timeout, ms. */
 const DEFAULT_TIMEOUT_MS = 5_000
 /** Part of the time that unfinished merges leave for the handover: half of it, and at most this much, ms. */
 const HANDOVER_MS = 2_000
 
-export interface ClosingInit {
-  readonly clock: Clock
-  readonly logger: Logger
-  /** The current incarnation, if any. */
-  readonly life: () => Incarnation | undefined
-  /** Settles when this member has nothing left to contribute to a merge, or when `signal` aborts. */
-  readonly finishMerges: (signal: AbortSignal) => Promise<void>
-  /** What `finishMerges` has not finished, as a phrase for the warning. */
-  readonly unfinishedMerges: () => string | undefined
-  /** Called once, right before the core begins to leave. */
-  readonly onLeaving: (life: Incarnation) => void
+interface ShutdownContext extends DriverContext {
+  readonly calls: PendingProposals
+  readonly migration: LineageMigration
 }
 
 /** The orderly departure of a member within one deadline: unfinished merges first, then leadership, state and vote. */
 export class GracefulShutdown {
-  readonly #init: ClosingInit
+  readonly #context: ShutdownContext
   readonly #merging = new AbortController()
   readonly #departed = Promise.withResolvers<void>()
   #cancelTimers: (() => void)[] = []
@@ -32,8 +25,8 @@ export class GracefulShutdown {
   #isOver = false
   #isLate = false
 
-  constructor(init: ClosingInit) {
-    this.#init = init
+  constructor(context: ShutdownContext) {
+    this.#context = context
   }
 
   get hasBegun(): boolean {
@@ -55,13 +48,13 @@ export class GracefulShutdown {
   }
 
   #limit(ms: number): void {
-    const { clock } = this.#init
+    const { clock } = this.#context.env
     for (const cancel of this.#cancelTimers) cancel()
     this.#cancelTimers = [
       clock.after(ms - Math.min(ms / 2, HANDOVER_MS), () => this.#merging.abort()),
       clock.after(ms, () => {
         this.#isLate = true
-        this.#init.life()?.close(true)
+        this.#context.incarnation?.close(true)
         clock.turn(() => this.end()) // after the core has sent its goodbye
       }),
     ]
@@ -71,23 +64,32 @@ export class GracefulShutdown {
     if (this.#isOver) return
     const { signal } = this.#merging
     const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }))
-    await Promise.race([aborted, this.#init.finishMerges(signal).catch(() => {})]) // what it leaves undone is in the warning
-    const life = this.#init.life()
-    if (life !== undefined && !this.#isOver) {
-      this.#init.onLeaving(life)
-      life.close(false)
+    await Promise.race([aborted, this.#finishMerges(signal).catch(() => {})]) // what it leaves undone is in the warning
+    const { incarnation, calls } = this.#context
+    if (incarnation !== undefined && !this.#isOver) {
+      calls.flush()
+      const proposal = calls.closingProposal()
+      if (proposal !== undefined) incarnation.runner.propose([proposal])
+      incarnation.close(false)
       await this.#departed.promise
     }
     this.end()
-    this.#warn(life?.core.state as State | undefined)
+    this.#warn(incarnation?.core.state as State | undefined)
+  }
+
+  /** Resolves when this member has nothing left to contribute to a merge. Rejects when `signal` aborts. */
+  async #finishMerges(signal: AbortSignal): Promise<void> {
+    const { env, migration } = this.#context
+    this.#context.wake()
+    while (migration.unfinished() !== undefined) await sleep(env.clock, env.settings.timing.heartbeatInterval / 10, { signal })
   }
 
   #warn(s: State | undefined): void {
-    const { logger, unfinishedMerges } = this.#init
-    const remaining = [unfinishedMerges() ?? [], s?.closing === undefined ? [] : remainingWork(s)].flat()
+    const { env, migration } = this.#context
+    const remaining = [migration.unfinished() ?? [], s?.closing === undefined ? [] : remainingWork(s)].flat()
     if (remaining.length === 0) return
     const advice = this.#isLate ? 'Give network.close() a longer timeout' : 'Close members while the group has a leader'
-    logger.warn('this member was closed with work remaining: %s. %s', remaining.join('; '), advice)
+    env.logger.warn('this member was closed with work remaining: %s. %s', remaining.join('; '), advice)
   }
 }
 

@@ -1,8 +1,12 @@
 import { canonical, type Clock, decodeCanonical, type Logger, MosaikError } from '@mosaik/core'
 import { groupHint } from '../group-id.ts'
 import type { GroupKey } from '../group-key.ts'
-import type { LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
-import { toCanonical, type Shape, UnsupportedError } from '../wire/shape.ts'
+import type { HardState, RestoredState } from '../logic/effects.ts'
+import type { SnapshotMeta } from '../logic/snapshot-meta.ts'
+import type { LogEntry, LogStore, NewSnapshot, Opened, OpenOptions } from '../storage/types.ts'
+import { decodeEntryData, lineageShape, memberShape } from '../wire/entry-codec.ts'
+import { snapshotShape } from '../wire/message-codec.ts'
+import { count, incarnationShape, maybe, record, type Shape, toCanonical, UnsupportedError } from '../wire/shape.ts'
 
 /** How long a member that ends waits for its store to finish opening and to close. */
 const CLOSE_MS = 3_000
@@ -101,4 +105,51 @@ export function unreadable(what: string, cause: unknown): MosaikError {
       : `the ${what} in this store cannot be read (${detail}): another program has written it, or the store returns other bytes than it was given. ` +
         'Check which store this is; to join without it, give this node another one and keep this one'
   return new MosaikError('ERR_STORAGE', message, { cause })
+}
+
+/** What a store keeps beside entries: the core's hard state and which life of the node it belongs to. */
+export interface StoredState extends HardState {
+  readonly incarnation: string
+}
+
+const storedStateShape: Shape<StoredState> = record<StoredState>({
+  incarnation: incarnationShape,
+  lineage: maybe(lineageShape),
+  term: count,
+  vote: maybe(memberShape),
+  commit: count,
+})
+
+/** Throws `ERR_STORAGE`. */
+export const decodeStoredState = (bytes: Uint8Array): StoredState => decodeStored(bytes, 'hard state', storedStateShape)
+
+export const encodeStoredState = (state: StoredState): Uint8Array => canonical(toCanonical(state))
+
+const storedSnapshotShape = record<{ incarnation: string; snapshot: SnapshotMeta }>({
+  incarnation: incarnationShape,
+  snapshot: snapshotShape,
+})
+
+/** What an open store remembers, with the incarnation that it belongs to. */
+export async function restoreFrom(
+  store: LogStore,
+): Promise<{ readonly incarnation: string; readonly restored: RestoredState } | undefined> {
+  if (store.hardState === undefined) return undefined
+  const { incarnation, ...hardState } = decodeStoredState(store.hardState)
+  // One of nothing only ended a history: see `anew`.
+  const isOfNothing = (store.snapshot?.at.index ?? 0) === 0
+  const held =
+    store.snapshot === undefined || isOfNothing ? undefined : decodeStored(store.snapshot.meta, 'head of the snapshot', storedSnapshotShape)
+  const snapshot = held?.incarnation === incarnation ? held.snapshot : undefined
+  // What is kept behind the snapshot is not needed for going on.
+  const entries = await store.entries(Math.max(store.first, (snapshot?.index ?? 0) + 1), store.last.index)
+  return { incarnation, restored: { hardState, snapshot, entries: entries.map(decodeEntry) } }
+}
+
+function decodeEntry({ index, term, bytes }: LogEntry): RestoredState['entries'][number] {
+  try {
+    return { index, term, data: decodeEntryData(bytes) }
+  } catch (cause) {
+    throw unreadable(`entry ${index}`, cause)
+  }
 }

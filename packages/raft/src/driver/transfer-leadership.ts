@@ -1,54 +1,44 @@
-import { deadline, MosaikError } from '@mosaik/core'
-import type { Clock, PeerId, Watch } from '@mosaik/core'
+import { deadline, MosaikError, type PeerId } from '@mosaik/core'
 import type { Member } from '../types.ts'
+import type { DriverContext } from './context.ts'
 
-const HANDOVER_MS = 15_000
-
-export interface HandoverInit {
-  readonly clock: Clock
-  readonly leader: Watch<PeerId | undefined>
-  readonly members: Watch<readonly Member[]>
-  /** Between two tries, ms. */
-  readonly pause: number
-  readonly ask: (to: PeerId | undefined) => void
-  /** What stands in the way, in words. */
-  readonly missing: () => string
-}
+const TRANSFER_TIMEOUT_MS = 15_000
 
 /**
  * Hands leadership to `to`, or to anybody else. Asks again while nothing comes of it: a leader that is about to change forgets
  * what it was asked. Throws `ERR_TIMEOUT`, and `ERR_INVALID_OPTION` as soon as it is known that `to` only observes.
  */
-export async function handOver(to: PeerId | undefined, init: HandoverInit): Promise<void> {
-  const { clock, leader, pause } = init
+export async function transferAndWait(to: PeerId | undefined, context: DriverContext): Promise<void> {
+  const { clock, settings } = context.env
+  const { leader } = context.view
   const before = leader.value
   const isDone = (now: PeerId | undefined): boolean => now !== undefined && (to === undefined ? now !== before : now === to)
   if (isDone(before)) return
   const hopeless = new AbortController()
   let cancel = (): void => {}
   const ask = (): void => {
-    if (to !== undefined && standingOf(to, init) === 'observer') return hopeless.abort(observes(to))
-    init.ask(to)
-    cancel = clock.after(pause, ask)
+    if (to !== undefined && standingOf(to, context) === 'observer') return hopeless.abort(observes(to))
+    context.incarnation?.runner.submit({ type: 'transfer', to })
+    cancel = clock.after(2 * settings.timing.electionTimeout, ask)
   }
   ask()
   try {
     const done = (signal: AbortSignal): Promise<unknown> => leader.until(isDone, { signal })
-    await deadline(clock, HANDOVER_MS, done, () => tooLate(to, init), { signal: hopeless.signal })
+    await deadline(clock, TRANSFER_TIMEOUT_MS, done, () => tooLate(to, context), { signal: hopeless.signal })
   } finally {
     cancel()
   }
 }
 
 /** Whoever else has no vote may get one. */
-function standingOf(peer: PeerId, { members }: HandoverInit): Member['standing'] | undefined {
-  return members.value.find(({ peerId }) => peerId === peer)?.standing
+function standingOf(peer: PeerId, { view }: DriverContext): Member['standing'] | undefined {
+  return view.members.value.find(({ peerId }) => peerId === peer)?.standing
 }
 
-function tooLate(to: PeerId | undefined, init: HandoverInit): MosaikError {
-  const standing = to === undefined ? 'voter' : standingOf(to, init)
-  const why = standing === 'voter' ? init.missing() : standing === undefined ? 'it is not here' : 'it has not been given a vote'
-  return new MosaikError('ERR_TIMEOUT', `leadership was not handed to ${to ?? 'another member'} within ${HANDOVER_MS} ms: ${why}`)
+function tooLate(to: PeerId | undefined, context: DriverContext): MosaikError {
+  const standing = to === undefined ? 'voter' : standingOf(to, context)
+  const why = standing === 'voter' ? context.missing() : standing === undefined ? 'it is not here' : 'it has not been given a vote'
+  return new MosaikError('ERR_TIMEOUT', `leadership was not handed to ${to ?? 'another member'} within ${TRANSFER_TIMEOUT_MS} ms: ${why}`)
 }
 
 function observes(peer: PeerId): MosaikError {

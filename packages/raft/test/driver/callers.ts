@@ -3,13 +3,14 @@ import { Applier } from '../../src/driver/applier.ts'
 import type { CallMethod, CallOutcome } from '../../src/driver/calls/call.ts'
 import { PendingProposals } from '../../src/driver/calls/pending-proposals.ts'
 import { MachineHost } from '../../src/driver/machine-host.ts'
-import { applyPositionOf } from '../../src/logic/apply-position.ts'
 import type { Effect } from '../../src/logic/effects.ts'
 import { lastIndexOf } from '../../src/logic/entry.ts'
+import type { Proposal } from '../../src/logic/messages.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
 import type { SnapshotItem } from '../../src/types.ts'
 import { Journal } from '../group/world.ts'
 import { Cluster, LINEAGE, type Node, type NodeOptions } from '../logic/cluster.ts'
+import { stubContext } from './context.ts'
 
 const TRY_MS = 300
 const EXECUTE: CallMethod<CallOutcome> = {
@@ -33,26 +34,23 @@ export class Caller {
 
   constructor(cluster: Callers, node: Node) {
     const clock = { monotonic: () => cluster.now } as Clock
-    let sessions = 0
-    this.calls = new PendingProposals({
-      clock,
-      afterCalls: () => {},
-      onGathered: () => {},
-      tryTimeout: TRY_MS,
-      propose: (proposals) => cluster.step(node, { type: 'propose', proposals }),
-      newSession: () => `${node.name}.${++sessions}`,
-      standpoint: () => applyPositionOf(node.core.state),
-      isHandingOver: () => false,
+    const parts = {
+      incarnation: { runner: { propose: (proposals: readonly Proposal[]) => cluster.step(node, { type: 'propose', proposals }) } },
+      get state() {
+        return node.core.state
+      },
+      newId: () => node.name,
+      isHandingOver: false,
       missing: () => 'a leader',
-      onFailed: () => {},
-    })
+    }
+    this.calls = new PendingProposals(stubContext({ clock, afterCalls: () => {}, settings: { forwardTimeout: TRY_MS } }, parts))
     const listener = {
       opened: (session: string) => this.calls.opened(session),
       applied: (...given: Parameters<PendingProposals['applied']>) => this.calls.applied(...given),
       expired: (session: string) => this.calls.expired(session),
       restored: () => this.calls.restored(),
     }
-    this.applier = new Applier({ host: this.#host, listener, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId })
+    this.applier = new Applier({ host: this.#host, groupId: LINEAGE as GroupId, networkId: LINEAGE as NetworkId }, listener)
   }
 
   execute(line: string, timeout: number): Called {

@@ -1,17 +1,19 @@
-import { canonical, generateSecretKey, peerIdOf, silentLogger, seededPrng, uniqueId } from '@mosaik/core'
-import type { Clock, GroupId } from '@mosaik/core'
+import { canonical, type Clock, generateSecretKey, peerIdOf, seededPrng, uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
 import type { BondingOptions, Bonds, Membership } from '../../src/bond/types.ts'
-import { groupSettings } from '../../src/options.ts'
-import { Incarnation } from '../../src/driver/incarnation.ts'
+import type { Incarnation } from '../../src/driver/context.ts'
+import { createIncarnation } from '../../src/driver/incarnation.ts'
 import { groupKey } from '../../src/group-key.ts'
-import type { Message, Proposal } from '../../src/logic/messages.ts'
+import type { Effect } from '../../src/logic/effects.ts'
 import { entryCountOf } from '../../src/logic/entry.ts'
+import type { Message, Proposal } from '../../src/logic/messages.ts'
+import { groupSettings } from '../../src/options.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/message-codec.ts'
+import { stubContext } from './context.ts'
 
 const MIB = 1024 * 1024
-const LIFE = '0011223344556677'
+const INCARNATION = '0011223344556677'
 const [me, leader] = [peerIdOf(generateSecretKey()), peerIdOf(generateSecretKey())]
 
 function commands(number: number, session: string, bytes = 1): Proposal {
@@ -43,40 +45,29 @@ async function follower() {
   const bonds = { join: (given: BondingOptions) => ((options = given), membership), heard: () => new Map() } as unknown as Bonds
   const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => 0, after: () => () => {} } as unknown as Clock
   const key = groupKey('forwards')
-  const life = new Incarnation(
-    {
-      me,
-      groupId: uniqueId('group') as GroupId,
-      key,
-      settings: groupSettings({ key }, false),
-      preference: 'normal',
-      clock,
-      prng: seededPrng('forwards'),
-      logger: silentLogger,
-      bonds,
-      processes: undefined,
-      isBootstrapping: () => false,
-      store,
-      perform: () => {},
-      onBonds: () => {},
-      onQuorum: () => {},
-      onActivity: () => {},
-      onBondDown: () => {},
-      onForwardLost: () => void rig.lost++,
-      onAppended: () => {},
-      onFrame: () => {},
-      onFailed: (error) => expect(error).toBeUndefined(),
-    },
-    LIFE,
-    undefined,
-  )
-  const empty = { type: 'append', lineage: uniqueId('lineage'), term: 1, incarnation: LIFE, previous: { term: 0, index: 0 } } as const
-  options?.onUp(leader, canonical({ incarnation: LIFE }))
+  const settings = groupSettings({ key }, false)
+  const env = { me, key, settings, clock, prng: seededPrng('forwards'), bonds, isBootstrapping: () => false, store }
+  const parts = {
+    preference: 'normal',
+    executor: { execute: (effect: Effect, { writer }: Incarnation) => effect.type === 'persist' && writer.persist(effect) },
+    calls: { markRetry: () => void rig.lost++ },
+    contributor: { lost: () => {} },
+    fail: (error: Error) => expect(error).toBeUndefined(),
+  }
+  const incarnation = createIncarnation(stubContext(env, parts), INCARNATION, undefined)
+  const empty = {
+    type: 'append',
+    lineage: uniqueId('lineage'),
+    term: 1,
+    incarnation: INCARNATION,
+    previous: { term: 0, index: 0 },
+  } as const
+  options?.onUp(leader, canonical({ incarnation: INCARNATION }))
   options?.onFrame(leader, encodeMessage({ ...empty, entries: [], commit: 0 } as Message), 'bulk')
   turn()
   await new Promise(setImmediate) // what it has written is durable: nothing is held back for that
   turn()
-  expect(life.core.state.leader).toBe(leader)
+  expect(incarnation.core.state.leader).toBe(leader)
   return rig
 
   function turn(): void {
@@ -84,7 +75,7 @@ async function follower() {
   }
 
   function propose(...proposals: Proposal[]): void {
-    life.runner.propose(proposals)
+    incarnation.runner.propose(proposals)
     turn()
   }
 }

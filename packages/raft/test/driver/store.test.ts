@@ -1,7 +1,6 @@
 import { canonical } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { restoreFrom } from '../../src/driver/incarnation.ts'
-import { encodeStoredState } from '../../src/driver/log-writer.ts'
+import { encodeStoredState, restoreFrom } from '../../src/driver/store.ts'
 import { memoryLog } from '../../src/storage/memory-log.ts'
 import type { LogWrite, NewSnapshot } from '../../src/storage/types.ts'
 import { encodeEntryData } from '../../src/wire/entry-codec.ts'

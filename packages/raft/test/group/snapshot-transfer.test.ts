@@ -1,15 +1,16 @@
-import { type PeerId, silentLogger } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
 import { simWorld, type SimWorld } from '@mosaik/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { SyncSettings } from '../../src/options.ts'
+import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import { type ChunkedState, chunkState } from '../../src/driver/snapshot/chunked-state.ts'
-import { SnapshotFetcher, type FetchProgress } from '../../src/driver/snapshot/fetcher.ts'
+import { type FetchProgress, SnapshotFetcher } from '../../src/driver/snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../../src/driver/snapshot/installer.ts'
 import { SnapshotSender } from '../../src/driver/snapshot/sender.ts'
-import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import type { SnapshotMeta } from '../../src/logic/snapshot-meta.ts'
+import type { SyncSettings } from '../../src/options.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
 import { decodeSnapshotFrame, type SnapshotFrame } from '../../src/wire/snapshot-frames.ts'
+import { stubContext } from '../driver/context.ts'
 
 const CHUNKS = 60
 const MAX_ITEMS = 4
@@ -60,14 +61,14 @@ describe('a fetch', () => {
   const events: string[] = []
   let peers: PeerId[]
   let refused = 0
-  let isOtherLineage: boolean
+  let needsSource: boolean
   let latest: SnapshotFetcher
   /** What a peer says to a question, and after how long; undefined: nothing. */
   let answer: (peer: PeerId, part: number) => { readonly after: number; readonly frame: Partial<SnapshotFrame> } | undefined
 
   beforeEach(() => {
     for (const list of [asked, added, events]) list.length = 0
-    ;[peers, refused, isOtherLineage] = [[LEADER, ONE, OTHER], 0, false]
+    ;[peers, refused, needsSource] = [[LEADER, ONE, OTHER], 0, false]
     answer = (_peer, part) => ({ after: 5, frame: good(part) })
   })
 
@@ -80,22 +81,19 @@ describe('a fetch', () => {
   }
 
   function begin(progress: FetchProgress = emptyProgress()): FetchProgress {
-    latest = new SnapshotFetcher({
-      clock: world.clock,
-      logger: silentLogger,
-      background,
-      sync: SYNC,
-      send: (peer, bytes) => {
-        const { part, index } = decodeSnapshotFrame(bytes) as Ask
-        asked.push({ peer, part })
-        const said = answer(peer, part)
-        if (said !== undefined) world.clock.after(said.after, () => latest.answer(peer, { ...said.frame, index, part } as never))
-        return true
-      },
-      lastPieceAt: () => undefined,
+    const sendFrame = (peer: PeerId, bytes: Uint8Array): boolean => {
+      const { part, index } = decodeSnapshotFrame(bytes) as Ask
+      asked.push({ peer, part })
+      const said = answer(peer, part)
+      if (said !== undefined) world.clock.after(said.after, () => latest.answer(peer, { ...said.frame, index, part } as never))
+      return true
+    }
+    const incarnation = { sendFrame, membership: { lastPieceAt: () => undefined } }
+    const context = stubContext({ clock: world.clock, background, settings: { sync: SYNC } }, { incarnation })
+    context.view.leaderChanged(LEADER)
+    latest = new SnapshotFetcher(context, {
       peers: () => peers,
-      isOtherLineage,
-      leader: () => LEADER,
+      needsSource,
       meta: { index: INDEX, root: state.root } as SnapshotMeta,
       progress,
       onVerified: () => {},
@@ -141,7 +139,7 @@ describe('a fetch', () => {
   })
 
   it.each([true, false])('when nobody is there any more, it gives up soon if it is impatient: %s', async (soon) => {
-    isOtherLineage = soon
+    needsSource = soon
     answer = () => ((peers = []), undefined)
     begin()
     await world.run(SYNC.fetchTimeout + 500)
@@ -226,14 +224,9 @@ describe('a server', () => {
 
   beforeEach(() => {
     sent.length = 0
-    server = new SnapshotSender({
-      clock: world.clock,
-      logger: silentLogger,
-      background,
-      ttl: SYNC.snapshotTtl,
-      send: (_peer, bytes) => sent.push(decodeSnapshotFrame(bytes)) > 0,
-      onServed: () => {},
-    })
+    const incarnation = { sendFrame: (_peer: PeerId, bytes: Uint8Array) => sent.push(decodeSnapshotFrame(bytes)) > 0 }
+    const context = stubContext({ clock: world.clock, background, settings: { sync: SYNC } }, { incarnation })
+    server = new SnapshotSender(context, { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 })
   })
 
   async function ask(index: number, part: number): Promise<string> {

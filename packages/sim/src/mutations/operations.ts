@@ -99,8 +99,8 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'close-abandons-merge',
-    file: 'raft/src/driver/member.ts',
-    find: 'while (this.#migration.unfinished() !== undefined)',
+    file: 'raft/src/driver/shutdown.ts',
+    find: 'while (migration.unfinished() !== undefined)',
     replacement: 'while (false)',
     invariant: 'nothing-lost',
     seed: 50,
@@ -210,7 +210,7 @@ export const OPERATIONS_FAULTS: readonly Fault[] = [
   {
     name: 'strong-read-overtakes-merge',
     file: 'raft/src/driver/calls/pending-reads.ts',
-    find: 'if (this.#init.isHandingOver()) return',
+    find: 'if (this.#context.isHandingOver) return',
     replacement: '',
     invariant: 'nothing-lost',
     seed: 48,

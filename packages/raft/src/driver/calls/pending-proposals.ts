@@ -1,12 +1,13 @@
 import { type CallSite, type Clock, createFifo, MosaikError } from '@mosaik/core'
-import type { ApplyPosition } from '../../logic/apply-position.ts'
+import { type ApplyPosition, applyPositionOf } from '../../logic/apply-position.ts'
 import { entryCountOf } from '../../logic/entry.ts'
 import type { Proposal } from '../../logic/messages.ts'
 import type { Index, Term } from '../../logic/types.ts'
 import { YoungMap } from '../../logic/young-map.ts'
 import { CommandSealer, gatherRuns } from '../../wire/run-codec.ts'
+import type { DriverContext } from '../context.ts'
 import { AbortTracker } from './abort-tracker.ts'
-import { PendingCall, type CallLimits, type CallMethod, type CallOutcome } from './call.ts'
+import { type CallLimits, type CallMethod, type CallOutcome, PendingCall } from './call.ts'
 
 /** Calls that may wait for their fate on one member; one more is refused. */
 export const MAX_CALLS = 65_536
@@ -18,29 +19,6 @@ const WINDOW_BYTES = 8 * 1024 * 1024
 /** About what a frame adds to each proposal. */
 const PROPOSAL_BYTES = 24
 
-export interface CallsInit {
-  readonly clock: Clock
-  /** Runs a task when the program has made the calls of this turn, before the group handles its events. */
-  readonly afterCalls: (task: () => void) => void
-  /** One try takes this long, ms. */
-  readonly tryTimeout: number
-  readonly propose: (proposals: readonly Proposal[]) => void
-  /** Names a session: one for the first command, and another when that has expired. */
-  readonly newSession: () => string
-  /** Undefined while the member has no life in which it could be led. */
-  readonly standpoint: () => ApplyPosition | undefined
-  /** Earlier commands of this member are on their way from an ended history: later ones follow them, so that the order stays. */
-  readonly isHandingOver: () => boolean
-  /** What stands in the way of a leader, for messages. */
-  readonly missing: () => string
-  /** Something waits here, and nothing did before. */
-  readonly onBusy?: () => void
-  /** Called with the number of calls that are proposed as one run. */
-  readonly onGathered: (count: number) => void
-  /** A call has come to nothing, or was not taken. */
-  readonly onFailed: (error: unknown) => void
-}
-
 type AnyCall = PendingCall<unknown>
 
 /**
@@ -49,7 +27,8 @@ type AnyCall = PendingCall<unknown>
  * proposed together, when the turn is over.
  */
 export class PendingProposals {
-  readonly #init: CallsInit
+  readonly #context: DriverContext
+  readonly #clock: Clock
   /** By number of the first command: in the order of the calls. */
   readonly #calls = new YoungMap<number, AnyCall>()
   /** Those that the leader has not been given, in order, with some that are over. */
@@ -60,6 +39,7 @@ export class PendingProposals {
   /** Bytes of those that it has been given and has not appended. */
   #inFlightBytes = 0
   #session: ClientSession
+  #sessionCount = 0
   #next = 1
   /** Nothing below waits. */
   #low = 1
@@ -68,13 +48,18 @@ export class PendingProposals {
   #mustRetry = false
   #error: Error | undefined
 
-  constructor(init: CallsInit) {
-    this.#init = init
-    this.#aborts = new AbortTracker(init.clock, (call, reason) => {
+  constructor(context: DriverContext) {
+    this.#context = context
+    this.#clock = context.env.clock
+    this.#aborts = new AbortTracker(this.#clock, (call, reason) => {
       this.#forget(call.data.number)
       this.#reject(call, reason)
     })
-    this.#session = new ClientSession(init.newSession())
+    this.#session = new ClientSession(this.#newSessionName())
+  }
+
+  #newSessionName(): string {
+    return `${this.#context.newId()}.${++this.#sessionCount}`
   }
 
   get size(): number {
@@ -88,10 +73,10 @@ export class PendingProposals {
     { timeout, signal }: CallLimits,
     site?: CallSite,
   ): Promise<Result> {
-    const call = new PendingCall(method, commands, this.#init.clock.monotonic() + timeout, signal, site)
+    const call = new PendingCall(method, commands, this.#clock.monotonic() + timeout, signal, site)
     const refusal = this.#refusal(signal, commands)
     if (refusal !== undefined) {
-      this.#init.onFailed(refusal.error)
+      this.#context.env.metrics.failed('command', refusal.error)
       call.reject(refusal.error)
       return call.promise
     }
@@ -99,7 +84,7 @@ export class PendingProposals {
     this.#next += payloads.length
     call.data = this.#sealer.seal(this.#session.name, number, this.#lowest(number), payloads)
     if (signal !== undefined) this.#aborts.add(signal, call)
-    if (this.#calls.size === 0) this.#init.onBusy?.()
+    if (this.#calls.size === 0) this.#context.wake()
     this.#calls.set(number, call)
     // Otherwise the call goes out later, with all that waits.
     if (this.#hasLeader && !this.#mustRetry) this.#enqueue(call)
@@ -110,7 +95,7 @@ export class PendingProposals {
     this.#waiting.push(call)
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    this.#init.afterCalls(this.flush)
+    this.#context.env.afterCalls(this.flush)
   }
 
   /** Proposes the calls of this turn now. */
@@ -128,7 +113,7 @@ export class PendingProposals {
   #reject(call: AnyCall, cause: unknown): void {
     const error: unknown = call.signal?.aborted === true ? call.signal.reason : cause
     if (call.signal !== undefined) this.#aborts.release(call.signal, call)
-    this.#init.onFailed(error)
+    this.#context.env.metrics.failed('command', error)
     call.reject(error)
   }
 
@@ -161,7 +146,7 @@ export class PendingProposals {
     if (call === undefined) return
     this.#arrived(call)
     call.accepted = true
-    call.triedAt ??= this.#init.clock.monotonic()
+    call.triedAt ??= this.#clock.monotonic()
     if (call.method.kind === 'feed') {
       this.#calls.delete(number)
       this.#resolve(call, { index, replies: [] })
@@ -181,8 +166,8 @@ export class PendingProposals {
 
   /** The replicated state is another one: a snapshot has taken the place of entries. What it says of this member has been told before. */
   restored(): void {
-    const standpoint = this.#init.standpoint()
-    if (standpoint !== undefined) this.#session.skipped(standpoint)
+    const { state } = this.#context
+    if (state !== undefined) this.#session.skipped(applyPositionOf(state))
   }
 
   /** A batch of this member has been applied here. */
@@ -210,13 +195,13 @@ export class PendingProposals {
   /** Time has passed: tries again what has had no answer, gives up what is due. */
   tick(): void {
     if (this.size === 0 && !this.#mustRetry) return
-    const now = this.#init.clock.monotonic()
+    const now = this.#clock.monotonic()
     const again: AnyCall[] = []
     for (const [number, call] of this.#calls) {
       if (now >= call.deadline) {
         this.#forget(number)
         this.#reject(call, call.sent ? unknown('its deadline has passed', call) : this.#offline(call))
-      } else if (call.triedAt !== undefined && now - call.triedAt >= this.#init.tryTimeout) again.push(call)
+      } else if (call.triedAt !== undefined && now - call.triedAt >= this.#context.env.settings.forwardTimeout) again.push(call)
     }
     if (!this.#hasLeader || (this.size > 0 && !this.#isAdmitted())) return
     const mustResend = this.#mustRetry
@@ -255,7 +240,7 @@ export class PendingProposals {
   #beginSession(): readonly AnyCall[] {
     const calls = [...this.#calls.values()]
     this.#calls.clear()
-    this.#session = new ClientSession(this.#init.newSession())
+    this.#session = new ClientSession(this.#newSessionName())
     this.#next = 1
     this.#low = 1
     for (const call of calls) {
@@ -311,8 +296,8 @@ export class PendingProposals {
 
   /** Whether the session lets commands out now. One that never will is given up. */
   #isAdmitted(): boolean {
-    const standpoint = this.#init.isHandingOver() ? undefined : this.#init.standpoint()
-    const admission = standpoint === undefined ? 'later' : this.#session.admits(standpoint)
+    const state = this.#context.isHandingOver ? undefined : this.#context.state
+    const admission = state === undefined ? 'later' : this.#session.admits(applyPositionOf(state))
     if (admission === 'never') this.expired(this.#session.name)
     if (admission === 'later') this.#mustRetry = true
     return admission === 'now'
@@ -320,23 +305,25 @@ export class PendingProposals {
 
   #propose(calls: readonly AnyCall[], again = false): void {
     if (calls.length === 0) return
-    const now = this.#init.clock.monotonic()
+    const { env, view, incarnation } = this.#context
+    const now = this.#clock.monotonic()
     const batches = calls.map((call) => {
       call.triedAt = now
       call.sent = true
       return call.data
     })
     const proposals = gatherRuns(batches).map((data): Proposal => {
-      if (data.kind === 'run') this.#init.onGathered(entryCountOf(data))
+      if (data.kind === 'run') env.metrics.count('raft.calls.gathered', entryCountOf(data))
       return { id: data.number, data }
     })
     if (!this.#session.isOpen) proposals.unshift({ id: 0, data: { kind: 'session-open', session: this.#session.name } })
     if (again) proposals[0] = { ...(proposals[0] as Proposal), again: true }
-    this.#init.propose(proposals)
+    if (view.role.value !== 'leader') env.metrics.forwards.begin((proposals.at(-1) as Proposal).id)
+    incarnation?.runner.propose(proposals)
   }
 
   #offline({ commands }: AnyCall): MosaikError {
-    return new MosaikError('ERR_OFFLINE', `nothing was sent: ${this.#init.missing()}`, { commands })
+    return new MosaikError('ERR_OFFLINE', `nothing was sent: ${this.#context.missing()}`, { commands })
   }
 }
 

@@ -1,28 +1,10 @@
 import { type Clock, explained, MosaikError } from '@mosaik/core'
-import type { Event } from '../../logic/events.ts'
-import type { LatencySampler } from '../status/metrics.ts'
+import type { DriverContext } from '../context.ts'
 import { AbortTracker, type Waiter } from './abort-tracker.ts'
 import type { CallLimits } from './call.ts'
 
 /** Strong queries that may wait on one member; one more is refused. */
 const MAX_READS = 65_536
-
-export interface ReadsInit {
-  readonly clock: Clock
-  /** Runs a task when the program has made the calls of this turn, before the group handles its events. */
-  readonly afterCalls: (task: () => void) => void
-  readonly submit: (event: Event) => void
-  readonly missing: () => string
-  readonly sampler: LatencySampler
-  /** Whether writes that succeeded on this member are still on their way from another lineage. Reads wait for them. */
-  readonly isHandingOver: () => boolean
-  /** Something waits here, and nothing did before. */
-  readonly onBusy?: () => void
-  /** Called with the number of queries that have shared one confirmation. */
-  readonly onGathered: (count: number) => void
-  /** A query has come to nothing, or was not taken. */
-  readonly onFailed: (error: unknown) => void
-}
 
 interface Read extends Waiter<Read> {
   readonly batch: Batch
@@ -46,7 +28,8 @@ interface Batch {
 
 /** Linearizable reads that wait for their position. Refused ones are asked again until their deadline: a read can be repeated. */
 export class PendingReads {
-  readonly #init: ReadsInit
+  readonly #context: DriverContext
+  readonly #clock: Clock
   readonly #batches = new Map<number, Batch>()
   readonly #aborts: AbortTracker<Read>
   /** The batch that takes new reads. The core has not heard of it yet. */
@@ -56,9 +39,10 @@ export class PendingReads {
   #hasLeader = false
   #error: Error | undefined
 
-  constructor(init: ReadsInit) {
-    this.#init = init
-    this.#aborts = new AbortTracker(init.clock, (read, reason) => this.#fail(read, reason))
+  constructor(context: DriverContext) {
+    this.#context = context
+    this.#clock = context.env.clock
+    this.#aborts = new AbortTracker(this.#clock, (read, reason) => this.#fail(read, reason))
   }
 
   get size(): number {
@@ -71,7 +55,7 @@ export class PendingReads {
       if (signal?.aborted === true) return reject(signal.reason)
       const refusal = this.#refusal()
       if (refusal !== undefined) {
-        this.#init.onFailed(refusal)
+        this.#context.env.metrics.failed('query', refusal)
         return reject(refusal)
       }
       const batch = (this.#open ??= this.#begin())
@@ -81,7 +65,7 @@ export class PendingReads {
         resolve,
         reject,
         signal,
-        deadline: this.#init.clock.monotonic() + timeout,
+        deadline: this.#clock.monotonic() + timeout,
         isOver: false,
         earlier: undefined,
         later: undefined,
@@ -89,7 +73,7 @@ export class PendingReads {
       if (signal !== undefined) this.#aborts.add(signal, read)
       batch.reads.push(read)
       batch.waiting++
-      if (this.#size++ === 0) this.#init.onBusy?.()
+      if (this.#size++ === 0) this.#context.wake()
     })
   }
 
@@ -102,8 +86,8 @@ export class PendingReads {
   #begin(): Batch {
     const batch: Batch = { id: this.#next++, reads: [], waiting: 0, isAsked: false }
     this.#batches.set(batch.id, batch)
-    this.#init.sampler.begin(batch.id)
-    this.#init.afterCalls(() => {
+    this.#context.env.metrics.reads.begin(batch.id)
+    this.#context.env.afterCalls(() => {
       if (this.#open !== batch) return
       this.#open = undefined
       if (batch.waiting === 0) this.#batches.delete(batch.id)
@@ -121,8 +105,8 @@ export class PendingReads {
     const batch = this.#batches.get(id)
     if (batch === undefined) return
     this.#batches.delete(id)
-    this.#init.sampler.completed(id)
-    if (batch.waiting > 1) this.#init.onGathered(batch.waiting)
+    this.#context.env.metrics.reads.completed(id)
+    if (batch.waiting > 1) this.#context.env.metrics.count('raft.reads.gathered', batch.waiting)
     // The map's discarded tables may still refer to the batch, which must not keep the reads alive.
     for (const read of batch.reads.splice(0)) {
       if (!read.isOver && read.signal?.aborted === true) this.#fail(read, read.signal.reason)
@@ -143,11 +127,11 @@ export class PendingReads {
 
   tick(): void {
     if (this.#size === 0) return
-    const now = this.#init.clock.monotonic()
+    const now = this.#clock.monotonic()
     for (const batch of this.#batches.values()) {
       for (const read of batch.reads) {
         if (read.isOver || now < read.deadline) continue
-        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#init.missing()}`))
+        this.#fail(read, new MosaikError('ERR_OFFLINE', `the query was not answered in time: ${this.#context.missing()}`))
       }
       if (batch.waiting < batch.reads.length) batch.reads = batch.reads.filter(({ isOver }) => !isOver)
       if (batch.waiting > 0 && !batch.isAsked && this.#hasLeader) this.#ask(batch)
@@ -166,10 +150,10 @@ export class PendingReads {
   }
 
   #ask(batch: Batch): void {
-    if (this.#init.isHandingOver()) return
+    if (this.#context.isHandingOver) return
     if (this.#open === batch) this.#open = undefined
     batch.isAsked = true
-    this.#init.submit({ type: 'read', id: batch.id })
+    this.#context.incarnation?.runner.submit({ type: 'read', id: batch.id })
   }
 
   #end(read: Read): void {
@@ -186,10 +170,10 @@ export class PendingReads {
     if (batch.waiting === 0) {
       if (this.#open === batch) this.#open = undefined
       this.#batches.delete(batch.id)
-      this.#init.submit({ type: 'cancel-read', id: batch.id })
+      this.#context.incarnation?.runner.submit({ type: 'cancel-read', id: batch.id })
     }
-    this.#init.onFailed(error)
-    const missing = (): string => `waited for the result of a query; ${this.#init.missing()}`
+    this.#context.env.metrics.failed('query', error)
+    const missing = (): string => `waited for the result of a query; ${this.#context.missing()}`
     read.resolve(explained(Promise.reject(error as Error), signal, missing) as never)
   }
 }

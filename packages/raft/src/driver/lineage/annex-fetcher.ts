@@ -1,6 +1,8 @@
-import { type PeerId, silentLogger } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
+import { annexSources } from '../../logic/lineage/stamps.ts'
 import { AnnexReceiver, type ReceivedAnnex } from '../../wire/annex.ts'
-import { SnapshotFetcher, type FetchInit } from '../snapshot/fetcher.ts'
+import type { DriverContext } from '../context.ts'
+import { type FetchRequest, SnapshotFetcher } from '../snapshot/fetcher.ts'
 import { SnapshotInstaller } from '../snapshot/installer.ts'
 
 /** Members that are asked for one annex. */
@@ -8,14 +10,9 @@ const MAX_SOURCES = 8
 /** Pause before the sources are listed again while a peer has not announced its version, ms. */
 const ANNOUNCEMENT_MS = 50
 
-export interface AnnexFetcherInit extends Pick<
-  FetchInit,
-  'clock' | 'logger' | 'background' | 'sync' | 'send' | 'lastPieceAt' | 'meta' | 'onVerified'
-> {
+export interface AnnexRequest extends Pick<FetchRequest, 'meta' | 'onVerified'> {
   /** Members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
-  /** Returns those of `peers` that may have the annex, the best first; undefined while the version of one is not known. */
-  readonly annexSources: (peers: readonly PeerId[]) => readonly PeerId[] | undefined
   /** Gets undefined if the snapshot is only to be had without an annex. */
   readonly onDone: (annex: ReceivedAnnex | undefined) => void
   /** No member has delivered the annex, although the snapshot may have one. */
@@ -24,16 +21,18 @@ export interface AnnexFetcherInit extends Pick<
 
 /** Fetches the annex of a snapshot. No majority has agreed on its root, so all its parts come from one member. */
 export class AnnexFetcher {
-  readonly #init: AnnexFetcherInit
+  readonly #context: DriverContext
+  readonly #request: AnnexRequest
   readonly #tried = new Set<PeerId>()
   /** Whether a member has the snapshot without an annex that this member can read. */
   #isAbsent = false
   #fetch: SnapshotFetcher | undefined
   #cancel: () => void
 
-  constructor(init: AnnexFetcherInit) {
-    this.#init = init
-    this.#cancel = init.clock.after(0, () => this.#tryNext())
+  constructor(context: DriverContext, request: AnnexRequest) {
+    this.#context = context
+    this.#request = request
+    this.#cancel = context.env.clock.after(0, () => this.#tryNext())
   }
 
   answer(...[peer, frame]: Parameters<SnapshotFetcher['answer']>): void {
@@ -50,10 +49,11 @@ export class AnnexFetcher {
   }
 
   #tryNext(): void {
-    const { clock, peers, annexSources, onDone, onGivenUp } = this.#init
+    const { env, state } = this.#context
+    const { peers, onDone, onGivenUp } = this.#request
     const all = peers()
-    const sources = annexSources(all)
-    if (sources === undefined) return void (this.#cancel = clock.after(ANNOUNCEMENT_MS, () => this.#tryNext()))
+    const sources = state === undefined ? [] : annexSources(state, all)
+    if (sources === undefined) return void (this.#cancel = env.clock.after(ANNOUNCEMENT_MS, () => this.#tryNext()))
     const peer = sources.find((each) => !this.#tried.has(each))
     if (peer !== undefined && this.#tried.size < MAX_SOURCES) this.#ask(peer)
     else if (this.#isAbsent || all.length > sources.length) onDone(undefined)
@@ -61,7 +61,8 @@ export class AnnexFetcher {
   }
 
   #ask(peer: PeerId): void {
-    const { clock, logger, meta, sync, peers, onDone } = this.#init
+    const { clock, logger, settings } = this.#context.env
+    const { meta, peers, onVerified, onDone } = this.#request
     this.#tried.add(peer)
     const receiver = new AnnexReceiver()
     const fail = (why: unknown, isAbsent: boolean): void => {
@@ -69,15 +70,17 @@ export class AnnexFetcher {
       this.#isAbsent ||= isAbsent
       this.#cancel = clock.after(0, () => this.#tryNext())
     }
-    this.#fetch = new SnapshotFetcher({
-      ...this.#init,
-      logger: silentLogger,
+    this.#fetch = new SnapshotFetcher(this.#context, {
+      meta,
+      onVerified,
       isAnnex: true,
-      isOtherLineage: true,
+      needsSource: true,
       peers: () => peers().filter((each) => each === peer),
-      leader: () => undefined,
       progress: {
-        installer: new SnapshotInstaller({ add: (section, items) => receiver.add(section, items), commit: () => [] }, sync.fetchBatchSize),
+        installer: new SnapshotInstaller(
+          { add: (section, items) => receiver.add(section, items), commit: () => [] },
+          settings.sync.fetchBatchSize,
+        ),
         hashes: undefined,
       },
       onRefused: () => {},

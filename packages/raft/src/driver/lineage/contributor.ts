@@ -1,13 +1,12 @@
-import { MosaikError } from '@mosaik/core'
-import type { PeerId } from '@mosaik/core'
-import type { PieceData } from '../../logic/entry.ts'
-import type { Proposal } from '../../logic/messages.ts'
-import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
+import { MosaikError, type PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../../logic/apply-position.ts'
+import type { PieceData } from '../../logic/entry.ts'
+import { containmentTestOf } from '../../logic/lineage/unmerged.ts'
 import type { State } from '../../logic/state.ts'
 import type { Contribution } from '../../wire/annex.ts'
 import { MAX_RECORD_BYTES } from '../../wire/entry-codec.ts'
-import type { MemberEnvironment } from '../context.ts'
+import type { Applier } from '../applier.ts'
+import type { DriverContext } from '../context.ts'
 import type { StateMerger } from './state-merger.ts'
 
 /** Bytes of pieces that may be proposed and not yet applied. A larger piece goes alone. */
@@ -26,15 +25,8 @@ interface Window {
   sent: number
 }
 
-export interface ContributorInit {
-  readonly member: MemberEnvironment
-  readonly merger: StateMerger
-  /** The core of the current incarnation, if there is one. */
-  readonly state: () => Readonly<State> | undefined
-  readonly propose: (proposals: readonly Proposal[]) => void
-  /** The lineage has merged `contribution`, or had all of it. */
-  readonly onMerged: (contribution: Contribution) => void
-  readonly onFailed: (error: Error) => void
+interface ContributorContext extends DriverContext {
+  readonly applier: Applier
 }
 
 /**
@@ -42,7 +34,8 @@ export interface ContributorInit {
  * merge. Members with the same state produce the same numbers, so that any of them can continue. The one whose piece was accepted last sends.
  */
 export class Contributor {
-  readonly #init: ContributorInit
+  readonly #context: ContributorContext
+  readonly #merger: StateMerger
   #pending: readonly Contribution[] = []
   #running = new AbortController()
   #wakeUp = Promise.withResolvers<void>()
@@ -64,8 +57,9 @@ export class Contributor {
   /** On the leader: for each contribution that waits, its number of pieces and since when that has not changed. */
   #waiting = new Map<string, { readonly pieces: number; readonly since: number }>()
 
-  constructor(init: ContributorInit) {
-    this.#init = init
+  constructor(context: ContributorContext) {
+    this.#context = context
+    this.#merger = context.applier.merger
   }
 
   /** The states that are not merged yet, in the order in which they are proposed. */
@@ -88,7 +82,7 @@ export class Contributor {
     this.#otherSender = undefined
     const { signal } = (this.#running = new AbortController())
     this.#contribute(contribution, signal).catch((error: unknown) => {
-      if (!signal.aborted) this.#init.onFailed(error as Error)
+      if (!signal.aborted) this.#context.fail(error as Error)
     })
   }
 
@@ -107,7 +101,7 @@ export class Contributor {
     this.#senders.set(session, sender)
     if (session !== this.#pending[0]?.id) return
     this.#progressAt = this.#now
-    this.#isProbing = sender !== this.#init.member.me
+    this.#isProbing = sender !== this.#context.env.me
     this.#otherSender = this.#isProbing ? sender : undefined
     this.wake()
   }
@@ -118,27 +112,28 @@ export class Contributor {
   }
 
   get #now(): number {
-    return this.#init.member.clock.monotonic()
+    return this.#context.env.clock.monotonic()
   }
 
   async #contribute(contribution: Contribution, signal: AbortSignal): Promise<void> {
-    const { merger, member, state, onMerged } = this.#init
+    const { env } = this.#context
+    const merger = this.#merger
     const isDone = (): boolean => merger.isMerged(contribution.id)
     await this.#catchUp(signal)
-    if (!isDone() && !this.#isInLog(contribution) && (await member.background.run(merger.isChangedBy(contribution), signal))) {
-      member.logger.info('this member contributes the state of lineage %s', contribution.lineages.join(', '))
+    if (!isDone() && !this.#isInLog(contribution) && (await env.background.run(merger.isChangedBy(contribution), signal))) {
+      env.logger.info('this member contributes the state of lineage %s', contribution.lineages.join(', '))
       while (!isDone()) await this.#send(contribution, signal)
     }
-    const merged = state()?.applying ?? 0
+    const merged = this.#context.state?.applying ?? 0
     await this.#until((s) => s.stored >= merged, signal)
     this.#pending = this.#pending.filter((each) => each !== contribution)
     if (!signal.aborted) this.start()
-    onMerged(contribution)
+    this.#context.onMerged(contribution.lineages)
   }
 
   /** Whether the lineage has applied the very log that made the state. That holds even where its coverage has forgotten the stamps. */
   #isInLog({ lastWrite }: Contribution): boolean {
-    const state = this.#init.state()
+    const state = this.#context.state
     if (lastWrite === undefined || state === undefined || lastWrite.number > state.applied) return false
     return containmentTestOf({ line: state.log.binding.line, terms: state.log.termsUpTo(state.applied) })(lastWrite)
   }
@@ -150,13 +145,14 @@ export class Contributor {
       const { isCurrent, reached } = applyPositionOf(s)
       if (s.leader === undefined || !isCurrent) return false
       target = Math.min(target, reached)
-      return s.applied >= target && this.#init.merger.hasStamps
+      return s.applied >= target && this.#merger.hasStamps
     }, signal)
   }
 
   /** Sends the pieces that the lineage lacks. Returns when they are merged, or when the lineage has dropped earlier ones. */
   async #send(contribution: Contribution, signal: AbortSignal): Promise<void> {
-    const { merger, member } = this.#init
+    const { env } = this.#context
+    const merger = this.#merger
     const { id } = contribution
     const pieces = this.#pieces(contribution)
     const window: Window = { pieces: [], sent: 0 }
@@ -171,7 +167,7 @@ export class Contributor {
       else {
         if (piece.number >= staged)
           window.pieces.push(piece.part === 'entries' ? { ...piece, record: merger.abridge(piece.record) } : piece)
-        await member.background.next()
+        await env.background.next()
         signal.throwIfAborted()
       }
     }
@@ -179,18 +175,18 @@ export class Contributor {
 
   /** Whether there is a leader, and no other member is sending the same state. A sender without a bond is given less time. */
   #maySend(): boolean {
-    const state = this.#init.state()
+    const state = this.#context.state
     if (state?.leader === undefined || state.installing !== undefined) return false
     if (this.#otherSender === undefined) return true
     return (
-      this.#now - this.#progressAt >= (state.peers.has(this.#otherSender) ? SILENT_AFTER : 1) * this.#init.member.settings.forwardTimeout
+      this.#now - this.#progressAt >= (state.peers.has(this.#otherSender) ? SILENT_AFTER : 1) * this.#context.env.settings.forwardTimeout
     )
   }
 
   /** Proposes the pieces of the window that may be under way now. */
   #flush(window: Window): void {
-    const { forwardTimeout } = this.#init.member.settings
-    const term = this.#init.state()?.term ?? 0
+    const { forwardTimeout } = this.#context.env.settings
+    const term = this.#context.state?.term ?? 0
     const transfer = (window.pieces[0]?.record.length ?? 0) / NARROW_LINK
     const timeout = this.#isLost || term !== this.#term ? LOST_AFTER * forwardTimeout : SILENT_AFTER * forwardTimeout + transfer
     if (window.sent > 0 && this.#now - this.#progressAt >= timeout) {
@@ -202,7 +198,7 @@ export class Contributor {
     const isFirst = window.sent === 0
     if (isFirst) [this.#isLost, this.#term, this.#progressAt] = [false, term, this.#now]
     window.sent += due.length
-    this.#init.propose(due.map((data, i) => ({ id: 0, data, ...(isFirst && i === 0 && { again: true }) })))
+    this.#context.incarnation?.runner.propose(due.map((data, i) => ({ id: 0, data, ...(isFirst && i === 0 && { again: true }) })))
   }
 
   *#pieces({ id, coverage, entries }: Contribution): Generator<PieceData, undefined, undefined> {
@@ -211,35 +207,36 @@ export class Contributor {
     for (const [part, records] of parts) {
       for (const record of records) {
         if (record.length > MAX_RECORD_BYTES) throw tooLarge(record)
-        yield { kind: 'piece', session: id, number: number++, part, record, sender: this.#init.member.me }
+        yield { kind: 'piece', session: id, number: number++, part, record, sender: this.#context.env.me }
       }
     }
   }
 
   #dropAbandoned(): void {
-    const { merger, member, state, propose } = this.#init
+    const { env } = this.#context
+    const merger = this.#merger
     for (const id of this.#senders.keys()) if (merger.piecesOf(id) === 0) this.#senders.delete(id)
     const before = this.#waiting
-    const ids = state()?.leading === undefined ? [] : [...merger.stagedIds]
+    const ids = this.#context.state?.leading === undefined ? [] : [...merger.stagedIds]
     if (ids.length === 0 && before.size === 0) return
     this.#waiting = new Map()
     for (const id of ids) {
       const pieces = merger.piecesOf(id)
       const known = before.get(id)
-      const timeout = state()?.peers.has(this.#senders.get(id) as PeerId) === true ? STALLED_MS : ABANDONED_MS
+      const timeout = this.#context.state?.peers.has(this.#senders.get(id) as PeerId) === true ? STALLED_MS : ABANDONED_MS
       if (known?.pieces !== pieces) this.#waiting.set(id, { pieces, since: this.#now })
       else if (this.#now - known.since < timeout) this.#waiting.set(id, known)
       else {
-        member.logger.warn('%d pieces of a state are dropped, since no member continues them', pieces)
-        propose([
-          { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: member.me }, again: true },
+        env.logger.warn('%d pieces of a state are dropped, since no member continues them', pieces)
+        this.#context.incarnation?.runner.propose([
+          { id: 0, data: { kind: 'piece', session: id, number: pieces, part: 'drop', record: NO_RECORD, sender: env.me }, again: true },
         ])
       }
     }
   }
 
   async #until(holds: (state: Readonly<State>) => boolean, signal: AbortSignal): Promise<void> {
-    for (let state = this.#init.state(); state === undefined || !holds(state); state = this.#init.state()) await this.#next(signal)
+    for (let state = this.#context.state; state === undefined || !holds(state); state = this.#context.state) await this.#next(signal)
     signal.throwIfAborted()
   }
 

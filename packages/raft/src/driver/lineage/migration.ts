@@ -1,13 +1,13 @@
-import { type CloseReason, CloseReasons, deriveId, MosaikError, type PeerId } from '@mosaik/core'
+import { CloseReasons, deriveId, MosaikError, type PeerId } from '@mosaik/core'
 import { applyPositionOf } from '../../logic/apply-position.ts'
-import type { RestoredState } from '../../logic/effects.ts'
+import type { Effect } from '../../logic/effects.ts'
 import type { Entry } from '../../logic/entry.ts'
 import type { StampRange } from '../../logic/lineage/coverage.ts'
-import type { LogOutline, Lineage } from '../../logic/lineage/lineage.ts'
+import type { Lineage, LogOutline } from '../../logic/lineage/lineage.ts'
 import { needsRecovery } from '../../logic/lineage/recovery-timing.ts'
 import { hasOlderVoter } from '../../logic/lineage/stamps.ts'
-import { lastWriteOf, type UnmergedCommands, unmergedCommandsOf, type BatchName, containmentTestOf } from '../../logic/lineage/unmerged.ts'
-import { isOfOtherLineage, isOfLiveLineage } from '../../logic/membership/reachability.ts'
+import { type BatchName, containmentTestOf, lastWriteOf, type UnmergedCommands, unmergedCommandsOf } from '../../logic/lineage/unmerged.ts'
+import { isOfLiveLineage, isOfOtherLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { LineageId } from '../../logic/types.ts'
 import { MERGE_VERSION } from '../../logic/versions.ts'
@@ -17,16 +17,13 @@ import type { Contribution } from '../../wire/annex.ts'
 import { decodeEntryData } from '../../wire/entry-codec.ts'
 import type { Applier } from '../applier.ts'
 import type { PendingProposals } from '../calls/pending-proposals.ts'
-import { lineageEvent } from './events.ts'
-import type { Incarnation, Wanted } from '../incarnation.ts'
-import type { Contributor } from './contributor.ts'
-import { encodeStoredState } from '../log-writer.ts'
-import type { MemberEnvironment } from '../context.ts'
-import type { MemberView } from '../status/view.ts'
-import type { Resubmission } from './resubmission.ts'
-import type { SnapshotManager } from '../snapshot/manager.ts'
+import type { DriverContext, Incarnation, MemberEnvironment } from '../context.ts'
 import type { SnapshotInstaller } from '../snapshot/installer.ts'
-import { unreadable } from '../store.ts'
+import type { SnapshotManager } from '../snapshot/manager.ts'
+import { encodeStoredState, unreadable } from '../store.ts'
+import type { Contributor } from './contributor.ts'
+import { lineageEvent } from './events.ts'
+import type { Resubmission } from './resubmission.ts'
 
 /** Entries decoded in a turn of the event loop. */
 const DECODE_BATCH = 4_096
@@ -35,21 +32,12 @@ const MAX_NAMED = 16
 /** States that wait to be contributed. A member merges a further one with the latest itself, and only it reports what that displaces. */
 const MAX_PENDING = 3
 
-export interface PassageInit {
-  readonly member: MemberEnvironment
-  readonly view: MemberView
+interface MigrationContext extends DriverContext {
   readonly calls: PendingProposals
   readonly applier: Applier
+  readonly snapshots: SnapshotManager
   readonly resubmission: Resubmission
   readonly contributor: Contributor
-  readonly snapshots: SnapshotManager
-  readonly life: () => Incarnation | undefined
-  /** Ends the current incarnation, and resolves when everything that it has committed is applied. Calls wait for the next one. */
-  readonly leave: (reason: CloseReason) => Promise<void>
-  readonly begin: (incarnation: string, restored: RestoredState) => void
-  readonly newIncarnation: () => string
-  readonly isOver: () => boolean
-  readonly onFailed: (error: Error) => void
 }
 
 /** What a member had in a lineage, until it has caught up with its next one and can tell how to hand that over. */
@@ -63,14 +51,14 @@ interface FormerLineage {
   readonly unreported: { readonly former: unknown; directory: string | undefined } | undefined
 }
 
-type Successor = Extract<Wanted, { type: 'need-successor' }>
+type Successor = Extract<Effect, { type: 'need-successor' }>
 
 /**
  * Takes a member from a lineage that has ended or is stuck to a living one. It stays a member of its lineage, with everything it holds, until
  * the other one's state has arrived. Then it joins as a new incarnation, and contributes its state or proposes the commands that are missing.
  */
 export class LineageMigration {
-  readonly #init: PassageInit
+  readonly #context: MigrationContext
   #mustResume = true
   /** Whether the store has ended lineages whose commands `#resume` has yet to propose. */
   #hasStoredLineages = false
@@ -82,30 +70,30 @@ export class LineageMigration {
   /** Oldest first. */
   readonly #formerLineages: FormerLineage[] = []
   /** Index that the current incarnation must have applied before it hands over what remains. */
-  #caughtUpAt: { readonly life: Incarnation; readonly index: number } | undefined
+  #caughtUpAt: { readonly incarnation: Incarnation; readonly index: number } | undefined
 
-  constructor(init: PassageInit) {
-    this.#init = init
+  constructor(context: MigrationContext) {
+    this.#context = context
   }
 
   /** Whether this member holds writes that its current lineage may lack. Its calls and strong reads wait for them. */
   get isHandingOver(): boolean {
-    const { resubmission, contributor } = this.#init
+    const { resubmission, contributor } = this.#context
     return this.#hasStoredLineages || this.#formerLineages.length > 0 || resubmission.isBusy || contributor.pending.length > 0
   }
 
   /** Finds out whether a restart has interrupted a handover. To be awaited before the first incarnation begins. */
   async open(): Promise<void> {
-    const { store, settings } = this.#init.member
+    const { store, settings } = this.#context.env
     this.#hasStoredLineages = settings.resubmit && ((await store.ended?.()) ?? []).length > 0
   }
 
   /** Describes the merge that this member should see through before it leaves, or returns undefined if there is none. */
   unfinished(): string | undefined {
-    const { contributor, resubmission } = this.#init
+    const { contributor, resubmission } = this.#context
     if (contributor.pending.length > 0) return 'the state that this member had in another lineage has not been merged'
     if (resubmission.size > 0) return `${resubmission.size} batches of commands from an ended lineage have not been applied`
-    const state = this.#init.life()?.core.state as State | undefined
+    const state = this.#context.state as State | undefined
     const isForked = state?.peers
       .values()
       .some((peer) => isOfLiveLineage(state, peer) && !state.merge.postponed.has(peer.introduction?.lineage as LineageId))
@@ -116,8 +104,8 @@ export class LineageMigration {
   }
 
   #noteExpected(): void {
-    const { clock, settings } = this.#init.member
-    const state = this.#init.life()?.core.state as State | undefined
+    const { clock, settings } = this.#context.env
+    const state = this.#context.state as State | undefined
     if (state?.leading === undefined) return this.#expected.clear()
     for (const [peerId, peer] of state.peers) {
       const lineage = peer.introduction?.lineage
@@ -133,31 +121,30 @@ export class LineageMigration {
   }
 
   begin(successor: Successor): void {
-    const { snapshots, onFailed } = this.#init
-    const life = this.#init.life()
-    if (life === undefined) return
+    const { snapshots, incarnation } = this.#context
+    if (incarnation === undefined) return
     const lineage = successor.by.line.at(-1)?.id
     const isThere = (peer: { introduction?: { lineage?: unknown } | undefined }): boolean => peer.introduction?.lineage === lineage
     snapshots.fetchFromOtherLineage(successor.snapshot, {
-      peers: () => [...life.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
+      peers: () => [...incarnation.core.state.peers.values()].filter(isThere).map(({ id }) => id.peerId),
       onFetched: (installer) =>
-        this.#move(life, successor, installer)
-          .catch((error: unknown) => onFailed(asFailure(error)))
+        this.#move(incarnation, successor, installer)
+          .catch((error: unknown) => this.#context.fail(asFailure(error)))
           .finally(() => (this.#isMoving = false)),
-      onGivenUp: () => life.runner.submit({ type: 'successor-failed' }),
-      onError: onFailed,
+      onGivenUp: () => incarnation.runner.submit({ type: 'successor-failed' }),
+      onError: (error) => this.#context.fail(error),
     })
   }
 
   /** Keeps the writes of an ended incarnation for the handover to the next lineage. `isSound` says that its state has not diverged. */
   async remember({ core: { state } }: Incarnation, isSound: boolean): Promise<void> {
-    const { member, applier } = this.#init
+    const { env, applier } = this.#context
     const { line } = state.log.binding
     if (line.length === 0 || state.lineage === undefined) return
     const entries = await this.#held(state, isSound ? state.log.lastIndex : state.commit)
     const mergesStates = isSound && applier.merger.mergesStates && !hasOlderVoter(state, state.lineage.id)
     const contribution = mergesStates ? await this.#capture(state, state.lineage.id, undefined) : undefined
-    const unreported = { former: member.host.state(), directory: undefined }
+    const unreported = { former: env.host.state(), directory: undefined }
     this.#keep({ line, entries, coverage: applier.merger.coverage.ranges(), contribution, unreported })
   }
 
@@ -170,17 +157,18 @@ export class LineageMigration {
   /** What the current lineage has of the ended ones is known once this member has applied all that it had when the member joined. */
   tick(): void {
     this.#noteExpected()
-    const life = this.#init.life()
-    if ((!this.#mustResume && this.#formerLineages.length === 0) || life === undefined) return
-    const { state } = life.core
+    const incarnation = this.#context.incarnation
+    if ((!this.#mustResume && this.#formerLineages.length === 0) || incarnation === undefined) return
+    const { state } = incarnation.core
     const { isCurrent, reached } = applyPositionOf(state)
     if (state.leader === undefined || !isCurrent) return
-    if (this.#caughtUpAt?.life !== life || this.#caughtUpAt.index > reached) this.#caughtUpAt = { life, index: reached }
+    if (this.#caughtUpAt?.incarnation !== incarnation || this.#caughtUpAt.index > reached)
+      this.#caughtUpAt = { incarnation, index: reached }
     if (state.applied < this.#caughtUpAt.index) return
     const by: LogOutline = { line: state.log.binding.line, terms: state.log.termsUpTo(state.log.lastIndex) }
     if (this.#mustResume) this.#done(this.#resume(by).finally(() => (this.#hasStoredLineages &&= this.#mustResume)))
     this.#mustResume = false
-    const formerLineages = this.#init.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
+    const formerLineages = this.#context.contributor.pending.length === 0 ? this.#formerLineages.shift() : undefined
     if (formerLineages !== undefined) this.#handOver(formerLineages, by, state)
     if (this.#formerLineages.length === 0) this.#caughtUpAt = undefined
   }
@@ -189,20 +177,24 @@ export class LineageMigration {
   handedOver(names: readonly string[]): void {
     if (this.#mustResume) this.#handedOver.push(...names)
     const mark = async (): Promise<void> => {
-      for (const ended of (await this.#init.member.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
+      for (const ended of (await this.#context.env.store.ended?.()) ?? []) if (names.includes(ended.name)) await ended.handedOver()
     }
     this.#done(mark())
   }
 
+  #hasEnded(): boolean {
+    return this.#context.ended !== undefined
+  }
+
   #keep(formerLineages: FormerLineage): void {
-    const { logger } = this.#init.member
+    const { logger } = this.#context.env
     if (this.#formerLineages.push(formerLineages) <= MAX_NAMED) return
     const lineage = this.#formerLineages.shift()?.line.at(-1)?.id
     logger.warn('this member has left %d lineages without a leader, and gives up what it held of %s', MAX_NAMED, lineage)
   }
 
   #handOver({ line, entries, coverage, contribution, unreported }: FormerLineage, by: LogOutline, state: State): void {
-    const { member, view, applier, resubmission, contributor } = this.#init
+    const { env, view, applier, resubmission, contributor } = this.#context
     const [lineage, heir] = [line.at(-1)?.id, by.line.at(-1)?.id]
     if (lineage === undefined || heir === undefined) return
     const all = unmergedCommandsOf(line, by, entries)
@@ -214,29 +206,29 @@ export class LineageMigration {
     if (typeof contribution === 'object' && isMissing && covered === undefined && !hasOlderVoter(state, heir)) {
       contributor.hold([contribution])
       contributor.start()
-    } else if (contribution !== 'pending' && member.settings.resubmit) {
+    } else if (contribution !== 'pending' && env.settings.resubmit) {
       resubmission.enqueue(containmentTestOf(by), legacy.proposals, () => this.handedOver([lineage]), legacy.isComplete ? [] : coverage)
     }
     if (unreported === undefined || legacy.entries.length === 0) return
-    const event = supersededEvent(member, { lineage, by: heir, legacy, ...unreported })
-    member.metrics.count('raft.superseded', event.entries.length)
+    const event = supersededEvent(env, { lineage, by: heir, legacy, ...unreported })
+    env.metrics.count('raft.superseded', event.entries.length)
     view.events.publish(event)
   }
 
   /** Proposes the commands of ended lineages that a restart has kept this member from handing over. */
   async #resume(by: LogOutline): Promise<void> {
-    const { member, resubmission, contributor } = this.#init
-    const life = this.#init.life()
+    const { env, resubmission, contributor } = this.#context
+    const incarnation = this.#context.incarnation
     const skipped = [...this.#formerLineages.map(({ line }) => line.at(-1)?.id), ...contributor.pending.flatMap(({ lineages }) => lineages)]
-    for (const { name, directory, first, last, entries, handedOver } of (await member.store.ended?.()) ?? []) {
-      if (!member.settings.resubmit) await handedOver()
+    for (const { name, directory, first, last, entries, handedOver } of (await env.store.ended?.()) ?? []) {
+      if (!env.settings.resubmit) await handedOver()
       else if (!skipped.includes(name) && !this.#handedOver.includes(name)) {
         const left = await entries(first, last.index)
           .then((stored) => this.#decode(stored))
-          .catch((cause: unknown) => this.#init.onFailed(unreadable(`ended lineage in ${directory}`, cause)))
+          .catch((cause: unknown) => this.#context.fail(unreadable(`ended lineage in ${directory}`, cause)))
         if (left === undefined) return
         // In another history meanwhile: `by` does not tell what that has.
-        if (this.#init.life() !== life) return void (this.#mustResume = true)
+        if (this.#context.incarnation !== incarnation) return void (this.#mustResume = true)
         const founded = left.flatMap(({ data }) => (data.kind === 'founding' ? [{ ...data, id: data.lineage }] : []))
         const own = founded.length > 0 ? founded : [{ id: name as Lineage['id'] }]
         const { proposals, isComplete } = this.#uncovered(unmergedCommandsOf(own, by, left))
@@ -248,44 +240,44 @@ export class LineageMigration {
     }
   }
 
-  async #move(life: Incarnation, { by: descent, snapshot }: Successor, installer: SnapshotInstaller): Promise<void> {
-    const { member, view, calls, applier, resubmission, snapshots, isOver } = this.#init
-    const { state } = life.core
+  async #move(incarnation: Incarnation, { by: descent, snapshot }: Successor, installer: SnapshotInstaller): Promise<void> {
+    const { env, view, calls, applier, resubmission, snapshots } = this.#context
+    const { state } = incarnation.core
     const [own, by] = [state.lineage, descent.line.at(-1)]
-    if (own === undefined || by === undefined || this.#init.life() !== life || isOver()) return
+    if (own === undefined || by === undefined || this.#context.incarnation !== incarnation || this.#hasEnded()) return
     // A lineage that was only stuck may have recovered while the state was fetched, or this member may have followed it into that very child.
     if (state.closing !== undefined || own.id === by.id || (state.ended === undefined && !needsRecovery(state)))
-      return life.runner.submit({ type: 'successor-failed' })
+      return incarnation.runner.submit({ type: 'successor-failed' })
     this.#isMoving = true
     const mergesStates = applier.merger.mergesStates && !hasOlderVoter(state, by.id)
-    await this.#init.leave({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
+    await this.#context.stopIncarnation({ ...CloseReasons.GracefulShutdown, detail: `it joins the lineage ${by.id}` })
     const held = await this.#held(state, state.ended?.last ?? state.log.lastIndex)
     const { line } = state.log.binding
     const all = unmergedCommandsOf(line, descent, held)
     const contribution = mergesStates ? await this.#capture(state, own.id, lastWriteOf(line, held)) : undefined
-    const former = all.isComplete ? undefined : member.host.state()
+    const former = all.isComplete ? undefined : env.host.state()
     const coverage = applier.merger.coverage.ranges()
     await snapshots.reset()
-    if (isOver()) return
+    if (this.#hasEnded()) return
     // State, history and position change together: whoever reads one reads the others.
     const views = installer.commit()
     const legacy = this.#uncovered(all)
     resubmission.enqueue(containmentTestOf(descent), [], () => {})
     // The snapshot may be older than what this member had. So it keeps everything until it has caught up, whatever the other log is said to have.
-    if (contribution !== 'pending' && (contribution !== undefined || member.settings.resubmit)) {
+    if (contribution !== 'pending' && (contribution !== undefined || env.settings.resubmit)) {
       this.#keep({ line, entries: held, coverage, contribution, unreported: undefined })
     }
     view.lineage = by.id
     view.committed.set(snapshot.index)
     view.position.set({ term: snapshot.term, index: snapshot.index })
-    const incarnation = this.#init.newIncarnation()
+    const id = this.#context.newId()
     const hardState = { lineage: by, term: snapshot.term, vote: undefined, commit: snapshot.index }
-    const next = { hardState: encodeStoredState({ ...hardState, incarnation }), name: own.id }
-    const directory = await snapshots.succeed(snapshot, views, { incarnation, ...next })
-    if (isOver()) return
-    const event = supersededEvent(member, { lineage: own.id, by: by.id, legacy, directory, former })
-    member.metrics.count('raft.returns')
-    member.metrics.count('raft.superseded', event.entries.length)
+    const next = { hardState: encodeStoredState({ ...hardState, incarnation: id }), name: own.id }
+    const directory = await snapshots.succeed(snapshot, views, { incarnation: id, ...next })
+    if (this.#hasEnded()) return
+    const event = supersededEvent(env, { lineage: own.id, by: by.id, legacy, directory, former })
+    env.metrics.count('raft.returns')
+    env.metrics.count('raft.superseded', event.entries.length)
     view.events.publish(event)
     calls.supersede(
       new MosaikError('ERR_SUPERSEDED', `the history ${own.id} of this group has lost against ${by.id}`),
@@ -293,8 +285,8 @@ export class LineageMigration {
       contribution === 'pending',
     )
     view.events.publish(lineageEvent(by))
-    member.onTransition({ type: 'merged', group: member.groupId, name: member.label.name, lineage: own.id })
-    this.#init.begin(incarnation, { hardState, snapshot, entries: [] })
+    env.onTransition({ type: 'merged', group: env.groupId, name: env.label.name, lineage: own.id })
+    this.#context.startIncarnation(id, { hardState, snapshot, entries: [] })
   }
 
   /**
@@ -302,15 +294,15 @@ export class LineageMigration {
    * may hold the earlier ones. A state without stamps gets them from its content, and is returned.
    */
   async #capture({ log, commit, ended }: State, lineage: LineageId, lastWrite: BatchName | undefined): Promise<Contribution | 'pending'> {
-    const { member, applier, contributor } = this.#init
+    const { env, applier, contributor } = this.#context
     const { merger } = applier
     const last = ended?.last ?? log.lastIndex
-    await member.background.run(applier.applyTail(log.slice(commit + 1, last)))
+    await env.background.run(applier.applyTail(log.slice(commit + 1, last)))
     const { hasStamps } = merger
     const earlier = hasStamps && contributor.pending.length >= MAX_PENDING ? contributor.pending[0] : undefined
     const id = deriveId(lineage, `${log.termAt(last)} ${last} ${hasStamps} ${earlier?.id ?? ''}`)
-    if (!hasStamps) await member.background.run(merger.beginStamps())
-    if (earlier !== undefined && !merger.isMerged(earlier.id)) await member.background.run(merger.merge(earlier.id, earlier))
+    if (!hasStamps) await env.background.run(merger.beginStamps())
+    if (earlier !== undefined && !merger.isMerged(earlier.id)) await env.background.run(merger.merge(earlier.id, earlier))
     const lineages = [...(earlier?.lineages ?? []), lineage].slice(-MAX_NAMED)
     const contribution = { id, lineages, ...(earlier === undefined && lastWrite !== undefined && { lastWrite }), ...merger.records() }
     if (!hasStamps) return contribution
@@ -320,14 +312,14 @@ export class LineageMigration {
 
   /** Removes the commands up to the index `after`, and those that the current state covers. Ancestry alone does not always tell. */
   #uncovered({ entries, proposals, isComplete }: UnmergedCommands, after = 0): UnmergedCommands {
-    const { merger } = this.#init.applier
+    const { merger } = this.#context.applier
     const isMissing = proposals.map((data, i) => (entries[i] as Entry).index > after && !merger.covers(data))
     return { entries: entries.filter((_, i) => isMissing[i]), proposals: proposals.filter((_, i) => isMissing[i]), isComplete }
   }
 
   /** Returns the log up to `last`, as far back as the store has it: the store keeps entries for longer than the core. */
   async #held({ log }: State, last: number): Promise<Entry[]> {
-    const { store } = this.#init.member
+    const { store } = this.#context.env
     const older = store.first < log.first ? await this.#decode(await store.entries(store.first, log.base.index)) : []
     return [...older, ...log.slice(log.first, last)]
   }
@@ -335,7 +327,7 @@ export class LineageMigration {
   async #decode(entries: readonly LogEntry[]): Promise<Entry[]> {
     const decoded: Entry[] = []
     for (const { index, term, bytes } of entries) {
-      if (decoded.length % DECODE_BATCH === 0) await this.#init.member.background.next()
+      if (decoded.length % DECODE_BATCH === 0) await this.#context.env.background.next()
       decoded.push({ index, term, data: decodeEntryData(bytes) })
     }
     return decoded
@@ -343,7 +335,7 @@ export class LineageMigration {
 
   #done(work: Promise<void>): void {
     work.catch((error: unknown) => {
-      if (!this.#init.isOver()) this.#init.member.logger.warn('an ended history could not be handed over: %o', error)
+      if (this.#context.ended === undefined) this.#context.env.logger.warn('an ended history could not be handed over: %o', error)
     })
   }
 }

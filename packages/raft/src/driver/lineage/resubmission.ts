@@ -1,26 +1,20 @@
-import type { Clock, Logger } from '@mosaik/core'
+import { applyPositionOf } from '../../logic/apply-position.ts'
 import { type CommandsData, sizeOf } from '../../logic/entry.ts'
-import type { CoverageSet, StampRange } from '../../logic/lineage/coverage.ts'
+import type { StampRange } from '../../logic/lineage/coverage.ts'
 import { MAX_AWAITED } from '../../logic/lineage/unmerged.ts'
 import type { Proposal } from '../../logic/messages.ts'
+import type { State } from '../../logic/state.ts'
+import { MERGE_VERSION, noVoterLacks } from '../../logic/versions.ts'
+import type { Applier } from '../applier.ts'
+import type { DriverContext } from '../context.ts'
 
 /** Proposed at a time; the next go out when these are known to be applied, so that the order stays. */
 const CHUNK_BYTES = 1024 * 1024
 /** Tries for which a member waits for other members to propose earlier commands, counted from the last one that arrived. */
 const EARLIER_TRIES = 5
 
-export interface ResubmissionInit {
-  readonly clock: Clock
-  readonly logger: Logger
-  /** One try takes this long, ms. */
-  readonly tryTimeout: number
-  readonly propose: (proposals: readonly Proposal[]) => void
-  /** Whether the voters understand batches with the name that their caller gave. */
-  readonly knowsCallers: () => boolean
-  /** Whether this member has applied all that its history had when the leader's term began. */
-  readonly isCurrent: () => boolean
-  /** The coverage of this member's current state. */
-  readonly coverage: () => CoverageSet
+interface ResubmissionContext extends DriverContext {
+  readonly applier: Applier
 }
 
 /**
@@ -29,7 +23,7 @@ export interface ResubmissionInit {
  * sessions drops it when it comes again. When that session is forgotten nobody can tell any more, and the batch is given up, with a log line.
  */
 export class Resubmission {
-  readonly #init: ResubmissionInit
+  readonly #context: ResubmissionContext
   #batches: CommandsData[] = []
   /** Of the first batches, those that have not been seen applied since they were proposed. */
   readonly #awaited = new Map<string, CommandsData>()
@@ -40,8 +34,8 @@ export class Resubmission {
   /** Commands before the batches that this member has applied and no longer holds, how many of them were missing since when, and the last look. */
   #earlier: { readonly ranges: readonly StampRange[]; missing: number; since: number; lookedAt: number } | undefined
 
-  constructor(init: ResubmissionInit) {
-    this.#init = init
+  constructor(context: ResubmissionContext) {
+    this.#context = context
   }
 
   /** Batches that are not known to have been applied. */
@@ -73,12 +67,12 @@ export class Resubmission {
     this.#onDone.push(onDone)
     const ranges = [...before(this.#earlier?.ranges ?? [], isOlder ? proposals : []), ...before(covered, proposals)]
     this.#earlier = ranges.length === 0 ? undefined : { ranges, missing: Number.POSITIVE_INFINITY, since: 0, lookedAt: 0 }
-    if (proposals.length > 0) this.#init.logger.info('%d batches of an ended history are proposed again', proposals.length)
+    if (proposals.length > 0) this.#context.env.logger.info('%d batches of an ended history are proposed again', proposals.length)
     if (!this.isBusy) this.#finish()
   }
 
   leaderChanged(hasLeader: boolean): void {
-    this.#leaderSince = hasLeader ? this.#init.clock.monotonic() : undefined
+    this.#leaderSince = hasLeader ? this.#context.env.clock.monotonic() : undefined
     this.#triedAt = undefined
     this.tick()
   }
@@ -86,7 +80,7 @@ export class Resubmission {
   /** The member is over. */
   close(): void {
     if (this.size > 0)
-      this.#init.logger.warn('%d batches of an ended history have not been seen applied: the group has ended here', this.size)
+      this.#context.env.logger.warn('%d batches of an ended history have not been seen applied: the group has ended here', this.size)
   }
 
   /** A batch has been applied, now or before. */
@@ -102,19 +96,21 @@ export class Resubmission {
     this.#batches = this.#batches.filter((data) => data.session !== session)
     const lost = before - this.size
     if (lost > 0)
-      this.#init.logger.warn('%d batches of an ended history are not proposed again: their session %s is forgotten', lost, session)
+      this.#context.env.logger.warn('%d batches of an ended history are not proposed again: their session %s is forgotten', lost, session)
     if (lost > 0 && this.#awaited.size === 0) this.#proposeNext()
   }
 
   /** Time has passed: what has not been seen applied goes out again. */
   tick(): void {
-    if (this.#leaderSince === undefined || !this.isBusy || !this.#init.isCurrent()) return
-    const now = this.#init.clock.monotonic()
+    if (this.#leaderSince === undefined || !this.isBusy) return
+    const { env, state } = this.#context
+    if (state === undefined || !applyPositionOf(state).isCurrent) return
+    const now = env.clock.monotonic()
     if (this.#awaitsEarlier(now)) return
     if (this.size === 0) return this.#finish()
     // Of what version voters are they tell with their first heartbeat.
-    if (now - this.#leaderSince < this.#init.tryTimeout && !this.#init.knowsCallers()) return
-    if (this.#triedAt !== undefined && now - this.#triedAt < this.#init.tryTimeout) return
+    if (now - this.#leaderSince < env.settings.forwardTimeout && !this.#votersKnowCallers()) return
+    if (this.#triedAt !== undefined && now - this.#triedAt < env.settings.forwardTimeout) return
     if (this.#awaited.size === 0) this.#proposeNext()
     else this.#propose([...this.#awaited.values()])
   }
@@ -123,13 +119,13 @@ export class Resubmission {
   #awaitsEarlier(now: number): boolean {
     const earlier = this.#earlier
     if (earlier === undefined) return false
-    const { coverage, tryTimeout, logger } = this.#init
-    const missing = coverage().countMissing(earlier.ranges)
+    const { settings, logger } = this.#context.env
+    const missing = this.#context.applier.merger.coverage.countMissing(earlier.ranges)
     // Nobody can propose without a leader, so such a pause counts as one try at most.
-    earlier.since += Math.max(0, now - earlier.lookedAt - tryTimeout)
+    earlier.since += Math.max(0, now - earlier.lookedAt - settings.forwardTimeout)
     earlier.lookedAt = now
     if (missing < earlier.missing) Object.assign(earlier, { missing, since: now })
-    if (missing > 0 && now - earlier.since < EARLIER_TRIES * tryTimeout) return true
+    if (missing > 0 && now - earlier.since < EARLIER_TRIES * settings.forwardTimeout) return true
     if (missing > 0)
       logger.warn(
         'up to %d commands of an ended lineage are in no log any more, and are not proposed again; see the event superseded',
@@ -137,6 +133,12 @@ export class Resubmission {
       )
     this.#earlier = undefined
     return false
+  }
+
+  /** Whether all voters understand the `caller` field, which holds a batch's original session and number. */
+  #votersKnowCallers(): boolean {
+    const { state } = this.#context
+    return state !== undefined && noVoterLacks(state as State, MERGE_VERSION)
   }
 
   #finish(): void {
@@ -159,8 +161,8 @@ export class Resubmission {
   }
 
   #propose(batches: readonly CommandsData[]): void {
-    const isKnown = this.#init.knowsCallers()
-    this.#triedAt = this.#init.clock.monotonic()
+    const isKnown = this.#votersKnowCallers()
+    this.#triedAt = this.#context.env.clock.monotonic()
     const begun = new Set<string>()
     const proposals: Proposal[] = []
     for (const batch of batches) {
@@ -171,7 +173,7 @@ export class Resubmission {
       begun.add(session)
       proposals.push({ id: 0, data, ...first })
     }
-    this.#init.propose(proposals)
+    this.#context.incarnation?.runner.propose(proposals)
   }
 }
 

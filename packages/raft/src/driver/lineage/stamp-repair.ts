@@ -1,18 +1,12 @@
 import { isOfOtherLineage } from '../../logic/membership/reachability.ts'
 import type { State } from '../../logic/state.ts'
 import type { Applier } from '../applier.ts'
-import type { MemberEnvironment } from '../context.ts'
+import type { DriverContext } from '../context.ts'
 import type { SnapshotManager } from '../snapshot/manager.ts'
 
-export interface StampRepairInit {
-  readonly member: MemberEnvironment
+interface StampRepairContext extends DriverContext {
   readonly applier: Applier
   readonly snapshots: SnapshotManager
-  /** The core of the current incarnation, if there is one. */
-  readonly state: () => Readonly<State> | undefined
-  /** The member's state has stamps now. */
-  readonly onRepaired: (saved: Promise<void>) => void
-  readonly onFailed: (error: Error) => void
 }
 
 /**
@@ -20,29 +14,28 @@ export interface StampRepairInit {
  * snapshot, rebuilds the state with it, and applies the later entries again. Its entries and its position stay the same.
  */
 export class StampRepair {
-  readonly #init: StampRepairInit
+  readonly #context: StampRepairContext
   #retryAt = 0
 
-  constructor(init: StampRepairInit) {
-    this.#init = init
+  constructor(context: StampRepairContext) {
+    this.#context = context
   }
 
   tick(now: number): void {
-    const { applier, member, onFailed } = this.#init
-    const state = this.#init.state()
+    const { applier, env, state } = this.#context
     if (!applier.merger.mergesStates || applier.merger.hasStamps || now < this.#retryAt || state?.snapshot === undefined) return
     if (!state.peers.values().some((peer) => peer.hasStamps && !isOfOtherLineage(state as State, peer))) return
     this.#retryAt = Number.POSITIVE_INFINITY
     this.#repair(state).then(
-      () => (this.#retryAt = member.clock.monotonic() + member.settings.timing.electionTimeout),
-      (error: unknown) => onFailed(error as Error),
+      () => (this.#retryAt = env.clock.monotonic() + env.settings.timing.electionTimeout),
+      (error: unknown) => this.#context.fail(error as Error),
     )
   }
 
   async #repair(state: Readonly<State>): Promise<void> {
-    const { applier, snapshots, member, onRepaired } = this.#init
+    const { applier, snapshots, env } = this.#context
     const rebuilt = await snapshots.rebuildWithAnnex()
-    if (rebuilt === undefined || this.#init.state() !== state || applier.merger.hasStamps) return
+    if (rebuilt === undefined || this.#context.state !== state || applier.merger.hasStamps) return
     const { index } = rebuilt.meta
     if (state.snapshot?.index !== index || state.installing !== undefined || state.applied !== state.applying) return
     const entries = state.log.slice(index + 1, state.applied)
@@ -50,7 +43,8 @@ export class StampRepair {
     if (entries.some(({ data }) => data.kind === 'snapshot-mark')) return
     const saved = snapshots.adopt(rebuilt)
     applier.apply(entries, { isQuiet: true })
-    member.logger.info('this member has fetched the stamps of its snapshot at %d', index)
-    onRepaired(saved)
+    env.logger.info('this member has fetched the stamps of its snapshot at %d', index)
+    this.#context.incarnation?.writer.saving(saved)
+    this.#context.reportHoldings()
   }
 }

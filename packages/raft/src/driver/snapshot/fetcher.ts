@@ -1,9 +1,8 @@
-import { type Clock, compareBytes, type Logger, type PeerId } from '@mosaik/core'
+import { compareBytes, type Logger, type PeerId, silentLogger } from '@mosaik/core'
 import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
-import type { SyncSettings } from '../../options.ts'
 import { hashOf } from '../../wire/chunks.ts'
 import { encodeSnapshotFrame, HASH_BYTES, type SnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { BackgroundQueue } from '../background-queue.ts'
+import type { DriverContext } from '../context.ts'
 import { rootOf } from './chunked-state.ts'
 import type { SnapshotInstaller } from './installer.ts'
 
@@ -21,18 +20,11 @@ export interface FetchProgress {
   hashes: Uint8Array | undefined
 }
 
-export interface FetchInit {
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly background: BackgroundQueue
-  readonly sync: SyncSettings
-  readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
-  /** When a piece of a large frame last arrived from the peer, by the monotonic clock. */
-  readonly lastPieceAt: (peer: PeerId) => number | undefined
+export interface FetchRequest {
+  /** Returns the members that may have the snapshot. */
   readonly peers: () => readonly PeerId[]
   /** Whether it is given up when nobody is there whom it could ask. */
-  readonly isOtherLineage: boolean
-  readonly leader: () => PeerId | undefined
+  readonly needsSource: boolean
   readonly meta: SnapshotMeta
   /** Fetches the snapshot's annex, whose list of hashes is taken as it comes. Default false. */
   readonly isAnnex?: boolean
@@ -54,7 +46,9 @@ interface Asked {
 
 /** One state on its way here: chunks from several members at once, each verified, added in their order, failing sources replaced. */
 export class SnapshotFetcher {
-  readonly #init: FetchInit
+  readonly #context: DriverContext
+  readonly #request: FetchRequest
+  readonly #logger: Logger
   readonly #sources: SnapshotSources
   readonly #asked = new Map<number, Asked>()
   /** Who was given up on and may still answer. */
@@ -67,16 +61,19 @@ export class SnapshotFetcher {
   #cancelWait: () => void = () => {}
   #cancelIdleTimeout: () => void = () => {}
 
-  constructor(init: FetchInit) {
-    this.#init = init
-    this.#sources = new SnapshotSources(init.peers, init.leader)
+  constructor(context: DriverContext, request: FetchRequest) {
+    const isAnnex = request.isAnnex === true
+    this.#context = context
+    this.#request = request
+    this.#logger = isAnnex ? silentLogger : context.env.logger // `AnnexFetcher` logs its own failures
+    this.#sources = new SnapshotSources(request.peers, () => (isAnnex ? undefined : context.view.leader.value))
     this.#resetIdleTimeout()
     this.#advance()
   }
 
   answer(peer: PeerId, frame: Extract<SnapshotFrame, { type: 'part' | 'gone' }>): void {
     const { part } = frame
-    if (this.#isOver || frame.index !== this.#init.meta.index) return
+    if (this.#isOver || frame.index !== this.#request.meta.index) return
     const asked = this.#asked.get(part)
     const isAwaited = asked?.peer === peer
     if (!isAwaited && (frame.type === 'gone' || this.#late.get(part)?.delete(peer) !== true)) return
@@ -86,11 +83,11 @@ export class SnapshotFetcher {
     }
     if (frame.type === 'gone') return this.#failed(peer, part, 'does not have it', true)
     if (!this.#isGenuine(part, frame.bytes)) {
-      this.#init.onRefused(peer)
+      this.#request.onRefused(peer)
       return this.#failed(peer, part, 'sent what does not verify', false)
     }
     this.#sources.answered(peer)
-    this.#init.onVerified(frame.bytes.byteLength)
+    this.#request.onVerified(frame.bytes.byteLength)
     this.#take(part, frame.bytes)
   }
 
@@ -100,7 +97,7 @@ export class SnapshotFetcher {
     for (const [part, { cancel }] of lost) {
       cancel()
       this.#asked.delete(part)
-      this.#sources.failed(peer, this.#init.clock.monotonic(), false)
+      this.#sources.failed(peer, this.#context.env.clock.monotonic(), false)
     }
     if (lost.length > 0) this.#ask()
   }
@@ -115,7 +112,7 @@ export class SnapshotFetcher {
   }
 
   #take(part: number, bytes: Uint8Array): void {
-    const { progress } = this.#init
+    const { progress } = this.#request
     const other = this.#asked.get(part)
     if (other !== undefined) {
       // It came late, and somebody else has been asked meanwhile.
@@ -132,23 +129,25 @@ export class SnapshotFetcher {
   }
 
   #isGenuine(part: number, bytes: Uint8Array): boolean {
-    if (part === 0) return bytes.byteLength % HASH_BYTES === 0 && (this.#init.isAnnex === true || rootOf(bytes) === this.#init.meta.root)
+    if (part === 0)
+      return bytes.byteLength % HASH_BYTES === 0 && (this.#request.isAnnex === true || rootOf(bytes) === this.#request.meta.root)
     const hash = this.#hash(part)
     return hash?.byteLength === HASH_BYTES && compareBytes(hashOf(bytes), hash) === 0
   }
 
   #hash(part: number): Uint8Array | undefined {
-    return this.#init.progress.hashes?.subarray((part - 1) * HASH_BYTES, part * HASH_BYTES)
+    return this.#request.progress.hashes?.subarray((part - 1) * HASH_BYTES, part * HASH_BYTES)
   }
 
   #advance(): void {
     this.#ask()
-    if (!this.#isAdding && !this.#isOver && this.#init.progress.hashes !== undefined) void this.#add()
+    if (!this.#isAdding && !this.#isOver && this.#request.progress.hashes !== undefined) void this.#add()
   }
 
   /** Each chunk in a turn of its own. */
   async #add(): Promise<void> {
-    const { background, progress, onDone, onError } = this.#init
+    const { background } = this.#context.env
+    const { progress, onDone, onError } = this.#request
     const { installer } = progress
     const total = (progress.hashes as Uint8Array).byteLength / HASH_BYTES
     this.#isAdding = true
@@ -175,14 +174,18 @@ export class SnapshotFetcher {
   }
 
   #ask(): void {
-    const { clock, meta, isAnnex, send } = this.#init
+    const { clock } = this.#context.env
+    const { meta, isAnnex } = this.#request
     this.#cancelWait()
     for (let part = this.#nextPart(); part !== undefined && !this.#isOver; part = this.#nextPart()) {
       const peer = this.#sources.pick(clock.monotonic())
       if (peer === undefined) return this.#wait()
       this.#expect(part, peer)
       // What is lost on the way is noticed by the silence that follows.
-      send(peer, encodeSnapshotFrame({ type: 'ask', index: meta.index, part, ...(isAnnex === true && { annexOf: meta.root }) }))
+      this.#context.incarnation?.sendFrame(
+        peer,
+        encodeSnapshotFrame({ type: 'ask', index: meta.index, part, ...(isAnnex === true && { annexOf: meta.root }) }),
+      )
     }
   }
 
@@ -191,10 +194,11 @@ export class SnapshotFetcher {
    * same narrow link. A slow peer is still replaced once others have overtaken it by a whole window.
    */
   #expect(part: number, peer: PeerId): void {
-    const { clock, lastPieceAt, sync } = this.#init
+    const { clock, settings } = this.#context.env
+    const { sync } = settings
     const since = clock.monotonic()
     const cancel = clock.after(sync.fetchTimeout, () => {
-      if ((lastPieceAt(peer) ?? since) > since && this.#ready.size < WINDOW) {
+      if ((this.#context.incarnation?.membership.lastPieceAt(peer) ?? since) > since && this.#ready.size < WINDOW) {
         this.#resetIdleTimeout()
         return this.#expect(part, peer)
       }
@@ -208,7 +212,7 @@ export class SnapshotFetcher {
 
   /** The first that is neither here nor on its way, if there is room for it. */
   #nextPart(): number | undefined {
-    const { hashes, installer } = this.#init.progress
+    const { hashes, installer } = this.#request.progress
     if (this.#asked.size + 1 > this.#window) return undefined
     if (hashes === undefined) return this.#asked.has(0) ? undefined : 0
     const end = Math.min(hashes.byteLength / HASH_BYTES, installer.count + MAX_AHEAD)
@@ -218,15 +222,17 @@ export class SnapshotFetcher {
 
   /** Everybody rests, or nobody is there. */
   #wait(): void {
-    const { clock, isOtherLineage, peers } = this.#init
-    if (isOtherLineage && peers().length === 0) return this.#giveUp('nobody who has it is here any more')
+    const { clock } = this.#context.env
+    const { needsSource, peers } = this.#request
+    if (needsSource && peers().length === 0) return this.#giveUp('nobody who has it is here any more')
     const rest = (this.#sources.nextAt() ?? clock.monotonic() + NO_SOURCE_RETRY_MS) - clock.monotonic()
     this.#cancelWait = clock.after(Math.max(1, rest), () => this.#ask())
   }
 
   #failed(peer: PeerId, part: number, why: string, isGone: boolean): void {
-    const { logger, clock, meta } = this.#init
-    logger.debug('part %d of the snapshot at %d: %s %s', part, meta.index, peer, why)
+    const { clock } = this.#context.env
+    const { meta } = this.#request
+    this.#logger.debug('part %d of the snapshot at %d: %s %s', part, meta.index, peer, why)
     this.#sources.failed(peer, clock.monotonic(), isGone)
     if (this.#sources.areAllGone) return this.#giveUp('none of the members has it')
     this.#ask()
@@ -234,7 +240,8 @@ export class SnapshotFetcher {
 
   /** Every part that comes begins the time anew. */
   #resetIdleTimeout(): void {
-    const { clock, sync } = this.#init
+    const { clock, settings } = this.#context.env
+    const { sync } = settings
     this.#cancelIdleTimeout()
     this.#cancelIdleTimeout = clock.after(sync.snapshotRequestTimeout, () =>
       this.#giveUp(`nothing of it has come for ${sync.snapshotRequestTimeout} ms`),
@@ -242,9 +249,9 @@ export class SnapshotFetcher {
   }
 
   #giveUp(why: string): void {
-    const { logger, meta, progress, onGivenUp } = this.#init
+    const { meta, progress, onGivenUp } = this.#request
     this.stop()
-    logger.warn('the snapshot at %d was not fetched (%d chunks are here): %s', meta.index, progress.installer.count, why)
+    this.#logger.warn('the snapshot at %d was not fetched (%d chunks are here): %s', meta.index, progress.installer.count, why)
     onGivenUp()
   }
 }

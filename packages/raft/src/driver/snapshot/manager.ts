@@ -1,49 +1,30 @@
-import { canonical, type Clock, type Logger, MosaikError, type PeerId } from '@mosaik/core'
-import type { SyncSettings } from '../../options.ts'
+import { canonical, MosaikError, type PeerId } from '@mosaik/core'
+import { snapshotSources } from '../../logic/membership/reachability.ts'
 import type { SnapshotMeta } from '../../logic/snapshot-meta.ts'
 import type { Index } from '../../logic/types.ts'
-import type { LogStore } from '../../storage/types.ts'
 import type { SnapshotSource } from '../../types.ts'
 import { AnnexReceiver, annexSections, type AnnexView, type Contribution, isAnnexChunk, type ReceivedAnnex } from '../../wire/annex.ts'
 import { Chunker, Unchunker } from '../../wire/chunks.ts'
 import { toCanonical } from '../../wire/shape.ts'
 import { decodeSnapshotFrame } from '../../wire/snapshot-frames.ts'
-import type { ApplyOptions } from '../applier.ts'
-import { type ChunkedState, chunkState } from './chunked-state.ts'
-import { AnnexFetcher, type AnnexFetcherInit } from '../lineage/annex-fetcher.ts'
-import { SnapshotFetcher, type FetchProgress } from './fetcher.ts'
-import { SnapshotInstaller, type StateReceiver } from './installer.ts'
-import { SnapshotSender } from './sender.ts'
+import type { Applier, ApplyOptions } from '../applier.ts'
+import type { DriverContext } from '../context.ts'
+import { AnnexFetcher, type AnnexRequest } from '../lineage/annex-fetcher.ts'
+import type { Contributor } from '../lineage/contributor.ts'
+import type { SnapshotCounts } from '../status/metrics.ts'
 import { type StoredChunks, unreadable } from '../store.ts'
-import type { BackgroundQueue } from '../background-queue.ts'
+import { type ChunkedState, chunkState } from './chunked-state.ts'
+import { type FetchProgress, SnapshotFetcher } from './fetcher.ts'
+import { SnapshotInstaller } from './installer.ts'
+import { SnapshotSender } from './sender.ts'
 
 /** Own snapshots kept while their root is not settled, and views that wait to be hashed. */
 const MAX_HELD = 4
 const NO_INCARNATION = '0000000000000000'
 
-export interface SnapshotExchangeInit {
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly background: BackgroundQueue
-  readonly sync: SyncSettings
-  readonly store: LogStore
-  readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
-  /** When a piece of a large frame last arrived from the peer, by the monotonic clock. */
-  readonly lastPieceAt: (peer: PeerId) => number | undefined
-  /** Whose snapshots these are: another life of this node must not go on from them. */
-  readonly incarnation: () => string | undefined
-  /** Who may have a snapshot. */
-  readonly peers: () => readonly PeerId[]
-  /** Asked only where nobody else answers. */
-  readonly leader: () => PeerId | undefined
-  /** Builds a state beside the machine's. */
-  readonly receiver: (annex: ReceivedAnnex | undefined, options?: ApplyOptions) => StateReceiver
-  /** Returns a view of the current state's annex, if it has one. */
-  readonly annex: () => AnnexView | undefined
-  /** Returns those of `peers` that may have an annex, the best first; undefined while the version of one is not known. */
-  readonly annexSources: (peers: readonly PeerId[]) => readonly PeerId[] | undefined
-  /** Returns this member's state that has not been merged yet. Every stored snapshot includes it. */
-  readonly contributions: () => readonly Contribution[]
+interface SnapshotContext extends DriverContext {
+  readonly applier: Applier
+  readonly contributor: Contributor
 }
 
 /** A state at a mark. */
@@ -94,26 +75,15 @@ export interface TakenSnapshot {
   readonly chunks: number
 }
 
-/** What an exchange has done so far. */
-export interface SnapshotCounts {
-  taken: number
-  installed: number
-  chunksServed: number
-  bytesServed: number
-  bytesFetched: number
-  /** Parts that did not verify. */
-  partsRefused: number
-}
-
 /** Takes part in handing states from member to member: hashes and keeps the own ones, serves the settled ones, fetches from others. */
 export class SnapshotManager {
   readonly counts: SnapshotCounts = { taken: 0, installed: 0, chunksServed: 0, bytesServed: 0, bytesFetched: 0, partsRefused: 0 }
-  readonly #init: SnapshotExchangeInit
-  readonly #server: SnapshotSender
+  readonly #context: SnapshotContext
+  readonly #sender: SnapshotSender
   readonly #held = new Map<Index, Snapshot>()
   /** The newest snapshot that is served. */
   #newest: { readonly meta: SnapshotMeta; readonly state: ChunkedState } | undefined
-  #life = new AbortController()
+  #aborter = new AbortController()
   #fetch: SnapshotFetcher | undefined
   #annexFetch: { readonly root: string; readonly fetcher: AnnexFetcher; readonly onStopped: () => void } | undefined
   /** The latest request for a state. The core tracks requests within and across lineages apart, so it is told when one replaces the other. */
@@ -124,16 +94,20 @@ export class SnapshotManager {
   #waiting = 0
   #saves: Promise<void> = Promise.resolve()
 
-  constructor(init: SnapshotExchangeInit) {
-    this.#init = init
-    this.#server = new SnapshotSender({
-      ...init,
-      ttl: init.sync.snapshotTtl,
-      onServed: (bytes) => {
-        this.counts.chunksServed++
-        this.counts.bytesServed += bytes
-      },
-    })
+  constructor(context: SnapshotContext) {
+    this.#context = context
+    this.#sender = new SnapshotSender(context, this.counts)
+  }
+
+  /** Returns the members of this lineage that may have a snapshot. */
+  readonly #peers = (): readonly PeerId[] => {
+    const { state } = this.#context
+    return state === undefined ? [] : snapshotSources(state)
+  }
+
+  #newInstaller(annex: ReceivedAnnex | undefined, options?: ApplyOptions): SnapshotInstaller {
+    const { applier, env } = this.#context
+    return new SnapshotInstaller(applier.receiver(annex, options), env.settings.sync.fetchBatchSize)
   }
 
   /**
@@ -142,12 +116,12 @@ export class SnapshotManager {
    */
   take({ index }: SnapshotMeta, sections: readonly SnapshotSource[]): Promise<TakenSnapshot | undefined> {
     if (this.#waiting >= MAX_HELD) {
-      this.#init.logger.warn('no snapshot is taken at %d: %d others are still being hashed', index, this.#waiting)
+      this.#context.env.logger.warn('no snapshot is taken at %d: %d others are still being hashed', index, this.#waiting)
       return Promise.resolve(undefined)
     }
     this.#waiting++
-    const { signal } = this.#life
-    const annex = this.#init.annex()
+    const { signal } = this.#aborter
+    const annex = this.#context.applier.merger.view()
     const work = this.#hashing.then(() => this.#hold(index, sections, annex, signal)).finally(() => this.#waiting--)
     this.#hashing = work.catch(() => {}) // whoever asked is told
     return work
@@ -168,10 +142,10 @@ export class SnapshotManager {
    * the state is not what it was.
    */
   async installStored(meta: SnapshotMeta): Promise<Contribution[]> {
-    const { store, background, receiver, sync } = this.#init
+    const { store, background } = this.#context.env
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     let installer: SnapshotInstaller | undefined
-    const begin = (): SnapshotInstaller => (installer ??= new SnapshotInstaller(receiver(annex.annex()), sync.fetchBatchSize))
+    const begin = (): SnapshotInstaller => (installer ??= this.#newInstaller(annex.annex()))
     try {
       for await (const chunk of store.readSnapshot()) {
         await background.next()
@@ -182,7 +156,7 @@ export class SnapshotManager {
       }
       const { root } = begin()
       if (root !== meta.root) throw new MosaikError('ERR_STORAGE', `it has the root ${root} instead of ${meta.root}`)
-      this.#offer(meta, { state: begin().commit(), annex: this.#init.annex() })
+      this.#offer(meta, { state: begin().commit(), annex: this.#context.applier.merger.view() })
       return annex.contributions()
     } catch (cause) {
       if (MosaikError.is(cause, 'ERR_GROUP_FAILED')) throw cause
@@ -193,7 +167,7 @@ export class SnapshotManager {
   /** Fetches a state that a majority has vouched for. One at a time: another one takes the place of the one before. */
   fetch(meta: SnapshotMeta, listener: FetchListener): void {
     const onFetched = (installer: SnapshotInstaller): Promise<void> => this.#install(meta, installer, listener)
-    this.#begin(meta, { ...listener, peers: this.#init.peers, onFetched }, false)
+    this.#begin(meta, { ...listener, peers: this.#peers, onFetched }, false)
   }
 
   /** Fetches the state of another history. What becomes of it is the listener's business. */
@@ -206,8 +180,8 @@ export class SnapshotManager {
    * Resolves with the directory that keeps the ended history, if the store keeps one.
    */
   async succeed(meta: SnapshotMeta, state: ChunkedState, { incarnation, ...next }: NextIncarnation): Promise<string | undefined> {
-    const { store } = this.#init
-    const held = { state, annex: this.#init.annex() }
+    const { store } = this.#context.env
+    const held = { state, annex: this.#context.applier.merger.view() }
     this.#offer(meta, held)
     const at = { term: meta.term, index: meta.index }
     const snapshot = { at, meta: canonical(toCanonical({ incarnation, snapshot: meta })), ...(await this.#chunksOf(held)) }
@@ -225,7 +199,7 @@ export class SnapshotManager {
   async storedContributions(): Promise<Contribution[]> {
     const [annex, unchunker] = [new AnnexReceiver(), new Unchunker()]
     try {
-      for await (const chunk of this.#init.store.readSnapshot()) {
+      for await (const chunk of this.#context.env.store.readSnapshot()) {
         const { section, items } = unchunker.read(chunk)
         annex.add(section, items)
       }
@@ -237,23 +211,23 @@ export class SnapshotManager {
 
   /** Builds the state of the newest snapshot again, with the stamps of another member. Returns undefined if none has them now. */
   async rebuildWithAnnex(): Promise<RebuiltState | undefined> {
-    const { peers, receiver, sync, background } = this.#init
+    const { background } = this.#context.env
     if (this.#newest === undefined || this.#fetch !== undefined || this.#annexFetch !== undefined) return undefined
     const { meta, state } = this.#newest
     this.#requested = undefined
     const { promise, resolve } = Promise.withResolvers<ReceivedAnnex | undefined>()
     const giveUp = (): void => resolve(undefined)
-    this.#fetchAnnex(meta, { peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
+    this.#fetchAnnex(meta, { peers: this.#peers, onDone: resolve, onGivenUp: giveUp }, giveUp)
     const annex = await promise
     if (annex?.stamps === undefined) return undefined
-    const installer = new SnapshotInstaller(receiver(annex, { isQuiet: true }), sync.fetchBatchSize)
+    const installer = this.#newInstaller(annex, { isQuiet: true })
     for await (const chunk of state.chunks(background)) installer.add(chunk)
     return { meta, installer }
   }
 
   /** Makes a rebuilt state the machine's at once. Resolves when it is stored. */
   adopt({ meta, installer }: RebuiltState): Promise<void> {
-    const snapshot = { state: installer.commit(), annex: this.#init.annex() }
+    const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
     this.#offer(meta, snapshot)
     return this.#save(meta, snapshot)
   }
@@ -264,17 +238,11 @@ export class SnapshotManager {
     this.#stopFetching()
     if (replaced?.isOtherLineage === !isOtherLineage) replaced.listener.onGivenUp()
     this.#requested = { listener, isOtherLineage }
-    const { sync, receiver } = this.#init
     const left = this.#left?.meta.root === meta.root && this.#left.meta.index === meta.index ? this.#left.progress : undefined
     if (left?.hashes !== undefined) return this.#fetchState(meta, left, listener, isOtherLineage)
     const onDone = (annex: ReceivedAnnex | undefined): void => {
       try {
-        this.#fetchState(
-          meta,
-          { installer: new SnapshotInstaller(receiver(annex), sync.fetchBatchSize), hashes: undefined },
-          listener,
-          isOtherLineage,
-        )
+        this.#fetchState(meta, { installer: this.#newInstaller(annex), hashes: undefined }, listener, isOtherLineage)
       } catch (error) {
         listener.onError(failure(meta, error))
       }
@@ -282,9 +250,8 @@ export class SnapshotManager {
     this.#fetchAnnex(meta, { ...listener, onDone })
   }
 
-  #fetchAnnex(meta: SnapshotMeta, listener: Pick<AnnexFetcherInit, 'peers' | 'onDone' | 'onGivenUp'>, onStopped = (): void => {}): void {
-    const fetcher = new AnnexFetcher({
-      ...this.#init,
+  #fetchAnnex(meta: SnapshotMeta, listener: Pick<AnnexRequest, 'peers' | 'onDone' | 'onGivenUp'>, onStopped = (): void => {}): void {
+    const fetcher = new AnnexFetcher(this.#context, {
       meta,
       peers: listener.peers,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
@@ -315,17 +282,16 @@ export class SnapshotManager {
     isOtherLineage: boolean,
   ): void {
     this.#left = { meta, progress }
-    const { signal } = this.#life
-    this.#fetch = new SnapshotFetcher({
-      ...this.#init,
+    const { signal } = this.#aborter
+    this.#fetch = new SnapshotFetcher(this.#context, {
       peers,
-      isOtherLineage,
+      needsSource: isOtherLineage,
       meta,
       progress,
       onVerified: (bytes) => void (this.counts.bytesFetched += bytes),
       onRefused: (peer) => {
         this.counts.partsRefused++
-        this.#init.logger.warn('a part of the snapshot at %d from %s does not verify', meta.index, peer)
+        this.#context.env.logger.warn('a part of the snapshot at %d from %s does not verify', meta.index, peer)
       },
       onDone: () => {
         this.#fetch = undefined
@@ -345,7 +311,7 @@ export class SnapshotManager {
   /** Throws `ERR_PROTOCOL`. */
   receive(peer: PeerId, bytes: Uint8Array): void {
     const frame = decodeSnapshotFrame(bytes)
-    if (frame.type === 'ask') this.#server.ask(peer, frame.index, frame.part, frame.annexOf)
+    if (frame.type === 'ask') this.#sender.ask(peer, frame.index, frame.part, frame.annexOf)
     else if (frame.annexOf === undefined) this.#fetch?.answer(peer, frame)
     else if (frame.annexOf === this.#annexFetch?.root) this.#annexFetch.fetcher.answer(peer, frame)
   }
@@ -358,18 +324,18 @@ export class SnapshotManager {
   /** Another life begins, with nothing. Resolves when nothing of this one is on its way to the store. */
   async reset(): Promise<void> {
     this.close()
-    this.#life = new AbortController()
+    this.#aborter = new AbortController()
     await this.#saves
   }
 
   close(): void {
-    this.#life.abort(new MosaikError('ERR_CLOSED', 'this life of the member is over'))
+    this.#aborter.abort(new MosaikError('ERR_CLOSED', 'this life of the member is over'))
     this.#stopFetching()
     this.#left = undefined
     this.#newest = undefined
     this.#requested = undefined
     this.#held.clear()
-    this.#server.close()
+    this.#sender.close()
   }
 
   async #hold(
@@ -378,9 +344,9 @@ export class SnapshotManager {
     annex: AnnexView | undefined,
     signal: AbortSignal,
   ): Promise<TakenSnapshot | undefined> {
-    const { sync, background } = this.#init
+    const { settings, background } = this.#context.env
     try {
-      const state = await chunkState(sections, sync.fetchBatchSize, { background, signal })
+      const state = await chunkState(sections, settings.sync.fetchBatchSize, { background, signal })
       this.#held.set(index, { state, annex })
       for (const oldest of this.#held.keys()) if (this.#held.size > MAX_HELD) this.#held.delete(oldest)
       this.counts.taken++
@@ -392,7 +358,7 @@ export class SnapshotManager {
   }
 
   async #install(meta: SnapshotMeta, installer: SnapshotInstaller, listener: FetchListener): Promise<void> {
-    const snapshot = { state: installer.commit(), annex: this.#init.annex() }
+    const snapshot = { state: installer.commit(), annex: this.#context.applier.merger.view() }
     this.counts.installed++
     listener.onSwapped()
     this.#offer(meta, snapshot)
@@ -401,17 +367,21 @@ export class SnapshotManager {
   }
 
   #offer(meta: SnapshotMeta, { state, annex }: Snapshot): void {
-    const { sync, background } = this.#init
+    const { settings, background } = this.#context.env
     let held: Promise<ChunkedState> | undefined
     this.#newest = { meta, state }
-    this.#server.offer(meta.index, state, annex && (() => (held ??= chunkState(annexSections(annex), sync.fetchBatchSize, { background }))))
+    this.#sender.offer(
+      meta.index,
+      state,
+      annex && (() => (held ??= chunkState(annexSections(annex), settings.sync.fetchBatchSize, { background }))),
+    )
   }
 
   /** Returns the chunks that a store gets: the annex, then the state. A store that forgets when it is closed gets none. */
   async #chunksOf(snapshot: Snapshot | undefined, signal?: AbortSignal): Promise<StoredChunks> {
-    const { store, background, sync, contributions } = this.#init
+    const { store, background, settings } = this.#context.env
     if (!store.durable) return { chunks: [] }
-    const chunker = new Chunker(annexSections(snapshot?.annex, contributions()), sync.fetchBatchSize)
+    const chunker = new Chunker(annexSections(snapshot?.annex, this.#context.contributor.pending), settings.sync.fetchBatchSize)
     const leading: Uint8Array[] = []
     for (let chunk = chunker.next(); chunk !== undefined; chunk = chunker.next()) {
       leading.push(chunk.bytes)
@@ -426,10 +396,10 @@ export class SnapshotManager {
 
   /** One after the other, as the store wants it. */
   #save(meta: SnapshotMeta, snapshot: Snapshot, reset?: { readonly term: number; readonly index: Index }): Promise<void> {
-    const { store, incarnation } = this.#init
-    const { signal } = this.#life
+    const { store } = this.#context.env
+    const { signal } = this.#aborter
     const at = { term: meta.term, index: meta.index }
-    const stored = canonical(toCanonical({ incarnation: incarnation() ?? NO_INCARNATION, snapshot: meta }))
+    const stored = canonical(toCanonical({ incarnation: this.#context.incarnation?.id ?? NO_INCARNATION, snapshot: meta }))
     const save = async (): Promise<void> => {
       if (signal.aborted) return
       try {

@@ -1,7 +1,8 @@
-import type { Clock, Logger, PeerId } from '@mosaik/core'
+import type { PeerId } from '@mosaik/core'
 import type { Index } from '../../logic/types.ts'
 import { encodeSnapshotFrame, type PartName } from '../../wire/snapshot-frames.ts'
-import type { BackgroundQueue } from '../background-queue.ts'
+import type { DriverContext } from '../context.ts'
+import type { SnapshotCounts } from '../status/metrics.ts'
 import type { ChunkedState } from './chunked-state.ts'
 
 /** Chunks that have just been made, for others who want the same. */
@@ -11,16 +12,6 @@ const MAX_WAITING = 256
 const MAX_WAITING_OF_PEER = 32
 /** Older snapshots that are kept; one more, and the one that was not asked for the longest time goes. */
 const MAX_OLDER = 3
-
-export interface SnapshotServerInit {
-  readonly clock: Clock
-  readonly logger: Logger
-  readonly background: BackgroundQueue
-  /** How long an older snapshot stays after it was last asked for, ms. */
-  readonly ttl: number
-  readonly send: (peer: PeerId, bytes: Uint8Array) => boolean
-  readonly onServed: (bytes: number) => void
-}
 
 /** Returns the annex of a snapshot, which is encoded when it is first asked for. */
 export type LazyAnnex = () => Promise<ChunkedState>
@@ -40,15 +31,17 @@ interface PartRequest extends PartName {
 
 /** Hands out the parts of settled snapshots, one in a turn of the event loop. */
 export class SnapshotSender {
-  readonly #init: SnapshotServerInit
+  readonly #context: DriverContext
+  readonly #counts: SnapshotCounts
   /** By index, oldest first. */
   readonly #offered = new Map<Index, Offered>()
   readonly #cache = new Map<string, Uint8Array>()
   readonly #waiting: PartRequest[] = []
   #isServing = false
 
-  constructor(init: SnapshotServerInit) {
-    this.#init = init
+  constructor(context: DriverContext, counts: SnapshotCounts) {
+    this.#counts = counts
+    this.#context = context
   }
 
   /** From now on the newest; who is fetching an older one may finish. */
@@ -65,7 +58,7 @@ export class SnapshotSender {
     const offered = this.#offered.get(index)
     if (isTooMuch || offered === undefined) return this.#refuse(request)
     this.#waiting.push(request)
-    offered.askedAt = this.#init.clock.monotonic()
+    offered.askedAt = this.#context.env.clock.monotonic()
     if (offered.cancel !== undefined) this.#keepOnFor(index)
     if (!this.#isServing) void this.#serve()
   }
@@ -81,12 +74,12 @@ export class SnapshotSender {
     for (;;) {
       const request = this.#waiting.shift()
       if (request === undefined) break
-      await this.#init.background.next()
+      await this.#context.env.background.next()
       try {
         if (request.annexOf === undefined) this.#answer(request, this.#part(request.index, request.part))
         else this.#answer(request, await this.#annexPart(request))
       } catch (error) {
-        this.#init.logger.error('part %d of the snapshot at %d could not be made: %o', request.part, request.index, error)
+        this.#context.env.logger.error('part %d of the snapshot at %d could not be made: %o', request.part, request.index, error)
         this.#refuse(request)
       }
     }
@@ -97,7 +90,9 @@ export class SnapshotSender {
     const { peer, ...name } = request
     if (bytes === undefined) return this.#refuse(request)
     // What is lost on the way is noticed by the silence that follows.
-    if (this.#init.send(peer, encodeSnapshotFrame({ type: 'part', ...name, bytes }))) this.#init.onServed(bytes.byteLength)
+    if (this.#context.incarnation?.sendFrame(peer, encodeSnapshotFrame({ type: 'part', ...name, bytes })) !== true) return
+    this.#counts.chunksServed++
+    this.#counts.bytesServed += bytes.byteLength
   }
 
   #part(index: Index, part: number): Uint8Array | undefined {
@@ -126,14 +121,14 @@ export class SnapshotSender {
   }
 
   #refuse({ peer, ...name }: PartRequest): void {
-    this.#init.send(peer, encodeSnapshotFrame({ type: 'gone', ...name }))
+    this.#context.incarnation?.sendFrame(peer, encodeSnapshotFrame({ type: 'gone', ...name }))
   }
 
   #keepOnFor(index: Index): void {
     const offered = this.#offered.get(index)
     if (offered === undefined) return
     offered.cancel?.()
-    offered.cancel = this.#init.clock.after(this.#init.ttl, () => this.#drop(index))
+    offered.cancel = this.#context.env.clock.after(this.#context.env.settings.sync.snapshotTtl, () => this.#drop(index))
   }
 
   /** Of all that are there, the oldest of those that were not asked for the longest time. */

@@ -17,12 +17,22 @@ import type { GroupLabel, Traffic } from '../../bond/types.ts'
 import type { Role } from '../../logic/effects.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
-import type { SnapshotCounts } from '../snapshot/manager.ts'
 import { lagOf, membersOf } from './members.ts'
 
 const PREFIX = 'mosaik.groups'
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader']
 const MS_PER_SECOND = 1_000
+
+/** What an exchange has done so far. */
+export interface SnapshotCounts {
+  taken: number
+  installed: number
+  chunksServed: number
+  bytesServed: number
+  bytesFetched: number
+  /** Parts that did not verify. */
+  partsRefused: number
+}
 
 /** As it is at the moment. */
 export interface MetricsSample {

@@ -1,14 +1,21 @@
 import { type Broadcast, type Clock, createBroadcast, createWatch, type PeerId, type WatchSource } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
+import type { Membership } from '../../bond/types.ts'
 import type { Configuration } from '../../logic/configuration.ts'
+import type { Core } from '../../logic/core.ts'
 import type { Role } from '../../logic/effects.ts'
 import { areAllVoters } from '../../logic/membership/reconfiguration.ts'
 import type { Cursor, Index, LineageId } from '../../logic/types.ts'
 import type { Bond, GroupEvent, Member } from '../../types.ts'
-import type { Incarnation } from '../incarnation.ts'
 import { membersOf, sameMembers } from './members.ts'
 
 const EVENTS_BACKLOG = 256
+
+/** The parts of an incarnation from which the view is derived. */
+interface ViewSource {
+  readonly membership: Membership
+  readonly core: Core
+}
 
 /** What a member shows of its group, to all handles on it. */
 export class MemberView {
@@ -43,7 +50,7 @@ export class MemberView {
   }
 
   /** Members and bonds are derived: from the configuration, and from who is bonded. */
-  look({ membership, core }: Incarnation): void {
+  update({ membership, core }: ViewSource): void {
     const bonds = membership.bonds.value
     if (!sameBonds(bonds, this.bonds.value)) this.bonds.set(bonds)
     // Where all are voters, the configuration alone says who the members are.
@@ -57,9 +64,9 @@ export class MemberView {
   }
 
   /** Whom the leader cannot reach, if that has changed. */
-  checkUnreachable({ membership, core }: Incarnation): readonly PeerId[] | undefined {
+  checkUnreachable({ membership, core }: ViewSource): readonly PeerId[] | undefined {
     const unbonded = core.state.leading === undefined ? [] : membership.unbonded()
-    const apart = this.#unreachable.look(unbonded, this.#clock.monotonic())
+    const apart = this.#unreachable.update(unbonded, this.#clock.monotonic())
     if (apart === undefined) return undefined
     this.apart = apart
     this.events.publish({ type: 'apart', peers: apart })
@@ -91,7 +98,7 @@ class UnreachableMembers {
   #reported = ''
 
   /** Those who have renewed their entries meanwhile; undefined when they are the same as the last time. */
-  look(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
+  update(unbonded: readonly PeerEntry[], now: number): readonly PeerId[] | undefined {
     if (unbonded.length === 0 && this.#seen.size === 0) return undefined
     const present = new Map(unbonded.map((entry) => [entry.peerId, entry]))
     for (const peerId of this.#seen.keys()) if (!present.has(peerId)) this.#seen.delete(peerId)
