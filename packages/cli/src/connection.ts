@@ -4,8 +4,9 @@ import type { ConnectionOptions } from './flags.ts'
 import { type HealthServer, serveHealth } from './health.ts'
 
 /**
- * What `createNetwork` takes for these flags: identity, the network's secret, where to listen, what to announce, whom to dial, how far to look for others, through
- * whom to be dialled, tags, label. The name is `networkId`.
+ * Converts the values of the connection flags to options of `createNetwork`: the secret key, network secret, listen and
+ * announce addresses, bootstrap peers, `zeroConfig`, relays, tags and label. Pass `networkId` separately, as the
+ * network's name.
  */
 export function networkOptionsOf({
   secret,
@@ -31,16 +32,19 @@ export function networkOptionsOf({
   }
 }
 
-/** A node as the flags ask for it, with its server of metrics. */
+/** A node started from the command-line flags, with its metrics server. */
 export interface Connection {
   readonly network: Network
-  /** Of `/metrics`, where `--metrics` asks for it. */
+  /** URL of `/metrics`, or undefined without `--metrics`. */
   readonly metricsUrl: string | undefined
-  /** Leaves gracefully, within so many ms. Idempotent. */
+  /** Leaves the network gracefully within `timeoutMs` milliseconds. Idempotent. */
   close(timeoutMs: number): Promise<void>
 }
 
-/** @param overrides win over what the flags say; what is in `discovery` is added to it */
+/**
+ * Starts a node as the flags specify. `overrides` take precedence over the flags; `overrides.discovery` is merged with
+ * the flags' discovery options.
+ */
 export async function openConnection(
   options: ConnectionOptions,
   logger: Logger,

@@ -4,7 +4,7 @@ import { nearest } from './nearest.ts'
 
 export type EnvironmentVariables = Readonly<Record<string, string | undefined>>
 
-/** Flags that programs share are also read from `MOSAIK_<NAME>`; a program's own variable wins. */
+/** Flags that all programs also read from `MOSAIK_<NAME>`. A program's own variable takes precedence. */
 const SHARED: ReadonlySet<string> = new Set([
   'network-id',
   'secret',
@@ -23,8 +23,9 @@ const SHARED: ReadonlySet<string> = new Set([
 export const LIBRARY_VARIABLES: readonly string[] = ['MOSAIK_QUORUM', 'MOSAIK_MACHINE_DIR', 'MOSAIK_DATA_DIR']
 
 /**
- * Prefix of the variables of the program `mosaik`. With a bare `MOSAIK_`, `--port` would read the `MOSAIK_PORT` that Kubernetes sets for a
- * Service named mosaik, and a `MOSAIK_HOST` or `MOSAIK_WRITE` meant for something else would open the page to others.
+ * Prefix of the variables of the program `mosaik`. With a bare `MOSAIK_`, `--port` would read the `MOSAIK_PORT` that
+ * Kubernetes sets for a Service named mosaik, and an unrelated `MOSAIK_HOST` or `MOSAIK_WRITE` could expose the web UI
+ * to other machines.
  */
 const CLI_PREFIX = 'MOSAIK_CLI_'
 /** Former `CLI_PREFIX`. It is still read, but neither listed nor suggested. */
@@ -44,14 +45,15 @@ export function variablesOf(program: string, option: Option): readonly string[] 
   return [prefixOf(program) + inCapitals(name), ...shared, ...(name === 'peers' ? ['MOSAIK_BOOTSTRAP'] : [])]
 }
 
-/** Reads the environment for what the command line left open. */
+/** Sets the options that were not given on the command line from environment variables. */
 export function fillFromEnvironment(program: string, command: Command, env: EnvironmentVariables): void {
   for (const option of command.options) {
     if (option.long === '--version' && command.version() !== undefined) continue
     const attribute = option.attributeName()
     if (command.getOptionValueSource(attribute) === 'cli') continue
     const variables = variablesOf(program, option).flatMap(spellingsOf)
-    // An empty variable counts as unset. An empty network secret is kept and refused later, since it would open the network.
+    // An empty variable counts as unset. An empty network secret is kept and rejected later, since ignoring it would
+    // open the network.
     const empty = attribute === 'networkSecretText' ? variables.find((name) => env[name] === '') : undefined
     const variable = variables.find((name) => (env[name] ?? '') !== '') ?? empty
     if (variable === undefined) continue
@@ -65,10 +67,10 @@ export function fillFromEnvironment(program: string, command: Command, env: Envi
 }
 
 /**
- * Lines about variables that look as if they were meant for this program and that it does not read: misspelt, without the program's name, or
- * unknown.
+ * Returns a warning for each variable that seems to be meant for this program but is not read, because it is misspelt,
+ * lacks the program's name, or is unknown.
  *
- * @param known all that it reads, in any of its roles
+ * @param known the variables that the program reads in any of its roles
  */
 export function strayVariables(program: string, known: ReadonlySet<string>, env: EnvironmentVariables): readonly string[] {
   const own = prefixOf(program)

@@ -6,54 +6,56 @@ import type { HostAndPort } from './values.ts'
 type ZeroConfigScope = Extract<NetworkOptions['zeroConfig'], string>
 const ZERO_CONFIG_SCOPES: readonly ZeroConfigScope[] = ['off', 'machine', 'lan', 'internet']
 
-/** What the flags ask for that every program has. */
+/** The values of the output flags, which every program has. */
 export interface OutputOptions {
   readonly quiet: boolean
-  /** 0 normal, 1 what happens, 2 every detail. */
+  /** Log level: 0 for warnings and errors, 1 adds info, 2 adds debug output. */
   readonly verbose: number
-  /** Events on stdout, an object a line, in place of text. */
+  /** Whether to print JSON, one object per line, instead of text. */
   readonly json: boolean
 }
 
-/** What the flags ask for that all programs with a node have. */
+/** The values of the flags that all programs with a node share. */
 export interface ConnectionOptions extends OutputOptions {
-  /** A name, or 64 hex digits. Undefined: a random network of its own. */
+  /** Name of the network, or its id as 64 hex digits. Undefined: a new random network. */
   readonly networkId: string | undefined
-  /** 64 hex digits are the key itself, other text is its seed. Undefined: a fresh identity. */
+  /** The node's secret key: 64 hex digits, or any other string to derive the key from. Undefined: a new random key. */
   readonly secret: string | undefined
-  /** Value of `--network-secret`. Undefined: the name alone admits a node. */
+  /** Value of `--network-secret`. Undefined: any node that knows the network's name may join. */
   readonly networkSecretText?: string
   /** Value of `--previous-network-secret`: a second accepted secret, or `none` to admit nodes without one. */
   readonly previousNetworkSecretText?: string
   /** Addresses or peer ids of nodes to dial first. */
   readonly peers: readonly string[]
-  /** How far to look for others by the network's name alone. Undefined: not at all. */
+  /** How far to search for peers by the network's name alone. Undefined: no search. */
   readonly zeroConfig?: ZeroConfigScope
-  /** Addresses of relays through which others may dial this node, each ending in `/p2p/<peer id>`. */
+  /** Addresses of relays through which peers may dial this node, each ending in `/p2p/<peer id>`. */
   readonly relays: readonly string[]
-  /** Addresses that others reach this node at and that it cannot know itself. */
+  /** Additional addresses to advertise, which the node cannot detect itself. */
   readonly announce?: readonly string[]
   readonly tags: readonly string[]
-  /** What people call this node. Undefined: the program, or its role, and the host. */
+  /** Display name of this node. Undefined: the name of the program or its role, and the host name. */
   readonly nodeLabel?: string
-  /** Multiaddrs. Empty: the default of the program, or of the library. */
+  /** Multiaddrs to listen on. Empty: the default of the program, or of the library. */
   readonly listen: readonly string[]
-  /** Where to serve `/metrics`, `/healthz` and `/readyz`. */
+  /** Address at which to serve `/metrics`, `/healthz` and `/readyz`. */
   readonly metrics: HostAndPort | undefined
 }
 
-/** What a program has instead of the library's defaults, where its flags are left out. */
+/** A program's own defaults for the connection flags, which replace those of the library. */
 export interface ConnectionDefaults {
-  /** Default: a random network of its own. */
+  /** Default of `--network-id`. If omitted, each node starts a new random network. */
   readonly networkId?: string
   readonly tags?: readonly string[]
-  /** Default: `'machine'`. */
+  /** Default of `--zero-config`. If omitted, `'machine'`. */
   readonly zeroConfig?: ZeroConfigScope
-  /** In words, for `--help`; the program itself knows which addresses that means. */
+  /**
+   * Description of the default of `--listen`, shown by `--help`. The program must supply the actual addresses itself.
+   */
   readonly listen?: string
 }
 
-/** Each call makes new ones. */
+/** Returns new `Option` objects for the connection flags and the output flags. */
 export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'events' | 'values'): readonly Option[] {
   const tags = defaults.tags?.join(', ') ?? 'none'
   return [
@@ -82,12 +84,15 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
   ]
 }
 
-/** Stores a flag's value under another name. A program may have a flag of its own that is spelt the same, whose value means something else. */
+/**
+ * Stores a flag's value under another name, because a program may define its own flag with the same spelling and a
+ * different meaning.
+ */
 function storedAs(name: keyof ConnectionOptions, option: Option): Option {
   return Object.assign(option, { attributeName: () => name })
 }
 
-/** Each call makes new ones. */
+/** Returns new `Option` objects for `--quiet`, `--verbose` and `--json`. */
 export function outputFlags(json: 'events' | 'values' = 'events'): readonly Option[] {
   return [
     new Option('-q, --quiet', `print nothing but errors, and with --json ${json}`).default(false),

@@ -4,6 +4,7 @@ import { healthHandler } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 import type { HostAndPort } from './values.ts'
 
+/** A running server for `/metrics`, `/healthz` and `/readyz`. */
 export interface HealthServer {
   readonly url: string
   close(): Promise<void>

@@ -1,6 +1,6 @@
 /**
- * The command line that all programs of Mosaik share, for programs of your own: connection flags and their variables, events, logs,
- * metrics, a graceful end, exit codes.
+ * The command-line framework of Mosaik's programs, which your own programs can use too: connection flags and their
+ * environment variables, JSON events, logging, metrics, graceful shutdown and exit codes.
  *
  * ```ts
  * import { Option, runProgram } from '@mosaik/cli'

@@ -4,7 +4,10 @@ import { printableLines } from './printable.ts'
 
 const nothing = (): void => {}
 
-/** Logs to stderr: warnings and errors always, what happens with -v, every detail with -vv, nothing but errors with -q. What a terminal might obey shows as �. */
+/**
+ * Creates a logger that writes to stderr. By default it logs warnings and errors; `-v` adds info, `-vv` adds debug
+ * output, and `-q` leaves only errors. Terminal control characters are replaced with �.
+ */
 export function createLog({ quiet, verbose }: { readonly quiet: boolean; readonly verbose: number }): Logger {
   const write = (level: string, component: string, args: readonly unknown[]): void => {
     process.stderr.write(`${new Date().toISOString()} ${level} ${component} ${printableLines(format(...args))}\n`)

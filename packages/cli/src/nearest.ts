@@ -2,7 +2,7 @@ import { editDistance } from '@mosaik/core'
 
 const MAX_EDITS = 2
 
-/** The candidate that differs from `word` least, by at most two characters that were added, left out or changed. */
+/** Returns the candidate with the smallest edit distance from `word`, or undefined if none is within two edits. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
   const all = Array.from(candidates, (candidate) => ({ candidate, edits: editDistance(word, candidate) }))
   const [best] = all.filter(({ edits }) => edits <= MAX_EDITS).sort((a, b) => a.edits - b.edits)

@@ -1,22 +1,27 @@
 import { printable, printableJson } from './printable.ts'
 
-/** What goes to stdout: text for people, or with `--json` events for programs. */
+/** Writes a program's output to stdout: text for people or, with `--json`, JSON lines for programs. */
 export interface Output {
   readonly isJson: boolean
-  /** A line for people: printed unless `--quiet` or `--json` is given. What a terminal might obey shows as �. */
+  /** Prints a line of text, unless `--quiet` or `--json` is given. Terminal control characters are replaced with �. */
   say(line: string): void
   /**
-   * A line for programs, printed with `--json`: `{"time": …, "event": …, …}`, time in ISO 8601, bigints as text. Names of events are
-   * kebab-case and stay what they are.
+   * With `--json`, prints an event as one line: `{"time": …, "event": …, …}`. The time is in ISO 8601, and bigints
+   * become strings. Event names are kebab-case and should never change.
    */
   event(event: string, fields?: EventFields): void
-  /** An answer for programs, printed with `--json`: a line with this value as JSON, bigints as text. */
+  /** With `--json`, prints a result as one line of JSON. Bigints become strings. */
   value(value: unknown): void
 }
 
+/** The fields of an event. The names `time` and `event` are reserved. */
 export type EventFields = Readonly<Record<string, unknown>> & { readonly time?: never; readonly event?: never }
 
-/** @param write takes whole lines, each with its end */
+/**
+ * Creates an {@link Output} for the given flags.
+ *
+ * @param write receives complete lines, each with its line break
+ */
 export function createOutput(
   { quiet, json }: { readonly quiet: boolean; readonly json: boolean },
   write: (text: string) => void = (text) => void process.stdout.write(text),

@@ -7,42 +7,46 @@ import { type EnvironmentVariables, fillFromEnvironment, LIBRARY_VARIABLES, stra
 import { type ConnectionDefaults, connectionFlags, type ConnectionOptions, outputFlags } from './flags.ts'
 import { printable } from './printable.ts'
 
-/** What one command line is made of. */
+/** Describes the command line of a program, or of one of its roles (subcommands). */
 export interface CommandLine {
-  /** Of the program, like `my-app`, or of a role, like `matcher`. */
+  /** Name of the program, like `my-app`, or of the role, like `matcher`. */
   readonly name: string
   readonly description: string
-  /** Of its own, beside those that all have. */
+  /** The program's own flags, in addition to the shared ones. */
   readonly flags?: readonly Option[]
-  /** What it takes besides flags, in this order; among the options under their names. */
+  /** Positional arguments, in order. Their values appear in the options under their names. */
   readonly operands?: readonly Argument[]
-  /** Starts no node: it has only the flags for its output. */
+  /** True for a command that starts no node. Of the shared flags, it has only the output flags. */
   readonly isLocal?: boolean
   /**
-   * What `--json` prints. `events` (default): those of the program and of its life. `values`: nothing but what `output.value` is given, for
-   * programs that answer a question.
+   * What `--json` prints. `events` (default): the program's own events and lifecycle events such as `started`.
+   * `values`: only the values passed to `output.value`, for commands that return a result.
    */
   readonly json?: 'events' | 'values'
   readonly defaults?: ConnectionDefaults
 }
 
-/** A program with one command line, or one for each of its roles. `--version` prints the version of the package that it belongs to. */
+/**
+ * A program with a single command line, or with one for each of its roles. `--version` prints the version of the
+ * program's package.
+ */
 export type ProgramLine<Line extends CommandLine = CommandLine> =
   | Line
   | { readonly name: string; readonly description: string; readonly commands: readonly Line[] }
 
-/** The line that was chosen, and all of its options. */
+/** The result of parsing: the selected command line and the values of all its options. */
 export interface Parsed<Line extends CommandLine> {
   readonly line: Line
   readonly options: ConnectionOptions & Readonly<Record<string, unknown>>
 }
 
 /**
- * Own variables of the environment are `MOSAIK_<PROGRAM>_<NAME>`, for all of its roles alike; the command line wins.
+ * Parses a program's arguments. A flag that is not given is read from the environment variable
+ * `MOSAIK_<PROGRAM>_<NAME>`, which is the same for all roles.
  *
- * @param argv arguments after the program's name
- * @param configure is given commander's command before it reads anything
- * @throws CommanderError when they cannot be used, or help was asked for; what there is to say has been printed
+ * @param argv the arguments after the program's name
+ * @param configure called with commander's `Command` before parsing
+ * @throws CommanderError if the arguments are invalid or help was requested, after the message has been printed
  */
 export function parseProgram<Line extends CommandLine>(
   program: ProgramLine<Line>,
@@ -90,7 +94,7 @@ function refuseFlagBeforeRole(root: Command, [first = '']: readonly string[]): v
 function flagsOf(line: CommandLine): readonly Option[] {
   const shared = line.isLocal === true ? outputFlags(line.json) : connectionFlags(line.defaults, line.json)
   const own = line.flags ?? []
-  // Programs may have defined these flags before they were built in.
+  // A program may have defined the network-secret flags before they were built in. Its own definition takes precedence.
   const isTaken = ({ long }: Option): boolean => long?.endsWith('-network-secret') === true && own.some((option) => option.long === long)
   return [...own, ...shared.filter((option) => !isTaken(option))]
 }
@@ -125,7 +129,7 @@ function optionsOf(command: Command, line: CommandLine): ConnectionOptions & Rec
   }
 }
 
-/** Takes from the environment what its arguments leave open, before it looks for what is missing. */
+/** A command that fills omitted flags from the environment before commander checks for missing required flags. */
 class FlagCommand extends Command {
   readonly #program: string
   readonly #known: ReadonlySet<string>
@@ -148,14 +152,14 @@ class FlagCommand extends Command {
         this.configureOutput().writeErr?.(`${this.#program}: ${printable(line)}\n`)
       }
     }
-    // Otherwise a flag that is required and misspelt would only be called missing.
-    const [flag = ''] = (parsed.unknown[0] ?? '').split('=', 1) // The value may be a secret.
+    // Report an unknown flag now. Otherwise a misspelt required flag would only be reported as missing.
+    const [flag = ''] = (parsed.unknown[0] ?? '').split('=', 1) // Omit the value, which may be a secret.
     if (flag.startsWith('-')) (this as unknown as { unknownOption(flag: string): void }).unknownOption(flag)
     return parsed
   }
 }
 
-/** Version of the package that the running program belongs to. Undefined where it belongs to none. */
+/** Returns the version in the running program's package.json, or undefined if there is none. */
 function programVersion(): string | undefined {
   try {
     const manifest = findPackageJSON(pathToFileURL(realpathSync(process.argv[1] ?? '')))

@@ -10,7 +10,7 @@ import { type CommandLine, type Parsed, parseProgram } from './parse.ts'
 import { printableLines } from './printable.ts'
 import { FAILED, watchForShutdown } from './shutdown.ts'
 
-/** All in ms, the first two from the moment at which it is asked to end. */
+/** Shutdown time limits in milliseconds. The first two are counted from the request to stop. */
 const MAIN_GRACE_MS = 1_000
 const LEAVE_TIMEOUT_MS = 4_000
 const MAIN_GRACE_AFTER_CLOSE_MS = 500
@@ -18,32 +18,41 @@ const MAIN_GRACE_AFTER_CLOSE_MS = 500
 const DONE = 0
 const BAD_ARGUMENTS = 2
 
-/** One thing that a program does: its command line, and its body. `Own` is what `flags` give, under their names in camel case. */
+/**
+ * A program or one of its roles: a command line and a `main` function. `Own` is the type of the values of `flags`,
+ * under camel-case names.
+ */
 export interface ProgramCommand<Own extends object = object> extends CommandLine {
   /**
-   * Runs until it has done its work or is asked to end; what it throws is printed, and the exit code is 1, or 2 for
-   * `ERR_INVALID_OPTION`. Once asked it has a second, then the network is closed, so that what still waits for it rejects with `ERR_CLOSED`;
-   * that, or an `AbortError`, is not a failure then.
+   * Runs until the work is done or `signal` aborts. If it throws, the error is printed and the exit code is 1, or 2 for
+   * `ERR_INVALID_OPTION`.
+   *
+   * After `signal` aborts, `main` has one second to finish. The network is then closed, so pending calls reject with
+   * `ERR_CLOSED`. During shutdown, neither that error nor an `AbortError` counts as a failure.
    */
   main(run: Run<Own>): Promise<void>
 }
 
-/** A program with one command line, or one for each of its roles. */
+/** A program with a single command line, or with one for each of its roles (subcommands). */
 export type Program<Own extends object = object> =
   | ProgramCommand<Own>
   | { readonly name: string; readonly description: string; readonly commands: readonly ProgramCommand[] }
 
-/** What a program's body is given. */
+/** The context that a program's `main` receives. */
 export interface Run<Own extends object = object> {
   readonly options: ConnectionOptions & Own
-  /** Aborts when the program is asked to end: SIGINT, SIGTERM, SIGHUP, or nobody reads its output. */
+  /** Aborts when the program is asked to stop: on SIGINT, SIGTERM or SIGHUP, or when its output is no longer read. */
   readonly signal: AbortSignal
   readonly output: Output
-  /** To stderr, as `-q` and `-v` ask for it. */
+  /** A logger that writes to stderr, at the level set by `-q` and `-v`. */
   readonly logger: Logger
   /**
-   * Starts a node as the flags ask for it, serves its metrics, and tells of it with the event `started`. It is closed when the body has
-   * ended. `MOSAIK_DATA_DIR` is its `dataDir`. `overrides` win over the flags, and its `networkId` over `--network-id`. Not for programs that are local. Rejects as `createNetwork` does, or when the address for metrics cannot be had.
+   * Starts a node as the flags specify, serves its metrics, and emits the event `started`. The node is closed when
+   * `main` has finished. Its `dataDir` is `MOSAIK_DATA_DIR`. `overrides` take precedence over the flags, including
+   * `networkId` over `--network-id`.
+   *
+   * Commands with `isLocal` must not call this. Rejects like `createNetwork`, or if the metrics address cannot be
+   * bound.
    */
   connect(
     overrides?: NetworkOptions & { readonly networkId?: string },
@@ -51,9 +60,14 @@ export interface Run<Own extends object = object> {
 }
 
 /**
- * Runs a program, from its arguments to its exit code: 0 when it has done its work or was asked to end, 1 when it failed, or was asked
- * twice by SIGINT or SIGTERM, 2 when its arguments cannot be used. Asked once it ends within 5 s. It resolves when the program has ended;
- * a signal after that does not change the exit code.
+ * Parses the arguments, runs the program, and sets the exit code:
+ *
+ * - 0: the program finished, or stopped on request.
+ * - 1: it failed, or received a second SIGINT or SIGTERM.
+ * - 2: its arguments are invalid.
+ *
+ * After a request to stop, the program ends within 5 s. The promise resolves when the program has ended; later signals
+ * do not change the exit code.
  */
 export async function runProgram<Own extends object = object>(
   program: Program<Own>,
@@ -101,7 +115,10 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
   shutdown.finish(code)
 }
 
-/** The library names a node after its program, which does not tell roles apart. */
+/**
+ * Labels the node with its role. The library's default label has only the program's name, which is the same for all
+ * roles.
+ */
 function roleLabel(program: string, { name }: CommandLine): Pick<ConnectionOptions, 'nodeLabel'> {
   return name === program ? {} : { nodeLabel: `${name}@${systemHostName().split('.', 1)[0]}` }
 }
@@ -111,7 +128,7 @@ function startedFields({ network, metricsUrl }: Connection): EventFields {
   return { network: network.id, peer: id, addresses, ...(metricsUrl !== undefined && { metrics: metricsUrl }) }
 }
 
-/** Exit code of the body, which is told of when it fails. */
+/** Runs `main` and returns the exit code. A failure is printed and emitted as the event `failed`. */
 async function exitCodeOf(name: string, emit: Output['event'], signal: AbortSignal, main: () => Promise<void>): Promise<number> {
   try {
     await main()
@@ -129,7 +146,7 @@ function isShutdownError(error: unknown): boolean {
   return MosaikError.is(error, 'ERR_CLOSED') || (error instanceof Error && error.name === 'AbortError')
 }
 
-/** Resolves when the body has ended, at the latest a second after it was asked to. */
+/** Resolves when `main` has finished, or one second after the request to stop, whichever is first. */
 function untilEndedOrLate(ended: Promise<number>, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     let timer: NodeJS.Timeout | undefined

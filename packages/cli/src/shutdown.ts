@@ -1,31 +1,39 @@
 import { isRepeatedSignal } from '@mosaik/core/system'
 import type { StopRequest } from '@mosaik/core/system'
 
-/** Why a program is asked to end. `output-stalled`: `MAX_WAITING_BYTES` of its output wait to be read. */
+/**
+ * The reason why a program is asked to stop. `output-closed`: stdout can no longer be written. `output-stalled`: more
+ * than 16 MiB of output is unread.
+ */
 export type EndingReason = 'SIGHUP' | 'SIGINT' | 'SIGTERM' | 'output-closed' | 'output-stalled'
 
-/** The first request to end. */
+/** Tracks the first request to stop the program. */
 export interface Shutdown {
-  /** Aborts with an `AbortError`. */
+  /** Aborts with an `AbortError` when the program is asked to stop. */
   readonly signal: AbortSignal
-  /** Undefined until then. */
+  /** The reason of the first request. Undefined until there is one. */
   readonly reason: EndingReason | undefined
-  /** To stdout, as long as somebody reads that. */
+  /** Writes to stdout, and requests a stop if too much output is unread. */
   write(text: string): void
-  /** The program has ended, with this code. Nothing is asked of it any more; what still keeps the process up ends with the next signal. */
+  /**
+   * Marks the program as finished and sets its exit code. If something still keeps the process alive, the next signal
+   * makes it exit.
+   */
   finish(code: number): void
 }
 
-/** Exit code of a program that did not do what it was started for, or was not given the time to end well. */
+/** Exit code of a program that failed, or that was stopped before it could shut down cleanly. */
 export const FAILED = 1
 
-/** What is written to a pipe waits in memory until it is read. */
+/** Maximum number of unread bytes on stdout. Output to a pipe is buffered in memory until it is read. */
 const MAX_WAITING_BYTES = 2 ** 24
 
 /**
- * The first SIGINT or SIGTERM asks for a graceful end; a second one ends the process at once, with code 1. A SIGHUP asks, too, and never
- * ends it at once. Nor does a program go on when nobody reads what it says. The handlers stay for the rest of the process's life, which
- * they do not prolong: without them a signal that comes late would take the exit code away.
+ * Installs the handlers that request a graceful stop: for SIGINT, SIGTERM, SIGHUP, and a closed or stalled stdout. A
+ * second SIGINT or SIGTERM exits immediately with code 1; a repeated SIGHUP does not.
+ *
+ * The handlers are never removed, because a late signal would otherwise replace the exit code. They do not keep the
+ * process alive.
  */
 export function watchForShutdown(): Shutdown {
   const controller = new AbortController()
@@ -44,7 +52,8 @@ export function watchForShutdown(): Shutdown {
     first ??= request
     requestStop(signal)
   }
-  // A terminal that closes says so more than once, by its shell and by the kernel: that is no impatience.
+  // A closing terminal sends SIGHUP more than once, through the shell and the kernel, so a repeat does not force an
+  // exit.
   const hangUp = (): void => {
     if (isFinished) process.exit()
     requestStop('SIGHUP')
@@ -52,7 +61,7 @@ export function watchForShutdown(): Shutdown {
   process.on('SIGINT', () => stop('SIGINT')).on('SIGTERM', () => stop('SIGTERM'))
   process.on('SIGHUP', hangUp)
   process.stdout.on('error', () => requestStop('output-closed'))
-  // A program without its log goes on. Unheard, the error would end it without a goodbye.
+  // The program continues if stderr fails. Without a listener, the error would crash it before it leaves the network.
   process.stderr.on('error', () => {})
   return {
     signal: controller.signal,
@@ -66,9 +75,9 @@ export function watchForShutdown(): Shutdown {
     finish: (code) => {
       isFinished = true
       process.exitCode = code
-      // What nobody reads would keep the process up.
+      // The unread output would keep the process alive.
       if (reason === 'output-stalled') process.exit()
-      // Left to itself Node takes the handlers down before it is done.
+      // Exit explicitly: during a natural exit, Node removes the signal handlers before the process has ended.
       process.once('beforeExit', () => process.exit())
     },
   }

@@ -5,42 +5,45 @@ import { InvalidArgumentError } from 'commander'
 
 const MAX_PORT = 65_535
 
-/** Where a server of the program listens. Port 0: a free one. */
+/** The address at which one of the program's servers listens. Port 0 selects a free port. */
 export interface HostAndPort {
   readonly host: string
   readonly port: number
 }
 
-/** Of an option that may be given several times, or once as a comma-separated list. */
+/** Parses a flag that may be repeated or given as a comma-separated list. */
 export function list(value: string, previous: readonly string[] = []): readonly string[] {
   const parts = value.split(',').map((part) => part.trim())
   return [...previous, ...parts.filter((part) => part !== '')]
 }
 
-/** The same, each a multiaddr; what it means is judged where it is used. */
+/** Like `list`, for multiaddrs. Only their syntax is checked. */
 export function addresses(value: string, previous?: readonly string[]): readonly string[] {
   return list(value, previous).map((text) => parseAddress(text, readAddress))
 }
 
-/** The same, where a peer id or `host:port` will do. */
+/** Like `addresses`, but also accepts peer ids and `host:port`. */
 export function peers(value: string, previous: readonly string[] = []): readonly string[] {
   return [...previous, ...list(value).map((text) => parseAddress(text, readTarget))]
 }
 
-/** A port alone means loopback. */
+/** Parses one address. A port alone means that port on loopback. */
 function parseAddress(text: string, read: (text: string) => ReadAddress): string {
   const result = read(/^:?\d{1,5}$/.test(text) ? `127.0.0.1:${text.replace(':', '')}` : text)
   if ('address' in result) return result.address
   throw new InvalidArgumentError(`'${text}' is not an address. Give ${result.wanted}.`)
 }
 
-/** Addresses to listen at. A port alone, or with an IP address, means QUIC and TCP there. */
+/** Parses listen addresses. A port, alone or with an IP address, expands to QUIC and TCP. */
 export function listening(value: string, previous: readonly string[] = []): readonly string[] {
   const each = list(value).flatMap((text) => listenAddresses(text, wildcards()))
   return [...previous, ...addresses(each.join())]
 }
 
-/** QUIC and TCP on every interface, so that a node behind a firewall without UDP finds a way in; IPv6 where the machine has it. */
+/**
+ * Returns the multiaddrs for listening on `port` on every interface, with IPv6 if the machine has it. They include TCP
+ * as well as QUIC, so that peers whose firewall blocks UDP can connect.
+ */
 export function everyInterface(port: number): readonly string[] {
   return listenAddresses(String(port), wildcards())
 }
@@ -58,7 +61,7 @@ function addressFamilies(): ReadonlySet<string> {
   }
 }
 
-/** `host:port`, `[ipv6]:port`, or a port alone for loopback. */
+/** Parses `host:port`, `[ipv6]:port`, or a port alone, which means loopback. */
 export function hostAndPort(value: string): HostAndPort {
   const colon = value.lastIndexOf(':')
   const host = colon === -1 ? '127.0.0.1' : value.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
@@ -69,14 +72,14 @@ export function hostAndPort(value: string): HostAndPort {
   return { host, port: Number(port) }
 }
 
-/** A flag that counts how often it is given; in the environment a number. */
+/** Parses `--verbose`. Each use of the flag adds one; an environment variable gives the level as a number. */
 export function level(value: string | undefined, previous: number): number {
   if (value === undefined) return previous + 1
   if (!/^[012]$/.test(value)) throw new InvalidArgumentError('Give 0, 1 or 2.')
   return Number(value)
 }
 
-/** A whole number of at least `min`, for options of your own. */
+/** Returns a parser for a flag whose value is an integer of at least `min`. */
 export function wholeNumber(min: number): (value: string) => number {
   return (value) => {
     const number = Number(value)

@@ -1,6 +1,6 @@
 /**
- * The ground floor of Mosaik: ids and keys, codecs, watches and queues, links, tickets, errors, and the interfaces
- * (`Endpoint`, `Clock`, `Prng`, `Logger`, `Metrics`) that everything above is written against.
+ * The lowest layer of Mosaik: ids and keys, codecs, watches and queues, links, tickets, errors, and the interfaces
+ * (`Endpoint`, `Clock`, `Prng`, `Logger`, `Metrics`) that the other packages are written against.
  *
  * ```ts
  * import { createWatch, deriveId, generateSecretKey, peerIdOf, uniqueId } from '@mosaik/core'

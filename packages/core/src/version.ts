@@ -1,2 +1,2 @@
-/** Of all packages; a test compares it with theirs. */
+/** The version that all Mosaik packages share. A test checks that it matches their manifests. */
 export const MOSAIK_VERSION = '0.1.0'

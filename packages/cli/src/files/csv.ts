@@ -2,24 +2,27 @@ import { invalidRecord } from './record.ts'
 
 /** A row of a table. It spans several lines where a quoted cell contains line breaks. */
 export interface CsvRow {
-  /** First line, from 1. */
+  /** Number of the row's first line, starting at 1. */
   readonly line: number
   readonly text: string
-  /** Cells without their quotes, and without white space outside of quotes. */
+  /** The cells, without their quotes or the white space outside quotes; or an error if the row is invalid. */
   readonly cells: readonly string[] | Error
-  /** False when the file ends within the row's last line. */
+  /** False if the file ends without a line break after this row. */
   readonly isEnded: boolean
 }
 
 export interface Dialect {
   readonly separator: string
-  /** Most characters of a row. */
+  /** Maximum length of a row in characters. */
   readonly maxLine: number
   /** Number of cells in the header. Undefined while the header is not known. */
   readonly width?: number
 }
 
-/** Position in a cell. `quote`: after a quote that closes the cell unless another follows. `skip`: in a line that was reported as invalid. */
+/**
+ * The parser's state within a cell. `quote`: after a quote that closes the cell unless another quote follows. `skip`:
+ * in a line that was reported as invalid.
+ */
 type State = 'start' | 'plain' | 'quoted' | 'quote' | 'closed' | 'skip'
 
 const [LF, CR, QUOTE] = [10, 13, 34]
@@ -34,11 +37,14 @@ const MISMATCHED = 'the quotes do not match; a cell in quotes has "" for each qu
 export class CsvParser {
   readonly #dialect: Dialect
   readonly #separator: number
-  /** Text that waits to be parsed, the next piece last. */
+  /** Stack of pieces of text that have not been parsed yet. The last element is parsed next. */
   readonly #pending: string[] = []
   #state: State = 'start'
   #line = 1
-  /** The current row: its text in earlier pieces, the offsets of its separators, and its line breaks. */
+  /**
+   * State of the current row: its text from earlier pieces, the offsets of its separators, and the number of its line
+   * breaks.
+   */
   #text = ''
   #cuts: number[] = []
   #breaks = 0
@@ -49,7 +55,7 @@ export class CsvParser {
     this.#separator = dialect.separator.charCodeAt(0)
   }
 
-  /** Yields the rows that this piece completes, except blank ones. `undefined` is the end of the file. */
+  /** Yields the non-blank rows that this piece completes. Pass undefined at the end of the file. */
   *take(piece: string | undefined): Generator<CsvRow, void, undefined> {
     if (piece !== undefined) this.#pending.push(piece)
     for (;;) {
@@ -74,7 +80,7 @@ export class CsvParser {
       if (this.#state === 'skip') continue
       const offset = this.#text.length + i
       const isMismatched = !this.#step(code, offset)
-      // The bound on cells limits how often a line can be parsed again.
+      // Limiting the number of cells bounds how often the same line can be parsed again.
       if (!isMismatched && offset < maxLine && (this.#breaks === 0 || this.#cuts.length < 2 * width)) continue
       return this.#fail(piece, i, isMismatched ? MISMATCHED : `the row has more than ${maxLine} characters`)
     }
@@ -82,7 +88,7 @@ export class CsvParser {
     return undefined
   }
 
-  /** Returns false for a character that must not follow a closing quote. */
+  /** Advances the state by one character. Returns false for a character that must not follow a closing quote. */
   #step(code: number, offset: number): boolean {
     const state = this.#state
     if (state === 'quoted') {
@@ -105,7 +111,7 @@ export class CsvParser {
     return this.#finish(piece.charAt(at))
   }
 
-  /** `ending` is the line end that has just been read, and empty at the end of the file. */
+  /** Completes the current row. `lineEnd` is the line break just read, or empty at the end of the file. */
   #finish(lineEnd: string): CsvRow {
     if (this.#state === 'quoted' || (this.#breaks > 0 && this.#hasSwallowedRows())) return this.#unclosed(lineEnd)
     const [line, text] = [this.#line, this.#text]
@@ -122,7 +128,10 @@ export class CsvParser {
     return { line, text, cells: isStray ? invalidRecord(UNCLOSED) : cells, isEnded: lineEnd !== '' }
   }
 
-  /** Whether the current row has the wrong width while one of its later lines looks like a row. */
+  /**
+   * Returns true if an unclosed quote seems to have swallowed later rows: the row has the wrong width, and one of its
+   * later lines looks like a row.
+   */
   #hasSwallowedRows(): boolean {
     const { separator, width } = this.#dialect
     if (width === undefined || this.#cuts.length + 1 === width) return false
@@ -139,7 +148,7 @@ export class CsvParser {
     return row
   }
 
-  /** Reports the first line of the current row, and parses the others again. */
+  /** Reports the first line of the current row as an unclosed quote, and queues the other lines to be parsed again. */
   #unclosed(lineEnd: string): CsvRow {
     const end = this.#text.search(LINE_END)
     const row = {
@@ -164,7 +173,7 @@ export class CsvParser {
   }
 }
 
-/** The characters that `trim` removes. */
+/** Returns true for the characters that `trim` removes. */
 function isSpace(code: number): boolean {
   return (code <= 32 || code >= 0xa0) && /\s/.test(String.fromCharCode(code))
 }

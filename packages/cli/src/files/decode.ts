@@ -1,16 +1,21 @@
 import { isAscii, isUtf8 } from 'node:buffer'
 import type { RecordRules } from './record.ts'
 
-/** A lone surrogate. Unlike U+FFFD it is in no valid text, so a reader can refuse the record that contains it. */
+/**
+ * Marks bytes that cannot be decoded. Unlike U+FFFD, a lone surrogate never occurs in valid text, so a reader can
+ * reject the record that contains it.
+ */
 const UNDECODABLE = '\udc80'
-/** Bytes that Windows-1252 does not assign, and common UTF-8 sequences as they look in Windows-1252. */
+/**
+ * Matches signs that text is not Windows-1252: unassigned bytes, and common UTF-8 sequences as they look when misread.
+ */
 const NOT_WINDOWS = /[\x81\x8d\x8f\x90\x9d]|Ã[\xa0-\xbf]|â€/g
 
 type Encoding = 'ascii' | 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252'
 
 /**
- * Decodes a whole file with one encoding. UTF-16 is recognized by its byte order mark or its first character. Otherwise the first character
- * beyond ASCII decides between UTF-8 and Windows-1252, in which spreadsheets on Windows save.
+ * Decodes a file with a single encoding. UTF-16 is recognized by its byte order mark or its first character. Otherwise
+ * the first non-ASCII character decides between UTF-8 and Windows-1252, which spreadsheets on Windows use.
  */
 export async function* decoded(
   pieces: AsyncIterable<Buffer>,
@@ -52,14 +57,17 @@ function sequenceLength(lead: number): number {
   return lead >= 0xe0 ? 3 : 2
 }
 
-/** Number of bytes before a last character that may continue in the next piece. */
+/**
+ * Returns the length of the prefix that ends on a character boundary. The last character may continue in the next
+ * piece.
+ */
 function wholeCharacters(bytes: Buffer, encoding: Encoding | undefined): number {
   if (encoding === 'utf-16le' || encoding === 'utf-16be') return bytes.length - (bytes.length % 2)
   const last = bytes.findLastIndex((byte) => byte < 0x80 || byte >= 0xc0)
   const lead = bytes[last] ?? 0
   const isCut = lead >= 0xc0 && last + sequenceLength(lead) > bytes.length
   if (!isCut) return bytes.length
-  // A first byte alone would be taken for the start of a file that is not UTF-16.
+  // Do not return the first byte alone, because detecting UTF-16 needs the first two.
   return encoding === undefined && last === 1 ? 0 : last
 }
 

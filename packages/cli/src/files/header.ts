@@ -6,10 +6,13 @@ import type { TextStream } from './text.ts'
 
 const SEPARATORS = [',', ';', '\t', '|']
 const DECLARATION = /^\s*"?sep=(.)"?[\s,;]*$/i
-/** A row that names this many required columns is an incomplete header, and one with this many filled cells is not a title. */
+/**
+ * A row that names this many of the required columns counts as an incomplete header. A row with this many non-empty
+ * cells is not a title.
+ */
 const ENOUGH = 4
 const MAX_TITLES = 20
-/** Most characters, beside those of one row, that are read while looking for the header. */
+/** Maximum number of characters read while looking for the header, in addition to one row. */
 const MAX_LOOKAHEAD = 1024 * 1024
 
 export interface Header {
@@ -19,12 +22,12 @@ export interface Header {
   readonly cells: readonly string[]
 }
 
-/** A row as one separator splits it. A row that this separator cannot parse has no cells, and an error. */
+/** A row as parsed with one candidate separator. If parsing fails, it has an error and no cells. */
 interface Reading extends Header {
   readonly error?: Error
 }
 
-/** Returns the readings of the row with this index, one for each separator. Blank rows are not counted. */
+/** Returns the row with this index as parsed with each candidate separator. Blank rows are not counted. */
 type Peek = (index: number) => Promise<readonly Reading[]>
 
 /** Finds the header and the separator without consuming the text. Returns a fatal record if there is none, and undefined for a blank file. */
@@ -71,7 +74,7 @@ function readerOf(
       const { value } = await rows.next()
       if (value === undefined) break
       const { line, text, cells } = value
-      // A row of nothing but separators is blank for each of them.
+      // A row that contains only separators counts as blank, whichever separator is being tried.
       if (/^[\s,;|"]*$/.test(text) && !(cells instanceof Error && text.length > maxLine)) continue
       readings.push({ separator, line, text, ...(cells instanceof Error ? { cells: [], error: cells } : { cells }) })
     }
@@ -79,7 +82,7 @@ function readerOf(
   }
 }
 
-/** The first row that names all required columns. */
+/** Finds the first row that names all required columns. */
 async function namingHeader(peek: Peek, required: readonly string[]): Promise<Header | FileRecord | undefined> {
   const missingIn = ({ cells }: Reading): string[] => {
     const names = new Set(cells.map((cell) => cell.trim().toLowerCase()))
@@ -98,7 +101,10 @@ async function namingHeader(peek: Peek, required: readonly string[]): Promise<He
   return first && fatal(first, first.error ?? missingColumnsError(required))
 }
 
-/** The first row, or the one below the titles. The separator is the one that splits the header and the row below it alike. */
+/**
+ * Takes the first row below any titles as the header. Prefers a separator that gives the header and the next row the
+ * same number of cells.
+ */
 async function firstHeader(peek: Peek, declared: string | undefined): Promise<Header | FileRecord | undefined> {
   const index = await countTitles(peek)
   const readings = await peek(index)
@@ -109,7 +115,10 @@ async function firstHeader(peek: Peek, declared: string | undefined): Promise<He
   return best?.error === undefined ? best : fatal(best, best.error)
 }
 
-/** Titles have one filled cell each. A blank line or empty cells set the last one off from two rows of a wider table. */
+/**
+ * Counts the title rows above the table. A title has one non-empty cell. The last title must end in empty cells or be
+ * followed by a blank line, and then by two rows of a wider table.
+ */
 async function countTitles(peek: Peek): Promise<number> {
   const isWide = async (index: number): Promise<boolean> => (await peek(index)).some((reading) => filledIn(reading) > 1)
   for (let index = 0; index < MAX_TITLES && !(await isWide(index)); index++) {
@@ -118,7 +127,7 @@ async function countTitles(peek: Peek): Promise<number> {
     if (row === undefined || next === undefined) break
     const isSetOff = next.line > row.line + 1 || readings.some(({ cells }) => cells.length > 1)
     if (isSetOff && (await isWide(index + 1)) && (await isWide(index + 2))) return index + 1
-    if (!isSetOff && index > 0) break // a table of one column, whose pipe must not wait for more rows
+    if (!isSetOff && index > 0) break // a one-column table; reading further would block on a pipe
   }
   return 0
 }

@@ -1,6 +1,6 @@
 /**
- * Files of records as people, spreadsheets and programs save them: CSV with any separator and with titles above the header, JSON lines, JSON
- * arrays, in UTF-8, UTF-16 or Windows-1252.
+ * Reads records from files as people, spreadsheets and programs save them: CSV with any separator and with titles above
+ * the header, JSON lines and JSON arrays, in UTF-8, UTF-16 or Windows-1252.
  *
  * ```ts
  * import { writeFileSync } from 'node:fs'

@@ -2,7 +2,7 @@ import { invalidRecord, undecodable } from './record.ts'
 import type { FileRecord } from './record.ts'
 import type { TextStream } from './text.ts'
 
-/** Characters before a mistake that a message quotes. */
+/** Number of characters before a syntax error that the message quotes. */
 const SHOWN = 30
 const LINE_END = /\r\n?|\n/
 
@@ -20,7 +20,7 @@ export async function* jsonLines(stream: TextStream, max: number): AsyncGenerato
         line++
         text = ''
       }
-      if (text.length > max) continue // the rest of a line that has been reported
+      if (text.length > max) continue // skip the rest of a line that was already reported as too long
       text += part
       if (text.length > max) yield { line, text: text.slice(0, max + 1), value: valueOf(text, max) }
     }
@@ -28,7 +28,10 @@ export async function* jsonLines(stream: TextStream, max: number): AsyncGenerato
   if (text.length <= max && text.trim() !== '') yield { line, text, value: valueOf(text, max) }
 }
 
-/** Yields top-level values of any number of lines, and the items of top-level arrays unless `keepArrays`. */
+/**
+ * Yields top-level JSON values, which may span lines. A top-level array yields its items instead, unless `keepArrays`
+ * is set.
+ */
 export async function* jsonValues(stream: TextStream, max: number, keepArrays: boolean): AsyncGenerator<FileRecord, void, undefined> {
   const scanner = new Scanner(max, keepArrays)
   for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) yield* scanner.take(piece)
@@ -41,11 +44,17 @@ class Scanner {
   readonly #keepArrays: boolean
   #line = 1
   #isInArray = false
-  /** The current value: its first character (empty between values), its first line, and its text until that exceeds `max`. */
+  /**
+   * State of the current value: its first character (empty between values), its first line number, and its text up to
+   * just over `max` characters.
+   */
   #first = ''
   #firstLine = 1
   #text = ''
-  /** Open brackets of the kind that the value begins with. The other kind is not counted, so its mistakes end with the value. */
+  /**
+   * Nesting depth of the kind of bracket that the value starts with. The other kind is not counted, so a mismatch in it
+   * cannot affect later values.
+   */
   #depth = 0
   #isQuoted = false
   /** The previous character, or a space if that was escaped. */
@@ -122,7 +131,10 @@ function valueOf(text: string, max: number): unknown {
   }
 }
 
-/** Quotes the text before the mistake, because V8's position counts from the start of the value and not of the file. */
+/**
+ * Rewrites V8's message to quote the text before the error, because V8's position is relative to the value and not to
+ * the file.
+ */
 function reasonOf({ message }: Error, text: string): string {
   return message
     .replace(/ is not valid JSON$/, '')

@@ -4,20 +4,23 @@ import type { FileRecord, RecordRules } from './record.ts'
 import { tableRecords } from './table.ts'
 import { TextStream } from './text.ts'
 
-/** Most characters that are read to decide the format. */
+/** Maximum number of characters read to detect the format. */
 const MAX_START = 65_536
-/** Workbooks, archives and compressed files have control characters among their first four. */
+/**
+ * Matches workbooks, archives and compressed files, which have a control character among their first four characters.
+ */
 const BINARY = /^[^]{0,3}(?!\t)\p{Cc}/u
 const ARRAY = /^\[\s*(?:[[{\]"]|$|(?:-?\d[\d.eE+-]*|true|false|null)\s*(?:,|\]\s*$|$))/
 const OBJECT = /^\{\s*(?:["}]|$)/
-/** A first line that the next line continues. */
+/** Matches a line of JSON that continues on the next line. */
 const CONTINUED = /[,{[]\s*$/
 const JSON_LINES_NAME = /\.(?:jsonl|ndjson)$/i
 const JSON_NAME = /\.json$/i
 
 /**
- * Yields the records of a file of any size, in order. The file is JSON if its name or its first line says so, and otherwise a table. A pipe is
- * read as it is written; `-` is the standard input. Throws file system errors, `ERR_TOO_LARGE` above `maxBytes`, and `AbortError`.
+ * Yields the records of a file of any size, in order. The file is read as JSON if its name or first line indicates
+ * that, and otherwise as a table. Records from a pipe are yielded as they arrive; `-` means standard input. Throws file
+ * system errors, `ERR_TOO_LARGE` above `maxBytes`, and `AbortError`.
  */
 export async function* readRecords(file: string, rules: RecordRules = {}): AsyncGenerator<FileRecord, void, undefined> {
   const { maxLine = MAX_LINE, keepArrays = false, onFormat } = rules
@@ -46,7 +49,7 @@ async function hasValuePerLine(file: string, first: string, stream: TextStream):
   const isNamedSo = JSON_LINES_NAME.test(file)
   const isCut = first.length >= MAX_START
   if (!first.startsWith('[')) return isCut ? !JSON_NAME.test(file) : isJson(first) || !(CONTINUED.test(first) || JSON_NAME.test(file))
-  // Programs write one array of objects under any name, and paginated output has several.
+  // Programs write an array of objects under any file name, and paginated output contains several such arrays.
   const hasObjects = /^\[\s*(?:\{|\]|$)/.test(first)
   if (hasObjects && !isNamedSo) return false
   if (isCut) return isNamedSo && !hasObjects

@@ -39,7 +39,7 @@ function columnsOf({ separator, cells }: Header, { columns = asWritten }: Record
   }
 }
 
-/** Columns without a name are omitted. */
+/** Maps each column name in the header to its position. Columns without a name are omitted. */
 function asWritten(names: readonly string[]): ReadonlyMap<string, number> {
   const positions = new Map<string, number>()
   for (const [position, cell] of names.entries()) {

@@ -10,10 +10,10 @@ import type { RecordRules } from './record.ts'
 /** The text of a file as a stream of pieces. A reader can look ahead, and put back what it has read. */
 export class TextStream {
   readonly #pieces: AsyncGenerator<string, void, undefined>
-  /** Pieces that were put back, the next one last. */
+  /** Stack of pieces that were put back. The last element is read next. */
   readonly #unread: string[] = []
 
-  /** `-` is the standard input. */
+  /** The file name `-` means standard input. */
   constructor(file: string, rules: RecordRules) {
     this.#pieces = decoded(bytesOf(file, rules), rules.onEncoding)
   }

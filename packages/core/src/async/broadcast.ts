@@ -1,37 +1,40 @@
 import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
-/** Stands in for the events that a reader was too slow for. */
+/** Replaces the events that a slow reader missed. `missed` is their number. */
 export interface Lagged {
   readonly type: 'lagged'
   readonly missed: number
 }
 
-/** One history of events for any number of readers, each at its own pace. */
+/** Delivers one sequence of events to any number of readers. Each reader consumes at its own pace. */
 export interface Broadcast<T> {
-  /** Never waits. After close it does nothing. */
+  /** Publishes an event without waiting for readers. Does nothing after `close`. */
   publish(event: T): void
   /**
-   * The events published from this call on. A reader that fell behind first gets `{ type: 'lagged', missed }` and then
-   * the newest `backlog` events. Ends after the last event when the broadcast closes; an abort rejects with `signal.reason`.
+   * Iterates over the events published after this call. A reader that has fallen behind first receives
+   * `{ type: 'lagged', missed }`, then the newest `backlog` events. When the broadcast closes, the iteration ends after
+   * the last event. An abort rejects with `signal.reason`.
    */
   subscribe(options?: WaitOptions): AsyncIterableIterator<T | Lagged>
-  /** Ends every subscription once it has read what is left. Idempotent. */
+  /** Ends each subscription once it has read its remaining events. Idempotent. */
   close(): void
 }
 
+/** Options of `createBroadcast`. */
 export interface BroadcastOptions {
-  /** Events kept for readers that fall behind, 1 to 2²⁰. */
+  /** Number of events kept for readers that fall behind, 1 to 2²⁰. */
   readonly backlog: number
 }
 
 const MAX_BACKLOG = 2 ** 20
 
+/** Creates a {@link Broadcast}. Throws `ERR_INVALID_OPTION` if `backlog` is out of range. */
 export function createBroadcast<T>(options: BroadcastOptions): Broadcast<T> {
   return new RingBroadcast<T>(check.integer('backlog', options.backlog, { min: 1, max: MAX_BACKLOG }))
 }
 
-/** All readers share one ring and hold a position in it: what a slow reader costs does not grow. */
+/** All readers share one ring buffer and store only their position in it, so a slow reader uses no extra memory. */
 class RingBroadcast<T> implements Broadcast<T> {
   readonly backlog: number
   readonly #ring: T[] = []
@@ -63,7 +66,7 @@ class RingBroadcast<T> implements Broadcast<T> {
     return this.#ring[position % this.backlog] as T
   }
 
-  /** Calls `wake` at the next event or the end, once. */
+  /** Calls `wake` once, at the next event or on close. Returns a function that cancels the call. */
   wait(wake: () => void): () => void {
     this.#waiting.add(wake)
     return () => void this.#waiting.delete(wake)
@@ -84,7 +87,7 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
   readonly #signal: AbortSignal | undefined
   #position: number
   #finished = false
-  /** Settles a pending `next` when the iteration is ended from outside. */
+  /** Callbacks that settle pending `next()` calls when `return()` ends the iteration. */
   readonly #pending = new Set<() => void>()
 
   constructor(source: RingBroadcast<T>, signal: AbortSignal | undefined) {
@@ -126,7 +129,9 @@ class Reader<T> implements AsyncIterableIterator<T | Lagged> {
     return Promise.resolve({ done: true, value: undefined })
   }
 
-  /** What can be answered now: an event, what was missed, the end, or undefined for nothing yet. */
+  /**
+   * Returns the next result that is available without waiting (an event, a `lagged` notice or the end), or undefined.
+   */
   #step(): Step<T> | undefined {
     if (this.#finished) return { done: true, value: undefined }
     const oldest = this.#source.published - this.#source.backlog

@@ -1,10 +1,12 @@
 import { MosaikError } from '../check/error.ts'
 
 const CALLED = '\n  called\n'
-/** Calls between two turns of the microtask queue that are looked at: each takes some microseconds. */
+/**
+ * Maximum number of stack traces captured until the microtask queue next runs. Each capture takes several microseconds.
+ */
 const MAX_CAPTURES_PER_TICK = 8
 
-/** Where the program made a call. */
+/** The stack trace of a call that the application made into Mosaik. */
 export interface CallSite {
   readonly stack?: string
 }
@@ -12,8 +14,9 @@ export interface CallSite {
 let left = MAX_CAPTURES_PER_TICK
 
 /**
- * Where the program has called `entry`, for `located`. V8 tells that by itself only of calls that are awaited. Undefined for all but the first
- * calls of a turn, so that programs which make many pay nothing.
+ * Captures the stack trace of the application's call to `entry`, for use with `located`. V8 includes the caller in an
+ * asynchronous stack trace only if the call is awaited. Returns undefined after 8 captures until the microtask queue
+ * next runs, so programs that make many calls do not pay for it.
  */
 export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
   if (left === 0) return undefined
@@ -24,7 +27,10 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
   return site
 }
 
-/** The same error, which now names the line of the program: once, since one error may end many calls, and not where it was made within the call. */
+/**
+ * Appends the application's call site to the stack of a `MosaikError`, and returns the error. Does nothing if the stack
+ * already has a call site (one error may reject many calls), or if the error was created within the call itself.
+ */
 export function located<E>(error: E, site: CallSite | undefined): E {
   if (site === undefined || !MosaikError.is(error)) return error
   const frames = site.stack?.split('\n').slice(1) ?? []
@@ -34,7 +40,7 @@ export function located<E>(error: E, site: CallSite | undefined): E {
   return error
 }
 
-/** The same promise, except that an error which comes later names the line of the program that called `entry`. */
+/** Returns a promise that settles like `wait`, and adds the application's call to `entry` to the stack of its error. */
 export function traced<T>(wait: Promise<T>, entry: (...args: never[]) => unknown): Promise<T> {
   const site = callSite(entry)
   return site === undefined

@@ -1,17 +1,18 @@
-/** The one end of something, however often and from wherever it is asked for. */
+/** Makes a shutdown idempotent: it runs once, however many callers request it. */
 export interface Closing {
-  /** It has been asked for. */
+  /** True once `run` has been called. */
   readonly hasBegun: boolean
   /**
-   * Runs `end` the first time. Every call returns the same promise, which `end` is given too: what it calls may ask for the same end
-   * again.
+   * Runs `end` on the first call only. Every call returns the same promise, even a call made from within `end`. `end`
+   * receives that promise as its argument.
    */
   run(end: (done: Promise<void>) => Promise<void>): Promise<void>
 }
 
+/** Creates a {@link Closing}. */
 export function createClosing(): Closing {
   let done: Promise<void> | undefined
-  // A field, because streams read it for each item, and the getter of an object literal is slow.
+  // `hasBegun` is a field because streams read it for each item, and getters on object literals are slow.
   const closing = {
     hasBegun: false,
     run(end: Parameters<Closing['run']>[0]) {

@@ -1,17 +1,21 @@
 const MIN_COMPACT_ITEMS = 64
 
-/** First in, first out, without moving what waits: an array's own `shift` copies all of a long one. Not bounded: its owner counts. */
+/**
+ * A first-in, first-out queue whose `shift` takes amortized constant time; `Array.prototype.shift` copies a long array.
+ * The queue is unbounded, so its owner must limit it.
+ */
 export interface Fifo<T> {
   readonly length: number
-  /** What `shift` would take. */
+  /** The oldest item, which `shift` would return. */
   readonly first: T | undefined
   push(item: T): void
   shift(): T | undefined
   clear(): void
-  /** What waits, which stays. */
+  /** Returns the queued items, oldest first, without removing them. */
   toArray(): T[]
 }
 
+/** Creates an empty {@link Fifo}. */
 export function createFifo<T>(): Fifo<T> {
   return new ArrayFifo()
 }

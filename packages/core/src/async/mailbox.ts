@@ -2,31 +2,36 @@ import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
+/** Options of `createMailbox`. */
 export interface MailboxOptions {
-  /** Items that may wait, 1 to 2²⁰. */
+  /** Maximum number of queued items, 1 to 2²⁰. */
   readonly capacity: number
-  /** What happens to an item when that many wait: it is not taken, or the oldest one goes. */
+  /** What `push` does when the mailbox is full: refuse the new item, or drop the oldest one. */
   readonly full: 'refuse' | 'drop-oldest'
 }
 
-/** A bounded queue between code that must not wait and code that may. */
+/** A bounded queue between a producer that must not block and an asynchronous consumer. */
 export interface Mailbox<T> extends AsyncIterable<T> {
-  /** Puts an item in. False when it was not taken: the mailbox is full (`refuse`) or closed. */
+  /** Adds an item. Returns false if the mailbox is closed, or is full and has `full: 'refuse'`. */
   push(item: T): boolean
-  /** The oldest item, or undefined when none waits. */
+  /** Removes and returns the oldest item, or returns undefined if the mailbox is empty. */
   tryTake(): T | undefined
-  /** The oldest item; waits for one. After close: what is left, then `ERR_CLOSED` (or the reason of close). An abort loses no item. */
+  /**
+   * Removes and returns the oldest item, waiting for one if necessary. After `close`, returns the remaining items and
+   * then rejects with the close reason (default `ERR_CLOSED`). Aborting a call loses no item.
+   */
   take(options?: WaitOptions): Promise<T>
-  /** Items that wait. */
+  /** Number of queued items. */
   readonly size: number
-  /** Items lost to `drop-oldest` so far. */
+  /** Number of items that `drop-oldest` has dropped so far. */
   readonly dropped: number
-  /** Takes no more items. Iterations end when what is left has been read. Idempotent. */
+  /** Stops accepting items. Iterations end once the remaining items have been read. Idempotent. */
   close(reason?: Error): void
 }
 
 const MAX_CAPACITY = 2 ** 20
 
+/** Creates an empty {@link Mailbox}. Throws `ERR_INVALID_OPTION` for an invalid option. */
 export function createMailbox<T>(options: MailboxOptions): Mailbox<T> {
   return new RingMailbox<T>(options)
 }
@@ -39,7 +44,8 @@ interface Taker<T> {
 class RingMailbox<T> implements Mailbox<T> {
   readonly #capacity: number
   readonly #dropOldest: boolean
-  // A ring that doubles up to the capacity: an idle mailbox is small, a busy one moves nothing.
+  // The ring buffer doubles until it reaches the capacity, so an idle mailbox stays small and a busy one never shifts
+  // items.
   #ring: (T | undefined)[] = new Array<T | undefined>(4)
   #head = 0
   #size = 0

@@ -1,8 +1,9 @@
 import { MosaikError } from '../check/error.ts'
 
 /**
- * For calls that return a promise of an object with these `names`. A program that forgets `await` reads them from the promise, where they would be
- * undefined; now that throws `ERR_NOT_AWAITED`, which says what to do. Costs 0.1 µs.
+ * Returns a wrapper for promises that detects a forgotten `await`. `names` are the properties of the resolved object:
+ * reading one of them from the promise throws `ERR_NOT_AWAITED` instead of returning undefined. `what` names the call
+ * in that error. Wrapping a promise costs 0.1 µs.
  */
 export function mustAwait(what: string, names: readonly PropertyKey[]): <T>(promise: Promise<T>) => Promise<T> {
   const get = (): never => {

@@ -1,31 +1,39 @@
 import { MosaikError } from '../check/error.ts'
 import { createClosing } from './closing.ts'
 
-/** What ends with its owner: work, and things to let go of. */
+/** Ties background tasks and cleanup functions to the lifetime of their owner. */
 export interface Scope extends AsyncDisposable {
-  /** Aborted, with the reason of `close`, when the scope begins to close. */
+  /** Aborts with the reason given to `close` when the scope starts closing. */
   readonly signal: AbortSignal
   /**
-   * Runs `dispose` when the scope closes, the newest first. Returns what forgets it. In a scope that is closing
-   * already it runs at once.
+   * Registers `dispose` to run when the scope closes, in reverse order of registration. If the scope is already
+   * closing, `dispose` runs at once. Returns a function that unregisters it.
    */
   add(dispose: () => unknown): () => void
-  /** Starts work that ends with the scope: `task` must end when its signal aborts. False, and not started, once the scope is closing. */
+  /**
+   * Starts a background task, which must finish when its signal aborts. If the scope is already closing, returns false
+   * and does not start the task.
+   */
   spawn(task: (signal: AbortSignal) => Promise<unknown>): boolean
   /**
-   * Aborts the signal, disposes of everything, waits for all work. Rejects with what failed (an `AggregateError` for
-   * several) unless `onError` was there to take it. Idempotent.
+   * Aborts the signal, runs the cleanup functions and waits for all tasks. Unless `onError` is set, rejects with the
+   * error of a failed task or cleanup function, or with an `AggregateError` if several failed. Idempotent.
    */
   close(reason?: Error): Promise<void>
 }
 
+/** Options of `createScope`. */
 export interface ScopeOptions {
-  /** Takes failures as they happen. Without it they are collected (at most 100) for `close`. */
+  /**
+   * Called for each failure as it happens. Without this option, up to 100 failures are collected and `close` rejects
+   * with them.
+   */
   readonly onError?: (error: unknown) => void
 }
 
 const MAX_ERRORS = 100
 
+/** Creates an open {@link Scope}. */
 export function createScope(options: ScopeOptions = {}): Scope {
   return new WorkScope(options.onError)
 }
@@ -75,7 +83,10 @@ class WorkScope implements Scope {
     if (this.#errors.length > 1) throw new AggregateError(this.#errors, `${this.#errors.length} parts failed while closing`)
   }
 
-  /** Runs it now and remembers it until it is done. To end because of the scope's own signal is no failure. */
+  /**
+   * Starts `run` and tracks it until it finishes. Rejecting with the scope's own abort reason does not count as a
+   * failure.
+   */
   #track(run: () => unknown): void {
     const work = (async () => void (await run()))()
       .catch((error: unknown) => {

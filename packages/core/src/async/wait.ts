@@ -2,8 +2,8 @@ import type { Clock } from '../time/clock.ts'
 import type { WaitOptions } from './watch.ts'
 
 /**
- * The promise, or a rejection with `signal.reason` when the signal aborts first. The listener is removed
- * either way; what the promise does later is ignored.
+ * Returns a promise that settles like `promise`, or rejects with `signal.reason` if the signal aborts first. The abort
+ * listener is removed in both cases. After an abort, the outcome of `promise` is ignored.
  */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise
@@ -11,7 +11,7 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
     const onAbort = (): void => reject(signal.reason)
     if (signal.aborted) {
       onAbort()
-      promise.catch(() => {}) // its failure has been overtaken by the abort
+      promise.catch(() => {}) // avoids an unhandled rejection after the abort
       return
     }
     signal.addEventListener('abort', onAbort, { once: true })
@@ -24,8 +24,8 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
 }
 
 /**
- * The same promise, except that a deadline of the platform (`AbortSignal.timeout`) which ends it tells what was waited for: `missing` becomes part of
- * the message. The error stays `signal.reason` itself, since callers compare it.
+ * Awaits `wait`. If an `AbortSignal.timeout` aborts it, appends `missing()` to the error's message to say what was
+ * being waited for. The error remains the same object as `signal.reason`, because callers compare the two.
  */
 export async function explained<T>(wait: Promise<T>, signal: AbortSignal | undefined, missing: () => string): Promise<T> {
   try {
@@ -37,12 +37,12 @@ export async function explained<T>(wait: Promise<T>, signal: AbortSignal | undef
 }
 
 function explain(error: unknown, missing: () => string): void {
-  // Of several waits with one signal the first that is told of the deadline explains it.
+  // If several waits share one signal, only the first to see the timeout extends the message.
   if (!(error instanceof DOMException) || error.name !== 'TimeoutError' || Object.hasOwn(error, 'message')) return
   Object.defineProperty(error, 'message', { value: `${error.message}: ${missing()}`, configurable: true, writable: true })
 }
 
-/** Resolves `ms` from now by this clock. An abort rejects with `signal.reason` and cancels the timer. */
+/** Resolves after `ms` milliseconds on `clock`. An abort cancels the timer and rejects with `signal.reason`. */
 export function sleep(clock: Pick<Clock, 'after'>, ms: number, { signal }: WaitOptions = {}): Promise<void> {
   return new Promise<void>((resolve, reject) => {
     signal?.throwIfAborted()
@@ -59,8 +59,9 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number, { signal }: WaitO
 }
 
 /**
- * Runs `work` for at most `ms`. When the time is over, its signal aborts with `late()` and the answer rejects with the
- * same error, whether `work` listens or not. An abort of `options.signal` does likewise with its reason.
+ * Runs `work` with a timeout of `ms` milliseconds. On timeout, the signal passed to `work` aborts with the error that
+ * `late()` returns, and the returned promise rejects with that error even if `work` ignores the signal. Aborting
+ * `options.signal` has the same effect, with that signal's reason.
  */
 export async function deadline<T>(
   clock: Pick<Clock, 'after'>,

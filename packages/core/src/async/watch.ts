@@ -1,41 +1,48 @@
 import { MosaikError, otherCopyError } from '../check/error.ts'
 import { callUser } from '../log/logger.ts'
 
+/** Options of a call that waits. */
 export interface WaitOptions {
+  /** Cancels the wait, which then rejects with `signal.reason`. */
   signal?: AbortSignal
 }
 
-/** A value that changes. Readers see the latest one; values in between may be skipped. */
+/** An observable value. Readers always see the latest value, but may skip intermediate ones. */
 export interface Watch<T> extends AsyncIterable<T> {
+  /** The current value. */
   readonly value: T
-  /** The next value that is set after this call. Rejects with `ERR_CLOSED` when the owner closes. */
+  /** Resolves with the next value that is set after this call. Rejects with `ERR_CLOSED` when the watch is closed. */
   changed(options?: WaitOptions): Promise<T>
-  /** The first value, beginning with the current one, that satisfies `predicate`. */
+  /** Resolves with the first value that satisfies `predicate`, starting with the current value. */
   until(predicate: (value: T) => boolean, options?: WaitOptions): Promise<T>
 }
 
-/** The owner's end of a watch. */
+/** The writable side of a {@link Watch}, held by its owner. */
 export interface WatchSource<T> extends Watch<T> {
-  /** Sets the value and wakes everyone, unless `Object.is` says that nothing changed. */
+  /** Sets the value and notifies all readers. Does nothing if the value is unchanged according to `Object.is`. */
   set(value: T): void
   /**
-   * Calls `listener` synchronously after every change. Returns what removes it. What a listener throws is logged; the others hear the change
-   * all the same.
+   * Calls `listener` synchronously after every change, and returns a function that removes the listener. If a listener
+   * throws, the error is logged and the other listeners still run.
    */
   listen(listener: (value: T) => void): () => void
-  /** Ends iterations and rejects waits with `reason` (default `ERR_CLOSED`). The last value stays readable. */
+  /**
+   * Ends all iterations and rejects pending waits with `reason` (default `ERR_CLOSED`). The last value stays readable.
+   */
   close(reason?: Error): void
 }
 
-/** A watch with this first value. */
+/** Creates a watch with the value `initial`. */
 export function createWatch<T>(initial: T): WatchSource<T> {
   return new ValueWatch(initial)
 }
 
 /**
- * A watch of `f(value)`, recomputed when its source is set and unchanged while `Object.is` says the result is the same.
- * It ends with its source; closing it lets go of the source. When `f` throws, now that is thrown here; later it is logged, and the value stays
- * as it was.
+ * Creates a watch of `f(source.value)`. It is recomputed whenever `source` changes, and notifies its readers only if
+ * the result differs according to `Object.is`. It closes when `source` closes; closing it unsubscribes from `source`.
+ *
+ * If `f` throws for the current value, `mapWatch` throws. If `f` throws for a later value, the error is logged and the
+ * mapped value stays unchanged.
  */
 export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSource<U> {
   if (!(source instanceof ValueWatch)) {
@@ -52,7 +59,7 @@ export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSourc
   return mapped
 }
 
-/** Someone who follows a watch. `end` comes once, last, and never after the follower has left. */
+/** Observer of a watch. `end` is called once, after the last `next`, and never after unsubscribing. */
 interface Subscriber<T> {
   next(value: T): void
   end(reason: Error): void
@@ -79,7 +86,7 @@ class ValueWatch<T> implements WatchSource<T> {
     this.#value = value
     const version = ++this.#version
     for (const subscriber of [...this.#subscribers]) {
-      if (this.#version !== version) return // a follower has set a newer value, and everyone has seen that one
+      if (this.#version !== version) return // a subscriber set a newer value, which all subscribers have already seen
       if (this.#subscribers.has(subscriber)) subscriber.next(value)
     }
   }
@@ -125,7 +132,7 @@ class ValueWatch<T> implements WatchSource<T> {
     }
   }
 
-  /** Internal to this file: follows changes and the end. */
+  /** Subscribes to changes and to the close. Only this file uses it. */
   subscribe(subscriber: Subscriber<T>): () => void {
     if (this.#ended !== undefined) {
       subscriber.end(this.#ended)

@@ -1,8 +1,8 @@
 import { types } from 'node:util'
 
 /**
- * Codes that more than one package uses. A package may add its own (always `ERR_…`) and documents them
- * in its README.
+ * Error codes that several packages use. A package may add its own codes, which start with `ERR_` and are documented in
+ * its README.
  */
 export type ErrorCode =
   | 'ERR_CLOSED'
@@ -24,7 +24,10 @@ export type ErrorCode =
   | 'ERR_STORAGE'
   | (`ERR_${string}` & {})
 
-/** What an error hands back besides its message: the work that was not done. */
+/**
+ * Data that a {@link MosaikError} carries besides its message, such as the commands or the item that were not
+ * processed.
+ */
 export interface ErrorDetail {
   readonly cause?: unknown
   readonly commands?: readonly unknown[]
@@ -34,13 +37,13 @@ export interface ErrorDetail {
 }
 
 /**
- * The one error class of Mosaik. `code` is stable and meant for programs; the message is meant for people
- * and says what was waited for, what is missing and what to do.
+ * The error class of all Mosaik packages. Programs should test `code`, which is stable. The message is for people: it
+ * says what went wrong and what to do.
  */
 export class MosaikError extends Error {
   override readonly name = 'MosaikError'
   readonly code: string
-  // Declared only: what is not handed back is not there, and not printed.
+  // `declare` emits no field, so a detail that was not given is absent and does not show when the error is printed.
   declare readonly commands?: readonly unknown[]
   declare readonly datum?: unknown
   declare readonly value?: unknown
@@ -53,10 +56,13 @@ export class MosaikError extends Error {
     Object.assign(this, payload)
   }
 
-  /** True for a MosaikError of any copy of this package, with that code when one is given. */
+  /**
+   * Returns true if `error` is a `MosaikError`, even one from another installed copy of this package. If `code` is
+   * given, it must match too.
+   */
   static is(error: unknown, code?: string): error is MosaikError {
     return (
-      types.isNativeError(error) && // of any realm
+      types.isNativeError(error) && // also true for errors from other realms
       error.name === 'MosaikError' &&
       typeof (error as { code?: unknown }).code === 'string' &&
       (code === undefined || (error as { code?: unknown }).code === code)
@@ -64,7 +70,7 @@ export class MosaikError extends Error {
   }
 }
 
-/** Rejects calls on what is closed. `what` is its name for people: `the producer of ticks`. */
+/** Returns the `ERR_CLOSED` for a call on a closed object. `what` names the object, as in `the producer of ticks`. */
 export function closedError(what: string, detail?: ErrorDetail): MosaikError {
   return new MosaikError(
     'ERR_CLOSED',
@@ -73,7 +79,10 @@ export function closedError(what: string, detail?: ErrorDetail): MosaikError {
   )
 }
 
-/** Refuses a value that another installed copy of Mosaik has created. `what` names the value: `the secret key`. */
+/**
+ * Returns the error for a value created by another installed copy of Mosaik. `what` names the value, as in
+ * `the secret key`.
+ */
 export function otherCopyError(what: string): MosaikError {
   return new MosaikError(
     'ERR_INVALID_OPTION',
@@ -81,7 +90,10 @@ export function otherCopyError(what: string): MosaikError {
   )
 }
 
-/** States what must hold by construction. When it does not, Mosaik is wrong and says so: `ERR_ASSERTION`. Never for what others send. */
+/**
+ * Asserts an invariant. Throws `ERR_ASSERTION` if `condition` is falsy, which indicates a bug in Mosaik. Never use it
+ * to validate data from peers.
+ */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new MosaikError('ERR_ASSERTION', `broken invariant: ${message}; please report this`)
 }

@@ -2,22 +2,25 @@ import type { WaitOptions } from '../async/watch.ts'
 import { type Logger, warnOnce } from '../log/logger.ts'
 import { editDistance } from './edit-distance.ts'
 
-/** The names of one kind of options object. */
+/** The valid names of one kind of options object. */
 export interface OptionNames {
-  /** What takes these options, as a warning names it: `createNetwork`, `discovery.dht`. */
+  /** The function or option that takes this object, as shown in warnings: `createNetwork`, `discovery.dht`. */
   readonly of: string
-  /** Each with the names of the object within it, if it is one. */
+  /** The valid names. An option that is itself an options object maps to its nested names. */
   readonly names: ReadonlyMap<string, OptionNames | undefined>
-  /** What to write in place of a name that people expect here. */
+  /** Replacements to suggest for names that users often expect but that do not exist. */
   readonly instead: Readonly<Record<string, string>>
 }
 
-/** Every kind there is: finds out where a misplaced option belongs. Filled while modules load, and read only. */
+/** All declared kinds of options, used to find where a misplaced option belongs. Changes only while modules load. */
 const kinds: OptionNames[] = []
-/** Misspelt by at most so many letters that are missing, added or wrong. */
+/** Maximum edit distance at which an unknown name counts as a typo of a known one. */
 const MAX_TYPOS = 2
 
-/** Declares the names of an options object, for `warnUnknownOptions`. The type makes sure that none is missing or wrong. */
+/**
+ * Declares the names of an options object for `warnUnknownOptions`. The compiler checks that they match the keys of `O`
+ * exactly.
+ */
 export function optionNames<O extends object>(
   of: string,
   names: { readonly [K in keyof Required<O>]: true | OptionNames },
@@ -30,11 +33,11 @@ export function optionNames<O extends object>(
 }
 
 /**
- * Warns of each option in `given` that does not exist, once for each logger, and names the likely right one. Such an option is ignored, and
- * not an error: programs may share an object between several calls.
+ * Logs a warning for each unknown option in `given`, once per logger, and suggests the name that was probably meant. An
+ * unknown option is ignored instead of rejected, because programs may pass one object to several calls.
  */
 export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unknown): void {
-  if (typeof given !== 'object' || given === null || Array.isArray(given)) return // refused, or not an options object
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) return // not an options object; the caller validates that
   for (const name in given) {
     const value = (given as Record<string, unknown>)[name]
     if (value === undefined) continue
@@ -45,7 +48,7 @@ export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unk
   }
 }
 
-/** Of everything that waits. */
+/** The names of {@link WaitOptions}, for `warnUnknownOptions`. */
 export const waitNames: OptionNames = optionNames<WaitOptions>('a wait', { signal: true }, { timeout: 'signal: AbortSignal.timeout(ms)' })
 
 function advice(kind: OptionNames, name: string): string {
@@ -59,7 +62,10 @@ function advice(kind: OptionNames, name: string): string {
   return `it has ${known.length === 0 ? 'none' : known.join(', ')}`
 }
 
-/** Equal but for letter case and a few typos, or one with more words than the other: `onLagging` for `lagging`. */
+/**
+ * Returns true if the names differ only in case or by a few typos, or if one contains the other (`onLagging`,
+ * `lagging`).
+ */
 function isSimilar(given: string, known: string): boolean {
   const [a, b] = [given.toLowerCase(), known.toLowerCase()]
   const shorter = Math.min(a.length, b.length)

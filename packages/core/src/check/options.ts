@@ -4,7 +4,7 @@ import { readAddress, readTarget, splitAddress } from '../net/address.ts'
 import { type Duration, parseMs, toMs } from '../time/duration.ts'
 import { MosaikError } from './error.ts'
 
-/** With `default` an option may be left out; `default: undefined` makes it optional. */
+/** An option whose rule has a `default` may be omitted. With `default: undefined`, the result may be undefined. */
 interface Rule<D> {
   readonly default?: D
 }
@@ -15,11 +15,11 @@ interface Range<V, D> extends Rule<D> {
 type Missing<D> = Extract<D, undefined>
 
 /**
- * Checks of options at the border, all of one form: `check.<kind>(name, value, rule)` answers the value that holds
- * or throws `ERR_INVALID_OPTION` saying which option, what came and what is allowed.
+ * Validators for the options of public functions. Each has the form `check.<kind>(name, value, rule)`. It returns the
+ * effective value, or throws `ERR_INVALID_OPTION` with the option's name, the given value and the allowed values.
  */
 export const check = {
-  /** Milliseconds. `min` (default 0) and `max` are durations too, and so is `default`. */
+  /** Checks a duration and returns it in milliseconds. `min` (default 0), `max` and `default` are durations too. */
   duration<D extends Duration | undefined = never>(
     name: string,
     value: Duration | undefined,
@@ -33,14 +33,14 @@ export const check = {
     return refuse(name, value, `a duration ${range(rule.min ?? 0, rule.max)} (milliseconds, or '250ms', '15s', '5m')`)
   },
 
-  /** A safe integer. */
+  /** Checks that the value is a safe integer. */
   integer<D extends number | undefined = never>(name: string, value: number | undefined, rule: Range<number, D> = {}): number | Missing<D> {
     if (value === undefined && 'default' in rule) return rule.default as number | Missing<D>
     if (Number.isSafeInteger(value) && within(value as number, rule)) return value as number
     return refuse(name, value, `an integer ${range(rule.min, rule.max)}`)
   },
 
-  /** A finite number. */
+  /** Checks that the value is a finite number. */
   number<D extends number | undefined = never>(name: string, value: number | undefined, rule: Range<number, D> = {}): number | Missing<D> {
     if (value === undefined && 'default' in rule) return rule.default as number | Missing<D>
     if (typeof value === 'number' && Number.isFinite(value) && within(value, rule)) return value
@@ -52,7 +52,7 @@ export const check = {
     return typeof value === 'boolean' ? value : refuse(name, value, 'true or false')
   },
 
-  /** Text, `min` to `max` UTF-16 units long (default at least 1). */
+  /** Checks that the value is a string of `min` (default 1) to `max` UTF-16 code units. */
   text<D extends string | undefined = never>(name: string, value: string | undefined, rule: Range<number, D> = {}): string | Missing<D> {
     if (value === undefined && 'default' in rule) return rule.default as string | Missing<D>
     const { min = 1, max } = rule
@@ -67,7 +67,10 @@ export const check = {
     return refuse(name, value, `one of ${allowed.map(show).join(', ')}`)
   },
 
-  /** A list, or one item instead of a list of one; left out it is empty. `item` checks each, named like `bootstrap[2]`. */
+  /**
+   * Checks a list. A single item counts as a list of one, and undefined as an empty list. `item` checks each element,
+   * under a name like `bootstrap[2]`.
+   */
   list<T>(
     name: string,
     value: unknown,
@@ -79,13 +82,16 @@ export const check = {
     return items.map((one, i) => item(Array.isArray(value) ? `${name}[${i}]` : name, one as never))
   },
 
-  /** An object of options; left out it is empty. */
+  /** Checks that the value is an options object. Returns `{}` for undefined. */
   options<O extends object>(name: string, value: O | undefined): O {
     if (value === undefined) return {} as O
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? value : refuse(name, value, 'an object of options')
   },
 
-  /** An option that keeps others out. There but unset, as from a missing environment variable, it would let everyone in. */
+  /**
+   * Rejects an access-control option that is present but null or undefined. Such a value, typically from a missing
+   * environment variable, would otherwise admit everyone.
+   */
   guard<O extends object>(options: O, name: keyof O & string): void {
     if (!(name in options) || (options[name] ?? undefined) !== undefined) return
     throw new MosaikError(
@@ -94,18 +100,21 @@ export const check = {
     )
   },
 
-  /** A function, or left out. */
+  /** Checks that the value is a function or undefined. */
   callback<F>(name: string, value: F | undefined): F | undefined {
     return value === undefined || typeof value === 'function' ? value : refuse(name, value, 'a function')
   },
 
-  /** An object with these methods, or left out. */
+  /** Checks that the value is undefined or an object with all of `methods`. */
   having<T extends object>(name: string, value: T | undefined, methods: readonly (keyof T & string)[]): T | undefined {
     const has = (method: keyof T): boolean => typeof value === 'object' && value !== null && typeof value[method] === 'function'
     return value === undefined || methods.every(has) ? value : refuse(name, value, `an object with the methods ${methods.join(', ')}`)
   },
 
-  /** An address as `readAddress` takes it; the multiaddr is returned. With `peer: 'required'` it must end in `/p2p/<peer id>`. */
+  /**
+   * Parses an address with `readAddress` and returns the multiaddr. With `peer: 'required'` it must end in
+   * `/p2p/<peer id>`.
+   */
   address(name: string, value: unknown, rule: { readonly peer?: 'required' } = {}): string {
     const read = readAddress(typeof value === 'string' ? value : '')
     const suffix = rule.peer === undefined ? '' : '/p2p/<peer id>'
@@ -114,13 +123,13 @@ export const check = {
     return refuse(name, value, `${read.address.replace(/\/p2p\/[^/]*$/, '')}${suffix}`)
   },
 
-  /** Something to dial, as `readTarget` takes and returns it. */
+  /** Parses a dial target with `readTarget` and returns it in normalized form. */
   target(name: string, value: unknown): string {
     const read = readTarget(typeof value === 'string' ? value : '')
     return 'wanted' in read ? refuse(name, value, read.wanted) : read.address
   },
 
-  /** Libp2p's base58 text of an Ed25519 key. */
+  /** Checks that the value is a peer id: libp2p's base58 form of an Ed25519 public key. */
   peerId(name: string, value: unknown): PeerId {
     return isPeerId(value) ? value : refuse(name, value, 'a peer id (12D3Koo…)')
   },

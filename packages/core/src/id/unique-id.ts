@@ -5,7 +5,7 @@ import { MosaikError } from '../check/error.ts'
 import { systemPrng } from '../system/prng.ts'
 import type { UniqueId } from './types.ts'
 
-/** Bytes of an id. */
+/** Length of a {@link UniqueId} in bytes. */
 export const ID_BYTES = 32
 
 const HEX_DIGITS = ID_BYTES * 2
@@ -15,10 +15,11 @@ const utf8 = new TextEncoder()
 const latin1 = new TextDecoder('latin1')
 
 /**
- * The id that a text names. Exactly 64 hex digits (either case) are taken as they are; any other text is hashed:
- * blake3 of its UTF-8. Nothing is trimmed or folded, and no text is refused.
+ * Returns the id for a name. A string of exactly 64 hex digits, in either case, is the id itself. Any other string is
+ * hashed: the id is the blake3 hash of its UTF-8 bytes, without trimming or case folding. Every string is accepted.
  *
- * Bytes are read as that text, so 32 raw bytes are hashed too: `idFromBytes` takes them as they are.
+ * A `Uint8Array` is treated as the bytes of such a string, so 32 raw bytes are hashed too. Use `idFromBytes` to avoid
+ * that.
  */
 export function uniqueId(input: string | Uint8Array): UniqueId {
   if (typeof input === 'string') {
@@ -30,7 +31,7 @@ export function uniqueId(input: string | Uint8Array): UniqueId {
   return HEX.test(text) ? (text.toLowerCase() as UniqueId) : hash(input)
 }
 
-/** A child of an id: blake3(parent ‖ info). A parent that is plain text means `uniqueId(parent)`. */
+/** Derives a child id as blake3(parent ‖ info). A `parent` that is a name is first converted with `uniqueId`. */
 export function deriveId(parent: UniqueId | string, info: string | Uint8Array): UniqueId {
   const infoBytes = typeof info === 'string' ? utf8.encode(info) : info
   return bytesToHex(
@@ -42,34 +43,40 @@ export function deriveId(parent: UniqueId | string, info: string | Uint8Array): 
   ) as UniqueId
 }
 
-/** 32 bytes of the system's randomness. */
+/** Returns a random id from the operating system's random number generator. */
 export function randomId(): UniqueId {
   return bytesToHex(systemPrng.bytes(ID_BYTES)) as UniqueId
 }
 
-/** The 32 bytes of an id, fresh. Throws `ERR_INVALID_OPTION` for text that is not one. */
+/** Returns the 32 bytes of an id in a new array. Throws `ERR_INVALID_OPTION` if `id` is not a valid id. */
 export function toBytes(id: UniqueId): Uint8Array {
   if (!isUniqueId(id)) throw new MosaikError('ERR_INVALID_OPTION', `an id is 64 lower-case hex digits, not ${JSON.stringify(id)}`)
   return hexToBytes(id)
 }
 
-/** The id with these 32 bytes, unhashed. Throws `ERR_INVALID_OPTION` for any other length. */
+/**
+ * Returns the id that consists of these 32 bytes, without hashing them. Throws `ERR_INVALID_OPTION` for any other
+ * length.
+ */
 export function idFromBytes(bytes: Uint8Array): UniqueId {
   if (bytes.length !== ID_BYTES) throw new MosaikError('ERR_INVALID_OPTION', `an id is ${ID_BYTES} bytes, not ${bytes.length}`)
   return bytesToHex(bytes) as UniqueId
 }
 
-/** True for 64 lower-case hex digits. */
+/** Returns true if `text` is a string of 64 lower-case hex digits. */
 export function isUniqueId(text: unknown): text is UniqueId {
   return typeof text === 'string' && text.length === HEX_DIGITS && HEX.test(text) && text === text.toLowerCase()
 }
 
-/** The first 10 digits, for people: logs, labels, tables. */
+/** Returns the first 10 digits of an id, for display in logs, labels and tables. */
 export function shortId(id: string): string {
   return id.slice(0, SHORT_DIGITS)
 }
 
-/** Order of byte strings: bytewise, a prefix first. Negative, zero or positive. */
+/**
+ * Compares two byte strings lexicographically, for sorting. Returns a negative number, zero or a positive number. A
+ * prefix sorts first.
+ */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length)
   for (let i = 0; i < shared; i++) {

@@ -2,16 +2,22 @@ import { base58btc } from 'multiformats/bases/base58'
 import { MosaikError } from '../check/error.ts'
 import type { PeerId } from '../id/types.ts'
 
-/** Identity multihash (00, 36 bytes) of libp2p's protobuf for an Ed25519 key (type 1, 32 bytes of data). */
+/**
+ * The bytes before the key in a peer id: an identity multihash (code 0, length 36) of libp2p's protobuf for an Ed25519
+ * key (type 1, 32 bytes of data).
+ */
 const HEADER = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20)
 const KEY_BYTES = 32
 const TEXT_LENGTH = 52
 const CACHED_IDS = 4096
 
-/** Texts that were found to be peer ids, the oldest first: every message names some, and base58 is slow. */
+/**
+ * Cache of strings known to be valid peer ids, oldest first. Every message contains peer ids, and base58 decoding is
+ * slow.
+ */
 const valid = new Set<string>()
 
-/** The peer id of an Ed25519 public key. Throws `ERR_INVALID_OPTION` unless it is 32 bytes. */
+/** Returns the peer id of an Ed25519 public key. Throws `ERR_INVALID_OPTION` unless the key has 32 bytes. */
 export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
   if (publicKey.length !== KEY_BYTES) {
     throw new MosaikError('ERR_INVALID_OPTION', `an Ed25519 public key is ${KEY_BYTES} bytes, not ${publicKey.length}`)
@@ -22,14 +28,17 @@ export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
   return base58btc.baseEncode(bytes) as PeerId
 }
 
-/** The 32-byte Ed25519 public key that a peer id is, fresh. Throws `ERR_INVALID_OPTION` for text that is not a peer id. */
+/**
+ * Returns the 32-byte Ed25519 public key in a peer id, in a new array. Throws `ERR_INVALID_OPTION` for an invalid peer
+ * id.
+ */
 export function publicKeyOf(peerId: PeerId): Uint8Array {
   const key = decode(peerId)
   if (key === undefined) throw new MosaikError('ERR_INVALID_OPTION', `not a peer id of an Ed25519 key: ${JSON.stringify(peerId)}`)
   return key
 }
 
-/** True for the base58 text (`12D3Koo…`, 52 characters) of an Ed25519 public key. */
+/** Returns true if `text` is a peer id: the base58 form (`12D3Koo…`, 52 characters) of an Ed25519 public key. */
 export function isPeerId(text: unknown): text is PeerId {
   if (typeof text !== 'string') return false
   if (valid.has(text)) return true
@@ -45,7 +54,7 @@ function decode(text: string): Uint8Array | undefined {
   try {
     bytes = base58btc.baseDecode(text)
   } catch {
-    return undefined // a character outside the alphabet
+    return undefined // not valid base58
   }
   if (bytes.length !== HEADER.length + KEY_BYTES) return undefined
   for (let i = 0; i < HEADER.length; i++) if (bytes[i] !== HEADER[i]) return undefined

@@ -7,7 +7,7 @@ import { systemPrng } from '../system/prng.ts'
 import { peerIdFromPublicKey } from './peer-id.ts'
 
 const SEED_BYTES = 32
-/** PKCS #8 of an Ed25519 seed is this prefix and the seed (RFC 8410). */
+/** The PKCS #8 encoding of an Ed25519 key is this prefix followed by the seed (RFC 8410). */
 const PKCS8_PREFIX = Uint8Array.of(0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20)
 const PRINTED = 'SecretKey(<redacted>)'
 
@@ -48,14 +48,15 @@ class Ed25519Key {
   }
 }
 
-/** A new key from the system's randomness. */
+/** Generates a random secret key. */
 export function generateSecretKey(): SecretKey {
   return new Ed25519Key(systemPrng.bytes(SEED_BYTES)) as unknown as SecretKey
 }
 
 /**
- * The key of a text: exactly 64 hex digits are its 32-byte Ed25519 seed, any other text is hashed (blake3) into one.
- * A short text is as weak as it is guessable. Throws `ERR_INVALID_OPTION` for the empty text.
+ * Creates a secret key from a string. Exactly 64 hex digits are used as the 32-byte Ed25519 seed; any other string is
+ * hashed with blake3 to get the seed. Anyone who guesses the string has the key, so avoid short ones. Throws
+ * `ERR_INVALID_OPTION` for an empty string.
  */
 export function secretKey(hexOrSeedText: string): SecretKey {
   if (typeof hexOrSeedText !== 'string' || hexOrSeedText.length === 0) {
@@ -64,24 +65,26 @@ export function secretKey(hexOrSeedText: string): SecretKey {
   return new Ed25519Key(toBytes(uniqueId(hexOrSeedText))) as unknown as SecretKey
 }
 
-/** The peer that holds this key. */
+/** Returns the peer id of the node that has this secret key. */
 export function peerIdOf(key: SecretKey): PeerId {
   return Ed25519Key.peerId(asEd25519Key(key))
 }
 
-/** Ed25519 signature (64 bytes) of `bytes`; `verify` checks it. */
+/** Returns the 64-byte Ed25519 signature of `bytes`. Check it with `verify`. */
 export function signWith(key: SecretKey, bytes: Uint8Array): Uint8Array {
   return Ed25519Key.sign(asEd25519Key(key), bytes)
 }
 
-/** The 32-byte seed, fresh. For a transport that keeps its own key object and for writing a key down; secret. */
+/**
+ * Returns a copy of the key's 32-byte seed, for storing the key or passing it to a transport. Keep the result secret.
+ */
 export function seedOf(key: SecretKey): Uint8Array {
   return Ed25519Key.seed(asEd25519Key(key))
 }
 
 function asEd25519Key(key: SecretKey): Ed25519Key {
   if (Ed25519Key.is(key)) return key
-  // The keys of every release print the same text.
+  // A key from another copy of Mosaik is recognized by how it prints, which is the same in every release.
   if ((key as { toJSON?: () => unknown } | null | undefined)?.toJSON?.() === PRINTED) throw otherCopyError('the secret key')
   throw new MosaikError('ERR_INVALID_OPTION', 'a secret key is made by secretKey(text) or generateSecretKey()')
 }

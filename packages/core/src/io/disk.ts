@@ -1,65 +1,93 @@
 /**
- * Files as a store of logs needs them: what is durable, and when, can be told. `systemDisk` of `@mosaik/core/system` is
- * the machine's; `simDisk` of `@mosaik/core/testing` lives in memory, fails and loses power when asked to.
+ * The file system operations that a log store needs, with explicit durability guarantees. `systemDisk` in
+ * `@mosaik/core/system` uses the real file system. `simDisk` in `@mosaik/core/testing` is kept in memory and can
+ * simulate I/O errors and power cuts.
  *
- * Paths have `/` between their parts. Every call but `lock` rejects with the error of the system, whose `code` says what
- * happened (`ENOENT`, `ENOSPC`, `EIO` …).
+ * Paths use `/` as the separator. Every method except `lock` rejects with the system's error, which has a `code` such
+ * as `ENOENT`, `ENOSPC` or `EIO`.
  */
 export interface Disk {
-  /** Returns a path that names the same place after the working directory changes. Optional: a disk may have no working directory. */
+  /**
+   * Returns a form of `path` that stays valid when the working directory changes. Optional, since a disk may have no
+   * working directory.
+   */
   absolute?(path: string): string
-  /** Makes a directory with its parents; durable when it resolves. Nothing happens when it exists. */
+  /**
+   * Creates a directory and its missing parents, and resolves when they are durable. Does nothing if the directory
+   * exists.
+   */
   makeDirectory(path: string): Promise<void>
-  /** The names in a directory, sorted, those of directories too. */
+  /** Returns the sorted names of the files and subdirectories in a directory. */
   list(directory: string): Promise<readonly string[]>
-  /** `create` makes a new file to write and refuses an existing one (`EEXIST`); `read` and `write` open an existing one. */
+  /**
+   * Opens a file. `create` creates a new file for writing and rejects with `EEXIST` if it exists; `read` and `write`
+   * open an existing file.
+   */
   open(path: string, mode: 'create' | 'read' | 'write'): Promise<DiskFile>
   /**
-   * Takes the place of what was at `to`, at once, also in another directory of the same file system: after a crash the file is at one of the
-   * two places. Durable after `syncDirectory` of both directories, that of `to` first.
+   * Atomically moves a file, replacing any file at `to`, which may be in another directory of the same file system.
+   * After a crash the file is at one of the two paths. The move is durable after `syncDirectory` of both directories;
+   * sync the directory of `to` first.
    */
   rename(from: string, to: string): Promise<void>
-  /** A file or an empty directory. Durable after `syncDirectory`. Files that are open can be read on. */
+  /**
+   * Removes a file or an empty directory. The removal is durable after `syncDirectory`. A file that is open stays
+   * readable.
+   */
   remove(path: string): Promise<void>
-  /** Resolves when the names in it are durable: files made, renamed and removed. */
+  /** Resolves when all creations, renames and removals of files in the directory are durable. */
   syncDirectory(path: string): Promise<void>
   /**
-   * Locks `path`, a file made for nothing else, for this one caller; the lock ends with `unlock` or with the process.
-   * Rejects with `ERR_STORAGE`, naming the holder, when it is held, by this process or by another one.
+   * Takes an exclusive lock on `path`, a file used only for locking. The lock is released by `unlock` or when the
+   * process exits. If this or another process already holds the lock, rejects with an `ERR_STORAGE` that names the
+   * holder.
    */
   lock(path: string): Promise<DiskLock>
-  /** Room on the file system of a directory. Optional: a disk may not know. */
+  /**
+   * Returns the size and free space of the file system that contains `directory`. Optional, since a disk may not know
+   * them.
+   */
   space?(directory: string): Promise<DiskSpace>
 }
 
+/** Capacity of a file system, as returned by `Disk.space`. */
 export interface DiskSpace {
-  /** Tells file systems apart. */
+  /** Identifier of the file system. */
   readonly device: string
-  /** Bytes that this process may still write. */
+  /** Number of bytes that this process can still write. */
   readonly free: number
+  /** Total size in bytes. */
   readonly size: number
 }
 
-/** An open file. Calls may overlap; what overlapping writes leave behind is not defined. */
+/** An open file. Calls may run concurrently, but the result of overlapping writes is undefined. */
 export interface DiskFile {
   size(): Promise<number>
-  /** Fewer bytes than asked for at the end of the file. */
+  /** Reads `length` bytes at `offset`. Returns fewer bytes if the file ends earlier. */
   read(offset: number, length: number): Promise<Uint8Array>
-  /** Writes all of `bytes` at `offset`; a gap before it reads as zeros. They must not change until it resolves. */
+  /**
+   * Writes all of `bytes` at `offset`. A gap before `offset` reads as zeros. The caller must not modify `bytes` until
+   * the promise resolves.
+   */
   write(offset: number, bytes: Uint8Array): Promise<void>
-  /** The same, and resolves when these bytes are durable, and what is needed to read them: as `datasync` behind it, in less time. */
+  /**
+   * Like `write` followed by `datasync`, but faster. Resolves when these bytes and the metadata needed to read them are
+   * durable.
+   */
   writeDurably(offset: number, bytes: Uint8Array): Promise<void>
-  /** Cuts or extends (with zeros) the file. Durable after `datasync`. */
+  /** Shortens the file, or extends it with zeros. The change is durable after `datasync`. */
   truncate(size: number): Promise<void>
-  /** Resolves when all that was written is durable, and what is needed to read it. */
+  /** Resolves when all written data and the metadata needed to read it are durable. */
   datasync(): Promise<void>
   close(): Promise<void>
 }
 
+/** An exclusive lock taken with `Disk.lock`. */
 export interface DiskLock {
   /**
-   * Rejects when the lock was lost, or when its file, its directory or one of `paths` in that directory was deleted, moved or replaced since an
-   * earlier call. With no `paths` it checks only the directory. Optional: on a disk that nobody else can change, none of this happens.
+   * Rejects if the lock was lost, or if the lock file, its directory or one of `paths` in that directory was deleted,
+   * moved or replaced since an earlier call. With empty `paths`, checks only the directory. Optional, since none of
+   * this can happen on a disk that other programs cannot change.
    */
   verify?(paths: readonly string[]): Promise<void>
   unlock(): Promise<void>

@@ -1,15 +1,18 @@
 import type { JwtAlgorithm } from './types.ts'
 
-/** RFC 7518 section 3.2, RFC 8812 section 3.2 and RFC 8037 section 3.1, as node:crypto names them. */
+/**
+ * A signature algorithm of RFC 7518 section 3.2, RFC 8812 section 3.2 or RFC 8037 section 3.1, with its names in
+ * node:crypto.
+ */
 export type Algorithm = HmacAlgorithm | EcAlgorithm | EdAlgorithm
 
 export interface HmacAlgorithm {
   readonly kind: 'hmac'
   readonly alg: JwtAlgorithm
-  /** The name that enters a key's fingerprint. */
+  /** Name of the algorithm as it is hashed into a key's fingerprint. */
   readonly label: string
   readonly hash: string
-  /** Length of a MAC, and the least length of a secret. */
+  /** Length of a MAC in bytes, which is also the minimum length of the secret. */
   readonly size: number
 }
 
@@ -18,10 +21,13 @@ export interface EcAlgorithm {
   readonly alg: JwtAlgorithm
   readonly label: string
   readonly hash: string
-  /** Name of the curve in a JWK and in OpenSSL. */
+  /** Name of the curve in a JWK. `curve` is its name in OpenSSL. */
   readonly crv: string
   readonly curve: string
-  /** Length of a scalar and of a coordinate: a compressed point has one byte more, a signature is twice as long. */
+  /**
+   * Length of a scalar or a coordinate in bytes. A compressed point is one byte longer, and a signature is twice as
+   * long.
+   */
   readonly size: number
 }
 
@@ -42,7 +48,7 @@ function ec(alg: JwtAlgorithm, bits: number, crv: string, curve: string, size: n
 
 const EDDSA: EdAlgorithm = { kind: 'ed', alg: 'EdDSA', label: 'EdDsa', size: 32 }
 
-/** By the names that keys and tokens give them. */
+/** The supported algorithms, keyed by the `alg` of keys and tokens. */
 export const algorithms: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
   ['HS256', hmac('HS256', 256)],
   ['HS384', hmac('HS384', 384)],
@@ -52,5 +58,5 @@ export const algorithms: ReadonlyMap<string, Algorithm> = new Map<string, Algori
   ['ES512', ec('ES512', 512, 'P-521', 'secp521r1', 66)],
   ['ES256K', ec('ES256K', 256, 'secp256k1', 'secp256k1', 32)],
   ['EdDSA', EDDSA],
-  ['Ed25519', EDDSA], // RFC 9864; issued under the older name, which every validator knows
+  ['Ed25519', EDDSA], // RFC 9864; tokens are issued as EdDSA, the older name that every validator knows
 ])

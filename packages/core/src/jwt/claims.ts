@@ -1,7 +1,7 @@
 import { jwtRefusal } from './refusal.ts'
 import { member } from './json.ts'
 
-/** The registered claims of RFC 7519 section 4.1 that Mosaik looks at, times in milliseconds since the epoch. */
+/** The registered claims (RFC 7519 section 4.1) that Mosaik checks. Times are in milliseconds since the epoch. */
 export interface Claims {
   readonly issuer: string | undefined
   readonly subject: string | undefined
@@ -11,10 +11,10 @@ export interface Claims {
   readonly issuedAt: number | undefined
 }
 
-/** The last moment that a `Date` can hold. */
+/** Latest time that a `Date` can represent, in milliseconds since the epoch. */
 export const LAST_MS = 8.64e15
 
-/** Registered claims that are there must have their type, whether anybody asked for them or not. */
+/** Reads the registered claims. A claim of the wrong type is rejected even if the policy does not use it. */
 export function readClaims(payload: Readonly<Record<string, unknown>>): Claims {
   return {
     issuer: readText(payload, 'iss'),
@@ -40,7 +40,7 @@ function readAudiences(payload: object): readonly string[] {
   throw jwtRefusal('malformed-claims', 'aud is neither a string nor an array of strings', 'aud')
 }
 
-/** NumericDate: seconds, fractions allowed. */
+/** Reads a NumericDate (seconds, fractions allowed) and returns it in milliseconds. */
 function readTime(payload: object, name: string): number | undefined {
   const value = member(payload, name)
   if (value === undefined) return undefined

@@ -1,7 +1,7 @@
 import { createECDH, ECDH } from 'node:crypto'
 import type { EcAlgorithm } from './algorithms.ts'
 
-/** A key of a curve as RFC 7518 section 6.2 writes it, public, or private with `d`. */
+/** An elliptic-curve key as a JWK (RFC 7518 section 6.2). A private key also has the member `d`. */
 export interface EcJwk {
   readonly [name: string]: string
   readonly kty: string
@@ -10,7 +10,7 @@ export interface EcJwk {
   readonly y: string
 }
 
-/** The JWK of a compressed point (SEC 1 section 2.3.3), or undefined when it is none of this curve. */
+/** Converts a compressed point (SEC 1 section 2.3.3) to a JWK. Returns undefined if the point is not on this curve. */
 export function ecPublicJwk(algorithm: EcAlgorithm, point: Uint8Array): EcJwk | undefined {
   if (point[0] !== 2 && point[0] !== 3) return undefined
   try {
@@ -26,7 +26,7 @@ export function ecPrivateJwk(algorithm: EcAlgorithm, scalar: Uint8Array): EcJwk 
   return { ...jwkOf(algorithm, pair.getPublicKey()), d: Buffer.from(scalar).toString('base64url') }
 }
 
-/** True for a number from 1 to the order of the curve less one. */
+/** Returns true if `bytes` is a valid private scalar: at least 1 and less than the order of the curve. */
 export function isScalar(algorithm: EcAlgorithm, bytes: Uint8Array): boolean {
   try {
     createECDH(algorithm.curve).setPrivateKey(bytes)
@@ -50,19 +50,24 @@ function jwkOf(algorithm: EcAlgorithm, uncompressed: Buffer): EcJwk {
 const P = 2n ** 255n - 19n
 const D = 37095705934669439343138083508754565189542113879843219016388785533085940283555n // -121665/121666 mod P
 
-/** y of two of the four points of order 8, the others have -y; those of order 1, 2 and 4 have 1, -1 and 0. */
+/**
+ * The y coordinate of two of the four Ed25519 points of order 8; the other two have -y. The points of order 1, 2 and 4
+ * have y = 1, -1 and 0.
+ */
 const ORDER_8 = 2707385501144840649318225287225658788936804267575313519463743609750303402022n
 
 /**
- * True for the encoding (RFC 8032 section 5.1.2) of a point that can be a public key: canonical, on the curve, and not one of the
- * eight of small order, for which anyone can sign. OpenSSL checks none of this when it takes a key.
+ * Returns true if `bytes` encodes (RFC 8032 section 5.1.2) a valid Ed25519 public key. The point must be canonical, on
+ * the curve, and not one of the eight points of small order, for which anyone can forge signatures. OpenSSL checks none
+ * of this when it imports a key.
  */
 export function isPublicPoint(bytes: Uint8Array): boolean {
   let y = 0n
   for (const byte of bytes.toReversed()) y = (y << 8n) | BigInt(byte)
   y &= 2n ** 255n - 1n
   if (y >= P || [0n, 1n, P - 1n, ORDER_8, P - ORDER_8].includes(y)) return false
-  // x² = (y² - 1) / (d·y² + 1) has a root when it is a square, which Euler's criterion tells; u/v is a square when u·v is.
+  // The point is on the curve if x² = u/v = (y² - 1) / (d·y² + 1) is a square. That holds exactly if u·v is a square,
+  // which Euler's criterion tests.
   const u = y * y - 1n
   const v = D * y * y + 1n
   return power((u * v) % P, (P - 1n) / 2n) === 1n

@@ -1,5 +1,6 @@
 /**
- * Tickets that are JSON Web Tokens: one side signs for a peer, the others judge without asking anyone.
+ * Tickets that are JSON Web Tokens. An issuer signs a token for a peer, and other nodes validate it without contacting
+ * the issuer.
  *
  * ```ts
  * import { generateJwtKey, issueJwt, jwtValidator, publicJwtKey } from '@mosaik/core/jwt'

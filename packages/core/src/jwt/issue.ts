@@ -12,12 +12,14 @@ import { JWT_CLASS } from './validator.ts'
 const DEFAULT_EXPIRES_IN: Duration = '60m'
 
 /**
- * Signs a ticket for `peer`: `{ alg, typ: 'JWT' }`, then `sub` (the peer), `iat` (now), `exp` (an hour later) and what else is given.
- * A validator with the matching key and no further demands accepts it.
+ * Issues a signed ticket for `peer`. The header is `{ alg, typ: 'JWT' }`. The payload has `sub` (the peer), `iat`
+ * (default: now), `exp` (default: an hour later) and any other claims given. A validator with the matching key and no
+ * other requirements accepts it.
  *
- * Times are exact to the millisecond: NumericDates that are no whole second have a fraction (RFC 7519 section 2).
+ * Times have millisecond precision, so a NumericDate may have a fraction (RFC 7519 section 2).
  *
- * Throws `ERR_INVALID_OPTION` for malformed or contradictory options, `ERR_TOO_LARGE` for a token that validators would not read.
+ * Throws `ERR_INVALID_OPTION` for malformed or contradictory options, and `ERR_TOO_LARGE` if the token exceeds the 16
+ * KiB that validators accept.
  */
 export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key: GivenJwtKey }): Ticket {
   const key = signingKey(options.key, 'key')
@@ -52,7 +54,10 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
   return { ...texts, ...timesOf(options, registeredIn(claims)), ...claims }
 }
 
-/** `iat`, `nbf` and `exp` in seconds; JSON leaves out what is undefined, and `claims` replaces what it names itself. */
+/**
+ * Returns `iat`, `nbf` and `exp` in seconds. Undefined values are omitted from the JSON, and `options.claims` overrides
+ * any of the three.
+ */
 function timesOf(
   { expiresAt, expiresIn, issuedAt, notBefore }: Omit<JwtIssueOptions, 'key'>,
   registered: Claims,
@@ -71,7 +76,7 @@ function seconds(name: string, ms: number): number {
   return Math.round(check.number(name, ms, { min: 0, max: LAST_MS })) / 1000
 }
 
-/** The registered names in `claims`, in their JWT form: what a validator would call malformed is not issued. */
+/** Reads the registered claims in `claims`, and throws if a validator would reject them as malformed. */
 function registeredIn(claims: Readonly<Record<string, unknown>>): Claims {
   check.text('claims.jti', member(claims, 'jti') as string | undefined, { default: undefined })
   try {

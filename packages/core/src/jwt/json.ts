@@ -2,7 +2,7 @@ import { MosaikError } from '../index.ts'
 
 const MAX_DEPTH = 32
 
-/** JSON values compared by meaning: the order of an object's members does not count, types do. */
+/** Compares two JSON values deeply. The order of an object's members is ignored, but types must match. */
 export function sameJson(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
@@ -15,7 +15,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
   )
 }
 
-/** An own member only: `constructor` and its like are not claims. */
+/** Returns an own property only, so that inherited names such as `constructor` are never read as claims. */
 export function member(object: object, name: string): unknown {
   return Object.hasOwn(object, name) ? (object as Record<string, unknown>)[name] : undefined
 }
@@ -24,14 +24,14 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Copied, and in the one form that JSON gives (no -0, no undefined). */
+/** Checks that `claims` is a JSON object, and returns a copy normalized by a JSON round trip (no -0, no undefined). */
 export function copyJsonClaims(claims: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
   const problem = isObject(claims) ? jsonProblem(claims, 'claims') : 'claims is not an object'
   if (problem !== undefined) throw new MosaikError('ERR_INVALID_OPTION', `claims must be JSON: ${problem}`)
   return JSON.parse(JSON.stringify(claims)) as Record<string, unknown>
 }
 
-/** Undefined when `value` survives a trip through JSON unchanged, else what stands in the way, in words. */
+/** Returns a description of why `value` would not survive a JSON round trip, or undefined if it would. */
 function jsonProblem(value: unknown, path: string, depth = 0): string | undefined {
   if (depth > MAX_DEPTH) return `${path} is nested deeper than ${MAX_DEPTH} levels`
   if (value === null || typeof value === 'boolean') return undefined

@@ -7,12 +7,12 @@ import type { GivenJwtKey, JwtAlgorithm, JwtKey } from './types.ts'
 
 const MAX_SECRET_BYTES = 1024
 
-/** Checks signatures of one algorithm with one key, and nothing else: a token cannot choose what its `alg` means. */
+/** Verifies signatures with one key and one fixed algorithm, so a token's `alg` cannot change how the key is used. */
 export interface VerifyingKey {
   readonly alg: JwtAlgorithm
-  /** Names the key in the validator's signature, without giving a secret away. */
+  /** Identifies the key in the validator's `signature` without revealing a secret. */
   readonly fingerprint: UniqueId
-  /** True when the fingerprint can only be known by who knows a secret. */
+  /** True if computing the fingerprint requires knowing a secret. */
   readonly secret: boolean
   verify(signed: Uint8Array, signature: Uint8Array): boolean
 }
@@ -23,8 +23,8 @@ export interface SigningKey {
 }
 
 /**
- * What validators need to check what `key` signs: the compressed public point, or the Ed25519 public key. Throws
- * `ERR_INVALID_OPTION` for a malformed key, and for `HS…`, where the secret itself is what both sides hold.
+ * Returns the public key that validators need for a signing key: the compressed point for `ES…`, or the Ed25519 public
+ * key. Throws `ERR_INVALID_OPTION` for a malformed key, and for an `HS…` key, which is a shared secret.
  */
 export function publicJwtKey(key: GivenJwtKey): JwtKey {
   const { algorithm, bytes } = material(key, 'key')
@@ -33,13 +33,14 @@ export function publicJwtKey(key: GivenJwtKey): JwtKey {
   return { alg: algorithm.alg, key: publicBytes(algorithm, bytes, 'key') }
 }
 
-/** A fresh signing key, from the system's randomness. Throws `ERR_INVALID_OPTION` for an unknown algorithm. */
+/** Generates a random signing key. Throws `ERR_INVALID_OPTION` for an unknown algorithm. */
 export function generateJwtKey(alg: GivenJwtKey['alg']): JwtKey {
   const algorithm = algorithmOf(alg, 'alg')
   for (;;) {
     const key = systemPrng.bytes(algorithm.size)
     if (algorithm.kind !== 'ec') return { alg: algorithm.alg, key }
-    // P-521 has 521 bits in 528: with the spare ones almost every draw would be too large.
+    // A P-521 scalar uses 521 of the 528 bits. Without clearing the top 7, almost every random value would be too
+    // large.
     if (algorithm.crv === 'P-521') key[0] = (key[0] as number) & 1
     if (isScalar(algorithm, key)) return { alg: algorithm.alg, key }
   }
@@ -76,7 +77,7 @@ export function signingKey(key: GivenJwtKey, name: string): SigningKey {
   return { alg, sign: (signed) => sign(algorithm.hash, signed, { key: privateKey, dsaEncoding: 'ieee-p1363' }) }
 }
 
-/** Every signature of an algorithm has one length: others are not even looked at. */
+/** Wraps `check` so that a signature of the wrong length is rejected without being verified. */
 function ofLength(length: number, check: VerifyingKey['verify']): VerifyingKey['verify'] {
   return (signed, signature) => signature.length === length && check(signed, signature)
 }
@@ -111,7 +112,7 @@ function privateKeyOf(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, n
   return createPrivateKey({ key: ecPrivateJwk(algorithm, bytes), format: 'jwk' })
 }
 
-/** What stands before the seed in RFC 8410's encoding of a private key. (A JWK would need the public key as well.) */
+/** The PKCS #8 prefix of an Ed25519 seed (RFC 8410). Importing a JWK instead would also require the public key. */
 const ED25519_PKCS8 = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 function checkedSecret(algorithm: HmacAlgorithm, bytes: Uint8Array, name: string): Uint8Array {
@@ -133,7 +134,10 @@ function algorithmOf(alg: unknown, name: string): Algorithm {
   return algorithm
 }
 
-/** The key's bytes, copied: what the caller does to them later changes nothing. No message ever quotes them. */
+/**
+ * Returns a key's algorithm and a copy of its bytes, so later changes by the caller have no effect. Error messages
+ * never quote the bytes.
+ */
 function material(key: GivenJwtKey, name: string): { algorithm: Algorithm; bytes: Uint8Array } {
   if (typeof key !== 'object' || key === null) throw invalid(name, 'is not a key; expected { alg, key }')
   const algorithm = algorithmOf(key.alg, `${name}.alg`)

@@ -4,7 +4,10 @@ import type { Claims } from './claims.ts'
 import { member, sameJson } from './json.ts'
 import { quoteForLog, jwtRefusal } from './refusal.ts'
 
-/** A validator's options beside its keys, checked and in one form: lists sorted, durations in milliseconds, `undefined` = not asked for. */
+/**
+ * The validated options of a validator, except its keys. Lists are sorted, durations are in milliseconds, and undefined
+ * means no requirement.
+ */
 export interface Policy {
   readonly issuers: readonly string[] | undefined
   readonly audiences: readonly string[] | undefined
@@ -16,7 +19,10 @@ export interface Policy {
   readonly leeway: number
 }
 
-/** Judges a payload whose signature holds. Returns the first millisecond at which it would refuse, or throws `ERR_INVALID_TICKET` now. */
+/**
+ * Checks the claims of a payload whose signature has been verified. Returns the first millisecond at which the token is
+ * no longer valid, or throws `ERR_INVALID_TICKET` if it is invalid now.
+ */
 export function enforcePolicy(policy: Policy, payload: Readonly<Record<string, unknown>>, holder: TicketHolder): Expiration {
   const claims = readClaims(payload)
   checkIssuer(policy, claims)
@@ -40,7 +46,7 @@ function checkIssuer({ issuers }: Policy, { issuer }: Claims): void {
   throw jwtRefusal('wrong-issuer', `iss is ${quoteForLog(issuer)}, expected ${oneOf(issuers)}`, 'iss')
 }
 
-/** A ticket is public: unless it names its holder, whoever reads it could show it. */
+/** Checks that the token names its holder. Tickets are public, so otherwise any peer could copy and present one. */
 function checkSubject(policy: Policy, { subject }: Claims, { peerId }: TicketHolder): void {
   for (const expected of [peerId, policy.subject ?? peerId]) {
     if (subject !== expected) throw jwtRefusal('wrong-subject', `sub is ${quoteForLog(subject)}, expected ${quoteForLog(expected)}`, 'sub')
@@ -72,7 +78,10 @@ function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, 
   return Math.min(end, aged) === Infinity ? 'never' : Math.min(end, aged)
 }
 
-/** A token as old as `maxAge` still passes: it ends one millisecond later. */
+/**
+ * Checks `iat` and returns the time at which the token becomes too old. A token that is exactly `maxAge` old is still
+ * valid.
+ */
 function checkAge(issuedAt: number | undefined, maxAge: number, leeway: number, now: number): number {
   if (issuedAt === undefined) throw jwtRefusal('no-issue-time', 'it has no iat, and this validator limits the age', 'iat')
   if (issuedAt > now + leeway) {

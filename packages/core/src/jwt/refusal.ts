@@ -6,7 +6,7 @@ export function jwtRefusal(reason: JwtRefusalReason, message: string, claim?: st
   return new MosaikError('ERR_INVALID_TICKET', `JWT refused (${reason}): ${message}`, { value })
 }
 
-/** What a stranger wrote, fit for one line of a log: quoted, escaped, cut. */
+/** Formats an untrusted value for one line of a log: quoted, escaped and truncated to 80 characters. */
 export function quoteForLog(value: unknown): string {
   const text = JSON.stringify(value) ?? 'nothing'
   return text.length > 80 ? `${text.slice(0, 80)}…` : text

@@ -3,10 +3,10 @@ import { isObject } from './json.ts'
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Longer tokens are refused before anything in them is looked at. */
+/** Maximum size of a token in bytes. Larger tokens are rejected without being parsed. */
 export const MAX_TOKEN_BYTES: number = 16 * 1024
 
-/** A token taken apart, nothing in it believed yet. `signed` is what the signature covers. */
+/** The parts of a token that has not been verified yet. `signed` holds the bytes that the signature covers. */
 export interface ParsedToken {
   readonly header: Readonly<Record<string, unknown>>
   readonly payload: string
@@ -14,7 +14,10 @@ export interface ParsedToken {
   readonly signature: Uint8Array
 }
 
-/** The compact serialisation of RFC 7515 section 3.1, strictly: three parts, canonical base64url without padding. */
+/**
+ * Parses the compact serialization (RFC 7515 section 3.1) strictly: three parts, each in canonical base64url without
+ * padding.
+ */
 export function parseToken(data: Uint8Array): ParsedToken {
   if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `${data.length} bytes, at most ${MAX_TOKEN_BYTES} are read`)
   const parts = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1').split('.', 4)
@@ -28,7 +31,7 @@ export function parsePayload(payload: string): Readonly<Record<string, unknown>>
   return parseObject(payload, 'payload')
 }
 
-/** Header and payload as they are signed: `base64url(header).base64url(payload)`. */
+/** Returns the string that is signed: `base64url(header).base64url(payload)`. */
 export function signingInput(header: object, payload: object): string {
   return `${toBase64url(JSON.stringify(header))}.${toBase64url(JSON.stringify(payload))}`
 }
@@ -48,7 +51,10 @@ function parseObject(part: string, name: string): Readonly<Record<string, unknow
   return value
 }
 
-/** Node's decoder forgives padding, stray characters and spare bits; what does not come out the same again is not canonical. */
+/**
+ * Decodes canonical base64url. Node's decoder tolerates padding, stray characters and spare bits, so the result is
+ * re-encoded and compared with the input.
+ */
 function fromBase64url(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64url')
   if (text === '' || bytes.toString('base64url') !== text)

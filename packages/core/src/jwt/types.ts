@@ -1,72 +1,97 @@
 import type { Duration, PeerId } from '../index.ts'
 
+/** The supported signature algorithms. */
 export type JwtAlgorithm = 'HS256' | 'HS384' | 'HS512' | 'ES256' | 'ES384' | 'ES512' | 'ES256K' | 'EdDSA'
 
 /**
- * A key and the one algorithm it is for. `key` is raw bytes, or their hex digits:
+ * A key and the single algorithm that it is used with. `key` is raw bytes, or those bytes as hex digits:
  *
  * | `alg` | to issue | to validate |
  * |---|---|---|
  * | `HS256` `HS384` `HS512` | secret, at least 32, 48, 64 bytes (at most 1024) | the same secret |
- * | `ES256` `ES384` `ES512` `ES256K` | private scalar, 32, 48, 66, 32 bytes | compressed public point, 33, 49, 67, 33 bytes |
+ * | `ES256` `ES384` `ES512` `ES256K` | private scalar, 32, 48, 66, 32 bytes | compressed point, 33, 49, 67, 33 bytes |
  * | `EdDSA`, also called `Ed25519` (RFC 9864) | Ed25519 seed, 32 bytes | Ed25519 public key, 32 bytes |
  *
- * `publicJwtKey` turns a key of the second column into one of the third. A validator also takes an `ES…` private scalar and
- * then uses its public point; for `EdDSA` it cannot (32 bytes are always read as the public key).
+ * `publicJwtKey` converts a key for issuing into one for validating. A validator also accepts an `ES…` private scalar
+ * and derives the public point itself. It cannot do that for `EdDSA`, where 32 bytes are always read as the public key.
  */
 export interface JwtKey {
   readonly alg: JwtAlgorithm
   readonly key: Uint8Array | string
 }
 
-/** A key as it may be given: `Ed25519` is another name of `EdDSA`. */
+/** A key as the functions accept it, with `Ed25519` allowed as an alias of `EdDSA`. */
 export type GivenJwtKey = JwtKey | { readonly alg: 'Ed25519'; readonly key: JwtKey['key'] }
 
+/** Options of `jwtValidator`. */
 export interface JwtValidatorOptions {
-  /** Accepted keys, 1 to 64: several allow rotation. A token is checked against those of its `alg`; its `kid` is not looked at. */
+  /**
+   * Accepted keys, 1 to 64. Give several to rotate keys. A token is checked against all keys for its `alg`; its `kid`
+   * is ignored.
+   */
   keys: readonly JwtKey[]
-  /** `iss` must be one of these. Default: any or none. */
+  /** Accepted values of `iss`. Default: `iss` is not checked. */
   issuers?: readonly string[]
-  /** `aud`, or one member of it when it is an array, must be one of these. Default: any or none. */
+  /** Accepted values of `aud`. If `aud` is an array, one of its elements must match. Default: `aud` is not checked. */
   audiences?: readonly string[]
-  /** One more equality on `sub`, which must be the holder's peer id in any case. */
+  /** Required value of `sub`. Regardless of this option, `sub` must be the holder's peer id. */
   subject?: string
-  /** Each must be there and be the same JSON, registered names included (times as the token has them, in seconds). Default: none. */
+  /**
+   * Claims that the token must contain with equal JSON values. Registered claims are allowed, with times in seconds.
+   * Default: none.
+   */
   claims?: Readonly<Record<string, unknown>>
-  /** Accept tokens without `exp`. Default: false. */
+  /** Whether to accept tokens without `exp`. Default: false. */
   allowNonExpiring?: boolean
-  /** A token whose `exp` is further away than this is refused. Says nothing about tokens without `exp`. Default: no limit. */
+  /**
+   * Rejects a token whose `exp` is further in the future than this. Does not apply to tokens without `exp`. Default: no
+   * limit.
+   */
   maxLifetime?: Duration
-  /** `iat` must be there, not in the future, and no older than this; the ticket ends with that age at the latest. Default: no limit. */
+  /**
+   * Maximum age of a token. `iat` is then required and must not be in the future, and the ticket expires at this age at
+   * the latest. Default: no limit.
+   */
   maxAge?: Duration
-  /** How far the clocks of issuer and validator may differ; widens every comparison of times, up to '10m'. Default: 0. */
+  /**
+   * Tolerated clock difference between issuer and validator, applied to every time check. At most '10m'. Default: 0.
+   */
   leeway?: Duration
 }
 
+/** Options of `issueJwt`. */
 export interface JwtIssueOptions {
   /** The signing key: a secret, a private scalar, or an Ed25519 seed. */
   key: JwtKey
-  /** Whose ticket it is: becomes `sub`. */
+  /** The peer that the ticket is for. Becomes the `sub` claim. */
   peer: PeerId
+  /** Becomes the `iss` claim. */
   issuer?: string
+  /** Becomes the `aud` claim. */
   audience?: string
-  /** May only repeat `peer`: a ticket for another subject would be refused everywhere. */
+  /** Must equal `peer` if given, because every validator rejects a ticket for another subject. */
   subject?: string
-  /** Counted from `issuedAt`. Default: '60m'. Not together with `expiresAt`. */
+  /** Lifetime, counted from `issuedAt`. Cannot be combined with `expiresAt`. Default: '60m'. */
   expiresIn?: Duration
-  /** Milliseconds since the epoch; 'never' leaves `exp` out, which validators refuse unless they `allowNonExpiring`. */
+  /**
+   * Expiry time in milliseconds since the epoch. 'never' omits `exp`, which validators accept only with
+   * `allowNonExpiring`.
+   */
   expiresAt?: number | 'never'
-  /** Milliseconds since the epoch. Default: now, by the system clock. */
+  /** Issue time (`iat`) in milliseconds since the epoch. Default: now, on the system clock. */
   issuedAt?: number
-  /** Milliseconds since the epoch. Default: valid at once. */
+  /** Start of validity (`nbf`) in milliseconds since the epoch. Default: valid immediately. */
   notBefore?: number
-  /** Becomes `jti`. */
+  /** Becomes the `jti` claim. */
   tokenId?: string
-  /** Further claims, any JSON. Registered names go here in their JWT form (`aud: ['a', 'b']`) when their option is not used. */
+  /**
+   * Additional claims, as JSON values. A registered claim may be given in its JWT form (`aud: ['a', 'b']`) if its own
+   * option is not set.
+   */
   claims?: Readonly<Record<string, unknown>>
 }
 
-/** Why a token was refused, for programs, logs and metric labels. */
+/** The reason why a token was rejected, for use in programs, logs and metric labels. */
 export type JwtRefusalReason =
   | 'too-large'
   | 'malformed'
@@ -86,9 +111,9 @@ export type JwtRefusalReason =
   | 'wrong-audience'
   | 'wrong-claim'
 
-/** What the `ERR_INVALID_TICKET` of a refused token carries as `error.value`. */
+/** The `value` of the `ERR_INVALID_TICKET` for a rejected token. */
 export interface JwtRefusal {
   readonly reason: JwtRefusalReason
-  /** The claim that decided, where one did. */
+  /** The claim that caused the rejection, if any. */
   readonly claim?: string
 }

@@ -11,7 +11,7 @@ import { quoteForLog, jwtRefusal } from './refusal.ts'
 import { parsePayload, parseToken } from './token.ts'
 import type { GivenJwtKey, JwtValidatorOptions } from './types.ts'
 
-/** Class of every ticket that holds a JWT. */
+/** The ticket class of all JWT tickets. */
 export const JWT_CLASS: UniqueId = uniqueId('mosaik.tickets.jwt.v1')
 
 const MAX_KEYS = 64
@@ -30,23 +30,28 @@ const OPTIONS: readonly string[] = [
 ] satisfies (keyof JwtValidatorOptions)[]
 
 /**
- * Judges tickets that are JWTs: signed by one of `keys`, for the peer that shows them, in time, and with the claims asked for.
+ * Creates a validator for JWT tickets. It accepts a token that is signed by one of `keys`, names the presenting peer as
+ * its subject, is currently valid, and has the required claims.
  *
- * A refusal throws `ERR_INVALID_TICKET` whose `value` is a {@link JwtRefusal}. Nothing in a token is believed before its signature
- * holds; its `alg` only selects among the configured keys, and `typ`, `kid`, `jku`, `jwk` and `x5u` are not looked at. Of members
- * with one name the last counts, as in every JSON parser here.
+ * A rejection throws an `ERR_INVALID_TICKET` whose `value` is a {@link JwtRefusal}. Nothing in a token is trusted
+ * before its signature is verified: `alg` only selects among the configured keys, and `typ`, `kid`, `jku`, `jwk` and
+ * `x5u` are ignored. If a JSON member is repeated, the last one counts, as in `JSON.parse`.
  *
- * `signature` covers every option: two validators share it exactly when they accept the same tokens by configuration (the order
- * of keys and lists says nothing). `secret` is true when an `HS…` key is among the keys, since nobody else can then compute it.
+ * The validator's `signature` covers every option, so two validators have the same one exactly if they are configured
+ * alike, ignoring the order of keys and list items. `secret` is true if one of the keys is an `HS…` key, because only
+ * holders of that key can compute the signature.
  *
- * Options are copied. Throws `ERR_INVALID_OPTION` for malformed keys and options, and for names that are no option.
+ * The options are copied. Throws `ERR_INVALID_OPTION` for a malformed key, an invalid option or an unknown option name.
  */
 export function jwtValidator(options: Omit<JwtValidatorOptions, 'keys'> & { readonly keys: readonly GivenJwtKey[] }): TicketValidator {
   checkNames(options)
   const keys = check.list('keys', options.keys, (name, key) => verifyingKey(key as GivenJwtKey, name), { min: 1, max: MAX_KEYS })
   const policy = checkPolicy(options)
   let hasWarned = false
-  /** Another service's token is as good here, which few people mean. */
+  /**
+   * Warns once if a token has an audience but `audiences` is not set. Tokens for other services are then accepted too,
+   * which is rarely intended.
+   */
   const warnOfAudience = (payload: Readonly<Record<string, unknown>>, { logger }: TicketHolder): void => {
     if (policy.audiences !== undefined || hasWarned || logger === undefined) return
     const { audiences } = readClaims(payload)
@@ -82,7 +87,10 @@ function verifiedPayload(keys: readonly VerifyingKey[], data: Uint8Array): Reado
   return parsePayload(payload)
 }
 
-/** Canonical CBOR of all of it under names: an option that is not given is null and never 0 or empty. */
+/**
+ * Hashes the canonical CBOR of all keys and options. An omitted option is encoded as null, which differs from 0 and
+ * from an empty list.
+ */
 function signatureOf(keys: readonly VerifyingKey[], policy: Policy): UniqueId {
   const fingerprints = [...new Set(keys.map((key) => `${key.alg}:${key.fingerprint}`))].toSorted()
   const { issuers, audiences, subject, claims, allowNonExpiring, maxLifetime, maxAge, leeway } = policy
@@ -100,7 +108,7 @@ function signatureOf(keys: readonly VerifyingKey[], policy: Policy): UniqueId {
   return deriveId(JWT_CLASS, canonical(value))
 }
 
-/** A demand that is misspelt and passed over would let in whom it should keep out. */
+/** Rejects unknown option names. Ignoring a misspelt requirement would admit peers that it was meant to exclude. */
 function checkNames(options: object): void {
   if (!isObject(options)) throw new MosaikError('ERR_INVALID_OPTION', 'jwtValidator takes an object of options')
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name))
@@ -121,7 +129,10 @@ function checkPolicy(options: Omit<JwtValidatorOptions, 'keys'>): Policy {
   }
 }
 
-/** Sorted and without repetition, so that equal sets have equal signatures. An empty list would accept nothing: it is a mistake. */
+/**
+ * Returns the strings sorted and deduplicated, so that equal sets give equal signatures. Rejects an empty list, which
+ * would accept no token.
+ */
 function checkTexts(name: string, texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined
   const item = (itemName: string, value: unknown): string => check.text(itemName, value as string)

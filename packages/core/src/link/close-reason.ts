@@ -1,4 +1,4 @@
-/** Why a link ended. Equality is by `code`; the name says the same to people. */
+/** The reason why a link ended. Compare reasons by `code`; `name` is the code's human-readable form. */
 export interface CloseReason {
   readonly code: number
   readonly name: string
@@ -19,12 +19,15 @@ type SharedReason =
   | 'Timeout'
   | 'TooManyRequests'
 
-/** The codes that all protocols share. A protocol's own begin with its number (streams 10xxx, groups 30xxx). */
+/**
+ * The close reasons that all protocols share. Each protocol has its own range for further codes: 10xxx for streams,
+ * 30xxx for groups.
+ */
 export const CloseReasons: Readonly<Record<SharedReason, CloseReason>> = Object.freeze({
   InvalidAlpn: reason(100, 'InvalidAlpn'),
   DifferentNetwork: reason(101, 'DifferentNetwork'),
   Cancelled: reason(102, 'Cancelled'),
-  /** The stream ended or broke without a close frame. Never sent, only observed. */
+  /** The stream ended or failed without a close frame. This reason is only reported locally and never sent. */
   UnexpectedClose: reason(103, 'UnexpectedClose'),
   Success: reason(200, 'Success'),
   GracefulShutdown: reason(204, 'GracefulShutdown'),

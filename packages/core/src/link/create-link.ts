@@ -18,10 +18,16 @@ const DEFAULT_HIGH_WATER_BYTES = 256 * 1024
 const DEFAULT_FIRST_MESSAGE_MS = 10_000
 const DEFAULT_CLOSE_MS = 2_000
 const LONGEST_WAIT_MS = 24 * 60 * 60 * 1000
-/** How long a stream may stay after its link has ended, so that the close frame arrives and the other side can hang up. */
+/**
+ * Time that a stream stays open after its link has ended, so that the close frame can arrive and the peer can close its
+ * side.
+ */
 const LINGER_MS = 1_000
 
-/** Makes a link of a stream, which it attaches to at once. Throws `ERR_INVALID_OPTION`. */
+/**
+ * Creates a link on top of `stream`, and attaches to the stream immediately. Throws `ERR_INVALID_OPTION` for an invalid
+ * option.
+ */
 export function createLink(stream: ByteStream, options: LinkOptions): Link {
   return new StreamLink(stream, options)
 }
@@ -38,12 +44,15 @@ class StreamLink implements Link {
   readonly #reader: LinkFrameReader
   readonly #inbox: LinkInbox
   readonly #windowBytes: number
-  /** What has been granted at the beginning: the window once the other side has made use of less. */
+  /**
+   * Size of the peer's send window in bytes. It starts at the initial credit, and the first grant raises it to
+   * `windowBytes`.
+   */
   #grantedWindow = INITIAL_CREDIT_BYTES
-  /** Cost of messages taken and not yet granted again. */
+  /** Credit used by messages that have been consumed, and not yet granted back to the peer. */
   #taken = 0
   #handler: ((message: Uint8Array) => void) | undefined
-  /** Our reason, from `close` until the link has ended. */
+  /** The reason passed to `close` on this side. */
   #closing: CloseReason | undefined
   #ended: CloseReason | undefined
   #settle!: (reason: CloseReason) => void
@@ -135,7 +144,7 @@ class StreamLink implements Link {
 
   async close(reason: CloseReason, timeoutMs: number = DEFAULT_CLOSE_MS): Promise<void> {
     if (this.#ended === undefined && this.#closing === undefined) {
-      // the end without a close frame is what the other side calls by this name
+      // UnexpectedClose is never sent: the peer infers it from a stream that ends without a close frame.
       if (reason.code === CloseReasons.UnexpectedClose.code) this.abort(reason)
       else this.#beginClose(boundedReason(reason), timeoutMs)
     }
@@ -148,7 +157,7 @@ class StreamLink implements Link {
     this.#inbox.clear()
     this.#end(bounded)
     if (bounded.code === CloseReasons.UnexpectedClose.code) return this.#stream.abort(endedError(bounded))
-    this.#linger() // a reset now could overtake the close frame
+    this.#linger() // an immediate reset could overtake the close frame
     this.#outbox.finishNow(bounded)
   }
 
@@ -171,7 +180,7 @@ class StreamLink implements Link {
       if (violation !== undefined) this.#violation(violation)
       else this.#returnCredit()
     } catch (error) {
-      this.#onThrow(error) // what the handler threw
+      this.#onThrow(error) // thrown by the message handler
     }
   }
 
@@ -182,11 +191,14 @@ class StreamLink implements Link {
     }
     if (this.#handler === undefined && this.#closing === undefined) return this.#inbox.push(payload)
     this.#taken += payload.length + MESSAGE_COST_BYTES
-    // credit returns while we close too: what the other side has queued must not keep it from closing
+    // Messages dropped while closing still return credit, so that the peer can flush its queue and close too.
     if (this.#closing === undefined) this.#handler?.(payload)
   }
 
-  /** Grants what was taken, a quarter of the window at a time. The first grant also widens the window to what this side wants. */
+  /**
+   * Returns credit to the peer once a quarter of the window has been consumed. The first grant also widens the window
+   * to `windowBytes`.
+   */
   #returnCredit(): void {
     if (this.#taken < this.#grantedWindow / 4 || this.#ended !== undefined || this.#outbox.finished) return
     const bytes = this.#taken + this.#windowBytes - this.#grantedWindow
@@ -197,7 +209,7 @@ class StreamLink implements Link {
   }
 
   #onCloseFrame(reason: CloseReason): void {
-    // When close frames cross, both sides keep the one of the side that opened the stream.
+    // If both sides sent a close frame, both use the reason of the side that opened the stream.
     const crossed = this.#outbox.finished
     this.#end(crossed && this.#stream.direction === 'outbound' && this.#closing !== undefined ? this.#closing : reason)
     this.#linger()
@@ -240,7 +252,7 @@ class StreamLink implements Link {
     this.abort({ ...CloseReasons.ProtocolViolation, detail: error instanceof Error ? error.message : String(error) })
   }
 
-  /** Before anything is done to the stream, which may answer at once. */
+  /** Marks the link as ended. Call this before acting on the stream, which may call back synchronously. */
   #end(reason: CloseReason): void {
     this.#ended = reason
     this.#cancelFirst?.()
@@ -252,7 +264,7 @@ class StreamLink implements Link {
     this.#settle(reason)
   }
 
-  /** The link has ended; the stream may last a little longer, but not as long as the other side likes. */
+  /** Aborts the stream after `LINGER_MS`, so that the peer cannot keep it open after the link has ended. */
   #linger(): void {
     this.#cancelTimer = this.#clock.after(LINGER_MS, () => this.#stream.abort())
   }

@@ -15,10 +15,10 @@ const EMPTY: Uint8Array<ArrayBuffer> = new Uint8Array(0)
 const LENGTH_BYTES = 4
 const CREDIT_REST_BYTES = 4
 const MAX_CLOSE_REST_BYTES = 5 + MAX_CLOSE_NAME_BYTES + MAX_CLOSE_DETAIL_BYTES
-/** Allocated at once for a split frame; beyond it memory only follows what has arrived. */
+/** Initial buffer size for a frame that spans several chunks. The buffer grows further only as data arrives. */
 const FIRST_ALLOCATION_BYTES = 4096
 
-/** What a frame reader has found. */
+/** Receives the frames that a `LinkFrameReader` has parsed. */
 export interface LinkFrameHandler {
   onMessage(payload: Uint8Array): void
   onCredit(bytes: number): void
@@ -26,24 +26,24 @@ export interface LinkFrameHandler {
 }
 
 /**
- * Cuts a byte stream into frames, whatever the sizes of its chunks. Payloads are views on the chunk where possible;
- * only a frame that was split between chunks is copied, into memory that never exceeds twice what has arrived.
+ * Parses a byte stream into frames, regardless of chunk boundaries. Payloads are views into the chunk where possible.
+ * Only a frame that spans chunks is copied, into a buffer that grows to at most twice the bytes received.
  */
 export class LinkFrameReader {
-  /** Whether the handler is done with a message when it returns, so that the memory of a split one can be reused. */
+  /** True if the handler only borrows each message, so the buffer for frames that span chunks can be reused. */
   lends = false
   readonly #handler: LinkFrameHandler
   readonly #maxMessageBytes: number
-  /** Largest length of a message frame. */
+  /** Maximum value of the length field in a message frame. */
   readonly #longestFrame: number
-  /** What the other side may still send. */
+  /** Remaining credit of the peer, in bytes. */
   #credit = INITIAL_CREDIT_BYTES
   #stopped = false
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   #headerBytes = 0
-  /** Kind of the frame whose rest is being collected. */
+  /** Kind of the frame whose body is being collected. */
   #kind = 0
-  /** Bytes of it that are missing. */
+  /** Number of bytes of that frame's body that have not arrived yet. */
   #missing = 0
   #split: Uint8Array = EMPTY
   #splitBytes = 0
@@ -56,19 +56,22 @@ export class LinkFrameReader {
     this.#longestFrame = Math.min(maxMessageBytes, CHUNK_BYTES) + 1
   }
 
-  /** The other side may send so much more. */
+  /** Increases the peer's credit by `bytes`. */
   grant(bytes: number): void {
     this.#credit += bytes
   }
 
-  /** Nothing will be reported any more, not even of the chunk being read; what was collected is dropped. */
+  /** Stops calling the handler, even for the rest of the current chunk, and discards partial frames. */
   stop(): void {
     this.#stopped = true
     this.#split = EMPTY
     this.#parts = []
   }
 
-  /** Reads the next chunk. Answers what the other side did wrong, after which the reader must not be used. */
+  /**
+   * Parses the next chunk. If the peer violated the protocol, returns a description of the violation; the reader must
+   * not be used afterwards.
+   */
   push(chunk: Uint8Array): string | undefined {
     const end = chunk.length
     let at = 0
@@ -107,7 +110,10 @@ export class LinkFrameReader {
     return undefined
   }
 
-  /** The common case, kept short: whole messages, one behind the other. Answers where it stopped; all else is for `push`. */
+  /**
+   * Fast path for consecutive complete message frames. Returns the offset at which it stopped; `push` handles
+   * everything else.
+   */
   #messages(chunk: Uint8Array, from: number): number {
     const { buffer, byteOffset, length: end } = chunk
     const longest = this.#longestFrame
@@ -123,7 +129,7 @@ export class LinkFrameReader {
     return at
   }
 
-  /** Takes a header: kind and length are checked before a byte of the rest is taken in. */
+  /** Parses a frame header. The kind and length are validated before any byte of the body is buffered. */
   #begin(bytes: Uint8Array, at: number): string | undefined {
     const length = lengthAt(bytes, at)
     if (length === 0) return 'an empty frame'
@@ -167,7 +173,7 @@ export class LinkFrameReader {
     return this.#frame(rest)
   }
 
-  /** A frame is complete. */
+  /** Handles a complete frame, whose body is `rest`. */
   #frame(rest: Uint8Array): string | undefined {
     if (this.#kind === FrameKind.Message) {
       this.#handler.onMessage(this.#partsBytes === 0 ? rest : this.#assemble(rest))

@@ -1,22 +1,25 @@
 import type { CloseReason } from './close-reason.ts'
 import { encodeClose, FRAME_HEADER_BYTES, FrameKind } from './frame.ts'
 
-/** Frames are gathered into batches of about this size. */
+/** Approximate size of a batch of frames, in bytes. */
 export const BATCH_BYTES: number = 64 * 1024
 const SMALLEST_SLAB_BYTES = 1024
-/** The size of the slabs that are reused. A payload of `BATCH_BYTES` fits in with its headers. */
+/** Size of the slabs that are reused: enough for a payload of `BATCH_BYTES` and its headers. */
 const FULL_SLAB_BYTES = BATCH_BYTES + 256
-/** A batch smaller than this moves to the next slab with what does not fit; a larger one is done. */
+/**
+ * When the next frame does not fit in the slab, a batch smaller than this is copied to the new slab; a larger batch is
+ * finished.
+ */
 const SMALL_BATCH_BYTES = BATCH_BYTES / 4
-/** A slab that served fewer batches was too small. */
+/** If a slab held fewer batches than this, the next slab is larger. */
 const FEW_BATCHES = 8
-/** A slab that served more batches was too large. */
+/** If a slab held more batches than this, the next slab is smaller. */
 const MANY_BATCHES = 64
 
-/** So many full-sized slabs are kept to be written again. */
+/** Maximum number of full-sized slabs kept for reuse. */
 const MAX_SPARE_SLABS = 8
 
-/** Memory for frames, and how many batches of it are still in use. */
+/** A buffer for frames. It counts the batches that still refer to it. */
 class Slab {
   readonly memory: Uint8Array
   readonly #onFree: (slab: Slab) => void
@@ -33,7 +36,7 @@ class Slab {
     return { bytes: this.memory.subarray(from, to), done: this.#done }
   }
 
-  /** No more is written into it. */
+  /** Marks the slab as full. It is freed once all of its batches are done. */
   retire(): void {
     this.#full = true
     if (this.#lent === 0) this.#onFree(this)
@@ -50,29 +53,32 @@ class Slab {
   }
 }
 
-/** Whole frames, to be sent as they are. `done` gives the memory back; without it the collector does. */
+/**
+ * A run of complete frames, ready to send. Calling `done` lets the writer reuse the memory; otherwise the garbage
+ * collector frees it.
+ */
 export interface FrameBatch {
   readonly bytes: Uint8Array
   readonly done: () => void
 }
 
 /**
- * Writes frames one behind the other into slabs of memory and hands them out as batches of whole frames. What was
- * handed out is not written again before it is done; the rest of its slab is used for the next batch. Slabs follow the
- * size of the batches, so a quiet link holds little and a busy one goes round a few.
+ * Writes frames consecutively into slabs of memory and returns them as batches of complete frames. A batch's memory is
+ * not overwritten before its `done` is called; the next batch uses the rest of the slab. The slab size adapts to the
+ * batch size, so an idle link holds little memory and a busy link cycles through a few slabs.
  */
 export class LinkFrameWriter {
   readonly #spare: Slab[] = []
   #slab: Slab = new Slab(new Uint8Array(0), () => {})
-  /** The batch being written is `#slab[#start, #end)`. */
+  /** The batch being written occupies the range [`#start`, `#end`) of the current slab. */
   #start = 0
   #end = 0
-  /** How large slabs are at the moment, and how many batches this one has served. */
+  /** Size of new slabs in bytes. `#served` counts the batches cut from the current slab. */
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
-  /** Full batches, the oldest first. */
+  /** Finished batches, oldest first. */
   #full: FrameBatch[] = []
-  /** Written and not yet taken. Only read it. */
+  /** Number of bytes written and not yet taken. Callers must not modify it. */
   bytes = 0
 
   message(payload: Uint8Array): void {
@@ -93,20 +99,20 @@ export class LinkFrameWriter {
     this.#frame(FrameKind.Close, encodeClose(reason))
   }
 
-  /** The oldest batch that is full, or else what there is. */
+  /** Removes and returns the oldest finished batch or, if there is none, the batch being written. */
   take(): FrameBatch | undefined {
     if (this.#full.length === 0) this.#cut()
     return this.takeFull()
   }
 
-  /** The oldest batch that is full. */
+  /** Removes and returns the oldest finished batch. */
   takeFull(): FrameBatch | undefined {
     const batch = this.#full.shift()
     if (batch !== undefined) this.bytes -= batch.bytes.length
     return batch
   }
 
-  /** Forgets what nobody has taken. */
+  /** Discards all frames that have not been taken. */
   clear(): void {
     this.#full = []
     this.bytes = 0
@@ -154,7 +160,7 @@ export class LinkFrameWriter {
   #slabOf(bytes: number): Slab {
     const spare = bytes === FULL_SLAB_BYTES ? this.#spare.pop() : undefined
     if (spare !== undefined) return spare.reuse()
-    // not cleared, which would cost a quarter of the writing: only what was written is ever handed out
+    // The memory is not zeroed, which would add a quarter to the cost of writing. Only written bytes are ever exposed.
     return new Slab(new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer), this.#onFree)
   }
 

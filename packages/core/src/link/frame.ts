@@ -2,24 +2,25 @@ import { singleLine } from '../log/single-line.ts'
 import { type CloseReason, CloseReasons } from './close-reason.ts'
 
 /**
- * What travels on a link's byte stream, byte by byte. All numbers are big-endian and unsigned.
+ * The wire format of a link. All numbers are unsigned and big-endian.
  *
  * ```text
- * frame    length u32 | kind u8 | rest            length counts kind and rest, so it is at least 1
+ * frame    length u32 | kind u8 | rest              length counts kind and rest, so it is at least 1
  *
- * message  0 | payload                            a whole message, or the last piece of one: 0 to 1 MiB
- * part     1 | payload                            a piece that is continued: exactly 1 MiB
- * credit   2 | bytes u32                          the receiver of this frame may send so many bytes more: at least 1 KiB
- * close    3 | code u32 | n u8 | name (n) | detail   UTF-8; name up to 64 bytes, detail the rest, up to 1 KiB
+ * message  0 | payload                              a whole message, or its last piece: 0 to 1 MiB
+ * part     1 | payload                              a piece of a longer message: exactly 1 MiB
+ * credit   2 | bytes u32                            additional bytes that the receiver may send: at least 1 KiB
+ * close    3 | code u32 | n u8 | name (n) | detail  UTF-8; name up to 64 bytes, detail up to 1 KiB
  * ```
  *
- * A message of up to 1 MiB is one `message` frame. A longer one is as many `part` frames as leave 1 byte to 1 MiB
- * over, then a `message` frame with the rest; `credit` and `close` may come between them, other messages may not.
+ * A message of up to 1 MiB is one `message` frame. A longer one is sent as `part` frames followed by a `message` frame
+ * with the last 1 byte to 1 MiB. `credit` and `close` frames may come between the pieces; other messages may not.
  *
- * Credit: each side begins with `INITIAL_CREDIT_BYTES`. A message costs its payload and `MESSAGE_COST_BYTES`; it may
- * begin while the balance is positive and may take it below zero, so no message waits for ever for room of its own size.
+ * Each side starts with a credit of `INITIAL_CREDIT_BYTES`. A message costs its payload plus `MESSAGE_COST_BYTES`. It
+ * may start whenever the credit is positive and may make it negative, so a message larger than the window is never
+ * blocked forever.
  *
- * docs/protocol/links.md says the same at length, with vectors.
+ * docs/protocol/links.md has the details and test vectors.
  */
 export const FrameKind: Readonly<Record<'Message' | 'Part' | 'Credit' | 'Close', number>> = Object.freeze({
   Message: 0,
@@ -28,16 +29,16 @@ export const FrameKind: Readonly<Record<'Message' | 'Part' | 'Credit' | 'Close',
   Close: 3,
 })
 
-/** Length and kind. */
+/** Size of a frame's length and kind fields. */
 export const FRAME_HEADER_BYTES = 5
 
-/** What each side may send before it has been granted anything. No link has a smaller window. */
+/** Credit that each side has before the first grant. This is also the minimum window size. */
 export const INITIAL_CREDIT_BYTES: number = 64 * 1024
-/** No balance may exceed this, so that grants cannot grow without bound. */
+/** Maximum credit that a side may hold, so that grants cannot accumulate without bound. */
 export const MAX_CREDIT_BYTES: number = 64 * 1024 * 1024
-/** Smaller grants are refused: they would cost more than they give. */
+/** Minimum size of a grant. Smaller grants are a protocol violation, because their overhead exceeds their value. */
 export const MIN_CREDIT_BYTES = 1024
-/** What a message costs besides its payload: it bounds how many empty ones can wait. */
+/** Credit that a message costs in addition to its payload. This limits the number of queued empty messages. */
 export const MESSAGE_COST_BYTES = 32
 
 export const MAX_CLOSE_NAME_BYTES = 64
@@ -50,7 +51,10 @@ const MAX_CODE = 2 ** 32 - 1
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The reason as the other side will see it: text cut to its limits, control characters replaced by spaces. */
+/**
+ * Returns the reason as the peer will receive it: name and detail are truncated to their limits, and control characters
+ * become spaces.
+ */
 export function boundedReason(reason: CloseReason): CloseReason {
   const code = Number.isInteger(reason.code) && reason.code >= 0 && reason.code <= MAX_CODE ? reason.code : CloseReasons.Cancelled.code
   const name = boundedText(reason.name, MAX_CLOSE_NAME_BYTES)
@@ -58,7 +62,7 @@ export function boundedReason(reason: CloseReason): CloseReason {
   return Object.freeze(detail === '' ? { code, name } : { code, name, detail })
 }
 
-/** The rest of a close frame. Takes what `boundedReason` answers. */
+/** Encodes the body of a close frame. `reason` must come from `boundedReason`. */
 export function encodeClose(reason: CloseReason): Uint8Array {
   const name = encoder.encode(reason.name)
   const detail = encoder.encode(reason.detail ?? '')
@@ -70,7 +74,7 @@ export function encodeClose(reason: CloseReason): Uint8Array {
   return rest
 }
 
-/** The reason in the rest of a close frame; a text says what is wrong with it. */
+/** Decodes the body of a close frame. If the body is malformed, returns a string that describes the violation. */
 export function decodeClose(rest: Uint8Array): CloseReason | string {
   if (rest.length < FIXED_BYTES) return `a close frame of ${rest.length} bytes is too short`
   const code = new DataView(rest.buffer, rest.byteOffset).getUint32(0)

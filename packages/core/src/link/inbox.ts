@@ -1,7 +1,10 @@
 import type { MosaikError } from '../check/error.ts'
 import { createFifo } from '../async/fifo.ts'
 
-/** A message that waits may hold on to a chunk so many times its size; otherwise it is copied out. */
+/**
+ * A queued message is copied if its underlying buffer is more than this many times its size, so that it does not retain
+ * a large chunk.
+ */
 const MAX_WASTE = 8
 
 interface Taker {
@@ -9,14 +12,17 @@ interface Taker {
   readonly reject: (reason: unknown) => void
 }
 
-/** Messages that arrived before anyone asked, and those who asked before any arrived. Bounded by the link's window. */
+/**
+ * The receive queue of a link: messages that wait for `receive`, and `receive` calls that wait for a message. The
+ * link's window limits its size.
+ */
 export class LinkInbox {
   readonly #messages = createFifo<Uint8Array>()
   readonly #takers = new Set<Taker>()
   readonly #onTaken: (message: Uint8Array) => void
   #ended: MosaikError | undefined
 
-  /** `onTaken` is called for every message that leaves, in whatever way. */
+  /** `onTaken` is called for every message that leaves the inbox, whether it is received or discarded. */
   constructor(onTaken: (message: Uint8Array) => void) {
     this.#onTaken = onTaken
   }
@@ -59,12 +65,12 @@ export class LinkInbox {
     })
   }
 
-  /** Drops what waits. */
+  /** Discards all queued messages. */
   clear(): void {
     while (this.tryTake() !== undefined);
   }
 
-  /** No more will come. What waits can still be taken; then `reason`. */
+  /** Marks the end of the link. Queued messages can still be taken; after them, `take` rejects with `reason`. */
   end(reason: MosaikError): void {
     this.#ended = reason
     for (const taker of this.#takers) taker.reject(reason)

@@ -6,12 +6,15 @@ import { type FrameBatch, BATCH_BYTES, LinkFrameWriter } from './frame-writer.ts
 import { FRAME_HEADER_BYTES, INITIAL_CREDIT_BYTES, MAX_CREDIT_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
 import { CHUNK_BYTES } from './link.ts'
 
-/** So much is turned into frames while the stream takes nothing; the rest waits as it is, behind frames that may overtake it. */
+/**
+ * Maximum number of bytes encoded into frames while the stream is blocked. Later messages stay unencoded, so that
+ * control frames can overtake them.
+ */
 const ENCODE_AHEAD_BYTES = 4 * BATCH_BYTES
 
 /**
- * The sending half of a link. A message is written into the batch at once when there is credit for it, and waits
- * otherwise; batches go to the stream when they are full and at the end of the turn.
+ * The sending half of a link. A message is encoded into the current batch at once if there is credit, and is queued
+ * otherwise. A batch is written to the stream when it is full, and at the end of the event-loop iteration.
  */
 export class LinkOutbox {
   readonly #stream: ByteStream
@@ -21,11 +24,11 @@ export class LinkOutbox {
   readonly #writer = new LinkFrameWriter()
   readonly #waiting = createFifo<Uint8Array>()
   #waitingBytes = 0
-  /** How much of the first waiting message has been written, as parts. */
+  /** Number of bytes of the first queued message that have already been written as `part` frames. */
   #partsBytes = 0
-  /** What the other side lets us send. */
+  /** Remaining send credit, in bytes. */
   #credit = INITIAL_CREDIT_BYTES
-  /** The stream has asked to wait. */
+  /** True from when the stream's `send` returns false until the stream drains. */
   #blocked = false
   #scheduled = false
   #readyAwaited = false
@@ -34,7 +37,10 @@ export class LinkOutbox {
   #dropped = false
   #finished = false
 
-  /** `onReady` is called when there is room again after `send` answered false, never from within `send`. */
+  /**
+   * `onReady` is called when the queue has room again after `send` returned false. It is never called from within
+   * `send`.
+   */
   constructor(stream: ByteStream, clock: Clock, highWaterBytes: number, onReady: () => void) {
     this.#stream = stream
     this.#clock = clock
@@ -46,12 +52,12 @@ export class LinkOutbox {
     return this.#writer.bytes + this.#waitingBytes
   }
 
-  /** The close frame has been given to the stream, and its end. */
+  /** True once the close frame has been written and the stream has been ended. */
   get finished(): boolean {
     return this.#finished
   }
 
-  /** Queues a message. False: above the high-water mark. */
+  /** Queues a message. Returns false if the queue has reached the high-water mark. */
   send(message: Uint8Array): boolean {
     const size = message.length
     const writer = this.#writer
@@ -71,14 +77,14 @@ export class LinkOutbox {
     return false
   }
 
-  /** Lets the other side send more. Waits for no credit. */
+  /** Sends a credit frame to the peer. Credit frames need no credit themselves. */
   credit(bytes: number): void {
     if (this.#closeWritten) return
     this.#writer.credit(bytes)
     this.#schedule()
   }
 
-  /** The other side lets us send more. False when that is more than anyone may be granted. */
+  /** Adds credit received from the peer. Returns false if the total exceeds `MAX_CREDIT_BYTES`. */
   grant(bytes: number): boolean {
     this.#credit += bytes
     if (this.#credit > MAX_CREDIT_BYTES) return false
@@ -86,19 +92,19 @@ export class LinkOutbox {
     return true
   }
 
-  /** The stream has room again. */
+  /** Resumes writing after the stream has drained. */
   drained(): void {
     this.#blocked = false
     this.#flush()
   }
 
-  /** Sends what is queued, then the reason, then the end. Nothing may be sent afterwards. */
+  /** Sends the queued messages and a close frame, then ends the stream. The caller must not send afterwards. */
   finish(reason: CloseReason): void {
     this.#closeReason = reason
     this.#flush()
   }
 
-  /** Drops what is queued and says the reason at once, whether or not the stream has asked to wait. */
+  /** Discards the queued messages and sends a close frame immediately, even if the stream is blocked. */
   finishNow(reason: CloseReason): void {
     if (this.#finished) return
     this.drop()
@@ -109,7 +115,7 @@ export class LinkOutbox {
     this.#stream.end()
   }
 
-  /** Drops what is queued, for good. */
+  /** Discards the queued messages and stops writing permanently. */
   drop(): void {
     this.#dropped = true
     this.#writer.clear()
@@ -136,13 +142,13 @@ export class LinkOutbox {
     this.#onReady()
   }
 
-  /** Gives the stream what it takes: all there is, or full batches only while a turn goes on. */
+  /** Writes batches until the stream blocks. Unless `all` is set, only full batches are written. */
   #write(all: boolean): void {
     while (!this.#blocked && !this.#dropped) {
       this.#encode()
       const batch = all ? this.#writer.take() : this.#writer.takeFull()
       if (batch === undefined) break
-      this.#blocked = true // before the call: a drain may come from within
+      this.#blocked = true // set before the call, because `send` may report a drain synchronously
       if (this.#stream.send(batch.bytes, batch.done)) this.#blocked = false
     }
     if (this.#dropped || this.#finished || !this.#closeWritten || this.#writer.bytes > 0) return
@@ -150,7 +156,10 @@ export class LinkOutbox {
     this.#stream.end()
   }
 
-  /** Writes what waits, as far as credit and one batch go; a long message part by part, so that other frames can come between. */
+  /**
+   * Encodes queued messages until the credit is used up or a batch is full. A long message is encoded part by part, so
+   * that control frames can come between its parts.
+   */
   #encode(): void {
     while (this.#waiting.length > 0 && this.#writer.bytes < BATCH_BYTES) {
       const message = this.#waiting.first as Uint8Array

@@ -1,31 +1,37 @@
 import type { Clock } from '../time/clock.ts'
 
-/** What Mosaik writes to. libp2p's component loggers and pino fit through a few lines. Arguments: a format text with `%s %d %o`, then values. */
+/**
+ * The logger interface that Mosaik writes to. Each method takes a format string with `%s`, `%d` or `%o`, followed by
+ * the values. libp2p's component loggers and pino need only a small adapter.
+ */
 export interface Logger {
   debug(...args: unknown[]): void
   info(...args: unknown[]): void
   warn(...args: unknown[]): void
   error(...args: unknown[]): void
-  /** A logger for a part, named like `mosaik:discovery`. Without it all parts share one. */
+  /**
+   * Returns the logger for a component, such as `mosaik:discovery`. Without this method, all components share this
+   * logger.
+   */
   forComponent?(name: string): Logger
 }
 
-/** Writes nothing. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {}, forComponent: () => silentLogger }
 
-/** Texts of which each logger remembers that it has written them. */
+/** Maximum number of distinct warnings that `warnOnce` remembers per logger. */
 const MAX_REMEMBERED_WARNINGS = 1_000
 const warned = new WeakMap<Logger, Set<string>>()
-/** Loggers that add something to another one, and that one. */
+/** Maps each wrapping logger to the logger that it wraps. */
 const origins = new WeakMap<Logger, Logger>()
 
-/** `logger` writes to `origin`: what was told to one is not told again by the other. */
+/** Registers `logger` as a wrapper of `origin`, so that `warnOnce` treats both as one logger. Returns `logger`. */
 export function aliasLogger(origin: Logger, logger: Logger): Logger {
   origins.set(logger, origins.get(origin) ?? origin)
   return logger
 }
 
-/** Writes a warning, unless this logger has had the same one. */
+/** Logs a warning unless the same text has already been logged to this logger. */
 export function warnOnce(logger: Logger, text: string): void {
   const origin = origins.get(logger) ?? logger
   const texts = warned.get(origin) ?? new Set<string>()
@@ -38,20 +44,23 @@ export function warnOnce(logger: Logger, text: string): void {
 
 let newest: Logger | undefined
 
-/** Of those that parts have been made loggers from, the last one that writes. Most processes have one. */
+/**
+ * Returns the logger most recently passed to `componentLogger`, ignoring `silentLogger`. Most processes have only one.
+ */
 function newestLogger(): Logger | undefined {
   return newest
 }
 
-/** The logger of a part (`mosaik:discovery`): the part's own where `logger` can make one, else `logger` itself. */
+/** Returns the logger for a component, such as `mosaik:discovery`, or `logger` itself if it has no `forComponent`. */
 export function componentLogger(logger: Logger, name: string): Logger {
   if (logger !== silentLogger) newest = logger
   return logger.forComponent?.(name) ?? logger
 }
 
 /**
- * Runs a function of the user's that the library calls on its way, where no caller could make sense of its failure. What it throws, or
- * rejects with, is logged: by the newest logger in use, since there is none at hand, or on stderr if none is in use.
+ * Runs a user's callback in a place where no caller could handle its error. If the callback throws or rejects, the
+ * error is written to the most recently used logger, since callers have none to pass, or to stderr if no logger is in
+ * use.
  */
 export function callUser(what: string, run: () => unknown): void {
   const report = (error: unknown): void => {
@@ -68,21 +77,24 @@ export function callUser(what: string, run: () => unknown): void {
   }
 }
 
-/** After so long people wonder why nothing happens. */
+/** Time after which a wait is logged as a warning, in milliseconds. */
 const LATE_MS = 10_000
 const NO_PEERS_WARNING =
   'no other node of this network has been found for 10 s; others need the same network name, and a way to here: the address of any node (discovery.bootstrap), or zeroConfig on all of them'
 
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>
-  /** The node's, which tells once for everything that waits that the node is alone. */
+  /** The node's logger. All waits share it, so the warning that the node has no peers is logged only once. */
   readonly logger: Logger
   readonly isAlone: () => boolean
-  /** What is waited for, and what to do; undefined: nothing any more. */
+  /** Returns the warning: what is being waited for and what to do. Returns undefined if the wait is over. */
   readonly what: () => string | undefined
 }
 
-/** Warns once when something is waited for in vain. Returns what ends that. */
+/**
+ * Logs a warning once if a wait is still pending after 10 s. If the node has no peers, the warning says that instead.
+ * Returns a function that cancels the timer.
+ */
 export function warnWhenLate({ clock, logger, isAlone, what }: LateWarningOptions): () => void {
   return clock.after(LATE_MS, () => {
     const text = what()

@@ -2,23 +2,23 @@ import { format } from 'node:util'
 import type { Clock } from '../time/clock.ts'
 import { type Logger, silentLogger, aliasLogger } from './logger.ts'
 
-/** Lines of one kind that a logger wrote as warnings or errors: all with the same text before their values were filled in. */
+/** Summarizes the warnings or errors that were logged with the same format string. */
 export interface LoggedWarning {
   readonly level: 'warning' | 'error'
-  /** The part that logged it, as in `mosaik:discovery`. */
+  /** The component that logged it, as in `mosaik:discovery`. */
   readonly component: string | undefined
-  /** The latest one, its first line, 500 characters at most. */
+  /** First line of the latest occurrence, at most 500 characters. */
   readonly text: string
-  /** In the last hour, give or take five minutes. */
+  /** Number of occurrences in the last hour (the window is accurate to five minutes). */
   readonly count: number
-  /** ms since the epoch. */
+  /** Time of the latest occurrence, in milliseconds since the epoch. */
   readonly lastAt: number
 }
 
 const HOUR_MS = 3_600_000
-/** Counts are kept for periods of this length, ms. */
+/** Length of the periods in which occurrences are counted, in milliseconds. */
 const PERIOD_MS = HOUR_MS / 12
-/** Kinds that are remembered; the one that is silent for the longest time goes first. */
+/** Maximum number of distinct warnings that are remembered. The least recently logged one is evicted first. */
 const MAX_KINDS = 100
 const MAX_TEXT = 500
 
@@ -27,11 +27,14 @@ interface Kind {
   readonly component: string | undefined
   text: string
   lastAt: number
-  /** By number of the period. */
+  /** Number of occurrences in each period, keyed by period number. */
   readonly counts: Map<number, number>
 }
 
-/** Remembers what a logger writes as warnings and errors, for an hour. What is below that costs nothing. */
+/**
+ * Wraps a logger so that its warnings and errors are remembered for an hour. Debug and info calls pass through at no
+ * extra cost.
+ */
 export function rememberWarnings(logger: Logger, clock: Clock): { readonly logger: Logger; warnings(): readonly LoggedWarning[] } {
   const kinds = new Map<string, Kind>()
   const remember = (level: LoggedWarning['level'], component: string | undefined, args: readonly unknown[]): void => {
@@ -71,7 +74,10 @@ export function rememberWarnings(logger: Logger, clock: Clock): { readonly logge
   return { logger: logger === silentLogger ? logger : aliasLogger(logger, remembering(logger, undefined)), warnings }
 }
 
-/** Returns how many periods are left. Periods in the future were dated by a clock that has been set back since. */
+/**
+ * Removes the periods that are more than an hour away, and returns how many remain. A period can be in the future if
+ * the clock was set back.
+ */
 function forgetOld({ counts }: Kind, now: number): number {
   for (const period of counts.keys()) if (Math.abs(period * PERIOD_MS - now) > HOUR_MS) counts.delete(period)
   return counts.size

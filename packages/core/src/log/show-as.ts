@@ -1,6 +1,9 @@
 import { inspect } from 'node:util'
 
-/** What `console.log` shows of the objects of a class: values for people in place of what they are made of. Once, after the class. */
+/**
+ * Makes `console.log` print `shown(object)` for instances of a class instead of their internal fields. Call it once,
+ * after the class declaration.
+ */
 export function showAs<T extends object>({ prototype }: { readonly prototype: T }, shown: (object: T) => unknown): void {
   Object.defineProperty(prototype, inspect.custom, {
     configurable: true,

@@ -1,8 +1,9 @@
 import type { MetricKind } from './series.ts'
 
+/** The kind and help text of a metric. */
 export interface MetricDescription {
   readonly kind: MetricKind
-  /** One sentence, for the `HELP` line. */
+  /** One-sentence description, used for the `HELP` line. */
   readonly help: string
 }
 
@@ -144,7 +145,10 @@ const HISTOGRAMS = {
   'groups.raft.apply.seconds': 'Time that the state machine took for one batch of committed entries.',
 }
 
-/** Kind and help text of every metric of Mosaik, by its name with dots. An implementation of `Metrics` can take its help texts from here. */
+/**
+ * The kind and help text of every Mosaik metric, keyed by its dotted name. A custom implementation of {@link Metrics}
+ * can take its help texts from this map.
+ */
 export const builtInMetrics: ReadonlyMap<string, MetricDescription> = new Map([
   ...described('gauge', GAUGES),
   ...described('counter', COUNTERS),

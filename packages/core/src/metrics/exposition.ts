@@ -1,6 +1,6 @@
 import type { Family, Series } from './series.ts'
 
-/** Prometheus text, version 0.0.4. Families and their series are in the order of their first use. */
+/** Renders the Prometheus text format, version 0.0.4. Families and series appear in the order of their first use. */
 export function prometheusText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []
   for (const family of families.values()) {
@@ -16,9 +16,10 @@ export function prometheusText(families: ReadonlyMap<string, Family>): string {
 }
 
 /**
- * OpenMetrics 1.0, restricted to what `promtool check metrics` accepts, which parses the 0.0.4 grammar. OpenMetrics describes the samples
- * `x_total` as the counter `x`, and promtool then finds no help for them. So a counter is a family `x_total` without a TYPE line,
- * which both formats allow. For the same reason, info series are gauges.
+ * Renders OpenMetrics 1.0, restricted to what `promtool check metrics` accepts with its 0.0.4 parser. OpenMetrics
+ * declares the samples `x_total` under the counter name `x`, so promtool would find no help text for them. Counters are
+ * therefore written as a family `x_total` without a TYPE line, which both formats allow. For the same reason, info
+ * series are gauges.
  */
 export function openMetricsText(families: ReadonlyMap<string, Family>): string {
   const lines: string[] = []
@@ -40,7 +41,9 @@ export function escape(value: string): string {
   return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 }
 
-/** A counter gets the suffix `_total`, unless it has it or another family has the resulting name. */
+/**
+ * Appends `_total` to a counter's name, unless it already ends in `_total` or another family has the resulting name.
+ */
 function openMetricsName({ name, kind }: Family, families: ReadonlyMap<string, Family>): string {
   return kind !== 'counter' || name.endsWith('_total') || families.has(`${name}_total`) ? name : `${name}_total`
 }
@@ -67,7 +70,7 @@ function sampleLine(name: string, labels: string, value: number): string {
   return `${name}${labels === '' ? '' : `{${labels}}`} ${numberText(value)}`
 }
 
-/** OpenMetrics writes the bound 1 as `1.0`. */
+/** Formats a bucket bound as OpenMetrics requires: 1 becomes `1.0`. */
 function canonicalBound(bound: number): string {
   return numberText(bound).replace(/^-?\d+$/, '$&.0')
 }

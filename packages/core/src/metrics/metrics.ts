@@ -1,45 +1,62 @@
-/** Label values of one time series. */
+/** The label values of one time series, by label name. */
 export type Labels = Readonly<Record<string, string>>
 
+/** A metric that only increases. */
 export interface Counter {
-  /** Adds `n` (default 1, never negative). */
+  /** Increases the counter by `n`, which defaults to 1 and must not be negative. */
   add(n?: number): void
 }
+/** A metric that can increase and decrease. */
 export interface Gauge {
   set(value: number): void
   add(n: number): void
 }
+/** A metric that counts observed values in buckets. */
 export interface Histogram {
   observe(value: number): void
 }
 
+/** Options of `Metrics.text`. */
 export interface MetricsTextOptions {
-  /** `'prometheus'` (default) is the text format 0.0.4. `'openmetrics'` is OpenMetrics 1.0, in which the names of counters end in `_total`. */
+  /**
+   * Output format. `'prometheus'` (default) is the text format 0.0.4. `'openmetrics'` is OpenMetrics 1.0, in which the
+   * names of counters end in `_total`.
+   */
   readonly format?: 'prometheus' | 'openmetrics' | undefined
 }
 
 /**
- * One registry per node. Names are written with dots (`mosaik.streams.producers.active`); the Prometheus text has
- * underscores. Asking twice for one name and labels gives the same series; a name keeps its kind (`ERR_INVALID_OPTION`).
+ * A metrics registry; each node has one. Names contain dots (`mosaik.streams.producers.active`), which become
+ * underscores in the Prometheus text. The same name and labels always return the same series. Using one name for two
+ * kinds of metric throws `ERR_INVALID_OPTION`.
  */
 export interface Metrics {
   counter(name: string, labels?: Labels): Counter
   gauge(name: string, labels?: Labels): Gauge
   histogram(name: string, labels?: Labels, buckets?: readonly number[]): Histogram
-  /** All series, in the Prometheus text format unless `options` asks for another. Throws `ERR_INVALID_OPTION` for an unknown format. */
+  /**
+   * Renders all series as text, by default in the Prometheus format. Throws `ERR_INVALID_OPTION` for an unknown format.
+   */
   text(options?: MetricsTextOptions): string
-  /** For whoever counts in batches: runs `task` when the text is asked for next, unless the returned function is called before. */
+  /**
+   * Runs `task` once, before the next `text()`, so that a caller that counts in batches can flush its counts. Returns a
+   * function that cancels the task.
+   */
   beforeText?(task: () => void): () => void
-  /** The same metrics for something that ends: closing it removes its series, except those that others use. */
+  /**
+   * Returns a view of this registry for an object with a limited lifetime. Closing the view removes its series, except
+   * those that are also used elsewhere.
+   */
   scope?(): MetricsScope
 }
 
+/** A view of a registry whose series are removed when it is closed. */
 export interface MetricsScope extends Metrics {
-  /** Idempotent. Updates that come later count nothing. */
+  /** Removes the series that only this scope uses. Later updates are ignored. Idempotent. */
   close(): void
 }
 
-/** A scope of these metrics. Where they have none, their series stay. */
+/** Returns `metrics.scope()`. If `metrics` does not support scopes, returns a scope whose `close` removes nothing. */
 export function metricsScope(metrics: Metrics): MetricsScope {
   if (metrics.scope !== undefined) return metrics.scope()
   return {

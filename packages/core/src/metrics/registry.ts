@@ -5,24 +5,31 @@ import { escape, openMetricsText, prometheusText } from './exposition.ts'
 import type { Counter, Gauge, Histogram, Labels, Metrics, MetricsScope, MetricsTextOptions } from './metrics.ts'
 import type { Family, MetricKind, Series } from './series.ts'
 
+/** Options of `createMetrics`. */
 export interface MetricsOptions {
-  /** Time series that may exist, default 15 000. Beyond, updates go to one series per name without labels of its own. */
+  /**
+   * Maximum number of time series. Default 15 000. Above the limit, new label sets share one series per metric,
+   * labelled `overflow="true"`.
+   */
   readonly maxSeries?: number
-  /** Labels of every series, for instance `{ network: shortId(id) }`. */
+  /** Labels added to every series, for example `{ network: shortId(id) }`. */
   readonly labels?: Labels
-  /** Help texts of your own metrics, by name: `{ 'shop.orders': 'Orders accepted.' }`. Mosaik's metrics have theirs. */
+  /**
+   * Help texts for your own metrics, by name: `{ 'shop.orders': 'Orders accepted.' }`. Mosaik's metrics already have
+   * help texts.
+   */
   readonly help?: Readonly<Record<string, string>> | undefined
 }
 
 const NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL = /^[a-zA-Z_][a-zA-Z0-9_]*$/
 const MAX_SERIES = 15_000
-/** In seconds, from a millisecond to ten seconds: fits what is usually measured here. */
+/** Default histogram bounds in seconds, from 1 ms to 10 s, which covers the latencies that Mosaik measures. */
 const DEFAULT_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 const OVERFLOW_LABELS = { overflow: 'true' }
 const OVERFLOWED = 'mosaik.metrics.overflowed'
 
-/** A registry of its own. Two nodes in one process have two. */
+/** Creates an empty metrics registry. It shares no state with other registries in the process. */
 export function createMetrics(options: MetricsOptions = {}): Metrics {
   const maxSeries = check.integer('maxSeries', options.maxSeries, { min: 1, max: 10_000_000, default: MAX_SERIES })
   const help = Object.entries(check.options('help', options.help)).map(
@@ -31,7 +38,7 @@ export function createMetrics(options: MetricsOptions = {}): Metrics {
   return new Registry(maxSeries, options.labels ?? {}, new Map(help))
 }
 
-/** Counts nothing, and its text has no series. */
+/** A registry that records nothing. Its text contains no series. */
 export const noMetrics: Metrics = {
   counter: () => ({ add() {} }),
   gauge: () => ({ set() {}, add() {} }),
@@ -184,7 +191,7 @@ function histogramOf({ buckets }: Family, series: Series): Histogram {
   }
 }
 
-/** `a="1",b="2"`, sorted by name, so that the order in which labels are given makes no difference. */
+/** Renders labels as `a="1",b="2"`. They are sorted by name, so the order in which they were given does not matter. */
 function labelText(name: string, labels: Labels): string {
   return Object.keys(labels)
     .sort()

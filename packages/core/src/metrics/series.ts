@@ -2,7 +2,7 @@ import type { Counter, Gauge, Histogram } from './metrics.ts'
 
 export type MetricKind = 'counter' | 'gauge' | 'histogram'
 
-/** Everything of one name. `key` of a series: its label text as the exposition writes it. */
+/** All series of one metric name. `series` is keyed by the rendered label text. */
 export interface Family {
   readonly name: string
   readonly kind: MetricKind
@@ -14,11 +14,16 @@ export interface Family {
 export interface Series {
   readonly family: Family
   readonly labels: string
-  /** Scopes that use it; infinite when it was asked for without one. */
+  /**
+   * Number of scopes that use this series. Infinity if it was requested outside a scope, so that it is never removed.
+   */
   holders: number
   value: number
   sum: number
-  /** Observations per bucket (not cumulated), one more for those above the last. Empty unless a histogram. */
+  /**
+   * Number of observations in each bucket (not cumulative), plus one entry for values above the last bound. Empty
+   * except for histograms.
+   */
   readonly counts: number[]
   readonly handle: Counter | Gauge | Histogram
 }

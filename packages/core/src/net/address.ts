@@ -5,15 +5,15 @@ import { MosaikError } from '../check/error.ts'
 import type { PeerId } from '../id/types.ts'
 import { isPeerId } from '../identity/peer-id.ts'
 
-/** Longest address text that is taken from anyone. */
+/** Maximum length of an address, in characters. */
 export const MAX_ADDRESS_LENGTH = 512
 
 const SHAPE = /^(?:\/[\x21-\x2e\x30-\x7e]+){2,}$/
 const PEER = '/p2p/'
 
 /**
- * Takes a trailing `/p2p/<peer id>` off an address. A bare peer id is an empty address. Text that ends otherwise
- * comes back whole, without a peer id; nothing is validated (`isAddress` does).
+ * Splits a trailing `/p2p/<peer id>` from an address. For a bare peer id, `address` is empty. Any other string is
+ * returned whole, with an undefined `peerId`. The address is not validated; use `isAddress` for that.
  */
 export function splitAddress(text: string): { address: string; peerId: PeerId | undefined } {
   const at = text.lastIndexOf(PEER)
@@ -22,7 +22,10 @@ export function splitAddress(text: string): { address: string; peerId: PeerId | 
   return { address: at === -1 ? '' : text.slice(0, at), peerId: last }
 }
 
-/** `address` ending in `/p2p/<peer id>`. Throws `ERR_INVALID_OPTION` when it ends in another peer's id. */
+/**
+ * Appends `/p2p/<peer id>` to `address` unless it is already there. Throws `ERR_INVALID_OPTION` if the address ends in
+ * a different peer id.
+ */
 export function joinAddress(address: string, peerId: PeerId): string {
   const { peerId: present } = splitAddress(address)
   if (present === undefined) return `${address}${PEER}${peerId}`
@@ -30,32 +33,39 @@ export function joinAddress(address: string, peerId: PeerId): string {
   throw new MosaikError('ERR_INVALID_OPTION', `the address ${address} belongs to another peer than ${peerId}`)
 }
 
-/** True for text shaped like a multiaddr: `/protocol/value…` in printable ASCII, at most 512 characters. Transports judge the rest. */
+/**
+ * Returns true if `text` has the shape of a multiaddr: `/protocol/value…` in printable ASCII, at most 512 characters.
+ * Any further validation is left to the transports.
+ */
 export function isAddress(text: unknown): text is string {
   return typeof text === 'string' && text.length <= MAX_ADDRESS_LENGTH && SHAPE.test(text)
 }
 
-/** Codec of a CID that is a peer id. */
+/** Multicodec code of a CID that contains a peer id. */
 const LIBP2P_KEY = 0x72
 const EXAMPLE_PORT = 4001
-/** `host:port`, `[ipv6]:port`, or an IPv6 address with its port and without brackets; perhaps with `/p2p/<peer id>`. */
+/** Matches `host:port`, `[ipv6]:port`, or `ipv6:port` without brackets, optionally followed by `/p2p/<peer id>`. */
 const HOST_PORT = /^(?:\[([^\]]+)\]|([^:/\s]+|[0-9a-f:]+)):(\d{1,5})((?:\/.*)?)$/i
 const MAX_PORT = 65_535
-/** `host:port` or `[ipv6]:port`, perhaps with `/p2p/<peer id>`. */
+/** Matches `host:port` or `[ipv6]:port`, optionally followed by `/p2p/<peer id>`. */
 const DIAL_SHORTHAND = /^(?:\[([0-9a-f.]*:[0-9a-f:.]+)\]|([\w.-]+)):([1-9]\d{0,4})(\/p2p\/[^/]+)?$/i
-/** `port`, `:port`, `ipv4:port` or `[ipv6]:port`. */
+/** Matches `port`, `:port`, `ipv4:port` or `[ipv6]:port`. */
 const LISTEN_SHORTHAND = /^(?:(?:(\d+\.\d+\.\d+\.\d+)|\[([\da-f:]+)\])?:)?(\d{1,5})$/i
 const IP4 = /^\d+\.\d+\.\d+\.\d+$/
 const LINK_LOCAL = /^fe[89ab][0-9a-f]:/i
 const NOT_LINK_LOCAL =
   'an address that is not link-local, since neither QUIC nor TCP can dial those; `mdns: true` finds peers on the same link'
 
-/** A multiaddr, or the end of the sentence "it must be …" where the text is ambiguous or not an address. */
+/**
+ * The result of parsing an address. If the input is ambiguous or invalid, `wanted` describes the expected input, worded
+ * to follow "it must be".
+ */
 export type ReadAddress = { readonly address: string } | { readonly wanted: string }
 
 /**
- * Reads a multiaddr as people and other programs write it: UDP without `/quic-v1` is QUIC, a peer id may be a CID. `host:port` does not
- * say whether it means QUIC or TCP. Whether a transport can use the address is not judged.
+ * Parses a multiaddr leniently and normalizes it: UDP without `/quic-v1` means QUIC, and a peer id may be a CID.
+ * Rejects `host:port`, which could mean QUIC or TCP, by returning `wanted`. Does not check whether a transport can use
+ * the address.
  */
 export function readAddress(text: string): ReadAddress {
   if (text.startsWith('/')) return normalize(text)
@@ -69,7 +79,7 @@ export function readAddress(text: string): ReadAddress {
   return { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
 }
 
-/** Reads what a caller wants to dial: a peer id, `host:port`, or a multiaddr as `readAddress` takes it. */
+/** Parses a dial target: a peer id, `host:port`, or a multiaddr that `readAddress` accepts. */
 export function readTarget(text: string): ReadAddress {
   const peer = readPeerId(text)
   if (peer !== undefined) return { address: peer }
@@ -82,7 +92,7 @@ export function readTarget(text: string): ReadAddress {
   return id === undefined ? { wanted: 'an address with a peer id after /p2p/' } : { address: text.replace(suffix, `/p2p/${id}`) }
 }
 
-/** Returns the multiaddrs that `host:port` stands for, TLS and QUIC. Any other text stands for itself. */
+/** Expands `host:port` to its TLS and QUIC multiaddrs. Any other string is returned unchanged, as a list of one. */
 export function dialAddresses(target: string): readonly [string, ...string[]] {
   const [, ip6, host = '', port, suffix = ''] = DIAL_SHORTHAND.exec(target) ?? []
   if (port === undefined) return [target]
@@ -91,8 +101,9 @@ export function dialAddresses(target: string): readonly [string, ...string[]] {
 }
 
 /**
- * Returns the multiaddrs that a listening port stands for: QUIC, and TCP, which also accepts TLS. `ip:port` names the interface; a port alone
- * means each of `wildcards`, like `0.0.0.0` and `::`. Any other text stands for itself.
+ * Expands a port to the multiaddrs to listen on: QUIC, and TCP, which also accepts TLS. `ip:port` selects one
+ * interface; a port alone selects each of `wildcards`, such as `0.0.0.0` and `::`. Any other string is returned
+ * unchanged, as a list of one.
  */
 export function listenAddresses(text: string, wildcards: readonly string[]): readonly string[] {
   const [, ip4, ip6, port] = LISTEN_SHORTHAND.exec(text) ?? []
@@ -102,7 +113,7 @@ export function listenAddresses(text: string, wildcards: readonly string[]): rea
   return prefixes.flatMap((prefix) => [`${prefix}/udp/${Number(port)}/quic-v1`, `${prefix}/tcp/${Number(port)}`])
 }
 
-/** The peer id that a text is, in base58 or as a CID. Undefined where it is none. */
+/** Parses a peer id written in base58 or as a CID. Returns undefined if `text` is not a peer id. */
 export function readPeerId(text: string): PeerId | undefined {
   if (isPeerId(text)) return text
   if (!/^[bkz][0-9a-zA-Z]{40,}$/.test(text)) return undefined
@@ -111,7 +122,7 @@ export function readPeerId(text: string): PeerId | undefined {
     const id = base58btc.baseEncode(cid.multihash.bytes)
     return cid.code === LIBP2P_KEY && isPeerId(id) ? id : undefined
   } catch {
-    return undefined // a character outside the alphabet
+    return undefined // not a valid CID
   }
 }
 

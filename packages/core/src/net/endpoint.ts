@@ -8,136 +8,165 @@ import type { LoggedWarning } from '../log/recent-warnings.ts'
 import type { Gossip } from './gossip.ts'
 import type { Rendezvous } from './rendezvous.ts'
 
-/** What a byte stream tells its one reader. No method may throw. */
+/**
+ * The callbacks through which a {@link ByteStream} delivers data and events to its single reader. They must not throw.
+ */
 export interface ByteSink {
-  /** A chunk, in order. The bytes are the sink's to keep; they are never reused by the stream. */
+  /** Receives the next chunk, in order. The sink may keep the bytes; the stream never reuses them. */
   onData(chunk: Uint8Array): void
-  /** There is room again after `send` answered false. */
+  /** Called when the stream can accept data again after `send` returned false. */
   onDrain(): void
-  /** The other side will send no more (a clean half close). Never proof that anything was complete. */
+  /** Called when the peer has cleanly closed its sending side. This does not prove that the data was complete. */
   onEnd(): void
-  /** Called exactly once, last. Without an error both sides ended cleanly; otherwise it was reset or the connection was lost. */
+  /**
+   * Called exactly once, after all other callbacks. `error` is undefined if both sides ended cleanly, and set if the
+   * stream was reset or the connection was lost.
+   */
   onClose(error: Error | undefined): void
 }
 
 /**
- * An honest duplex stream of bytes to an authenticated peer: a reset is not an end, a paused reader stops
- * the writer, and every stream closes when its connection goes.
+ * A duplex byte stream to an authenticated peer. A reset is never reported as a clean end, pausing the reader applies
+ * backpressure to the writer, and the stream closes when its connection does.
  */
 export interface ByteStream {
   readonly peerId: PeerId
   readonly protocol: string
   readonly direction: 'inbound' | 'outbound'
-  /** Hands the stream to its reader, once. Until then incoming bytes wait, bounded, and the writer is stopped. */
+  /**
+   * Attaches the reader; call it only once. Until then, incoming bytes are buffered up to a limit, after which the
+   * peer's writer is blocked.
+   */
   attach(sink: ByteSink): void
   /**
-   * Sends a copy of `chunk`. With `done` the stream borrows the bytes instead: they must not change until it calls `done`, which it
-   * does at most once, and possibly never. False: wait for `onDrain` before sending more. Ignored after
-   * end, close or abort.
+   * Sends a copy of `chunk`. If `done` is given, the stream borrows the bytes instead: do not modify them until it
+   * calls `done`, which happens at most once and possibly never.
+   *
+   * Returns false if the caller should wait for `onDrain` before sending more. Does nothing once the stream has been
+   * ended, closed or aborted.
    */
   send(chunk: Uint8Array, done?: () => void): boolean
-  /** No more will be sent; what was sent is delivered first. */
+  /** Closes the sending side. Data that was already sent is delivered first. */
   end(): void
-  /** Stops `onData` until `resume`, and in the end the writer at the other side. */
+  /** Suspends `onData` until `resume`. Once the buffers are full, the peer's writer is blocked too. */
   pause(): void
   resume(): void
-  /** Ends both directions at once; the other side sees a reset. */
+  /** Closes both directions immediately. The peer sees a reset. */
   abort(reason?: unknown): void
-  /** The same stream as Web streams, for tools and tests. Using either one attaches it. */
+  /** The stream as Web streams, for tools and tests. Accessing `readable` or `writable` attaches the reader. */
   readonly readable: ReadableStream<Uint8Array>
   readonly writable: WritableStream<Uint8Array>
 }
 
-/** The program that an endpoint belongs to, for people to read. */
+/** A human-readable description of the program that an endpoint runs in. */
 export interface ProgramInfo {
-  /** The program and its host, as in `matcher@rack-7`. */
+  /** Name of the program and its host, as in `matcher@rack-7`. */
   readonly label: string
-  /** Of the program. Undefined where no package.json gives one. */
+  /** Version of the program from its package.json, or undefined if there is none. */
   readonly version: string | undefined
   /** Version of Mosaik. */
   readonly mosaik: string
-  /** As in `linux x64, node 26.10.0`. */
+  /** Operating system, architecture and Node version, as in `linux x64, node 26.10.0`. */
   readonly platform: string
 }
 
-/** The processes that this one can observe: those with the same boot and pid namespace. */
+/**
+ * Detects the exit of other processes on this machine. Only processes with the same boot id and pid namespace are
+ * visible.
+ */
 export interface LocalProcesses {
-  /** Id of this process, at most 32 bytes. No later process has the same. */
+  /** Id of this process, at most 32 bytes. It is never reused by a later process. */
   readonly self: Uint8Array
-  /** Returns a check of whether the process with this id has ended, or undefined if that process cannot be seen running now. */
+  /**
+   * Returns a function that reports whether the process with this id has exited. Returns undefined if that process is
+   * not currently visible and running.
+   */
   watch(id: Uint8Array): (() => boolean) | undefined
 }
 
-/** A verified connection. */
+/** Describes a verified connection to a peer. */
 export interface ConnectionInfo {
-  /** The peer's address on this connection, without its id. */
+  /** The peer's address on this connection, without its peer id. */
   readonly address: string
   readonly direction: 'inbound' | 'outbound'
 }
 
 /**
- * Who I am, and streams to and from others. One connection per pair of peers, opened on demand, verified
- * (peer id and network) before the first stream.
+ * A node's identity and its byte streams to and from peers. Each pair of peers shares one connection, which is opened
+ * on demand. The peer's id and network are verified before the first stream opens.
  */
 export interface Endpoint extends AsyncDisposable {
   readonly id: PeerId
   readonly networkId: NetworkId
-  /** Where this node can be dialled now, each ending in `/p2p/<id>`. Never an unspecified address. */
+  /**
+   * The addresses at which this node can currently be dialled. Each ends in `/p2p/<id>`; none is a wildcard such as
+   * `0.0.0.0`.
+   */
   readonly addresses: readonly string[]
+  /** `addresses` as a watch. */
   readonly addressesWatch: Watch<readonly string[]>
-  /** Peers with a verified connection. */
+  /** The peers that currently have a verified connection to this node. */
   readonly connections: Watch<ReadonlySet<PeerId>>
-  /** True while a relay or a public address is known. Nothing in the library waits for it. */
+  /** True while this node has a relay or a known public address. Mosaik itself never waits for this. */
   readonly online: Watch<boolean>
-  /** Missing where the endpoint belongs to no program, as in the simulated world. */
+  /** The program that the endpoint runs in. Absent if there is none, as in the simulated world. */
   readonly program?: ProgramInfo
-  /** Undefined where the system cannot prove that a process has ended. */
+  /** Detects the exit of peers on the same machine. Undefined if the system cannot prove that a process has exited. */
   readonly processes?: LocalProcesses | undefined
-  /** What its logger has written as warnings and errors in the last hour, the latest first. */
+  /** Returns the warnings and errors that the endpoint's logger wrote in the last hour, newest first. */
   warnings?(): readonly LoggedWarning[]
-  /** The verified connection to a peer. Undefined while there is none. */
+  /** Returns the verified connection to a peer, or undefined if there is none. */
   connection?(peer: PeerId): ConnectionInfo | undefined
   /**
-   * Calls `listener` when a verified connection ends without a goodbye from either side: the peer may have crashed. Returns what removes it.
-   * Without this method nobody here notices peers that crash.
+   * Calls `listener` when a verified connection ends without either side closing it gracefully, which suggests that the
+   * peer crashed. Returns a function that removes the listener. If an endpoint lacks this method, its node does not
+   * detect crashed peers.
    */
   onBroken?(listener: (peer: PeerId) => void): () => void
 
   /**
-   * Opens a stream. `to` is an address ending in `/p2p/<id>`, an address without, or a peer id whose
-   * addresses are known by a connection or `learn`.
+   * Opens a stream to a peer. `to` is an address, with or without `/p2p/<id>`, or a peer id whose addresses are known
+   * from a connection or from `learn`.
    *
-   * Rejects with `ERR_UNREACHABLE` (nobody there, wrong peer, protocol not spoken), `ERR_DIFFERENT_NETWORK`,
-   * `ERR_TIMEOUT` (10 s by default), `ERR_INVALID_OPTION` (no address) or `ERR_CLOSED`.
+   * Rejects with `ERR_UNREACHABLE` (no response, a different peer, or an unsupported protocol),
+   * `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (after 10 s by default), `ERR_INVALID_OPTION` (`to` is not an address) or
+   * `ERR_CLOSED`.
    */
   open(to: string, protocol: string, options?: WaitOptions): Promise<ByteStream>
-  /** Connects and verifies the peer, unless it is connected. Returns its id. Rejects as `open` does. */
+  /** Opens a verified connection unless there already is one, and returns the peer's id. Rejects like `open`. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /**
-   * Returns one address for each IP address or `dnsaddr` record of the DNS name in `address`, in the same form: `shop:4001` gives
-   * `10.0.0.1:4001` and so on; at most 256. Rejects with `ERR_UNREACHABLE` (the name has no address), `ERR_TIMEOUT` (the resolver
-   * failed or took 10 s), `ERR_INVALID_OPTION` or `ERR_CLOSED`. Without this method, discovery takes a name for one peer.
+   * Resolves the DNS name in `address`. Returns one address, in the same form, for each IP address or `dnsaddr` record,
+   * at most 256: `shop:4001` gives `10.0.0.1:4001` and so on.
+   *
+   * Rejects with `ERR_UNREACHABLE` (the name has no address), `ERR_TIMEOUT` (the resolver failed or took 10 s),
+   * `ERR_INVALID_OPTION` or `ERR_CLOSED`. If an endpoint lacks this method, discovery treats each name as a single
+   * peer.
    */
   resolve?(address: string, options?: WaitOptions): Promise<readonly string[]>
-  /** Whether this endpoint listens at an address that has an IP address and no peer id. */
+  /** Returns true if this endpoint listens at `address`, which must contain an IP address and no peer id. */
   listensAt?(address: string): boolean
-  /** Hangs up on a peer after a goodbye; its streams end with a reset. */
+  /** Closes the connection to a peer gracefully. Its open streams are reset. */
   disconnect(peer: PeerId): Promise<void>
   /**
-   * Gives up a connection that this side opened and has no more use for. It stays while a stream is open on it, and while
-   * the transport needs it; whoever wants it later opens another one.
+   * Signals that the caller no longer needs a connection that this node opened. The connection stays open while it has
+   * streams or the transport needs it. A later `open` or `connect` dials again.
    */
   release(peer: PeerId): void
-  /** Remembers where a peer may be found. Bounded; the newest addresses win. */
+  /** Remembers addresses at which a peer may be dialled. The number is limited, and the newest addresses are kept. */
   learn(peer: PeerId, addresses: readonly string[]): void
   /** Reports that a peer has left the network. The endpoint may forget its addresses unless the peer connects or `learn` is called again. */
   departed?(peer: PeerId): void
 
-  /** Serves a protocol from now on. Throws `ERR_ALREADY_EXISTS` while someone else does. */
+  /**
+   * Registers the handler for inbound streams of a protocol. Throws `ERR_ALREADY_EXISTS` if the protocol already has
+   * one.
+   */
   handle(protocol: string, accept: (stream: ByteStream) => void): void
+  /** Removes the handler of a protocol. */
   unhandle(protocol: string): void
 
-  /** Ed25519 signature by this node's key; `verify` in `@mosaik/core` checks it. */
+  /** Returns the Ed25519 signature of `bytes` by this node's key. Check it with `verify` from `@mosaik/core`. */
   sign(bytes: Uint8Array): Uint8Array
 
   readonly gossip: Gossip
@@ -146,6 +175,8 @@ export interface Endpoint extends AsyncDisposable {
   readonly prng: Prng
   readonly logger: Logger
   readonly metrics: Metrics
-  /** Says goodbye to every peer, lets what was sent arrive (at most 2 s), and ends everything. Idempotent. */
+  /**
+   * Closes all connections gracefully, allowing up to 2 s for sent data to arrive, and stops the endpoint. Idempotent.
+   */
   close(): Promise<void>
 }

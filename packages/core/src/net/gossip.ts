@@ -1,25 +1,35 @@
 import type { PeerId } from '../id/types.ts'
 import type { Watch } from '../async/watch.ts'
 
-/** Largest gossip message. Gossip carries small control news; details are pulled over links. */
+/**
+ * Maximum size of a gossip message in bytes. Gossip carries small control messages; larger data is fetched over links.
+ */
 export const MAX_GOSSIP_BYTES: number = 64 * 1024
 
-/** What to do with a received message: hand it on, drop it quietly, or drop it and hold it against its sender. */
+/**
+ * What to do with a received gossip message: forward it (`accept`), drop it (`ignore`), or drop it and penalize its
+ * sender (`reject`).
+ */
 export type GossipVerdict = 'accept' | 'ignore' | 'reject'
 
-/** Best-effort broadcast to everyone who joined a topic, over the connections there are. */
+/** Best-effort broadcast to all nodes that have joined a topic, over the existing connections. */
 export interface Gossip {
   /**
-   * Joins a topic. `receive` runs once per message of others (duplicates by content are filtered for about two
-   * minutes) and decides whether it travels on. It must not throw. Throws `ERR_ALREADY_EXISTS` when joined already.
+   * Joins a topic. `receive` is called once for each message from another node and decides whether it is forwarded; it
+   * must not throw. Messages with identical content are filtered for about two minutes. Throws `ERR_ALREADY_EXISTS` if
+   * the topic is already joined.
    */
   join(topic: string, receive: (data: Uint8Array, from: PeerId) => GossipVerdict): GossipTopic
 }
 
+/** A gossip topic that this node has joined. */
 export interface GossipTopic {
-  /** Connected peers that have joined the topic too. */
+  /** The connected peers that have also joined the topic. */
   readonly neighbours: Watch<ReadonlySet<PeerId>>
-  /** Sends to everyone; lost when there is no neighbour. Throws `ERR_TOO_LARGE` above `MAX_GOSSIP_BYTES`. */
+  /**
+   * Broadcasts a message to the topic. The message is lost if there is no neighbour. Throws `ERR_TOO_LARGE` above
+   * `MAX_GOSSIP_BYTES`.
+   */
   publish(data: Uint8Array): void
   leave(): void
 }

@@ -1,17 +1,18 @@
 import type { PeerId } from '../id/types.ts'
 
-/** How many inbound exchanges of a protocol may be open, in all and of one peer. */
+/** Maximum numbers of concurrent inbound requests of a protocol, in total and per peer. */
 export interface InboundLimits {
   readonly total: number
   readonly perPeer: number
 }
 
-/** Counts open inbound exchanges, so that no peer can take all of a node's attention. */
+/** Limits concurrent inbound requests, so that one peer cannot exhaust a node's capacity. */
 export interface InboundGate {
-  /** Returns what gives the place back, or undefined when there is none. */
+  /** Takes a slot for `peer` and returns a function that releases it. Returns undefined if a limit has been reached. */
   enter(peer: PeerId): (() => void) | undefined
 }
 
+/** Creates an {@link InboundGate} with these limits. */
 export function createInboundGate(limits: InboundLimits): InboundGate {
   return new CountingGate(limits)
 }

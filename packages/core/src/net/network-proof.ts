@@ -2,8 +2,8 @@ import { deriveId } from '../id/unique-id.ts'
 import type { NetworkId, PeerId, UniqueId } from '../id/types.ts'
 
 /**
- * What two peers show each other to prove that they mean the same network, without naming it: the id derived from
- * the network id and their peer ids, the one that opened the conversation first. It fits no other pair and no other direction.
+ * Returns the value that two peers exchange to prove that they are in the same network without revealing its id. It is
+ * derived from the network id and both peer ids, the dialer's first, so it is valid only for this pair and direction.
  */
 export function networkProof(networkId: NetworkId, dialer: PeerId, acceptor: PeerId): UniqueId {
   return deriveId(networkId, dialer + acceptor)

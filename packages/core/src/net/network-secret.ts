@@ -6,26 +6,27 @@ import type { Logger } from '../log/logger.ts'
 import type { Clock } from '../time/clock.ts'
 
 /**
- * The secret of a network: text (its UTF-8 bytes, untrimmed) or bytes, or a list of two during a rotation. Two nodes connect if they have a
- * secret in common. `false` stands for no secret, so `[secret, false]` also admits nodes that have none.
+ * The secret of a network: a string (its UTF-8 bytes, untrimmed) or bytes, or a list of two during a rotation. Two
+ * nodes connect if they have a secret in common. `false` stands for no secret, so `[secret, false]` also admits nodes
+ * that have none.
  */
 export type NetworkSecret = string | Uint8Array | false | readonly (string | Uint8Array | false)[]
 
 /** Why two nodes with the same network name do not connect, from this node's point of view. */
 export type SecretMismatch = 'missing-on-peer' | 'missing-on-this-node' | 'different'
 
-/** The checked `secret` option of an endpoint. Printing it shows no secret. */
+/** The validated `secret` option of an endpoint. Printing this object does not reveal the secrets. */
 export interface NetworkSecrets {
   /** True if nodes without a secret are admitted. */
   readonly isOpen: boolean
-  /** The secrets of this node: none, one or two. */
+  /** Returns this node's secrets: none, one or two. */
   values(): readonly Uint8Array[]
   /** Logs a warning, at most one in ten minutes for each kind of mismatch, and returns the error for the caller that dialled. */
   report(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
 
 const MAX_SECRETS = 2
-/** A secret with fewer bytes gets a warning. */
+/** A secret with fewer bytes than this causes a warning. */
 const MIN_BYTES = 16
 const WARNING_INTERVAL_MS = 600_000
 const GENERATE = 'generate one with `openssl rand -hex 32`'
@@ -36,11 +37,14 @@ const MISMATCHES: Readonly<Record<SecretMismatch, string>> = {
   different: `has a different network secret; both nodes need one in common ${WHERE}`,
 }
 
-/** Checks the `secret` of an endpoint's options, and warns if it protects little. Throws `ERR_INVALID_OPTION`, which never carries the value. */
+/**
+ * Validates the `secret` option of an endpoint, and logs a warning if a secret is short or the network is still open.
+ * Throws `ERR_INVALID_OPTION`, which never contains the secret.
+ */
 export function createNetworkSecrets(options: { readonly secret?: NetworkSecret }, logger: Logger, clock: Clock): NetworkSecrets {
   check.guard(options, 'secret')
   const { secret = false } = options
-  // The copy has undefined where a sparse list has holes, which a check of each item would skip.
+  // Spreading turns the holes of a sparse array into undefined, so that they are validated instead of skipped.
   const items = check.list('secret', Array.isArray(secret) ? [...secret] : secret, checkSecret, { min: 1, max: MAX_SECRETS })
   const values = items.filter((item) => item !== false)
   const isOpen = items.includes(false)
@@ -65,15 +69,21 @@ export function createNetworkSecrets(options: { readonly secret?: NetworkSecret 
   }
 }
 
-/** True for the `ERR_DIFFERENT_NETWORK` of a peer that has the same network name and no secret in common with this node. */
+/**
+ * Returns true for the `ERR_DIFFERENT_NETWORK` that is caused by a peer with the same network name but no secret in
+ * common with this node.
+ */
 export function isSecretMismatch(error: unknown): boolean {
   return MosaikError.is(error, 'ERR_DIFFERENT_NETWORK') && error.message.endsWith(WHERE)
 }
 
 /**
- * Returns the `secret` option for the texts of `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET`, or of their flags; undefined if
- * neither is set. A previous secret of `none` means `false`, and an empty one is ignored. Throws `ERR_INVALID_OPTION` if the current secret is
- * empty, is `none`, or is missing beside a previous one: a deployment that lost its secret must not start an open network.
+ * Builds the `secret` option from the values of `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET`, or of
+ * their flags. Returns undefined if neither is set. A previous secret of `none` means `false`, and an empty one is
+ * ignored.
+ *
+ * Throws `ERR_INVALID_OPTION` if the current secret is empty, is `none`, or is missing while a previous one is set: a
+ * deployment that lost its secret must not start an open network.
  */
 export function secretOfTexts(current: string | undefined, previous: string | undefined): NetworkSecret | undefined {
   const hasPrevious = previous !== undefined && previous !== ''

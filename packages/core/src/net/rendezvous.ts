@@ -1,26 +1,35 @@
 import type { UniqueId } from '../id/types.ts'
 import type { WaitOptions } from '../async/watch.ts'
 
-/** Which table to meet in. */
+/**
+ * The DHT in which nodes look for each other: a private one, joined through `bootstrap` addresses, or the public one.
+ */
 export type RendezvousTable =
   | { readonly kind: 'private'; readonly bootstrap: readonly string[]; readonly serve: boolean }
   | { readonly kind: 'public' }
 
-/** Ways to find first peers without knowing one. Whatever it answers is a hint; identity is proven by connecting. */
+/**
+ * Finds the first peers of a node that knows none. The results are only hints; a peer's identity is verified when
+ * connecting.
+ */
 export interface Rendezvous {
   /**
-   * Joins a distributed table (once per kind). Returns at once; the table connects in the background and keeps trying.
-   * Rejects with `ERR_INVALID_OPTION` where a bootstrap address is malformed.
+   * Joins a DHT, at most one of each kind. Resolves immediately; the DHT connects in the background and keeps retrying.
+   * Rejects with `ERR_INVALID_OPTION` if a bootstrap address is malformed.
    */
   join(table: RendezvousTable): Promise<RendezvousSession>
-  /** Calls `found` with dialable addresses whenever this machine, the local network or the Mainline DHT shows a peer of this network. Returns what stops it. */
+  /**
+   * Calls `found` with dialable addresses whenever a peer of this network is discovered on this machine, on the local
+   * network or in the Mainline DHT. Returns a function that removes the listener.
+   */
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void
 }
 
+/** This node's membership in one DHT, as returned by `Rendezvous.join`. */
 export interface RendezvousSession {
-  /** Publishes that this node can be met under `key`. Records expire; call it again every `interval`. */
+  /** Publishes this node as a provider of `key`. The record expires, so call this again periodically. */
   provide(key: UniqueId, options?: WaitOptions): Promise<void>
-  /** Who can be met under `key`: lists of dialable addresses, self excluded, as they are found. */
+  /** Yields the dialable addresses of each other provider of `key`, as the providers are found. */
   find(key: UniqueId, options?: WaitOptions): AsyncIterable<readonly string[]>
   close(): Promise<void>
 }

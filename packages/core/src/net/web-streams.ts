@@ -2,19 +2,19 @@ import { isBytes } from '../check/bytes.ts'
 import { MosaikError } from '../check/error.ts'
 import type { ByteStream } from './endpoint.ts'
 
-/** The part of a byte stream that its Web streams are made of. */
+/** The methods of a {@link ByteStream} that `webFaces` needs. */
 export type ByteStreamCalls = Pick<ByteStream, 'attach' | 'send' | 'end' | 'pause' | 'resume' | 'abort'>
 
-/** A byte stream as Web streams. Neither attaches before it is used. */
+/** A byte stream as a pair of Web streams. The byte stream is attached when either property is first accessed. */
 export interface WebFaces {
   readonly readable: ReadableStream<Uint8Array>
   readonly writable: WritableStream<Uint8Array>
 }
 
 /**
- * The Web streams of a byte stream, for its implementers: made and attached when either is first asked for. A reader
- * that does not read pauses the stream, `write` waits while the stream asks to, `cancel` and `abort` reset it, and a
- * reset is an error on both.
+ * Builds the `readable` and `writable` properties for an implementation of {@link ByteStream}. Both are created and
+ * attached on first access. The byte stream is paused while nothing reads, `write` waits during backpressure, `cancel`
+ * and `abort` reset the stream, and a reset puts both Web streams into the error state.
  */
 export function webFaces(stream: ByteStreamCalls): WebFaces {
   let streams: WebFaces | undefined
@@ -50,7 +50,7 @@ function attachStreams(stream: ByteStreamCalls): WebFaces {
       start: (controller) => void (writer = controller),
       write: (chunk) => {
         if (!isBytes(chunk)) throw new MosaikError('ERR_INVALID_OPTION', 'a byte stream takes chunks of Uint8Array only')
-        const { promise } = drained // before the call: the drain may come from within
+        const { promise } = drained // read before the call, because `send` may report a drain synchronously
         return stream.send(chunk) ? undefined : promise
       },
       close: () => {
@@ -89,6 +89,6 @@ function attachStreams(stream: ByteStreamCalls): WebFaces {
       drain()
     },
   })
-  stream.pause() // until someone reads
+  stream.pause() // resumed by the first read
   return { readable, writable }
 }

@@ -1,9 +1,11 @@
-/** The only source of randomness above `core/system` and `@mosaik/libp2p`. */
+/**
+ * A source of random numbers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` gets its randomness from one.
+ */
 export interface Prng {
-  /** Uniform in [0, 2³²). */
+  /** Returns a uniformly distributed integer in [0, 2³²). */
   uint32(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   float(): number
-  /** `length` random bytes, fresh. */
+  /** Returns `length` random bytes in a new array. */
   bytes(length: number): Uint8Array
 }

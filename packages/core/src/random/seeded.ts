@@ -5,8 +5,9 @@ const FLOAT_LOW_RANGE = 2 ** 26
 const FLOAT_RANGE = 2 ** 53
 
 /**
- * The same numbers for the same seed, on every machine: xoshiro128** (Blackman and Vigna 2018) with its state from
- * blake3 of the seed's text. For simulations and jitter, never for secrets.
+ * Creates a deterministic generator: the same seed gives the same numbers on every machine. The algorithm is
+ * xoshiro128** (Blackman and Vigna 2018), initialized with the blake3 hash of the seed. Use it for simulations and
+ * jitter, never for secrets.
  */
 export function seededPrng(seed: string | number | bigint): Prng {
   const start = new DataView(blake3(new TextEncoder().encode(`mosaik prng ${typeof seed} ${seed}`)).buffer)

@@ -1,9 +1,9 @@
 import type { Clock } from '../time/clock.ts'
 
-/** Longer timers of Node fire at once. */
+/** Longest delay that `setTimeout` supports. Node fires longer timers immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
-/** Real time. Timers keep the process alive, as work that is waited for should. */
+/** The real clock. Its pending timers keep the process alive. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),

@@ -10,10 +10,13 @@ const FLAGS = {
   read: constants.O_RDONLY,
   write: constants.O_RDWR,
 } as const
-/** Where a write that is synced is as safe as a sync: not on macOS, whose disks keep it in their cache. */
+/**
+ * True where an `O_DSYNC` write is as durable as `datasync`. On macOS it is not, because the data stays in the drive's
+ * cache.
+ */
 const HAS_SYNCED_WRITES = process.platform === 'linux'
 
-/** The files of this machine. Nothing of it blocks the event loop but `lock`, for as long as opening a file takes. */
+/** The real file system. Only `lock` blocks the event loop, for about as long as opening a file takes. */
 export const systemDisk: Disk = {
   absolute,
   makeDirectory,
@@ -67,7 +70,7 @@ function systemFile(path: string, handle: FileHandle): DiskFile {
   }
 }
 
-/** With callbacks: half of what a write of few bytes costs is the promises around it. */
+/** Writes all of `bytes` with the callback API, because promises account for half the cost of a small write. */
 function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
   return new Promise((done, reject) => {
     const next = (written: number): void => {
@@ -81,7 +84,10 @@ function writeTo(fd: number, offset: number, bytes: Uint8Array): Promise<void> {
   })
 }
 
-/** One after the other: with `recursive` a read-only file system is reported as a missing parent. */
+/**
+ * Creates missing parents one by one, because `mkdir` with `recursive` reports a read-only file system as a missing
+ * parent.
+ */
 async function makeDirectory(path: string): Promise<void> {
   try {
     await mkdir(path)
@@ -92,7 +98,8 @@ async function makeDirectory(path: string): Promise<void> {
       await makeDirectory(parent)
       return makeDirectory(path)
     }
-    // Where it exists, a read-only file system or a missing permission for its parent says so instead.
+    // Even if the directory exists, `mkdir` may report a read-only file system or a missing permission instead of
+    // EEXIST.
     const isThere = await stat(path).then(
       (found) => found.isDirectory(),
       () => false,
@@ -103,7 +110,10 @@ async function makeDirectory(path: string): Promise<void> {
   await syncDirectory(dirname(path))
 }
 
-/** Windows syncs no directories: its file systems keep names in a journal of their own. */
+/**
+ * Syncs a directory, except on Windows, which cannot do that and whose file systems journal changes to names
+ * themselves.
+ */
 async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return
   const handle = await open(path, constants.O_RDONLY)
@@ -114,7 +124,10 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** A path with `..` is not normalised: behind a symbolic link, that would name another directory. */
+/**
+ * Makes a path absolute. A path that contains `..` is not normalized, because after a symbolic link the result would
+ * name a different directory.
+ */
 function absolute(path: string): string {
   if (isAbsolute(path)) return path
   return path.includes('..') && process.platform !== 'win32' ? `${process.cwd()}/${path}` : resolve(path)

@@ -1,7 +1,7 @@
 import type { BigIntStats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 
-/** Timestamps are coarse: a directory may change again within this time without getting another one. */
+/** Resolution of file timestamps: a directory can change twice within this time and keep the same timestamp. */
 const TIMESTAMP_MS = 50
 /** The files are checked at least this often, for file systems with even coarser timestamps. */
 const RECHECK_MS = 1_000
@@ -15,13 +15,16 @@ export class FileGuard {
   /** Change time of the directory at the last check of its files, and the time of that check. */
   #checked: { readonly ctimeNs: bigint; readonly at: number } | undefined
 
-  /** `checkAlso` runs whenever the files are checked. */
+  /** `checkAlso` is an additional check that runs whenever the files are checked. */
   constructor(directory: string, checkAlso: () => Promise<void>) {
     this.#directory = directory
     this.#checkAlso = checkAlso
   }
 
-  /** Rejects unless the directory and `paths` are what they were at earlier calls. Costs one `stat` while the directory does not change, or without `paths`. */
+  /**
+   * Rejects if the directory or one of `paths` was deleted, moved or replaced since an earlier call. Costs a single
+   * `stat` if the directory is unchanged or `paths` is empty.
+   */
   async verify(paths: readonly string[]): Promise<void> {
     const at = Date.now()
     const directory = await this.#stat(this.#directory)

@@ -7,7 +7,7 @@ import { systemClock } from './clock.ts'
 const MAX_BYTES = 2 ** 20
 const TIMEOUT = '10s'
 
-/** The web as this machine reaches it. Redirects are followed only with `followRedirects`. */
+/** The real HTTP client, based on `fetch`. It follows redirects only with `followRedirects`. */
 export const systemHttp: Http = {
   get: async (url, options = {}) => {
     const maxBytes = check.integer('maxBytes', options.maxBytes, { min: 0, default: MAX_BYTES })
@@ -43,7 +43,7 @@ async function fetchBounded(
   return { status, body: await bodyOf(response, url, maxBytes), header: (name) => headers.get(name) ?? undefined }
 }
 
-/** Stops reading at the limit, whatever length was announced. */
+/** Reads the response body, and throws once it exceeds `maxBytes`, regardless of the announced length. */
 async function bodyOf(response: Response, url: string, maxBytes: number): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []
   let size = 0

@@ -1,5 +1,6 @@
 /**
- * The only door from `@mosaik/core` to the machine: its time, its randomness, its files, the web, its standard error.
+ * The implementations of `@mosaik/core`'s interfaces that use the real machine: clock, randomness, files, HTTP and
+ * logging to stderr.
  *
  * ```ts
  * import { systemClock, systemLogger, systemPrng } from '@mosaik/core/system'

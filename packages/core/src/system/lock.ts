@@ -9,13 +9,14 @@ import { FileGuard } from './file-guard.ts'
 import { systemHostName } from './program.ts'
 
 const SQLITE_BUSY = 5
-/** Interval at which the record lock is taken again. */
+/** Interval at which the record lock is re-acquired, in milliseconds. */
 const RENEW_MS = 1_000
 
 /**
- * Takes two locks, both of which the kernel releases when the process ends. The record lock on `path` excludes processes in other containers, on
- * other hosts and of earlier releases, but POSIX drops it when this process closes any descriptor of that file, as a backup does. The lock of
- * `takeKernelLock` covers the time until it is taken again. `path.holder` names the process for error messages.
+ * Takes two locks, both of which the kernel releases when the process exits. The POSIX record lock on `path` excludes
+ * processes in other containers, on other hosts and of earlier releases. However, POSIX drops it when this process
+ * closes any descriptor of that file, as a backup does. The lock of `takeKernelLock` covers the gap until the record
+ * lock is re-acquired. The file `<path>.holder` names the process for error messages.
  */
 export async function lock(path: string): Promise<DiskLock> {
   const holderPath = `${path}.holder`
@@ -27,7 +28,7 @@ export async function lock(path: string): Promise<DiskLock> {
   const holder = `process ${process.pid} on ${systemHostName()}`
   const isNamed = await writeFile(holderPath, holder).then(
     () => true,
-    () => false, // the lock holds without the name
+    () => false, // the lock works without the holder file
   )
   const guard = new FileGuard(dirname(path), async () => {
     const found = isNamed ? await readHolder() : undefined
@@ -38,7 +39,8 @@ export async function lock(path: string): Promise<DiskLock> {
   return {
     verify: (paths) => guard.verify(paths.length === 0 ? [] : [path, ...paths]),
     unlock: async () => {
-      // The name in a replaced directory is another process's. The lock ends whether or not the name can be removed.
+      // If the directory was replaced, the holder file belongs to another process and must stay. The locks are released
+      // in any case.
       await guard
         .verify([path])
         .then(() => rm(holderPath, { force: true }))
@@ -49,9 +51,12 @@ export async function lock(path: string): Promise<DiskLock> {
 }
 
 /**
- * Returns undefined when the lock is held. SQLite is the only part of Node that locks files; nothing is stored in the file. An unfinished query
- * holds a shared lock, which excludes every exclusive transaction of others. An exclusive transaction of this connection proves that nobody else has
- * a shared lock, and its end sets the shared lock in the kernel again without releasing it first.
+ * Takes a POSIX record lock, or returns undefined if it is already held. It uses SQLite, the only part of Node that
+ * locks files; nothing is stored in the database.
+ *
+ * An unfinished query holds a shared lock, which blocks exclusive transactions of other connections. An exclusive
+ * transaction on this connection proves that no other connection holds a shared lock. Ending it sets the shared lock in
+ * the kernel again, without releasing it first.
  */
 async function takeRecordLock(path: string): Promise<Disposable | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
@@ -73,19 +78,22 @@ async function takeRecordLock(path: string): Promise<Disposable | undefined> {
     return {
       [Symbol.dispose]: () => {
         clearInterval(renewal)
-        query.return?.() // this reference also keeps the collector from ending the query
+        query.return?.() // this reference also keeps the garbage collector from finalizing the query
         opened.close()
       },
     }
   } catch (cause) {
     database?.close()
     if ((cause as { errcode?: number }).errcode === SQLITE_BUSY) return undefined
-    await access(dirname(path), constants.W_OK) // reports what SQLite does not: a read-only file system, a missing permission
+    await access(dirname(path), constants.W_OK) // throws a clearer error than SQLite for a read-only file system or a missing permission
     throw cause
   }
 }
 
-/** Length of an address of a Unix socket on Linux. A name that fills it is the same whether or not a version of Node pads it. */
+/**
+ * Maximum length of a Unix socket address on Linux. Names are padded to this length, because only some versions of Node
+ * pad them.
+ */
 const ADDRESS_BYTES = 108
 /** Makes `open` take a `flock` on macOS and the BSDs. Node has no constant for it. */
 const O_EXLOCK = 0x20
@@ -93,9 +101,11 @@ const HAS_EXLOCK = ['darwin', 'freebsd', 'netbsd', 'openbsd'].includes(process.p
 const NO_LOCK: AsyncDisposable = { [Symbol.asyncDispose]: async () => {} }
 
 /**
- * Takes a lock for `path` that belongs to one descriptor, so opening and closing files does not end it. Returns undefined when it is held, by any
- * process or thread. Windows needs none, since its record locks belong to a handle. Where the system refuses this kind of lock, as a sandbox may, the
- * record lock is the only one.
+ * Takes a lock for `path` that is tied to one descriptor, so closing other descriptors of the file does not release it.
+ * Returns undefined if any process or thread already holds it.
+ *
+ * Windows needs no such lock, because its record locks are tied to a handle. If the system refuses this kind of lock,
+ * as a sandbox may, only the record lock applies.
  */
 async function takeKernelLock(path: string): Promise<AsyncDisposable | undefined> {
   try {
@@ -107,13 +117,17 @@ async function takeKernelLock(path: string): Promise<AsyncDisposable | undefined
   }
 }
 
-/** Binds an abstract Unix socket, which has no file and exists once in a network namespace. Its name is the same for every path to the directory. */
+/**
+ * Locks by binding an abstract Unix socket, which has no file and is unique within a network namespace. Its name
+ * derives from the directory's inode, so every path to the directory gives the same name.
+ */
 async function bindName(path: string): Promise<AsyncDisposable> {
   const { dev, ino } = await stat(dirname(path), { bigint: true })
   const name = `\0mosaik-lock-${hash('sha256', `${dev} ${ino} ${basename(path)}`)}`.padEnd(ADDRESS_BYTES, '-')
   const server = createServer((socket) => socket.destroy()).unref()
   await new Promise<void>((resolve, reject) => {
-    // The listener stays, because a later failure to accept must not end the process. `exclusive`: workers of a cluster would share the socket.
+    // The error listener stays attached, so that a later accept failure does not crash the process. Without
+    // `exclusive`, cluster workers would share the socket.
     server.on('error', reject).listen({ path: name, exclusive: true }, resolve)
   })
   return { [Symbol.asyncDispose]: async () => void server.close() }

@@ -4,9 +4,12 @@ import { singleLine } from '../log/single-line.ts'
 import type { Logger } from '../log/logger.ts'
 
 /**
- * Writes warnings and errors to stderr, each in one line, and what the `DEBUG` variable selects, by namespace, as libp2p does. A part has four
- * namespaces: its name (info), `:trace` (debug), `:warn` and `:error`. `DEBUG=mosaik:*` shows all but the traces, which must be
- * asked for: `DEBUG='mosaik:discovery*,mosaik:*:trace'`. `DEBUG='-mosaik:*'` silences warnings and errors, too.
+ * The default logger. It writes each warning and error to stderr as one line. The `DEBUG` environment variable enables
+ * more output by namespace, as in libp2p.
+ *
+ * Each component has four namespaces: its name (info), and that name with `:trace` (debug), `:warn` or `:error`.
+ * `DEBUG=mosaik:*` shows everything except traces, which must be named explicitly:
+ * `DEBUG='mosaik:discovery*,mosaik:*:trace'`. `DEBUG='-mosaik:*'` also silences warnings and errors.
  */
 export const systemLogger: Logger = namespaceLogger('mosaik')
 
@@ -16,7 +19,7 @@ type Line = (...args: unknown[]) => void
 function print(...args: unknown[]): void {
   const { stderr } = process
   stderr.write(`${format(...args)}\n`, (error) => {
-    // The stream emits the error next, which ends the process unless there is a listener.
+    // The stream emits the error next, which crashes the process unless there is a listener.
     if (error instanceof Error && stderr.listenerCount('error') === 0) stderr.once('error', () => {})
   })
 }
@@ -42,7 +45,10 @@ function line(namespace: string): Line {
   }
 }
 
-/** For people who have selected nothing: without a time, a colour or a stack, since most of it is what they can mend. */
+/**
+ * Returns a log function that writes even if `DEBUG` does not select its namespace. In that case it omits the time,
+ * colour and stack trace, because most warnings describe something that the user can fix.
+ */
 function warningLine(namespace: string): Line {
   const write = debugLine(namespace)
   return (...args) => {
@@ -53,7 +59,9 @@ function warningLine(namespace: string): Line {
   }
 }
 
-/** A star alone does not select traces: what was chosen must name them. */
+/**
+ * Returns a log function that writes only if a `DEBUG` pattern contains `:trace`. A bare `*` does not enable traces.
+ */
 function traceLine(namespace: string): Line {
   const write = line(namespace)
   return (...args) => {

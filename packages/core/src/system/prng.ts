@@ -5,11 +5,11 @@ const POOL_BYTES = 4096
 const UINT32_RANGE = 2 ** 32
 const FLOAT_BITS_LOW = 2 ** 26
 
-/** The operating system's randomness: unpredictable, fit for keys. */
+/** The operating system's cryptographically secure random number generator. It is suitable for keys. */
 export const systemPrng: Prng = createSystemPrng()
 
 function createSystemPrng(): Prng {
-  // One call into the system per 1024 numbers; used bytes are never handed out again.
+  // A pool of random bytes serves 1024 numbers per system call. Bytes are never reused.
   let pool = new DataView(new ArrayBuffer(0))
   let next = 0
   const uint32 = (): number => {
@@ -24,7 +24,7 @@ function createSystemPrng(): Prng {
   }
   return {
     uint32,
-    // 53 bits, as many as a float keeps: 27 high, 26 low.
+    // A double has 53 significant bits: 27 come from the first number and 26 from the second.
     float: () => ((uint32() >>> 5) * FLOAT_BITS_LOW + (uint32() >>> 6)) / (UINT32_RANGE * 2 ** 21),
     bytes: (length) => Uint8Array.from(randomBytes(length)),
   }

@@ -2,15 +2,18 @@ import { createHash } from 'node:crypto'
 import { readFileSync, readlinkSync } from 'node:fs'
 import type { LocalProcesses } from '../net/endpoint.ts'
 
-/** An id is a hash of boot id and pid namespace, the pid (u32) and the start time in clock ticks (u64). */
+/**
+ * A process id consists of a hash of the boot id and pid namespace (this many bytes), the pid (u32), and the start time
+ * in clock ticks (u64).
+ */
 const SCOPE_BYTES = 16
 const ID_BYTES = SCOPE_BYTES + 4 + 8
-/** Field positions in `/proc/<pid>/stat`, counted from the field after the command name. */
+/** Index of the start time in `/proc/<pid>/stat`, counted from the field after the command name. */
 const START_TIME_FIELD = 19
 
 let known: { readonly processes: LocalProcesses | undefined } | undefined
 
-/** The processes with this boot and pid namespace. Undefined without Linux's `/proc`. */
+/** Returns the {@link LocalProcesses} of this machine, or undefined if Linux's `/proc` is not available. */
 export function systemProcesses(): LocalProcesses | undefined {
   known ??= { processes: open() }
   return known.processes
@@ -19,7 +22,7 @@ export function systemProcesses(): LocalProcesses | undefined {
 function open(): LocalProcesses | undefined {
   try {
     const scope = `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')} ${readlinkSync('/proc/self/ns/pid')}`
-    // A `/proc` of another pid namespace describes other processes under the same numbers.
+    // If `/proc` belongs to another pid namespace, its pids refer to different processes.
     const start = readlinkSync('/proc/self') === String(process.pid) ? startOf(process.pid) : undefined
     if (typeof start !== 'bigint') return undefined
     const self = Buffer.alloc(ID_BYTES)
@@ -36,15 +39,18 @@ function watch(self: Buffer, id: Buffer): (() => boolean) | undefined {
   if (id.length !== ID_BYTES || id.equals(self) || self.compare(id, 0, SCOPE_BYTES, 0, SCOPE_BYTES) !== 0) return undefined
   const pid = id.readUInt32BE(SCOPE_BYTES)
   const start = id.readBigUInt64BE(SCOPE_BYTES + 4)
-  // A process that is hidden from this one (`hidepid`) would look like one that has ended.
+  // The process must be visible now. One that `hidepid` hides would later be mistaken for one that has exited.
   if (startOf(pid) !== start) return undefined
   return () => {
     const found = startOf(pid)
-    return found !== undefined && found !== start // another start time: the pid has been reused
+    return found !== undefined && found !== start // a different start time means that the pid has been reused
   }
 }
 
-/** Returns undefined if the kernel does not tell, as when file descriptors have run out. */
+/**
+ * Returns the start time of a process, or `'ended'`. Returns undefined if `/proc` cannot be read, for example when file
+ * descriptors have run out.
+ */
 function startOf(pid: number): bigint | 'ended' | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')

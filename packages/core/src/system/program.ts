@@ -7,14 +7,14 @@ import type { ProgramInfo } from '../net/endpoint.ts'
 import { singleLine } from '../log/single-line.ts'
 import { MOSAIK_VERSION } from '../version.ts'
 
-/** File names that say nothing about a program; its package or folder does. */
+/** File names that do not identify a program. For these, the name of the package or folder is used instead. */
 const GENERIC = new Set(['app', 'bin', 'cli', 'index', 'main', 'run', 'server', 'start'])
-/** Characters of the program's name and of the host's. */
+/** Maximum length of the program name and of the host name in a label. */
 const MAX_PART = 31
 
 let known: ProgramInfo | undefined
 
-/** The running program, its host and its platform. Read once. */
+/** Describes the running program, its host and its platform. The result is cached. */
 export function systemProgram(): ProgramInfo {
   known ??= describe()
   return known
@@ -48,7 +48,7 @@ function nameOf(file: string | undefined, packageName: string | undefined): stri
   return packageName === undefined ? basename(dirname(file)) : packageName.replace(/^@[^/]*\//, '')
 }
 
-/** Undefined where the program is not a file, as in a REPL. */
+/** Returns the path of the main script, or undefined if there is none, as in a REPL. */
 function programFile(): string | undefined {
   try {
     return realpathSync(process.argv[1] ?? '')
@@ -64,7 +64,7 @@ function manifestOf(file: string): { readonly name: string | undefined; readonly
     const { name, version } = JSON.parse(readFileSync(path, 'utf8')) as Readonly<Record<string, unknown>>
     return { name: typeof name === 'string' ? name : undefined, version: typeof version === 'string' ? version : undefined }
   } catch {
-    return undefined // nobody's manifest, or a broken one
+    return undefined // package.json is missing or invalid
   }
 }
 

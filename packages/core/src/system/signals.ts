@@ -1,4 +1,4 @@
-/** A signal that asks a process to stop, and its arrival on the monotonic clock, in ms. */
+/** A signal that asks the process to stop, and its arrival time in milliseconds on the monotonic clock. */
 export interface StopRequest {
   readonly signal: 'SIGINT' | 'SIGTERM'
   readonly at: number
@@ -7,22 +7,29 @@ export interface StopRequest {
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const SAME_WITHIN_MS = 300
 
-/** Whether `next` is a copy of `first`. A runner such as pnpm forwards to its script a signal that the terminal has sent to both. */
+/**
+ * Returns true if `next` is a duplicate of `first`. The terminal sends a signal to both a runner such as pnpm and its
+ * script, and the runner forwards it again.
+ */
 export function isRepeatedSignal(first: StopRequest, next: StopRequest): boolean {
   return next.signal === first.signal && next.at - first.at < SAME_WITHIN_MS
 }
 
-/** Signals belong to the process, so all nodes in it share one handler, and the process exits after the last task. */
+/**
+ * The registered shutdown tasks. All nodes in a process share one signal handler, and the process exits after the last
+ * task.
+ */
 const tasks = new Set<(willExit: boolean) => Promise<void>>()
 let first: StopRequest | undefined
 
 /**
- * Runs `task` at the first SIGINT or SIGTERM. When all such tasks have ended, the process exits, unless the program has its own
- * listener for that signal; `willExit` says which. A task that rejects sets the exit code to 1. A second signal ends the process at once, with code 1.
- * Returns a function that removes the task.
+ * Runs `task` at the first SIGINT or SIGTERM, and returns a function that unregisters it. When all registered tasks
+ * have finished, the process exits, unless the program has its own listener for that signal; the task's argument
+ * `willExit` says which applies. A task that rejects sets the exit code to 1. A second signal exits immediately with
+ * code 1.
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
-  // The handler runs first, so that it can still count listeners that were added with `once`.
+  // The handler is prepended, so that its count of listeners still includes those added with `once`.
   if (tasks.size === 0 && first === undefined) for (const signal of SIGNALS) process.prependListener(signal, stop)
   tasks.add(task)
   return () => {

@@ -1,5 +1,6 @@
 /**
- * What tests stand on: a simulated world in virtual time, and the suite that every implementation of `Endpoint` passes.
+ * Test support: a simulated network in virtual time, a simulated disk, and the conformance suite for implementations of
+ * `Endpoint`.
  *
  * ```ts
  * import { simWorld } from '@mosaik/core/testing'

@@ -4,36 +4,40 @@ import type { ByteSink, ByteStream } from '../net/endpoint.ts'
 import type { PeerId } from '../id/types.ts'
 import type { Clock } from '../time/clock.ts'
 
+/** Options of `streamPair`. */
 export interface StreamPairOptions {
   readonly clock: Clock
-  /** Default `/test/1.0`. */
+  /** Protocol name of the stream. Default `/test/1.0`. */
   readonly protocol?: string
-  /** Who the acceptor sees. Default `dialer`. */
+  /** Peer id of the dialer, as the acceptor sees it. Default `dialer`. */
   readonly dialer?: PeerId
-  /** Who the dialer sees. Default `acceptor`. */
+  /** Peer id of the acceptor, as the dialer sees it. Default `acceptor`. */
   readonly acceptor?: PeerId
-  /** From `send` to the other side, milliseconds. Default 0: at the end of the turn. */
+  /** One-way delay in milliseconds. Default 0: data arrives at the end of the event-loop iteration. */
   readonly delayMs?: number
-  /** Default: no limit. */
+  /** Bandwidth in each direction. Default: no limit. */
   readonly bytesPerSecond?: number
-  /** Bytes on the way or unread at which `send` answers false. Default 256 KiB. */
+  /** Number of in-flight or unread bytes at which `send` returns false. Default 256 KiB. */
   readonly windowBytes?: number
-  /** How many of the `available` bytes (at least 1) the next chunk has. Default: chunks arrive as they were sent. */
+  /** Returns the size of the next delivered chunk, from 1 to `available`. Default: chunks arrive as they were sent. */
   readonly chunk?: (available: number) => number
 }
 
-/** Two ends of one stream in memory. */
+/** The two ends of an in-memory stream. */
 export interface StreamPair {
   readonly dialer: ByteStream
   readonly acceptor: ByteStream
-  /** The connection is lost: both ends close with an error, and what was on the way is gone. */
+  /** Simulates a lost connection: both ends close with an error, and in-flight data is discarded. */
   lose(error?: Error): void
 }
 
 const DEFAULT_WINDOW_BYTES = 256 * 1024
 const MS_PER_SECOND = 1000
 
-/** Two connected byte streams on a clock, for tests of what runs over streams. A reset takes with it what is on the way. */
+/**
+ * Creates two connected in-memory byte streams, for testing protocols that run over a stream. A reset discards
+ * in-flight data.
+ */
 export function streamPair(options: StreamPairOptions): StreamPair {
   const dialer = new StreamEnd('outbound', options.acceptor ?? ('acceptor' as PeerId), options)
   const acceptor = new StreamEnd('inbound', options.dialer ?? ('dialer' as PeerId), options)
@@ -49,7 +53,7 @@ export function streamPair(options: StreamPairOptions): StreamPair {
   }
 }
 
-/** What is on the way: bytes, or the end, and when it arrives. */
+/** A chunk in flight and its arrival time. Undefined `bytes` mark the end of the stream. */
 interface InFlightChunk {
   readonly bytes: Uint8Array | undefined
   readonly at: number
@@ -65,10 +69,10 @@ class StreamEnd implements ByteStream {
   readonly #web: WebFaces
   #other!: StreamEnd
   #sink: ByteSink | undefined
-  /** On the way to this end. */
+  /** Chunks in flight towards this end. */
   readonly #inFlight = createFifo<InFlightChunk>()
   #inFlightBytes = 0
-  /** What is left of the first parcel that was delivered in part. */
+  /** Remainder of the first chunk, if only part of it has been delivered. */
   #rest: Uint8Array | undefined
   #lastAt = 0
   #scheduled = false
@@ -138,7 +142,7 @@ class StreamEnd implements ByteStream {
     this.reset(new Error('the stream was aborted', { cause: reason }))
   }
 
-  /** Closes this end; what was on the way to it is gone. */
+  /** Closes this end and discards the data in flight towards it. */
   reset(error: Error | undefined): void {
     if (this.#closed) return
     this.#closed = true
@@ -182,7 +186,7 @@ class StreamEnd implements ByteStream {
     this.#schedule()
   }
 
-  /** Hands over what has arrived, until the reader pauses. */
+  /** Delivers the chunks that have arrived, until the reader pauses. */
   #deliver(): void {
     const now = this.#clock.monotonic()
     while (!this.#paused && !this.#closed) {
@@ -207,7 +211,7 @@ class StreamEnd implements ByteStream {
     this.#other.#drain(this.#inFlightBytes)
   }
 
-  /** The other side has read; so much is still on the way. */
+  /** Called after the other end has read. Reports a drain if at most half of the window is still in flight. */
   #drain(inFlightBytes: number): void {
     if (!this.#blocked || this.#closed || inFlightBytes > this.#windowBytes / 2) return
     this.#blocked = false

@@ -6,37 +6,50 @@ import type { NetworkId, PeerId, UniqueId } from '../id/types.ts'
 import { deriveId, uniqueId } from '../id/unique-id.ts'
 import type { Logger } from '../log/logger.ts'
 
-/** An opaque credential in a peer's entry. Public: everyone in the network can read it. `id` = blake3(class ‖ data). */
+/**
+ * An opaque credential that a peer publishes in its catalog entry, where every node in the network can read it. Its
+ * `id` is blake3(class ‖ data).
+ */
 export interface Ticket {
   readonly id: UniqueId
   readonly class: UniqueId
-  /** A new copy on each access, if `createTicket` made the ticket. */
+  /** The credential itself. If the ticket comes from `createTicket`, each access returns a new copy. */
   readonly data: Uint8Array
 }
 
-/** Milliseconds since the epoch, or never. */
+/** The time at which a ticket expires, in milliseconds since the epoch, or `'never'`. */
 export type Expiration = number | 'never'
 
-/** Whose ticket is judged, where and when. */
+/** The context of a validation: the peer that presents the ticket, its network, and the current time. */
 export interface TicketHolder {
   readonly peerId: PeerId
   readonly networkId: NetworkId
+  /** Current time in milliseconds since the epoch. */
   readonly now: number
-  /** Where a validator may say what the operator should know. */
+  /** Logger for warnings that the validator has for the operator. */
   readonly logger?: Logger
 }
 
-/** Judges tickets of one class. `signature` names the validator and every option of it without ambiguity. */
+/**
+ * Validates the tickets of one class. `signature` is a fingerprint that uniquely identifies the validator and all of
+ * its options.
+ */
 export interface TicketValidator {
   readonly class: UniqueId
   readonly signature: UniqueId
-  /** True when `signature` depends on a secret, so that it can serve as one. */
+  /** True if `signature` is derived from a secret, so that it can itself be used as a secret. */
   readonly secret?: boolean
-  /** Synchronous. Throws (`ERR_INVALID_TICKET` with the reason) when the ticket does not hold. */
+  /**
+   * Validates a ticket's data synchronously and returns its expiration. Throws `ERR_INVALID_TICKET`, with the reason,
+   * if the ticket is invalid.
+   */
   validate(data: Uint8Array, holder: TicketHolder): Expiration
 }
 
-/** A ticket of a class (an id or a name) with this content, copied. The same class and content make the same id. Throws `ERR_INVALID_OPTION`. */
+/**
+ * Creates a ticket of the class `cls` (an id or a name) that holds a copy of `data`. Tickets with the same class and
+ * data have the same id. Throws `ERR_INVALID_OPTION` for invalid arguments.
+ */
 export function createTicket(cls: string, data: Uint8Array | string): Ticket {
   if (typeof data !== 'string' && !isBytes(data))
     throw new MosaikError('ERR_INVALID_OPTION', 'the data of a ticket must be text or a Uint8Array')
@@ -45,7 +58,7 @@ export function createTicket(cls: string, data: Uint8Array | string): Ticket {
   const ticket: Ticket = {
     id: deriveId(id, bytes),
     class: id,
-    // Catalogs share their tickets with validators and applications.
+    // Each access returns a copy, because the catalog shares its tickets with validators and applications.
     get data() {
       return bytes.slice()
     },

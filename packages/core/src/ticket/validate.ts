@@ -1,15 +1,16 @@
 import { MosaikError } from '../check/error.ts'
 import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket.ts'
 
-/** What was found valid before. Owned by whoever validates; see `createTicketCache`. */
+/** A cache of successful validations, owned by the caller of `validateTickets`. See `createTicketCache`. */
 export interface TicketCache {
-  /** The expiration found earlier, unless it has passed. */
+  /** Returns the cached expiration, or undefined if there is none or it has passed. */
   get(validator: TicketValidator, ticket: Ticket, holder: TicketHolder): Expiration | undefined
   set(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, expiration: Expiration): void
 }
 
+/** Options of `createTicketCache`. */
 export interface TicketCacheOptions {
-  /** Results kept, the least recently used going first. Default 4096. */
+  /** Maximum number of cached results. The least recently used one is evicted first. Default 4096. */
   readonly capacity?: number
 }
 
@@ -17,9 +18,9 @@ const CAPACITY = 4096
 const SHOWN_REASONS = 5
 
 /**
- * Remembers acceptances per validator, ticket, peer and network, so that a signature is checked once and not at every
- * change of the catalog. Refusals are not remembered: a ticket may become valid (`nbf`), and a refused peer
- * is not asked about often.
+ * Creates a cache of accepted tickets, keyed by validator, ticket, peer and network, so that a signature is verified
+ * once instead of at every change of the catalog. Rejections are not cached, because a ticket may become valid later
+ * (`nbf`) and rejected peers are rarely checked again.
  */
 export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = {}): TicketCache {
   const results = new Map<string, Expiration>()
@@ -45,10 +46,12 @@ export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = 
 }
 
 /**
- * Until when a peer with these tickets satisfies all validators: the earliest of their expirations, `'never'` when there
- * is not a validator. One validator accepts the peer when any ticket of its class holds, until the latest of those.
+ * Checks that a peer's tickets satisfy all validators, and returns the time at which they stop doing so. A validator is
+ * satisfied until the last valid ticket of its class expires. The result is the earliest of those times, or `'never'`
+ * if there are no validators.
  *
- * Throws `ERR_INVALID_TICKET` when a validator accepts none, with the reasons; `error.cause` is the first of them.
+ * Throws `ERR_INVALID_TICKET` if a validator accepts none of the tickets. The message lists the reasons, and
+ * `error.cause` is the first one.
  */
 export function validateTickets(
   validators: TicketValidator | readonly TicketValidator[],

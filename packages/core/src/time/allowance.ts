@@ -1,13 +1,16 @@
-/** Lets some things happen at once, and then one at a time. Times are monotonic, ms. */
+/** A token-bucket rate limiter. Times are milliseconds on the monotonic clock. */
 export interface Allowance {
+  /** Takes one token. */
   spend(now: number): void
-  /** When there is one to spend; not after `now`: at once. */
+  /**
+   * Returns the time at which a token is available. A time that is not in the future means that one is available now.
+   */
   nextAt(): number
 }
 
-/** `burst` at once, and then one every `everyMs`. */
+/** Creates a token bucket that holds `burst` tokens and gains one every `everyMs` milliseconds. */
 export function createAllowance(burst: number, everyMs: number): Allowance {
-  /** When all that has been spent is earned back. */
+  /** Time at which the bucket is full again. */
   let fullAt = Number.NEGATIVE_INFINITY
   return {
     spend: (now) => void (fullAt = Math.max(fullAt, now) + everyMs),

@@ -1,17 +1,21 @@
 import type { Prng } from '../random/prng.ts'
 
+/** Parameters of an exponential backoff. */
 export interface BackoffPolicy {
-  /** First delay, ms. */
+  /** First delay, in milliseconds. */
   readonly initial: number
-  /** Each delay is the one before times this, at least 1. */
+  /** Multiplier from one delay to the next, at least 1. */
   readonly factor: number
-  /** No delay (before jitter) exceeds this, ms. */
+  /** Maximum delay before jitter is applied, in milliseconds. */
   readonly max: number
-  /** A delay is uniform in d × [1 − jitter, 1 + jitter]; between 0 and 1. */
+  /** Relative jitter, 0 to 1. A delay d becomes a uniformly random value in d × [1 − jitter, 1 + jitter]. */
   readonly jitter: number
 }
 
-/** Endless delays in milliseconds: growing by `factor` up to `max`, each with jitter, so that a crowd does not come back at once. */
+/**
+ * Yields an endless sequence of exponentially growing delays in milliseconds. The jitter keeps many nodes from retrying
+ * at the same moment.
+ */
 export function* backoff(policy: BackoffPolicy, prng: Prng): Generator<number, never, void> {
   let delay = Math.min(policy.initial, policy.max)
   for (;;) {

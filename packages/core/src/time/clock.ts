@@ -1,11 +1,23 @@
-/** The only source of time above `core/system` and `@mosaik/libp2p`. */
+/**
+ * A source of time and timers. All code outside `@mosaik/core/system` and `@mosaik/libp2p` uses one, so that tests can
+ * simulate time.
+ */
 export interface Clock {
-  /** Wall clock, milliseconds since the epoch. May step either way, and may be wrong. For what is signed and compared between nodes. */
+  /**
+   * Returns the wall-clock time in milliseconds since the epoch. It may be wrong, and may jump in either direction. Use
+   * it for timestamps that are signed or compared between nodes.
+   */
   now(): number
-  /** Milliseconds that never step back. For durations and deadlines. */
+  /** Returns a time in milliseconds that never decreases. Use it for durations and deadlines. */
   monotonic(): number
-  /** Runs `task` once, `ms` from now (0 = as soon as possible, still later than this turn). Returns what cancels it. */
+  /**
+   * Runs `task` once after `ms` milliseconds, and returns a function that cancels it. With 0, the task runs as soon as
+   * possible, but after the current event-loop iteration.
+   */
   after(ms: number, task: () => void): () => void
-  /** Runs `task` when the current turn of the event loop is over: what happened in between can be handled together. */
+  /**
+   * Runs `task` at the end of the current event-loop iteration, so that it can handle that iteration's work as one
+   * batch.
+   */
   turn(task: () => void): void
 }

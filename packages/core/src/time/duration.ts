@@ -1,12 +1,12 @@
 import { MosaikError } from '../check/error.ts'
 
-/** Milliseconds, or text with a unit: `'250ms'`, `'15s'`, `'5m'`. Fractions are allowed (`'1.5s'`). */
+/** A number of milliseconds, or a string with a unit: `'250ms'`, `'15s'`, `'5m'`. Fractions are allowed (`'1.5s'`). */
 export type Duration = number | `${number}ms` | `${number}s` | `${number}m`
 
 const TEXT = /^(\d+(?:\.\d+)?)(ms|s|m)$/
 const MS = { ms: 1, s: 1000, m: 60_000 } as const
 
-/** A duration in milliseconds. Throws `ERR_INVALID_OPTION` for anything negative, infinite or malformed. */
+/** Converts a duration to milliseconds. Throws `ERR_INVALID_OPTION` if it is negative, infinite or malformed. */
 export function toMs(duration: Duration): number {
   const ms = parseMs(duration)
   if (ms === undefined) {
@@ -15,7 +15,7 @@ export function toMs(duration: Duration): number {
   return ms
 }
 
-/** The same without the throw: undefined for what is no duration. */
+/** Like `toMs`, but returns undefined for an invalid duration instead of throwing. */
 export function parseMs(duration: unknown): number | undefined {
   if (typeof duration === 'number') return Number.isFinite(duration) && duration >= 0 ? duration : undefined
   const match = typeof duration === 'string' ? TEXT.exec(duration) : null

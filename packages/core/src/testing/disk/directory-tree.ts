@@ -1,16 +1,16 @@
 import type { Prng } from '../../random/prng.ts'
 import { FileContent } from './file-content.ts'
 
-/** A name that was given to a file, or taken away. */
+/** A directory entry that was added, or removed if `content` is undefined. */
 interface NameChange {
   readonly name: string
   readonly content: FileContent | undefined
 }
 
-/** Names that change as one: a rename within a directory is two. */
+/** Changes to one directory that are atomic together. A rename within a directory has two changes. */
 interface Step {
   readonly changes: readonly NameChange[]
-  /** The other half of a move between directories: after a power cut both are there or neither. */
+  /** The other half of a move between directories. A power cut keeps either both halves or neither. */
   twin?: { readonly directory: string; readonly step: Step }
 }
 
@@ -20,7 +20,10 @@ interface Directory {
   unsynced: Step[]
 }
 
-/** Directories, their names, and the contents behind them. Directories themselves are durable at once. */
+/**
+ * The directories of a simulated disk, with their entries and file contents. Creating a directory is durable
+ * immediately.
+ */
 export class DirectoryTree {
   #directories = new Map<string, Directory>()
 
@@ -137,7 +140,10 @@ export class DirectoryTree {
     return step
   }
 
-  /** Makes the first steps durable, with the other halves of moves and what came before these. */
+  /**
+   * Makes the first `count` unsynced steps durable. For a move, this includes its other half and all earlier steps in
+   * that directory.
+   */
   #commit(names: Directory, count: number): void {
     for (const { changes, twin } of names.unsynced.splice(0, count)) {
       for (const change of changes) apply(names.synced, change)
@@ -151,7 +157,7 @@ export class DirectoryTree {
   }
 }
 
-/** Shortens what is kept until no move is kept by half. */
+/** Truncates the lists of surviving steps until no move survives with only one of its halves. */
 function keepPairs(kept: Map<string, Step[]>, directories: ReadonlyMap<string, Directory>): void {
   const isHalf = ({ twin }: Step): boolean =>
     twin !== undefined &&

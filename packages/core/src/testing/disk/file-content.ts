@@ -1,18 +1,23 @@
 import type { Prng } from '../../random/prng.ts'
 
-/** What a disk writes as one. */
+/** Size of the unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 
 type Change = { readonly offset: number; readonly bytes: Uint8Array } | { readonly size: number }
 
-/** The content of a file: what a program sees, and what would be left after a power cut. */
+/**
+ * The content of a simulated file in two versions: the live bytes that a program reads, and the synced bytes that
+ * survive a power cut.
+ */
 export class FileContent {
   #live = new Uint8Array(0)
   #size = 0
   #synced = new Uint8Array(0)
   #syncedSize = 0
   #unsynced: Change[] = []
-  /** Whether the bytes are shared, with a copy or between the two views. Shared bytes are copied before they change. */
+  /**
+   * Copy-on-write flags: true if the buffer is shared with a copy of the file, or between the live and synced versions.
+   */
   #isLiveShared = false
   #isSyncedShared = false
 
@@ -25,7 +30,7 @@ export class FileContent {
   }
 
   write(offset: number, bytes: Uint8Array): void {
-    const change = { offset, bytes: new Uint8Array(bytes) } // `slice` of a Buffer is a view
+    const change = { offset, bytes: new Uint8Array(bytes) } // copies; `slice` would return a view of a Buffer
     this.#unsynced.push(change)
     this.#change(change)
   }
@@ -40,19 +45,22 @@ export class FileContent {
     this.#unsynced = []
   }
 
-  /** A sync has failed: as on Linux, what it should have made durable is taken for clean, so that no later sync will. */
+  /** Simulates a failed sync. As on Linux, the dirty data is marked clean, so no later sync makes it durable. */
   failSync(): void {
     this.#unsynced = []
   }
 
-  /** Replaces everything, durably. */
+  /** Replaces the whole content durably. */
   replace(bytes: Uint8Array): void {
     this.#synced = new Uint8Array(bytes)
     this.#syncedSize = bytes.length
     this.#revert()
   }
 
-  /** Keeps what was synced, and of the rest whatever chance has brought to the disk: sectors in any order, or a beginning. */
+  /**
+   * Simulates a power cut. Synced data survives. Of each unsynced write, a random part survives: nothing, all, a
+   * prefix, or some sectors.
+   */
   cutPower(prng: Prng): void {
     for (const change of this.#unsynced) {
       for (const part of survivors(change, prng)) this.#persist(part)
@@ -79,7 +87,7 @@ export class FileContent {
     this.#isSyncedShared = false
   }
 
-  /** A program sees the durable bytes from now on. */
+  /** Resets the live content to the synced content. */
   #revert(): void {
     this.#live = this.#synced
     this.#size = this.#syncedSize
@@ -104,7 +112,7 @@ function survivors(change: Change, prng: Prng): Change[] {
   if (fate < 0.5 || 'size' in change) return [change]
   const { offset, bytes } = change
   if (fate < 0.75) return [{ offset, bytes: bytes.subarray(0, Math.floor(prng.float() * (bytes.length + 1))) }]
-  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() } // the new size may come before the bytes
+  const grown: Change = { offset: offset + bytes.length, bytes: new Uint8Array() } // the new file size may reach the disk before the data
   const kept: Change[] = []
   for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, SECTOR_BYTES - ((offset + at) % SECTOR_BYTES) + at)

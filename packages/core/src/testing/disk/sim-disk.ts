@@ -7,57 +7,68 @@ import type { Clock } from '../../time/clock.ts'
 import { toMs, type Duration } from '../../time/duration.ts'
 import { DirectoryTree } from './directory-tree.ts'
 
+/** Options of `simDisk`. */
 export interface SimDiskOptions {
-  /** Decides what is left after a power cut, and how long calls take. */
+  /** Seed that determines which data survives a power cut and how long calls take. */
   readonly seed: string | number | bigint
 }
 
+/** Options of `SimDisk.mount`. */
 export interface MountOptions {
-  /** What the calls of this process wait on: a paused process waits, a dead one never hears. Default: calls take no time. */
+  /**
+   * Clock of the process that uses the disk. Calls stall while that process is paused, and never complete once it has
+   * crashed. Default: calls take no time.
+   */
   readonly clock?: Clock
-  /** How long a call takes. Default 0 to 1 ms. */
+  /** Range of the time that a call takes. Default 0 to 1 ms. */
   readonly latency?: { readonly min: Duration; readonly max: Duration }
 }
 
-/** What the n-th call from now on meets: an error after part of it was done, or a power cut in the middle of it. */
+/**
+ * A fault injected into the `call`-th call from now: either an error after the call has partly taken effect, or a power
+ * cut during the call.
+ */
 export type DiskFault = { readonly call: number; readonly error: 'ENOSPC' | 'EIO' } | { readonly call: number; readonly cut: true }
 
 /**
- * A disk in memory, to be cut off from power, to fail and to rot. It outlives the processes that use it; each has a
- * view of its own, from `mount`.
+ * An in-memory disk that can simulate power cuts, I/O errors and corruption. It outlives the processes that use it;
+ * each process accesses it through its own `mount`.
  */
 export interface SimDisk {
-  /** A `Disk` for one run of one process. */
+  /** Returns a {@link Disk} for one run of one process. */
   mount(options?: MountOptions): Disk
-  /** Calls so far, of all views. */
+  /** Number of calls made so far, across all mounts. */
   readonly calls: number
-  /** Replaces the fault planned before; undefined for none. */
+  /** Schedules a fault, replacing the one scheduled before. Undefined cancels it. */
   plan(fault: DiskFault | undefined): void
-  /** The processes are gone: their locks end, their calls reject with `ERR_CLOSED`; all that they wrote is there. */
+  /**
+   * Simulates killing all processes that use the disk. Their locks are released and their calls reject with
+   * `ERR_CLOSED`, but everything that they wrote is kept.
+   */
   killAll(): void
   /**
-   * The same, and of what was not synced only some is left: nothing, a beginning, or any of its sectors of 512 bytes; of
-   * names in a directory those that changed first.
+   * Like `killAll`, but unsynced changes may be lost. Of a write, what survives is nothing, a prefix, or any of its
+   * 512-byte sectors. Of a directory's changes, a prefix survives.
    */
   cutPower(): void
-  /** Paths of all files, sorted. */
+  /** Returns the sorted paths of all files. */
   paths(): string[]
-  /** A copy of the bytes of a file. */
+  /** Returns a copy of a file's bytes. */
   read(path: string): Uint8Array
-  /** Puts a file in place, durably; undefined removes it. */
+  /** Creates or replaces a file durably. Undefined `bytes` remove the file. */
   put(path: string, bytes: Uint8Array | undefined): void
-  /** The same disk again, with nobody using it. */
+  /** Returns an independent copy of the disk, with no mounts or locks. */
   copy(seed?: string | number): SimDisk
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Creates an empty simulated disk. Throws `ERR_INVALID_OPTION` for an empty seed. */
 export function simDisk({ seed }: SimDiskOptions): SimDisk {
   return new MemoryDisk(check.text('seed', String(seed)), new DirectoryTree())
 }
 
 class MemoryDisk implements SimDisk {
   calls = 0
-  /** Views of earlier lives do nothing any more. */
+  /** Incremented by `killAll`. Calls through mounts of an earlier incarnation are rejected. */
   #incarnation = 0
   #fault: DiskFault | undefined
   #faultAt = 0
@@ -157,7 +168,7 @@ class MemoryDisk implements SimDisk {
       size: () => call(() => content.size),
       read: (offset, length) => call(() => content.read(offset, length)),
       write,
-      // Two calls, so that errors and power cuts come between them, too.
+      // Uses two calls, so that an error or power cut can also occur between the write and the sync.
       writeDurably: async (offset, bytes) => {
         await write(offset, bytes)
         await datasync()
@@ -176,7 +187,10 @@ class MemoryDisk implements SimDisk {
   }
 }
 
-/** Does `work` when its time has come; `half` is what a failing call has done of it. */
+/**
+ * Runs `work` after the simulated latency. If an error is injected, runs `half` instead, which applies the partial
+ * effect of the failed call.
+ */
 type Call = <T>(work: () => T, half?: () => void) => Promise<T>
 
 function gone(): MosaikError {

@@ -7,59 +7,62 @@ import type { Medium } from './medium.ts'
 import type { PacketOrder, SimStream, StreamConnection, StreamMessage } from './sim-stream.ts'
 import { digestBytes } from './trace.ts'
 
-/** A gossip message, and what it is told by: made once for all who hear it. */
+/** A gossip message with its digest and deduplication key, which are computed once for all receivers. */
 export interface GossipMessage {
   readonly data: Uint8Array
   readonly digest: number
   readonly key: string
 }
 
-/** The part of an endpoint that its connections see. */
+/** The part of a simulated endpoint that its connections call. */
 export interface ConnectionOwner {
   readonly id: PeerId
   readonly logger: Logger
-  /** The other side asks for a stream. */
+  /** Called when the peer opens a stream. */
   onRequest(end: ConnectionEnd, id: number, protocol: string): void
-  /** The other side has joined or left a gossip topic. */
+  /** Called when the peer has joined or left a gossip topic. */
   onTopic(end: ConnectionEnd, topic: string, joined: boolean): void
   onGossip(end: ConnectionEnd, topic: string, message: GossipMessage): void
-  /** It would drop this message. */
+  /** Returns true if the endpoint has already seen this message and would drop it. */
   hasSeen(topic: string, message: GossipMessage): boolean
-  /** The end has died: forget it. */
+  /** Called when a connection end has closed, so that the endpoint can forget it. */
   onEndDead(end: ConnectionEnd): void
 }
 
 export interface Packet {
-  /** In the trace. */
+  /** Name of the packet in the trace. */
   readonly kind: string
-  /** Keeps its messages in order. */
+  /** Packets that share this object arrive in the order in which they were sent. */
   readonly order: PacketOrder
   readonly bytes?: Uint8Array | undefined
-  /** Of `bytes`, where it is known. */
+  /** Digest of `bytes`, if it has already been computed. */
   readonly digest?: number
   readonly deliver: (far: ConnectionEnd) => void
 }
 
-/** Messages that one end keeps for a way that is cut. More than a full window for every stream means a bug above. */
+/**
+ * Maximum number of packets that one end queues while its route is blocked. Exceeding it indicates a bug in a higher
+ * layer, since it is more than a full window for every stream.
+ */
 const MAX_WAITING = 100_000
 const HEADER_BYTES = 16
 
-/** One end of a connection. Each end lives and dies by what it can notice itself. */
+/** One end of a simulated connection. Each end changes state only on events that it could observe in a real network. */
 export class ConnectionEnd implements StreamConnection {
   readonly endpoint: ConnectionOwner
   readonly host: SimHost
-  /** This side has opened the connection. */
+  /** True if this side opened the connection. */
   readonly dialled: boolean
   readonly streams: Map<number, SimStream> = new Map()
-  /** For gossip, in order. */
+  /** Keeps this end's gossip packets in order. */
   readonly gossipOrder: PacketOrder = { last: 0 }
   state: 'pending' | 'alive' | 'dead' = 'pending'
-  /** One side has said goodbye. */
+  /** True once either side has started a graceful close. */
   isClosingGracefully = false
   other!: ConnectionEnd
-  /** Nothing that this end sends may arrive before. */
+  /** Virtual time in microseconds before which no packet from this end may arrive. */
   earliestArrival = 0
-  /** Bytes of gossip under way. */
+  /** Number of gossip bytes in flight from this end. */
   gossipBytes = 0
   #sentGoodbye = false
   #lastArrival = 0
@@ -81,7 +84,7 @@ export class ConnectionEnd implements StreamConnection {
     return this.endpoint.logger
   }
 
-  /** The ids of streams of both sides never meet. */
+  /** Returns a stream id: even for the dialer and odd for the acceptor, so the two sides never collide. */
   streamId(sequence: number): number {
     return sequence * 2 + (this.dialled ? 0 : 1)
   }
@@ -100,7 +103,10 @@ export class ConnectionEnd implements StreamConnection {
     this.streams.delete(id)
   }
 
-  /** Brings a message to the other end, after all earlier ones of its lane; when the way is cut it waits here. */
+  /**
+   * Sends a packet to the other end, after all earlier packets with the same `order`. While the route is blocked, the
+   * packet is queued.
+   */
   send(message: Packet): void {
     if (this.state === 'dead' || this.host.state === 'dead') return
     if (this.#waiting.length === 0 && !this.#isCut()) return this.#transmit(message)
@@ -108,12 +114,12 @@ export class ConnectionEnd implements StreamConnection {
     else this.die(new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: too much waits for it`))
   }
 
-  /** Sends what waited, as far as the way is open again. */
+  /** Sends the queued packets if the route is no longer blocked. */
   flush(): void {
     while (this.#waiting.length > 0 && this.state !== 'dead' && !this.#isCut()) this.#transmit(this.#waiting.shift() as Packet)
   }
 
-  /** Ends in an orderly way: what was sent arrives first, then the other end learns that it is over. */
+  /** Closes the connection gracefully. The other end receives all sent packets before it learns of the close. */
   goodbye(error: MosaikError): void {
     if (this.state === 'dead') return
     const farewell = new MosaikError('ERR_CLOSED', `${this.endpoint.id} hung up`)
@@ -130,7 +136,7 @@ export class ConnectionEnd implements StreamConnection {
     this.die(error)
   }
 
-  /** This end is over: every stream of it is reset, nothing is told to the other end. */
+  /** Closes this end and resets its streams, without notifying the other end. */
   die(error: Error): void {
     if (this.state === 'dead') return
     this.state = 'dead'
@@ -141,7 +147,10 @@ export class ConnectionEnd implements StreamConnection {
     this.other.reassess()
   }
 
-  /** Looks again whether the other end can still be heard, and how its silence would be noticed. */
+  /**
+   * Checks whether the other end is still reachable, and starts or cancels the timer after which this end detects the
+   * loss.
+   */
   reassess(): void {
     const { other, host } = this
     const { network } = this.#medium
@@ -149,7 +158,8 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state !== 'alive' || host.state === 'dead' || (other.state === 'alive' && !isSilent) || other.#sentGoodbye) {
       return this.#cancelLossTimer()
     }
-    // A living process answers a keep-alive of a connection that it has forgotten; the others are only silent.
+    // A running process rejects the next keep-alive of a connection that it has closed. In all other cases, only the
+    // idle timeout detects the loss.
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()
@@ -183,7 +193,7 @@ export class ConnectionEnd implements StreamConnection {
   }
 }
 
-/** Both ends of a new connection, pending. */
+/** Creates both ends of a new connection, in the `pending` state. */
 export function connectEnds(
   medium: Medium,
   dialer: [ConnectionOwner, SimHost],

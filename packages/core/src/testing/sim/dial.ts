@@ -6,33 +6,36 @@ import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { secretMismatch } from './secrets.ts'
 
-/** An endpoint, as dials see it. */
+/** The part of a simulated endpoint that a dial uses. */
 export interface DialEndpoint extends ConnectionOwner {
   readonly host: SimHost
   readonly networkId: NetworkId
   readonly secrets: NetworkSecrets
-  /** False once it closes: it answers nobody. */
+  /** False once the endpoint starts closing. It then ignores all dials. */
   readonly isOpen: boolean
-  /** The end of a connection to `peer` that it believes to be alive. */
+  /** Returns this endpoint's end of its connection to `peer`, if it believes that connection to be alive. */
   liveEnd(peer: PeerId): ConnectionEnd | undefined
-  /** True while it waits for `peer` itself, who has answered, to let it in. */
+  /**
+   * Returns true if this endpoint is itself dialling `peer`, has received its answer, and is waiting to be accepted.
+   */
   isAnsweredBy(peer: PeerId): boolean
-  /** Takes a verified connection, in place of an older one to the same peer. */
+  /** Registers a verified connection, replacing any older one to the same peer. */
   adopt(end: ConnectionEnd): void
-  /** Somebody of another network was turned away. */
+  /** Called when a dialer from a different network was rejected. */
   onDifferentNetwork(peer: PeerId): void
   /** Counts and reports a peer that has no secret in common with this endpoint. Returns the error for a caller that dialled it. */
   onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError
 }
 
 const RETRY_MS = 1000
-/** An address that has not answered for so long is given up. */
+/** Time after which the dial of one address fails, in milliseconds. */
 export const DIAL_MS = 5000
 const HANDSHAKE_BYTES = 1200
 
 /**
- * One dial of one address: hello → answer (who is there) → proof (which network) → welcome, two round trips. What is
- * lost is sent again every second. Of two dials in opposite directions the one by the smaller id survives.
+ * One dial of one address. The handshake takes two round trips: hello, answer (the acceptor's id), proof (the dialer's
+ * network), welcome. The dial is repeated every second, in case a packet was lost. If two nodes dial each other
+ * simultaneously, the dial by the smaller peer id wins.
  */
 export class DialAttempt {
   readonly #medium: Medium
@@ -51,7 +54,7 @@ export class DialAttempt {
     this.#address = address
     this.#expected = expected
     this.#find = find
-    this.#outcome.promise.catch(() => undefined) // those who wait for it are told
+    this.#outcome.promise.catch(() => undefined) // avoids an unhandled rejection; callers of `outcome` still see the error
     this.#later(DIAL_MS, () => this.fail('ERR_UNREACHABLE', `nobody answered at ${address} within ${DIAL_MS} ms`))
     this.#hello()
   }
@@ -64,7 +67,7 @@ export class DialAttempt {
     return this.#answeredBy
   }
 
-  /** A connection to this peer is what the dial is for. */
+  /** Returns true if this dial is trying to reach `peer`. */
   wants(peer: PeerId): boolean {
     return (this.#expected ?? this.#answeredBy) === peer
   }
@@ -116,7 +119,7 @@ export class DialAttempt {
     this.#message('proof', this.#from, acceptor, () => this.#verifyDialer(acceptor))
   }
 
-  /** At the other side: lets the dialer in, or not. */
+  /** Runs on the acceptor: checks the dialer's network and secret, then accepts or rejects it. */
   #verifyDialer(acceptor: DialEndpoint): void {
     const from = this.#from
     if (!acceptor.isOpen) return

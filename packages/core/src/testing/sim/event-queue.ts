@@ -1,31 +1,37 @@
-/** Whose event it is: a stopped owner's events wait, a dead owner's are dropped. */
+/**
+ * The simulated process that an event belongs to. Its events are deferred while it is paused, and dropped once it is
+ * dead.
+ */
 export interface EventOwner {
   readonly index: number
   state: 'running' | 'paused' | 'dead'
-  /** Events that came due while it was paused. */
+  /** Events that became due while the process was paused. */
   readonly backlog: SimEvent[]
 }
 
-/** Something that happens at one instant of virtual time. */
+/** A task scheduled for one instant of virtual time. */
 export interface SimEvent {
-  /** Microseconds since the world began. */
+  /** Due time in microseconds since the world started. */
   at: number
-  /** Ties are broken by the order of scheduling. */
+  /** Sequence number that orders events with the same due time. */
   readonly order: number
   readonly owner: EventOwner | undefined
   readonly kind: string
-  /** Undefined once cancelled. */
+  /** The task to run. Undefined once the event has been cancelled. */
   task: (() => void) | undefined
 }
 
 const COMPACT_ABOVE = 1024
 
-/** A binary heap of events by time. Cancelled events stay until they come up or outnumber the others. */
+/**
+ * A binary min-heap of events by due time. Cancelled events stay in the heap until they reach the top or outnumber the
+ * live ones.
+ */
 export class EventQueue {
   #heap: SimEvent[] = []
   #cancelled = 0
 
-  /** Events that will still happen. */
+  /** Number of events that have not been cancelled. */
   get size(): number {
     return this.#heap.length - this.#cancelled
   }
@@ -35,7 +41,7 @@ export class EventQueue {
     this.#up(this.#heap.length - 1)
   }
 
-  /** Forgets `event`; it must be in this queue. */
+  /** Cancels `event`, which must be in this queue. */
   cancel(event: SimEvent): void {
     if (event.task === undefined) return
     event.task = undefined
@@ -43,7 +49,7 @@ export class EventQueue {
     if (this.#cancelled > COMPACT_ABOVE && this.#cancelled * 2 > this.#heap.length) this.#compact()
   }
 
-  /** The next event, left in place. */
+  /** Returns the next event without removing it. */
   peek(): SimEvent | undefined {
     while (this.#heap.length > 0 && this.#heap[0]?.task === undefined) {
       this.#removeFirst()

@@ -6,29 +6,29 @@ import type { Timeline } from './timeline.ts'
 
 export interface HostParts {
   readonly timeline: Timeline
-  /** What a right clock shows when the world begins, ms since the epoch. */
+  /** Correct wall-clock time at the start of the world, in milliseconds since the epoch. */
   readonly startAt: number
   readonly index: number
   readonly label: string
   readonly address: string
   readonly prng: Prng
   readonly skewMs: number
-  /** How fast its clocks run; 1 is right. */
+  /** Speed of the host's clocks relative to virtual time. 1 means no drift. */
   readonly rate: number
 }
 
-/** One run of one simulated process: what can be paused and killed, with its own idea of the time. */
+/** One run of a simulated process. It can be paused or killed, and has its own clock. */
 export class SimHost implements EventOwner {
   state: EventOwner['state'] = 'running'
   readonly backlog: SimEvent[] = []
   readonly index: number
-  /** In traces and logs. */
+  /** Name of the host in traces and logs. */
   readonly label: string
-  /** Of the machine: it stays when the process is restarted. */
+  /** Address of the machine, which stays the same when the process restarts. */
   readonly address: string
   readonly prng: Prng
   readonly clock: Clock
-  /** What its wall clock shows too much, ms. */
+  /** Offset by which the host's wall clock is ahead, in milliseconds. */
   skewMs: number
   readonly #timeline: Timeline
 
@@ -42,12 +42,12 @@ export class SimHost implements EventOwner {
     this.clock = timelineClock(timeline, this, () => startAt + this.skewMs, rate)
   }
 
-  /** Runs `task` after `ms`, unless this process is dead then. */
+  /** Runs `task` after `ms` milliseconds, unless this process has died by then. */
   after(ms: number, kind: string, task: () => void): SimEvent {
     return this.#timeline.after(ms * 1000, this, kind, task)
   }
 
-  /** Runs `task` when the current step is over, still at this instant. */
+  /** Runs `task` after the current simulation step, before virtual time advances. */
   endOfTurn(task: () => void): void {
     this.#timeline.endOfTurn(this, task)
   }
@@ -57,7 +57,7 @@ export class SimHost implements EventOwner {
   }
 }
 
-/** The clock of `owner`, or of nobody in particular. */
+/** Creates a clock on the timeline. Its timers belong to `owner`, or to no process if `owner` is undefined. */
 export function timelineClock(timeline: Timeline, owner: EventOwner | undefined, epochMs: () => number, rate = 1): Clock {
   return {
     now: () => Math.floor(epochMs() + (timeline.now / 1000) * rate),

@@ -3,7 +3,7 @@ import type { SimNetwork } from './network.ts'
 import type { Timeline } from './timeline.ts'
 import { digestBytes, type RunningTrace } from './trace.ts'
 
-/** What all endpoints of a world share: time, wires, trace, and how long silence takes to be noticed. */
+/** The state that all endpoints of a world share: the timeline, the network, the trace and the idle timeout. */
 export class Medium {
   readonly timeline: Timeline
   readonly network: SimNetwork
@@ -17,7 +17,10 @@ export class Medium {
     this.#idleMs = idleMs
   }
 
-  /** A single message outside of any connection: lost when the way is cut. Answers when it arrives, or undefined. */
+  /**
+   * Sends one packet outside any connection. Returns its arrival time, or undefined if it is lost because the route is
+   * blocked.
+   */
   datagram(from: SimHost, to: SimHost, kind: string, size: number, task: () => void): number | undefined {
     const { network, timeline, trace } = this
     if (from.state !== 'running' || network.isBlocked(from, to)) return undefined
@@ -29,17 +32,23 @@ export class Medium {
     return at
   }
 
-  /** Silence after which a connection is given up, up to a seventh more (a keep-alive may be under way). */
+  /**
+   * Returns the idle timeout of a connection, plus a random extra of up to a seventh, since a keep-alive may be in
+   * flight.
+   */
   idleMs(host: SimHost): number {
     return this.#idleMs * (1 + host.prng.float() / 7)
   }
 
-  /** A living process that does not know the connection says so at the next keep-alive, within a second. */
+  /**
+   * Returns the time until a running peer rejects a connection that it has closed: one round trip, plus up to a second
+   * until the next keep-alive.
+   */
   refusedMs(a: SimHost, b: SimHost): number {
     return this.network.roundTrip(a, b) / 1000 + a.prng.float() * 1000
   }
 
-  /** Writes what was done to the world into its trace. */
+  /** Records an action on the world, such as a crash or a partition, in the trace. */
   record(kind: string, from: string, to = '', detail = ''): void {
     this.trace.note({ time: this.timeline.now, kind, from, to, size: 0, digest: digestBytes(new TextEncoder().encode(detail)) })
   }

@@ -2,22 +2,22 @@ import { seededPrng } from '../../random/seeded.ts'
 import type { Prng } from '../../random/prng.ts'
 import type { SimHost } from './host.ts'
 
-/** How one way between two machines behaves. */
+/** The properties of the path between two machines, in one direction. */
 export interface PathShape {
-  /** One way, microseconds. */
+  /** One-way latency in microseconds. */
   readonly latency: number
-  /** Share of the latency by which a message may be later, 0 to 1. */
+  /** Maximum random extra delay as a fraction of the latency, 0 to 1. */
   readonly jitter: number
-  /** Bytes per second. */
+  /** Bandwidth in bytes per second. */
   readonly bandwidth: number
-  /** Share of messages that are lost once and sent again one round trip later, 0 to 1. */
+  /** Fraction of packets that are lost once and retransmitted one round trip later, 0 to 1. */
   readonly loss: number
 }
 
 interface Path {
   shape: PathShape
   readonly prng: Prng
-  /** When the last byte handed to it has left, microseconds. */
+  /** Time at which the last queued byte will have been sent, in microseconds. */
   busyUntil: number
 }
 
@@ -33,9 +33,11 @@ export interface SimNetworkOptions {
   readonly loss: number
 }
 
-/** The wires: who can reach whom, and how long it takes. Machines are told apart by address. */
+/**
+ * The simulated network: which machines can reach each other, and with what delay. Machines are identified by address.
+ */
 export class SimNetwork {
-  /** By the address that they leave from, then by that where they lead. */
+  /** Paths by source address, then by destination address. */
   readonly #paths = new Map<string, Map<string, Path>>()
   readonly #blocks = new Set<Block>()
   readonly #options: SimNetworkOptions
@@ -58,12 +60,12 @@ export class SimNetwork {
     else this.#blocks.delete(block)
   }
 
-  /** Changes both ways between two machines; undefined values keep what is drawn from the seed. */
+  /** Changes the paths between two machines in both directions. Omitted properties keep their values. */
   reshape(a: SimHost, b: SimHost, change: Partial<PathShape>): void {
     for (const path of [this.#path(a, b), this.#path(b, a)]) path.shape = { ...path.shape, ...change }
   }
 
-  /** When `size` bytes that leave `from` at `now` are at `to`. */
+  /** Reserves bandwidth for `size` bytes sent at `now`, and returns their arrival time. */
   arrival(from: SimHost, to: SimHost, size: number, now: number): number {
     const path = this.#path(from, to)
     const { latency, jitter, bandwidth, loss } = path.shape
@@ -72,7 +74,7 @@ export class SimNetwork {
     return Math.ceil(path.busyUntil + latency * (1 + jitter * path.prng.float()) + again)
   }
 
-  /** Microseconds there and back, without jitter. */
+  /** Returns the round-trip time in microseconds, without jitter. */
   roundTrip(a: SimHost, b: SimHost): number {
     return this.#path(a, b).shape.latency + this.#path(b, a).shape.latency
   }
@@ -88,7 +90,10 @@ export class SimNetwork {
     return path
   }
 
-  /** Both ways of a pair have one latency, drawn from the seed and the addresses alone. */
+  /**
+   * Returns the initial shape of a path. Its latency depends only on the seed and the two addresses, and is the same in
+   * both directions.
+   */
   #draw(from: string, to: string): PathShape {
     const { seed, latency, jitter, bandwidth, loss } = this.#options
     const pair = seededPrng(`${seed} pair ${[from, to].sort().join(' ')}`)

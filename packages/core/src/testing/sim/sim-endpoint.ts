@@ -21,10 +21,10 @@ import { SimStream } from './sim-stream.ts'
 
 const OPEN_MS = 10_000
 const CLOSE_MS = 2000
-/** Far above what a close can take, microseconds. */
+/** Limit on the virtual time that `close` may take, in microseconds. A normal close takes far less. */
 const DRIVE_CLOSE_US = 60e6
 const FLUSH_CHECK_MS = 5
-/** Streams on one connection; more are refused. */
+/** Maximum number of streams on one connection. Further streams are refused. */
 const MAX_STREAMS = 2048
 
 export interface SimEndpointParts {
@@ -36,12 +36,12 @@ export interface SimEndpointParts {
   readonly online: boolean
   readonly logger: Logger
   readonly metrics: Metrics
-  /** Who listens at an address now. */
+  /** Returns the endpoint that currently listens at an address. */
   readonly find: (address: string) => SimEndpoint | undefined
   readonly rendezvous: (endpoint: SimEndpoint) => SimRendezvous
 }
 
-/** A simulated endpoint: what `Endpoint` promises, over the wires of a world. */
+/** An implementation of `Endpoint` on the simulated network of a world. */
 export class SimEndpoint implements Endpoint, DialEndpoint {
   readonly id: PeerId
   readonly networkId: NetworkId
@@ -157,7 +157,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     return this.close()
   }
 
-  /** The process is gone: its calls fail, nobody else is told. */
+  /** Simulates a crash: pending calls reject, and peers are not notified. */
   kill(): void {
     this.isOpen = false
     this.host.state = 'dead'
@@ -232,7 +232,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     if (!end.isClosingGracefully) for (const listener of this.#onBroken) listener(end.remotePeer)
   }
 
-  /** A living connection to whoever `to` names. */
+  /** Returns a live connection to `to`, dialling if there is none. */
   async #reach(to: string): Promise<ConnectionEnd> {
     const { address, peerId } = splitAddress(to)
     if (address === '' ? peerId === undefined : !isAddress(address)) {
@@ -249,7 +249,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     }
   }
 
-  /** The dial of an address; those who dial it at the same time share it. */
+  /** Dials one address. Concurrent dials of the same address share one attempt. */
   #attempt(address: string, expected: PeerId | undefined): Promise<ConnectionEnd> {
     const key = `${address} ${expected ?? ''}`
     const running = this.#attempts.get(key)
@@ -288,7 +288,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     this.#stop(reason)
   }
 
-  /** Closing a process that is paused or dead tells nobody anything. */
+  /** Closes an endpoint whose process is paused or dead, without notifying its peers. */
   async #stopped(): Promise<void> {
     this.kill()
     this.#stop(new MosaikError('ERR_CLOSED', 'the endpoint was closed'))
@@ -306,7 +306,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   }
 }
 
-/** Several failed dials as one error: a different network is told before anything else. */
+/** Combines the errors of several failed dials. `ERR_DIFFERENT_NETWORK` takes precedence over all others. */
 function allFailed(to: string, errors: readonly Error[]): Error {
   const differentNetwork = errors.find((error) => MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
   if (differentNetwork !== undefined || errors.length === 1) return differentNetwork ?? (errors[0] as Error)
@@ -317,12 +317,14 @@ function allFailed(to: string, errors: readonly Error[]): Error {
 const MAX_PEERS = 16_384
 const MAX_ADDRESSES = 16
 
-/** Where peers may be found. The peers and addresses learnt last are kept. */
+/** The known addresses of peers. At its limits, it keeps the most recently learnt peers and addresses. */
 class AddressBook {
-  /** As they were learnt: everybody learns of everybody, and looks few of them up. */
+  /**
+   * Addresses by peer. They are filtered on lookup, because every node learns of every peer but looks up only a few.
+   */
   readonly #peers = new Map<PeerId, readonly string[]>()
 
-  /** The newest first. */
+  /** Adds addresses in front of those already known. */
   learn(peer: PeerId, addresses: readonly string[]): void {
     const known = this.#peers.get(peer)
     this.#peers.delete(peer)
@@ -330,7 +332,7 @@ class AddressBook {
     if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value as PeerId)
   }
 
-  /** Addresses without a peer id. */
+  /** Returns a peer's usable addresses, without the `/p2p/<id>` suffix. */
   of(peer: PeerId): readonly string[] {
     return usable(peer, this.#peers.get(peer) ?? [])
   }
@@ -341,7 +343,10 @@ function usable(peer: PeerId, addresses: readonly string[]): readonly string[] {
   return [...new Set(own.map((address) => splitAddress(address).address))].slice(0, MAX_ADDRESSES)
 }
 
-/** Calls that wait for the network: each ends by its deadline, its signal, or the close of the endpoint. */
+/**
+ * Tracks an endpoint's pending network calls. Each is rejected when it times out, its signal aborts or the endpoint
+ * closes.
+ */
 class PendingCalls {
   readonly #host: SimHost
   readonly #cuts = new Set<(reason: unknown) => void>()
@@ -351,7 +356,7 @@ class PendingCalls {
     this.#host = host
   }
 
-  /** Runs `work`, which can ask whether somebody still waits for it. */
+  /** Runs `work` with a timeout. `work` can call `isLive` to learn whether the caller is still waiting. */
   run<T>(what: string, ms: number, signal: AbortSignal | undefined, work: (isLive: () => boolean) => Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       signal?.throwIfAborted()

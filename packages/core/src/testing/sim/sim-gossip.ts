@@ -12,17 +12,17 @@ const SEEN_MS = 120_000
 const PRUNE_MS = 1000
 const MAX_SEEN = 10_000
 const SECOND_OFFSET = 0x9747b28c
-/** Topics remembered per connected peer; more are not noticed. */
+/** Maximum number of topics tracked per connected peer. Further topics are ignored. */
 const MAX_TOPICS = 1000
-/** Gossip under way to one peer; above it messages are dropped and counted. */
+/** Maximum number of gossip bytes in flight to one peer. Messages above the limit are dropped and counted. */
 const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024
 
 interface Subscription {
   readonly receive: (data: Uint8Array, from: PeerId) => GossipVerdict
   readonly neighbours: WatchSource<ReadonlySet<PeerId>>
-  /** Content seen, and when; oldest first. */
+  /** Keys of the messages seen, with the time at which each was seen, oldest first. */
   readonly seen: Map<string, number>
-  /** When what had been seen long before was forgotten last. */
+  /** Time at which expired keys were last removed from `seen`. */
   prunedAt: number
 }
 
@@ -32,11 +32,11 @@ export interface GossipContext {
   readonly metrics: Metrics
 }
 
-/** Flooding over connections: every message goes once to every connected member of its topic. */
+/** Simulates gossip by flooding: each message is forwarded once to every connected peer that has joined its topic. */
 export class SimGossip implements Gossip {
   readonly #context: GossipContext
   readonly #joined = new Map<string, Subscription>()
-  /** Topics of connected peers. */
+  /** The topics that each connected peer has joined. */
   readonly #ends = new Map<ConnectionEnd, Set<string>>()
   readonly #received: Readonly<Record<GossipVerdict, Counter>>
 
@@ -117,7 +117,8 @@ export class SimGossip implements Gossip {
   #spread(topic: string, message: GossipMessage, origin: ConnectionEnd | undefined): void {
     const { data, digest } = message
     for (const [end, topics] of this.#ends) {
-      // A copy that would be dropped on arrival is not sent: in large networks they are most of all events.
+      // Skip peers that have already seen the message. In large networks, such duplicates would make up most of all
+      // events.
       if (end === origin || !topics.has(topic) || end.other.endpoint.hasSeen(topic, message)) continue
       if (end.gossipBytes + data.length > MAX_IN_FLIGHT_BYTES) {
         this.#context.metrics.counter('mosaik.gossip.dropped').add()
@@ -141,7 +142,7 @@ export class SimGossip implements Gossip {
     end.send({ kind: joined ? 'join' : 'leave', order: end.gossipOrder, deliver: (far) => far.endpoint.onTopic(far, topic, joined) })
   }
 
-  /** Remembers the content for two minutes. */
+  /** Returns true if the message has not been seen in the last two minutes, and marks it as seen. */
   #isNew(subscription: Subscription, content: string): boolean {
     const { seen } = subscription
     const now = this.#context.clock.monotonic()

@@ -11,7 +11,7 @@ import type { SimHost } from './host.ts'
 import type { Medium } from './medium.ts'
 import { secretMismatch } from './secrets.ts'
 
-/** A server that has not answered within this time is left out of a round. */
+/** Time that one round of requests waits for the DHT servers to respond, in milliseconds. */
 const ANSWER_MS = 1000
 const PROVIDE_MS = 10_000
 const LOCAL_QUERY_MS = 10_000
@@ -19,7 +19,7 @@ const MAX_SERVERS = 64
 const MAX_FOUND = 1024
 const MESSAGE_BYTES = 512
 
-/** An endpoint, as meeting places see it. */
+/** The part of a simulated endpoint that rendezvous uses. */
 export interface RendezvousPeer {
   readonly id: PeerId
   readonly networkId: NetworkId
@@ -30,7 +30,7 @@ export interface RendezvousPeer {
   readonly online: Watch<boolean>
 }
 
-/** The meeting places of one endpoint: tables kept by serving nodes, and the local network. */
+/** Simulated rendezvous for one endpoint, through DHTs and the local network. */
 export class SimRendezvous implements Rendezvous {
   readonly #medium: Medium
   readonly #hub: RendezvousHub
@@ -60,7 +60,7 @@ export class SimRendezvous implements Rendezvous {
     return () => void this.#listeners.delete(found)
   }
 
-  /** A node of the same network shows itself on the local one. */
+  /** Called when a node of the same network announces its addresses on the local network. */
   onAnnounced(addresses: readonly string[]): void {
     for (const found of this.#listeners) callUser('a listener for local peers', () => found(addresses))
   }
@@ -70,7 +70,7 @@ export class SimRendezvous implements Rendezvous {
     for (const session of this.#sessions.values()) void session.close()
   }
 
-  /** Asks the local network who is there, now and every 10 s. */
+  /** Queries the local network for peers, now and then every 10 s. */
   #query(): void {
     if (this.#listeners.size === 0 || !this.#hub.isLocal) return
     for (const other of this.#hub.neighboursOf(this.#me)) {
@@ -96,7 +96,7 @@ class DhtMembership implements RendezvousSession {
   readonly #hub: RendezvousHub
   readonly #me: RendezvousPeer
   readonly #isPublic: boolean
-  /** Machines that are believed to serve the table. */
+  /** Addresses of the machines that are believed to serve this DHT. */
   readonly #servers: Set<string>
   readonly #own: DhtServer | undefined
   readonly #onClose: () => void
@@ -175,7 +175,10 @@ class DhtMembership implements RendezvousSession {
     this.#onClose()
   }
 
-  /** Runs `visit` at every server that can be reached and `onAnswer` back here. Answers how many were asked. */
+  /**
+   * Runs `visit` on every reachable server, and `onAnswer` on this node for each response. Returns the number of
+   * servers asked.
+   */
   #ask<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (this.#isPublic) return this.#askPublic(visit, onAnswer)
     const servers = [...this.#servers].map((address) => this.#hub.serverAt(address, this.#me)).filter((server) => server !== undefined)
@@ -193,7 +196,7 @@ class DhtMembership implements RendezvousSession {
     return others.length
   }
 
-  /** The public table is somewhere on the internet: it answers those who are online. */
+  /** Like `#ask`, for the public DHT, which only nodes that are online can reach. */
   #askPublic<T>(visit: (server: DhtServer) => T, onAnswer: (result: T) => void): number {
     if (!this.#me.online.value) return 0
     this.#me.host.after(ANSWER_MS / 4, 'table', () => onAnswer(visit(this.#hub.publicDht)))
@@ -201,15 +204,15 @@ class DhtMembership implements RendezvousSession {
   }
 }
 
-/** How long a record can be found after it was provided, microseconds. */
+/** Lifetime of a provider record, in microseconds. */
 const RECORD_US = 150e6
 const MAX_KEYS = 10_000
 const MAX_RECORDS = 1000
 
-/** One node's part of a rendezvous table. */
+/** One node's share of a simulated DHT. */
 class DhtServer {
   readonly host: SimHost
-  /** Machines that serve the same table. */
+  /** Addresses of other servers of the same DHT. */
   readonly known: Set<string> = new Set()
   readonly #records = new Map<UniqueId, Map<PeerId, { readonly addresses: readonly string[]; readonly until: number }>>()
 
@@ -241,9 +244,9 @@ class DhtServer {
   }
 }
 
-/** Where nodes of a world can meet without knowing each other. */
+/** The rendezvous state that all nodes of a world share: the DHT servers and the local network. */
 export class RendezvousHub {
-  /** True when all machines are on one local network that shows its nodes. */
+  /** True if all machines are on one local network and can discover each other by mDNS. */
   readonly isLocal: boolean
   readonly publicDht: DhtServer
   readonly #servers = new Map<string, { readonly server: DhtServer; readonly node: RendezvousPeer }>()
@@ -265,7 +268,10 @@ export class RendezvousHub {
     if (this.#servers.get(node.host.address)?.node === node) this.#servers.delete(node.host.address)
   }
 
-  /** The server at an address, if it answers `client`. A node that requires a secret shares a table only with its own network. */
+  /**
+   * Returns the DHT server at an address, if it would serve `client`. A node that requires a secret shares a DHT only
+   * with its own network.
+   */
   serverAt(address: string, client: RendezvousPeer): DhtServer | undefined {
     const found = this.#servers.get(address)
     if (found?.node.isOpen !== true) return undefined
@@ -274,7 +280,7 @@ export class RendezvousHub {
     return isMember || (secrets.isOpen && client.secrets.isOpen) ? found.server : undefined
   }
 
-  /** Open endpoints of the same network on other machines. */
+  /** Yields the other open endpoints of the same network. */
   *neighboursOf(me: RendezvousPeer): Generator<RendezvousPeer, void, undefined> {
     for (const other of this.#nodes()) if (other !== me && other.isOpen && other.networkId === me.networkId) yield other
   }

@@ -5,18 +5,18 @@ import type { ByteSink, ByteStream } from '../../net/endpoint.ts'
 import { webFaces, type WebFaces } from '../../net/web-streams.ts'
 import type { SimHost } from './host.ts'
 
-/** What arrives in the order it was sent. */
+/** Keeps packets in order: those that share this object arrive in the order in which they were sent. */
 export interface PacketOrder {
-  /** Arrival of the newest message, microseconds. */
+  /** Arrival time of the latest packet, in microseconds. */
   last: number
 }
 
-/** The end of a connection, as its streams see it. */
+/** The part of a connection end that its streams use. */
 export interface StreamConnection {
   readonly host: SimHost
   readonly logger: Logger
   readonly remotePeer: PeerId
-  /** Brings a message to the stream with this id at the other end, if it is still there, in order within its lane. */
+  /** Sends a message to the stream with this id at the other end. The message is dropped if that stream has closed. */
   toStream(id: number, message: StreamMessage): void
   forget(id: number): void
 }
@@ -28,11 +28,11 @@ export interface StreamMessage {
   readonly deliver: (far: SimStream) => void
 }
 
-/** What may be under way or unread per direction, as a QUIC stream window would have it. */
+/** Maximum number of in-flight or unread bytes per direction, like the flow-control window of a QUIC stream. */
 export const STREAM_WINDOW_BYTES: number = 256 * 1024
 const PIECE_BYTES = 64 * 1024
 const HIGH_WATER_BYTES = 64 * 1024
-/** A writer that ignores `false` this long is cut off. */
+/** The stream is aborted if a writer that ignores backpressure queues more than this many bytes. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024
 
 /** One end of a simulated stream. */
@@ -40,11 +40,11 @@ export class SimStream implements ByteStream {
   readonly peerId: PeerId
   readonly protocol: string
   readonly direction: 'inbound' | 'outbound'
-  /** Keeps what this end sends in order. */
+  /** Keeps the packets that this end sends in order. */
   readonly order: PacketOrder = { last: 0 }
   readonly id: number
   readonly #connection: StreamConnection
-  /** Settles `open`, once the other side has answered. */
+  /** Settles the endpoint's `open` call when the peer accepts or refuses the stream. */
   #opening: PromiseWithResolvers<ByteStream> | undefined
   #sink: ByteSink | undefined
   readonly #web: WebFaces = webFaces(this)
@@ -78,7 +78,7 @@ export class SimStream implements ByteStream {
     return this.#connection.host
   }
 
-  /** True when everything given to `send` has left. */
+  /** True if everything passed to `send` has been transmitted. */
   get isFlushed(): boolean {
     return this.#queue.length === 0 && (!this.#ending || this.#endSent)
   }
@@ -117,7 +117,7 @@ export class SimStream implements ByteStream {
 
   abort(reason?: unknown): void {
     if (this.#closed !== undefined) return
-    // Not in its lane: a reset overtakes data.
+    // The reset has its own `order`, so it can overtake data.
     this.#connection.toStream(this.id, { kind: 'reset', order: { last: 0 }, deliver: (far) => far.#resetByPeer() })
     this.finish(reason instanceof Error ? reason : new MosaikError('ERR_CLOSED', `the ${this.protocol} stream was aborted here`))
   }
@@ -129,7 +129,7 @@ export class SimStream implements ByteStream {
     return this.#web.writable
   }
 
-  /** Ends this end at once; nothing is sent. */
+  /** Closes this end immediately, without notifying the peer. */
   finish(error: Error | undefined): void {
     if (this.#closed !== undefined) return
     this.#closed = { error }
@@ -141,13 +141,13 @@ export class SimStream implements ByteStream {
     this.#deliverSoon()
   }
 
-  /** Settles when the other side has answered: with this stream, or `ERR_UNREACHABLE`. */
+  /** Resolves with this stream when the peer accepts it. Rejects with `ERR_UNREACHABLE` if the stream closes first. */
   answered(): Promise<ByteStream> {
     this.#opening = Promise.withResolvers()
     return this.#opening.promise
   }
 
-  /** Tells the dialer that its stream was taken. */
+  /** Notifies the dialer that its stream was accepted. */
   accepted(): void {
     this.#connection.toStream(this.id, { kind: 'opened', order: this.order, deliver: (far) => far.#opened() })
   }
@@ -184,7 +184,7 @@ export class SimStream implements ByteStream {
     while (this.#queue.length > 0 && this.#window > 0) {
       const chunk = this.#queue[0] as Uint8Array
       const size = Math.min(chunk.length, this.#window, PIECE_BYTES)
-      const piece = new Uint8Array(chunk.subarray(0, size)) // a copy: nobody at the other side may see what becomes of the original
+      const piece = new Uint8Array(chunk.subarray(0, size)) // copied, so that the receiver cannot see later changes to the original
       if (size === chunk.length) this.#queue.shift()
       else this.#queue[0] = chunk.subarray(size)
       this.#window -= size
@@ -207,7 +207,7 @@ export class SimStream implements ByteStream {
     })
   }
 
-  /** Tells the sink what it may know now: data, then the end, then the close. */
+  /** Delivers the pending events to the sink, in order: data, then the end, then the close. */
   #deliver(): void {
     if (this.#sink === undefined) return
     while (this.#inbox.length > 0 && !this.#paused) {
@@ -228,7 +228,7 @@ export class SimStream implements ByteStream {
     }
   }
 
-  /** Where one send ends and the next begins is not the reader's to know: now and then a chunk comes in two. */
+  /** Delivers a chunk, sometimes split in two, so that readers cannot rely on the boundaries of `send` calls. */
   #handOver(sink: ByteSink, chunk: Uint8Array): void {
     const cut = chunk.length > 1 && this.#host.prng.uint32() % 16 === 0 ? 1 + (this.#host.prng.uint32() % (chunk.length - 1)) : 0
     if (cut === 0) return sink.onData(chunk)

@@ -1,31 +1,34 @@
 import { MosaikError } from '../../check/error.ts'
 import { EventQueue, type EventOwner, type SimEvent } from './event-queue.ts'
 
-// Taken at once, so that a test runner's fake timers do not stop the world.
+// Captured at load time, so that a test runner's fake timers do not stop the simulation.
 const nextTurn: (task: () => void) => unknown = setImmediate
 
-/** Node drains microtasks between immediates of one loop iteration: several per iteration save polls of the operating system. */
+/**
+ * Number of simulation steps per event-loop iteration. Node drains microtasks between immediates, so running several
+ * per iteration is safe and saves system calls.
+ */
 const STEPS_PER_ITERATION = 32
-/** So many steps without time passing are taken for a loop that never ends. */
+/** Number of steps without virtual time advancing after which the simulation is assumed to be in an endless loop. */
 const STANDSTILL_STEPS = 1_000_000
 
 interface Waiter {
-  /** Virtual time at which it has waited long enough. */
+  /** Virtual time at which the wait ends, in microseconds. */
   readonly until: number
   readonly onTime: () => void
-  /** Undefined for one that waits for time alone. */
+  /** Called when no events remain. Undefined for a waiter that only waits for time to pass. */
   readonly onDeadlock: ((error: Error) => void) | undefined
   readonly onFailure: (error: unknown) => void
 }
 
 /**
- * Virtual time. It passes only while someone waits (`sleep`, `drive`), in steps: one event, then all microtasks that
- * follow from it, then the tasks set aside for the end of the turn, then the next event.
+ * Virtual time. It advances only during a `sleep` or `drive` call. Each step runs one event, then the microtasks that
+ * it caused, then the tasks queued with `endOfTurn`.
  */
 export class Timeline {
-  /** Microseconds since the world began. */
+  /** Current virtual time, in microseconds since the world started. */
   now = 0
-  /** Sees every event just before it happens. */
+  /** Called for every event just before it runs. */
   onEvent: (event: SimEvent) => void = () => undefined
   readonly #queue = new EventQueue()
   readonly #waiters = new Set<Waiter>()
@@ -35,12 +38,15 @@ export class Timeline {
   #standstill = 0
   #closed = false
 
-  /** Events and end-of-turn tasks that will still happen. */
+  /** Number of events and `endOfTurn` tasks that have not run yet. */
   get pending(): number {
     return this.#queue.size + this.#turn.length
   }
 
-  /** Runs `task` once, `delay` microseconds from now, when `owner` runs then. */
+  /**
+   * Runs `task` once after `delay` microseconds. It is deferred while `owner` is paused, and dropped if `owner` is
+   * dead.
+   */
   after(delay: number, owner: EventOwner | undefined, kind: string, task: () => void): SimEvent {
     return this.at(this.now + Math.max(0, Math.round(delay)), owner, kind, task)
   }
@@ -56,28 +62,31 @@ export class Timeline {
     else this.#queue.cancel(event)
   }
 
-  /** Runs `task` when the microtasks of the current step are done, before time passes. */
+  /** Runs `task` after the microtasks of the current step, before virtual time advances. */
   endOfTurn(owner: EventOwner | undefined, task: () => void): void {
     this.#turn.push({ owner, task })
   }
 
-  /** Puts what a paused owner missed back in front of it. */
+  /** Reschedules, for the current time, the events that became due while `owner` was paused. */
   release(owner: EventOwner): void {
     for (const event of owner.backlog.splice(0)) {
       if (event.task === undefined) continue
-      event.at = this.now // its old place in the order keeps it before what came later
+      event.at = this.now // the event keeps its sequence number, so it runs before later events
       this.#queue.push(event)
     }
   }
 
-  /** Lets `duration` microseconds pass. */
+  /** Advances virtual time by `duration` microseconds. */
   sleep(duration: number): Promise<void> {
     return new Promise((resolve, reject) =>
       this.#wait({ until: this.now + duration, onTime: resolve, onDeadlock: undefined, onFailure: reject }),
     )
   }
 
-  /** Lets time pass until `promise` settles; rejects when it does not within `duration` microseconds, or when nothing is left to happen. */
+  /**
+   * Advances virtual time until `promise` settles. Rejects if that takes more than `duration` microseconds, or if no
+   * events remain.
+   */
   drive<T>(promise: Promise<T>, duration: number, what: string): Promise<T> {
     const began = this.now
     return new Promise<T>((resolve, reject) => {
@@ -98,7 +107,7 @@ export class Timeline {
     })
   }
 
-  /** Ends all waits with `ERR_CLOSED`; nothing happens any more. */
+  /** Discards all events and rejects all waits with `ERR_CLOSED`. */
   close(): void {
     if (this.#closed) return
     this.#closed = true

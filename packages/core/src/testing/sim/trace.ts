@@ -1,16 +1,19 @@
-/** What a world did, folded into one number; and the last lines of it, to read when a seed fails. */
+/** The record of a simulation: a hash of all events, and the latest events as text for debugging a failed seed. */
 export interface Trace {
-  /** 16 hex digits. The same seed and the same program give the same hash. */
+  /** Hash of all events so far, as 16 hex digits. The same seed and the same program give the same hash. */
   readonly hash: string
-  /** Events folded in so far. */
+  /** Number of events hashed so far. */
   readonly events: number
-  /** The newest lines (as many as `traceLines` allows), oldest first: time, kind, from → to, bytes, digest. */
+  /**
+   * Returns the latest `traceLines` lines, oldest first. Each has the time, kind, sender → receiver, size in bytes and
+   * digest.
+   */
   lines(): string[]
 }
 
-/** Something on the wires, or something done to the world. */
+/** One line of the trace: a delivered packet, or an action on the world such as a crash. */
 export interface TraceLine {
-  /** Microseconds since the world began. */
+  /** Virtual time in microseconds since the world started. */
   readonly time: number
   readonly kind: string
   readonly from: string
@@ -22,7 +25,7 @@ export interface TraceLine {
 const PRIME = 0x01000193
 const SECOND_PRIME = 0x85ebca6b
 
-/** FNV-1a, 32 bits: not against an adversary, only to notice a difference. */
+/** Returns the 32-bit FNV-1a hash. It detects accidental differences and is not cryptographically secure. */
 export function digestBytes(bytes: Uint8Array, offset = 0x811c9dc5): number {
   let hash = offset
   for (let i = 0; i < bytes.length; i++) hash = Math.imul(hash ^ (bytes[i] as number), PRIME)
@@ -45,7 +48,7 @@ export class RunningTrace implements Trace {
     return (this.#high >>> 0).toString(16).padStart(8, '0') + (this.#low >>> 0).toString(16).padStart(8, '0')
   }
 
-  /** Folds an event in without a line. */
+  /** Adds an event to the hash without keeping a line for it. */
   fold(time: number, kind: string, owner: number): void {
     this.events += 1
     this.#mix(time)
@@ -54,7 +57,7 @@ export class RunningTrace implements Trace {
     this.#mix(owner)
   }
 
-  /** Folds an event of the network in, and keeps it to be read. */
+  /** Adds an event to the hash and keeps its line. */
   note(line: TraceLine): void {
     this.events += 1
     this.#mix(line.time)

@@ -9,47 +9,62 @@ import type { Duration } from '../../time/duration.ts'
 import type { SimDisk } from '../disk/sim-disk.ts'
 import type { Trace } from './trace.ts'
 
+/** Options of `simWorld`. */
 export interface SimWorldOptions {
-  /** Decides everything that is left to chance: keys, latencies, jitter, the numbers of every endpoint's `prng`. */
+  /** Seed of all randomness in the world: keys, latencies, jitter, and the `prng` of every endpoint. */
   readonly seed: string | number | bigint
-  /** One way; each pair of machines draws its own. Default 1 to 20 ms. */
+  /** Range of the one-way latency. Each pair of machines gets a random value from it. Default 1 to 20 ms. */
   readonly latency?: { readonly min: Duration; readonly max: Duration }
-  /** Share of its latency by which a message may come later, 0 to 1. Default 0.1. */
+  /** Maximum random extra delay of a packet, as a fraction of its latency, 0 to 1. Default 0.1. */
   readonly jitter?: number
-  /** Bytes per second, for each way of each pair. Default 125 000 000 (1 Gbit/s). */
+  /** Bytes per second between each pair of machines, in each direction. Default 125 000 000 (1 Gbit/s). */
   readonly bandwidth?: number
-  /** Share of messages that need a second attempt, one round trip later, 0 to 1. Default 0. */
+  /** Fraction of packets that are lost once and retransmitted one round trip later, 0 to 1. Default 0. */
   readonly loss?: number
-  /** Silence after which a connection is given up; up to a seventh is added by chance. Default 3.2 s. */
+  /**
+   * Time without traffic after which a connection is considered lost. A random extra of up to a seventh is added.
+   * Default 3.2 s.
+   */
   readonly idleTimeout?: Duration
-  /** All machines are on one local network that shows its nodes to each other (`rendezvous.onLocalPeer`). Default false. */
+  /**
+   * Whether all machines are on one local network, where nodes discover each other (`rendezvous.onLocalPeer`). Default
+   * false.
+   */
   readonly lan?: boolean
-  /** What wall clocks show at the beginning, ms since the epoch. Default 2026-01-01. */
+  /** Wall-clock time at which the world starts, in milliseconds since the epoch. Default 2026-01-01. */
   readonly startAt?: number
-  /** Newest lines of the trace that are kept to be read. Default 100. */
+  /** Number of recent lines that `trace.lines()` keeps. Default 100. */
   readonly traceLines?: number
 }
 
+/** Options of `SimWorld.endpoint`. */
 export interface SimEndpointOptions {
-  /** Default: drawn from the seed. */
+  /** The endpoint's secret key. Default: derived from the seed. */
   readonly secretKey?: SecretKey
   /** The secret of the network, as for `createEndpoint`. Default: none. */
   readonly secret?: NetworkSecret
-  /** Where it listens, without a peer id; free text shaped like a multiaddr. Default `/ip4/127.0.0.1/udp/<port>/quic-v1`. */
+  /**
+   * Listen address without a peer id; any string shaped like a multiaddr. Default `/ip4/127.0.0.1/udp/<port>/quic-v1`.
+   */
   readonly address?: string
-  /** What its wall clock shows too much; negative numbers (ms) for too little. Default 0. */
+  /**
+   * Offset by which the endpoint's wall clock is ahead. Give a negative number of milliseconds for a clock that is
+   * behind. Default 0.
+   */
   readonly clockSkew?: Duration
-  /** How fast its clocks run, 0.5 to 2: with 1.01 they gain 10 ms a second. Default 1. */
+  /** Speed of the endpoint's clocks, 0.5 to 2. With 1.01 they gain 10 ms per second. Default 1. */
   readonly clockRate?: number
-  /** Its name in the trace. Default `n1`, `n2`, … */
+  /** Name of the endpoint in the trace. Default `n1`, `n2`, … */
   readonly label?: string
-  /** True for a node that the public table can be reached from. Default false. */
+  /** Whether the endpoint can reach the public DHT. Default false. */
   readonly online?: boolean
   readonly logger?: Logger | false
   readonly metrics?: Metrics
 }
 
-/** One way of a path between two machines. */
+/**
+ * Properties of the path between two machines, per direction. They have the same meaning as in {@link SimWorldOptions}.
+ */
 export interface PathOptions {
   readonly latency?: Duration
   readonly jitter?: number
@@ -57,59 +72,68 @@ export interface PathOptions {
   readonly loss?: number
 }
 
+/** One side of a partition: an endpoint, or a list of endpoints. */
 export type Group = Endpoint | readonly Endpoint[]
 
-/** A network of endpoints in virtual time. The same seed and the same program give the same history, byte for byte. */
+/**
+ * A simulated network of endpoints in virtual time. The same seed and the same program give the same run, byte for
+ * byte.
+ */
 export interface SimWorld extends AsyncDisposable {
   readonly seed: string
-  /** Virtual milliseconds since the world began. */
+  /** Virtual time in milliseconds since the world started. */
   readonly now: number
-  /** The right time; every endpoint has a clock of its own. */
+  /** A clock without skew or drift. Each endpoint has its own clock. */
   readonly clock: Clock
-  /** For what a test itself leaves to chance. */
+  /** A seeded random number generator for the test's own use. */
   readonly prng: Prng
   readonly trace: Trace
 
-  /** Starts an endpoint of the network called `name`, on a machine of its own. */
+  /** Starts an endpoint in the network called `name`, on a new simulated machine. */
   endpoint(name: string, options?: SimEndpointOptions): Promise<Endpoint>
 
   /**
-   * The disk called `name`, the same at every call; it stays when processes end. Mount it with the clock of the endpoint that
-   * uses it, so that its calls take virtual time.
+   * Returns the simulated disk called `name`, creating it on first use. It survives crashes and restarts. Mount it with
+   * the clock of the endpoint that uses it, so that its calls take virtual time.
    */
   disk(name: string): SimDisk
 
-  /** Lets that much virtual time pass. */
+  /** Advances virtual time by `duration`. */
   run(duration: Duration): Promise<void>
   /**
-   * Runs `work` and lets time pass until it settles. Rejects with `ERR_TIMEOUT` when that takes longer than `within`
-   * (default 10 m of virtual time), or at once when nothing is left to happen; and with whatever a timer's task throws.
-   * May be called while another run continues.
+   * Runs `work` and advances virtual time until it settles. Rejects with `ERR_TIMEOUT` if that takes longer than
+   * `within` (default 10 minutes of virtual time), or immediately if no events remain. Also rejects with any error that
+   * a timer's task throws. Several runs may be in progress at once.
    */
   run<T>(work: Promise<T> | (() => Promise<T>), options?: { readonly within?: Duration }): Promise<T>
-  /** The same as `run` of work. */
+  /** Same as `run(work, options)`. */
   settle<T>(work: Promise<T> | (() => Promise<T>), options?: { readonly within?: Duration }): Promise<T>
 
   /**
-   * Cuts the ways between a group and another one, by default everyone else, also those who come later. `oneWay` cuts
-   * only the way from `group`. Connections across notice by silence. Returns what heals just this cut.
+   * Blocks traffic between `group` and `others`. By default, `others` is every other endpoint, including those started
+   * later. `oneWay` blocks only the traffic sent by `group`. Affected connections fail after the idle timeout. Returns
+   * a function that heals only this partition.
    */
   partition(group: Group, others?: Group, options?: { readonly oneWay?: boolean }): () => void
-  /** Opens all ways again. What was under way arrives, where its connection still lives. */
+  /** Heals all partitions. Blocked packets are delivered if their connection is still open. */
   heal(): void
-  /** Both ends lose their connection now. False when there is none. */
+  /** Breaks the connection between two endpoints immediately, at both ends. Returns false if there is none. */
   breakConnection(a: Endpoint, b: Endpoint): boolean
-  /** Changes both ways between two machines from now on; what is left out stays. */
+  /** Changes the path between two machines, in both directions. Omitted properties keep their values. */
   shapePath(a: Endpoint, b: Endpoint, shape: PathOptions): void
-  /** Stops a process as `SIGSTOP` does: its timers and what it is sent wait. */
+  /** Pauses a process like `SIGSTOP`: its timers and incoming packets are deferred until `resume`. */
   pause(endpoint: Endpoint): void
+  /** Resumes a paused process. */
   resume(endpoint: Endpoint): void
-  /** Ends a process as `SIGKILL` does. Nobody is told; its calls reject with `ERR_CLOSED`, its timers never come. */
+  /**
+   * Kills a process like `SIGKILL`. Its peers are not notified, its calls reject with `ERR_CLOSED`, and its timers
+   * never fire.
+   */
   crash(endpoint: Endpoint): void
-  /** Crashes it unless that has happened, and starts another with the same key on the same machine. */
+  /** Crashes the endpoint if it is still running, and starts a new one with the same key on the same machine. */
   restart(endpoint: Endpoint): Promise<Endpoint>
-  /** Moves a wall clock by the given milliseconds, either way. */
+  /** Moves an endpoint's wall clock by `ms` milliseconds, which may be negative. */
   stepClock(endpoint: Endpoint, ms: number): void
-  /** Ends everything at once. Waits reject with `ERR_CLOSED`. Idempotent. */
+  /** Stops the simulation and all endpoints immediately. Pending waits reject with `ERR_CLOSED`. Idempotent. */
   close(): Promise<void>
 }

@@ -24,7 +24,8 @@ const DEFAULT_START = 1_767_225_600_000
 const FIRST_PORT = 4000
 
 /**
- * A simulated world. Close it, or declare it with `await using`.
+ * Creates a simulated world. Close it after use, or declare it with `await using`. Throws `ERR_INVALID_OPTION` for an
+ * invalid option.
  *
  * ```ts
  * await using world = simWorld({ seed: 7 })
@@ -32,8 +33,6 @@ const FIRST_PORT = 4000
  * b.handle('/hello', (stream) => …)
  * const stream = await world.run(a.open(b.addresses[0], '/hello'))
  * ```
- *
- * Throws `ERR_INVALID_OPTION`.
  */
 export function simWorld(options: SimWorldOptions): SimWorld {
   return new World(options)
@@ -49,7 +48,7 @@ class World implements SimWorld {
   readonly #medium: Medium
   readonly #hub: RendezvousHub
   readonly #startAt: number
-  /** Who was started last on each machine. */
+  /** The most recently started endpoint of each machine, by address. */
   readonly #machines = new Map<string, SimEndpoint>()
   readonly #origins = new Map<SimEndpoint, { readonly name: string; readonly options: SimEndpointOptions }>()
   readonly #disks = new Map<string, SimDisk>()
@@ -251,7 +250,7 @@ class World implements SimWorld {
     for (const endpoint of this.#machines.values()) for (const end of endpoint.ends) end.reassess()
   }
 
-  /** A local network shows a new node to those who look. */
+  /** Announces a new endpoint to the other nodes of its network by simulated mDNS. */
   #announce(endpoint: SimEndpoint): void {
     if (!this.#hub.isLocal) return
     for (const other of this.#machines.values()) {

@@ -7,20 +7,26 @@ import { secretCases } from './secret-cases.ts'
 import { streamCases } from './stream-cases.ts'
 import type { EndpointBuilder, EndpointCase, EndpointSuiteOptions, SuiteRunner } from './types.ts'
 
-/** Every promise of `Endpoint`, `ByteStream` and `Gossip` that can be seen from outside, as named cases. */
+/**
+ * The cases of the endpoint suite, which cover every externally observable guarantee of `Endpoint`, `ByteStream` and
+ * `Gossip`.
+ */
 export const endpointCases: readonly EndpointCase[] = [...openCases, ...streamCases, ...connectionCases, ...gossipCases, ...secretCases]
 
 const CASE_LIMIT_MS = 60_000
 
 /**
- * Registers the conformance suite for one implementation of `Endpoint`. `builder` makes a fresh world for each case.
+ * Registers the conformance suite for an implementation of `Endpoint`. `builder` is called once for each case. Throws
+ * `ERR_INVALID_OPTION` if `knownFailures` names a case that does not exist.
  *
  * ```ts
  * import { describe, it } from 'vitest'
- * endpointSuite('QUIC', () => ({ clock: systemClock, create: (name, options) => createEndpoint(name, { ...options, listen }) }), { describe, it })
+ * endpointSuite(
+ *   'QUIC',
+ *   () => ({ clock: systemClock, create: (name, options) => createEndpoint(name, { ...options, listen }) }),
+ *   { describe, it },
+ * )
  * ```
- *
- * Throws `ERR_INVALID_OPTION` when `knownFailures` names a case that does not exist.
  */
 export function endpointSuite(
   name: string,

@@ -1,19 +1,19 @@
 import type { ByteStream } from '../../net/endpoint.ts'
 
-/** A sink that remembers what a stream told it, and lets a test wait for it. */
+/** A stream reader that records all data and events, and lets a test wait for them. */
 export interface Recorder {
-  /** Bytes received so far. */
+  /** Number of bytes received so far. */
   readonly received: number
   readonly ended: boolean
-  /** Set by `onClose`. */
+  /** The outcome passed to `onClose`. Undefined while the stream is open. */
   readonly closed: { readonly error: Error | undefined } | undefined
-  /** How often `onClose` was called. */
+  /** Number of calls to `onClose`. */
   readonly closes: number
   readonly drains: number
-  /** Everything received, joined. */
+  /** Returns all received bytes, concatenated. */
   bytes(): Uint8Array
   text(): string
-  /** Settles when `condition` holds; it is looked at after every event of the stream. */
+  /** Resolves when `condition` returns true. It is checked now and after every event of the stream. */
   until(condition: (recorder: Recorder) => boolean): Promise<void>
 }
 
@@ -76,7 +76,10 @@ export function record(stream: ByteStream): Recorder {
   return recorder
 }
 
-/** Sends all of `bytes` in pieces, waiting for room as the contract asks. `recorder` is the one attached to `stream`. */
+/**
+ * Sends all of `bytes` in pieces, waiting for a drain whenever `send` returns false. `recorder` must be attached to
+ * `stream`.
+ */
 export async function sendAll(stream: ByteStream, recorder: Recorder, bytes: Uint8Array, pieceBytes: number = 64 * 1024): Promise<void> {
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     const drains = recorder.drains
@@ -86,7 +89,10 @@ export async function sendAll(stream: ByteStream, recorder: Recorder, bytes: Uin
   }
 }
 
-/** `length` bytes that look random and depend on `seed` (xorshift32), so that a lost, doubled or moved chunk shows. */
+/**
+ * Returns `length` pseudo-random bytes determined by `seed` (xorshift32), so that a test can detect lost, duplicated or
+ * reordered chunks.
+ */
 export function patternBytes(length: number, seed: number): Uint8Array {
   const words = new Uint32Array(Math.ceil(length / 4))
   let x = (seed | 0) === 0 ? 1 : seed | 0

@@ -8,7 +8,7 @@ import type { EndpointBuilder, EndpointCase, Rig } from './types.ts'
 
 export const ECHO = '/mosaik/suite/echo/1.0'
 
-/** Runs one case in the builder's world and closes what it made, also after a failure. */
+/** Runs one case with a builder, and closes the endpoints that the case created, even if it fails. */
 export async function runCase(testCase: EndpointCase, builder: EndpointBuilder, timeFactor: number): Promise<void> {
   const made: Endpoint[] = []
   const rig = createRig(testCase.name, builder, timeFactor, made)
@@ -49,17 +49,17 @@ function createRig(name: string, builder: EndpointBuilder, timeFactor: number, m
   return rig
 }
 
-/** The address of `endpoint` that the suite dials. */
+/** Returns the address at which the suite dials `endpoint`. */
 export function addressOf(endpoint: Endpoint): string {
   const address = endpoint.addresses[0]
   assert.ok(address !== undefined, 'the endpoint has no address')
   return address
 }
 
-/** The same without `/p2p/<id>`. */
+/** Like `addressOf`, but without `/p2p/<id>`. */
 export const plainAddressOf = (endpoint: Endpoint): string => splitAddress(addressOf(endpoint)).address
 
-/** Sends back what comes, ends when the other side ends. */
+/** Serves the echo protocol, which sends back all received data and ends when the peer ends. */
 export function serveEcho(endpoint: Endpoint): void {
   endpoint.handle(ECHO, (stream) => {
     stream.attach({
@@ -73,7 +73,7 @@ export function serveEcho(endpoint: Endpoint): void {
   })
 }
 
-/** Says `text` to an echo server on a new stream and asserts that it comes back, with clean ends. */
+/** Sends `text` to an echo server on a new stream, and asserts that it comes back and that the stream ends cleanly. */
 export async function assertEcho(rig: Rig, from: Endpoint, to: string, text: string): Promise<void> {
   const stream = await rig.wait(from.open(to, ECHO), `an echo stream to ${to}`)
   const recorder = record(stream)
@@ -88,7 +88,7 @@ export async function assertEcho(rig: Rig, from: Endpoint, to: string, text: str
   assert.equal(recorder.closed?.error, undefined)
 }
 
-/** A stream from a new `a` to a new `b`, both ends recorded unless `attachB` is false. */
+/** A stream between two new endpoints. `near` is the end at the dialer `a`, and `far` is the end at `b`. */
 export interface OpenStream {
   readonly a: Endpoint
   readonly b: Endpoint
@@ -96,14 +96,14 @@ export interface OpenStream {
   readonly far: ByteStream
 }
 
-/** Opens a stream from a new endpoint to another, and hands out both ends, not yet attached. */
+/** Creates two endpoints and opens a stream between them. Neither end is attached yet. */
 export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<OpenStream> {
   const [a, b] = [await rig.create(), await rig.create()]
   const [near, far] = await openBoth(rig, a, b, protocol)
   return { a, b, near, far }
 }
 
-/** Opens a stream from `a` to `b` and hands out both ends; `b` must not serve `protocol` yet. */
+/** Opens a stream from `a` to `b` and returns both ends. `b` must not already handle `protocol`. */
 export async function openBoth(rig: Rig, a: Endpoint, b: Endpoint, protocol: string): Promise<[ByteStream, ByteStream]> {
   const accepted = Promise.withResolvers<ByteStream>()
   b.handle(protocol, accepted.resolve)
@@ -115,7 +115,7 @@ export async function openBoth(rig: Rig, a: Endpoint, b: Endpoint, protocol: str
 
 export const closedOf = (recorder: Recorder): Promise<void> => recorder.until((seen) => seen.closed !== undefined)
 
-/** Asserts that `promise` rejects with a MosaikError of one of `codes` within `ms`, and answers it. */
+/** Asserts that `promise` rejects within `ms` with a `MosaikError` that has one of `codes`, and returns the error. */
 export async function assertRejectsWith(
   rig: Rig,
   promise: Promise<unknown>,

@@ -3,53 +3,68 @@ import type { Endpoint } from '../../net/endpoint.ts'
 import type { NetworkSecret } from '../../net/network-secret.ts'
 import type { Clock } from '../../time/clock.ts'
 
-/** The two functions of a test runner that a suite needs; those of vitest and of `node:test` (with its `timeout` option wrapped) fit. */
+/**
+ * The two functions of a test runner that a suite needs. Those of vitest work as they are; `node:test` needs a wrapper
+ * that passes the timeout as an option.
+ */
 export interface SuiteRunner {
   describe(name: string, body: () => void): unknown
   it(name: string, body: () => Promise<void>, timeoutMs?: number): unknown
 }
 
+/** Options that the suite passes to `EndpointBuilder.create`. */
 export interface SuiteEndpointOptions {
-  /** Default: a fresh key. */
+  /** The endpoint's secret key. Default: a new random key. */
   readonly secretKey?: SecretKey
-  /** The secret of the network. Only a builder with `supportsSecret` gets one. */
+  /** The secret of the network. It is only passed to a builder that sets `supportsSecret`. */
   readonly secret?: NetworkSecret
 }
 
-/** One world for one case. Disposed of after the case when it can be. */
+/** Creates the endpoints for one test case. If the builder is disposable, the suite disposes of it after the case. */
 export interface EndpointBuilder extends Partial<AsyncDisposable> {
-  /** The time that the endpoints live in. */
+  /** The clock that the endpoints use. */
   readonly clock: Clock
   /** Starts an endpoint that listens on loopback only. The suite closes it. */
   create(networkName: string, options: SuiteEndpointOptions): Promise<Endpoint>
-  /** True if `create` takes `secret`. The cases of that option are left out otherwise. */
+  /** True if `create` supports `secret`. Otherwise the cases for that option are skipped. */
   readonly supportsSecret?: boolean
-  /** Runs a case. A simulated world lets its time pass meanwhile. Default: just calls it. */
+  /** Runs a case. A simulated world uses this to advance its time meanwhile. Default: calls `program` directly. */
   run?(program: () => Promise<void>): Promise<void>
-  /** Ends an endpoint as `SIGKILL` would: nobody is told. Cases of sudden death are left out without it. */
+  /**
+   * Kills an endpoint like `SIGKILL`, without notifying its peers. Without this method, the cases about crashes are
+   * skipped.
+   */
   kill?(endpoint: Endpoint): void | Promise<void>
 }
 
+/** Options of `endpointSuite`. */
 export interface EndpointSuiteOptions {
-  /** Multiplies every limit. Default 1. */
+  /** Multiplier for all timeouts. Default 1. */
   readonly timeFactor?: number
-  /** Names of cases that this implementation is known to fail; they are left out. A name that no case has is refused. */
+  /**
+   * Names of cases to skip because the implementation is known to fail them. An unknown name throws
+   * `ERR_INVALID_OPTION`.
+   */
   readonly knownFailures?: readonly string[]
 }
 
-/** What a case works with. */
+/** The helpers that each test case receives. */
 export interface Rig {
   readonly clock: Clock
-  /** Starts an endpoint in the network of this case, or in another one. */
+  /** Starts an endpoint in this case's network, or in the one named by `network`. */
   create(options?: SuiteEndpointOptions & { readonly network?: string }): Promise<Endpoint>
-  /** `promise`, but rejects after `ms` (default 5 s) with `what` was waited for. */
+  /**
+   * Awaits `promise`, but rejects after `ms` milliseconds (default 5 s). `what` describes the awaited event in the
+   * error.
+   */
   wait<T>(promise: Promise<T>, what: string, ms?: number): Promise<T>
-  /** Lets `ms` pass, for what must not happen. */
+  /** Waits for `ms` milliseconds, so that a case can assert that something does not happen. */
   quiet(ms: number): Promise<void>
-  /** Only in cases that say `needs: 'kill'`. */
+  /** Kills an endpoint. Available only to cases that declare `needs: 'kill'`. */
   kill(endpoint: Endpoint): Promise<void>
 }
 
+/** One test case of the endpoint suite. */
 export interface EndpointCase {
   readonly name: string
   readonly needs?: 'kill' | 'secret'
