@@ -7,7 +7,13 @@ export interface Lagged {
   readonly missed: number
 }
 
-/** Delivers one sequence of events to any number of readers. Each reader consumes at its own pace. */
+/**
+ * Delivers one sequence of events to any number of readers. Each reader consumes at its own pace.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface Broadcast<T> {
   /** Publishes an event without waiting for readers. Does nothing after `close`. */
   publish(event: T): void
@@ -21,7 +27,13 @@ export interface Broadcast<T> {
   close(): void
 }
 
-/** Options of `createBroadcast`. */
+/**
+ * Options of `createBroadcast`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface BroadcastOptions {
   /** Number of events kept for readers that fall behind, 1 to 2²⁰. */
   readonly backlog: number
@@ -29,7 +41,13 @@ export interface BroadcastOptions {
 
 const MAX_BACKLOG = 2 ** 20
 
-/** Creates a {@link Broadcast}. Throws `ERR_INVALID_OPTION` if `backlog` is out of range. */
+/**
+ * Creates a {@link Broadcast}. Throws `ERR_INVALID_OPTION` if `backlog` is out of range.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createBroadcast<T>(options: BroadcastOptions): Broadcast<T> {
   return new RingBroadcast<T>(check.integer('backlog', options.backlog, { min: 1, max: MAX_BACKLOG }))
 }

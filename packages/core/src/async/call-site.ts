@@ -6,7 +6,13 @@ const CALLED = '\n  called\n'
  */
 const MAX_CAPTURES_PER_TICK = 8
 
-/** The stack trace of a call that the application made into Mosaik. */
+/**
+ * The stack trace of a call that the application made into Mosaik.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface CallSite {
   readonly stack?: string
 }
@@ -17,6 +23,10 @@ let left = MAX_CAPTURES_PER_TICK
  * Captures the stack trace of the application's call to `entry`, for use with `located`. V8 includes the caller in an
  * asynchronous stack trace only if the call is awaited. Returns undefined after 8 captures until the microtask queue
  * next runs, so programs that make many calls do not pay for it.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function callSite(entry: (...args: never[]) => unknown): CallSite | undefined {
   if (left === 0) return undefined
@@ -30,6 +40,10 @@ export function callSite(entry: (...args: never[]) => unknown): CallSite | undef
 /**
  * Appends the application's call site to the stack of a `MosaikError`, and returns the error. Does nothing if the stack
  * already has a call site (one error may reject many calls), or if the error was created within the call itself.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function located<E>(error: E, site: CallSite | undefined): E {
   if (site === undefined || !MosaikError.is(error)) return error
@@ -40,7 +54,13 @@ export function located<E>(error: E, site: CallSite | undefined): E {
   return error
 }
 
-/** Returns a promise that settles like `wait`, and adds the application's call to `entry` to the stack of its error. */
+/**
+ * Returns a promise that settles like `wait`, and adds the application's call to `entry` to the stack of its error.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function traced<T>(wait: Promise<T>, entry: (...args: never[]) => unknown): Promise<T> {
   const site = callSite(entry)
   return site === undefined

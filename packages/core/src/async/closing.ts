@@ -1,4 +1,10 @@
-/** Makes a shutdown idempotent: it runs once, however many callers request it. */
+/**
+ * Makes a shutdown idempotent: it runs once, however many callers request it.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface Closing {
   /** True once `run` has been called. */
   readonly hasBegun: boolean
@@ -9,7 +15,13 @@ export interface Closing {
   run(end: (done: Promise<void>) => Promise<void>): Promise<void>
 }
 
-/** Creates a {@link Closing}. */
+/**
+ * Creates a {@link Closing}.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createClosing(): Closing {
   let done: Promise<void> | undefined
   // `hasBegun` is a field because streams read it for each item, and getters on object literals are slow.

@@ -3,6 +3,10 @@ const MIN_COMPACT_ITEMS = 64
 /**
  * A first-in, first-out queue whose `shift` takes amortized constant time; `Array.prototype.shift` copies a long array.
  * The queue is unbounded, so its owner must limit it.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export interface Fifo<T> {
   readonly length: number
@@ -15,7 +19,13 @@ export interface Fifo<T> {
   toArray(): T[]
 }
 
-/** Creates an empty {@link Fifo}. */
+/**
+ * Creates an empty {@link Fifo}.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createFifo<T>(): Fifo<T> {
   return new ArrayFifo()
 }

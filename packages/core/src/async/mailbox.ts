@@ -2,7 +2,13 @@ import { MosaikError } from '../check/error.ts'
 import { check } from '../check/options.ts'
 import type { WaitOptions } from './watch.ts'
 
-/** Options of `createMailbox`. */
+/**
+ * Options of `createMailbox`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface MailboxOptions {
   /** Maximum number of queued items, 1 to 2²⁰. */
   readonly capacity: number
@@ -10,7 +16,13 @@ export interface MailboxOptions {
   readonly full: 'refuse' | 'drop-oldest'
 }
 
-/** A bounded queue between a producer that must not block and an asynchronous consumer. */
+/**
+ * A bounded queue between a producer that must not block and an asynchronous consumer.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface Mailbox<T> extends AsyncIterable<T> {
   /** Adds an item. Returns false if the mailbox is closed, or is full and has `full: 'refuse'`. */
   push(item: T): boolean
@@ -31,7 +43,13 @@ export interface Mailbox<T> extends AsyncIterable<T> {
 
 const MAX_CAPACITY = 2 ** 20
 
-/** Creates an empty {@link Mailbox}. Throws `ERR_INVALID_OPTION` for an invalid option. */
+/**
+ * Creates an empty {@link Mailbox}. Throws `ERR_INVALID_OPTION` for an invalid option.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createMailbox<T>(options: MailboxOptions): Mailbox<T> {
   return new RingMailbox<T>(options)
 }

@@ -4,6 +4,10 @@ import { MosaikError } from '../check/error.ts'
  * Returns a wrapper for promises that detects a forgotten `await`. `names` are the properties of the resolved object:
  * reading one of them from the promise throws `ERR_NOT_AWAITED` instead of returning undefined. `what` names the call
  * in that error. Wrapping a promise costs 0.1 µs.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function mustAwait(what: string, names: readonly PropertyKey[]): <T>(promise: Promise<T>) => Promise<T> {
   const get = (): never => {

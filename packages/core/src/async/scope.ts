@@ -1,7 +1,13 @@
 import { MosaikError } from '../check/error.ts'
 import { createClosing } from './closing.ts'
 
-/** Ties background tasks and cleanup functions to the lifetime of their owner. */
+/**
+ * Ties background tasks and cleanup functions to the lifetime of their owner.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface Scope extends AsyncDisposable {
   /** Aborts with the reason given to `close` when the scope starts closing. */
   readonly signal: AbortSignal
@@ -22,7 +28,13 @@ export interface Scope extends AsyncDisposable {
   close(reason?: Error): Promise<void>
 }
 
-/** Options of `createScope`. */
+/**
+ * Options of `createScope`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface ScopeOptions {
   /**
    * Called for each failure as it happens. Without this option, up to 100 failures are collected and `close` rejects
@@ -33,7 +45,13 @@ export interface ScopeOptions {
 
 const MAX_ERRORS = 100
 
-/** Creates an open {@link Scope}. */
+/**
+ * Creates an open {@link Scope}.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createScope(options: ScopeOptions = {}): Scope {
   return new WorkScope(options.onError)
 }

@@ -4,6 +4,10 @@ import type { WaitOptions } from './watch.ts'
 /**
  * Returns a promise that settles like `promise`, or rejects with `signal.reason` if the signal aborts first. The abort
  * listener is removed in both cases. After an abort, the outcome of `promise` is ignored.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise
@@ -26,6 +30,10 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
 /**
  * Awaits `wait`. If an `AbortSignal.timeout` aborts it, appends `missing()` to the error's message to say what was
  * being waited for. The error remains the same object as `signal.reason`, because callers compare the two.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export async function explained<T>(wait: Promise<T>, signal: AbortSignal | undefined, missing: () => string): Promise<T> {
   try {
@@ -62,6 +70,10 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number, { signal }: WaitO
  * Runs `work` with a timeout of `ms` milliseconds. On timeout, the signal passed to `work` aborts with the error that
  * `late()` returns, and the returned promise rejects with that error even if `work` ignores the signal. Aborting
  * `options.signal` has the same effect, with that signal's reason.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export async function deadline<T>(
   clock: Pick<Clock, 'after'>,

@@ -1,4 +1,10 @@
-/** Returns the Levenshtein distance: the number of insertions, deletions and substitutions that turn `a` into `b`. */
+/**
+ * Returns the Levenshtein distance: the number of insertions, deletions and substitutions that turn `a` into `b`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {

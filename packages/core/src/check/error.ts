@@ -70,7 +70,13 @@ export class MosaikError extends Error {
   }
 }
 
-/** Returns the `ERR_CLOSED` for a call on a closed object. `what` names the object, as in `the producer of ticks`. */
+/**
+ * Returns the `ERR_CLOSED` for a call on a closed object. `what` names the object, as in `the producer of ticks`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function closedError(what: string, detail?: ErrorDetail): MosaikError {
   return new MosaikError(
     'ERR_CLOSED',
@@ -82,6 +88,10 @@ export function closedError(what: string, detail?: ErrorDetail): MosaikError {
 /**
  * Returns the error for a value created by another installed copy of Mosaik. `what` names the value, as in
  * `the secret key`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function otherCopyError(what: string): MosaikError {
   return new MosaikError(
@@ -93,6 +103,10 @@ export function otherCopyError(what: string): MosaikError {
 /**
  * Asserts an invariant. Throws `ERR_ASSERTION` if `condition` is falsy, which indicates a bug in Mosaik. Never use it
  * to validate data from peers.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new MosaikError('ERR_ASSERTION', `broken invariant: ${message}; please report this`)

@@ -2,7 +2,13 @@ import type { WaitOptions } from '../async/watch.ts'
 import { type Logger, warnOnce } from '../log/logger.ts'
 import { editDistance } from './edit-distance.ts'
 
-/** The valid names of one kind of options object. */
+/**
+ * The valid names of one kind of options object.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface OptionNames {
   /** The function or option that takes this object, as shown in warnings: `createNetwork`, `discovery.dht`. */
   readonly of: string
@@ -20,6 +26,10 @@ const MAX_TYPOS = 2
 /**
  * Declares the names of an options object for `warnUnknownOptions`. The compiler checks that they match the keys of `O`
  * exactly.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function optionNames<O extends object>(
   of: string,
@@ -35,6 +45,10 @@ export function optionNames<O extends object>(
 /**
  * Logs a warning for each unknown option in `given`, once per logger, and suggests the name that was probably meant. An
  * unknown option is ignored instead of rejected, because programs may pass one object to several calls.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unknown): void {
   if (typeof given !== 'object' || given === null || Array.isArray(given)) return // not an options object; the caller validates that
@@ -48,7 +62,13 @@ export function warnUnknownOptions(logger: Logger, kind: OptionNames, given: unk
   }
 }
 
-/** The names of {@link WaitOptions}, for `warnUnknownOptions`. */
+/**
+ * The names of {@link WaitOptions}, for `warnUnknownOptions`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export const waitNames: OptionNames = optionNames<WaitOptions>('a wait', { signal: true }, { timeout: 'signal: AbortSignal.timeout(ms)' })
 
 function advice(kind: OptionNames, name: string): string {

@@ -17,6 +17,10 @@ type Missing<D> = Extract<D, undefined>
 /**
  * Validators for the options of public functions. Each has the form `check.<kind>(name, value, rule)`. It returns the
  * effective value, or throws `ERR_INVALID_OPTION` with the option's name, the given value and the allowed values.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export const check = {
   /** Checks a duration and returns it in milliseconds. `min` (default 0), `max` and `default` are durations too. */

@@ -51,7 +51,13 @@ function newestLogger(): Logger | undefined {
   return newest
 }
 
-/** Returns the logger for a component, such as `mosaik:discovery`, or `logger` itself if it has no `forComponent`. */
+/**
+ * Returns the logger for a component, such as `mosaik:discovery`, or `logger` itself if it has no `forComponent`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function componentLogger(logger: Logger, name: string): Logger {
   if (logger !== silentLogger) newest = logger
   return logger.forComponent?.(name) ?? logger
@@ -94,6 +100,10 @@ export interface LateWarningOptions {
 /**
  * Logs a warning once if a wait is still pending after 10 s. If the node has no peers, the warning says that instead.
  * Returns a function that cancels the timer.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function warnWhenLate({ clock, logger, isAlone, what }: LateWarningOptions): () => void {
   return clock.after(LATE_MS, () => {

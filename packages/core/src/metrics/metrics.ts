@@ -56,7 +56,13 @@ export interface MetricsScope extends Metrics {
   close(): void
 }
 
-/** Returns `metrics.scope()`. If `metrics` does not support scopes, returns a scope whose `close` removes nothing. */
+/**
+ * Returns `metrics.scope()`. If `metrics` does not support scopes, returns a scope whose `close` removes nothing.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function metricsScope(metrics: Metrics): MetricsScope {
   if (metrics.scope !== undefined) return metrics.scope()
   return {

@@ -79,7 +79,13 @@ export function readAddress(text: string): ReadAddress {
   return { wanted: `an address like /ip4/127.0.0.1/udp/${EXAMPLE_PORT}/quic-v1` }
 }
 
-/** Parses a dial target: a peer id, `host:port`, or a multiaddr that `readAddress` accepts. */
+/**
+ * Parses a dial target: a peer id, `host:port`, or a multiaddr that `readAddress` accepts.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function readTarget(text: string): ReadAddress {
   const peer = readPeerId(text)
   if (peer !== undefined) return { address: peer }
@@ -92,7 +98,13 @@ export function readTarget(text: string): ReadAddress {
   return id === undefined ? { wanted: 'an address with a peer id after /p2p/' } : { address: text.replace(suffix, `/p2p/${id}`) }
 }
 
-/** Expands `host:port` to its TLS and QUIC multiaddrs. Any other string is returned unchanged, as a list of one. */
+/**
+ * Expands `host:port` to its TLS and QUIC multiaddrs. Any other string is returned unchanged, as a list of one.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function dialAddresses(target: string): readonly [string, ...string[]] {
   const [, ip6, host = '', port, suffix = ''] = DIAL_SHORTHAND.exec(target) ?? []
   if (port === undefined) return [target]
@@ -104,6 +116,10 @@ export function dialAddresses(target: string): readonly [string, ...string[]] {
  * Expands a port to the multiaddrs to listen on: QUIC, and TCP, which also accepts TLS. `ip:port` selects one
  * interface; a port alone selects each of `wildcards`, such as `0.0.0.0` and `::`. Any other string is returned
  * unchanged, as a list of one.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function listenAddresses(text: string, wildcards: readonly string[]): readonly string[] {
   const [, ip4, ip6, port] = LISTEN_SHORTHAND.exec(text) ?? []
@@ -113,7 +129,13 @@ export function listenAddresses(text: string, wildcards: readonly string[]): rea
   return prefixes.flatMap((prefix) => [`${prefix}/udp/${Number(port)}/quic-v1`, `${prefix}/tcp/${Number(port)}`])
 }
 
-/** Parses a peer id written in base58 or as a CID. Returns undefined if `text` is not a peer id. */
+/**
+ * Parses a peer id written in base58 or as a CID. Returns undefined if `text` is not a peer id.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function readPeerId(text: string): PeerId | undefined {
   if (isPeerId(text)) return text
   if (!/^[bkz][0-9a-zA-Z]{40,}$/.test(text)) return undefined

@@ -1,18 +1,36 @@
 import type { PeerId } from '../id/types.ts'
 
-/** Maximum numbers of concurrent inbound requests of a protocol, in total and per peer. */
+/**
+ * Maximum numbers of concurrent inbound requests of a protocol, in total and per peer.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface InboundLimits {
   readonly total: number
   readonly perPeer: number
 }
 
-/** Limits concurrent inbound requests, so that one peer cannot exhaust a node's capacity. */
+/**
+ * Limits concurrent inbound requests, so that one peer cannot exhaust a node's capacity.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface InboundGate {
   /** Takes a slot for `peer` and returns a function that releases it. Returns undefined if a limit has been reached. */
   enter(peer: PeerId): (() => void) | undefined
 }
 
-/** Creates an {@link InboundGate} with these limits. */
+/**
+ * Creates an {@link InboundGate} with these limits.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createInboundGate(limits: InboundLimits): InboundGate {
   return new CountingGate(limits)
 }

@@ -72,6 +72,10 @@ export function createNetworkSecrets(options: { readonly secret?: NetworkSecret 
 /**
  * Returns true for the `ERR_DIFFERENT_NETWORK` that is caused by a peer with the same network name but no secret in
  * common with this node.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function isSecretMismatch(error: unknown): boolean {
   return MosaikError.is(error, 'ERR_DIFFERENT_NETWORK') && error.message.endsWith(WHERE)
@@ -84,6 +88,10 @@ export function isSecretMismatch(error: unknown): boolean {
  *
  * Throws `ERR_INVALID_OPTION` if the current secret is empty, is `none`, or is missing while a previous one is set: a
  * deployment that lost its secret must not start an open network.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function secretOfTexts(current: string | undefined, previous: string | undefined): NetworkSecret | undefined {
   const hasPrevious = previous !== undefined && previous !== ''

@@ -1,9 +1,21 @@
-/** Returns the value of an environment variable, or undefined if it is unset or empty. */
+/**
+ * Returns the value of an environment variable, or undefined if it is unset or empty.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function systemVariable(name: string): string | undefined {
   return process.env[name] || undefined
 }
 
-/** Returns all environment variables, including empty ones. */
+/**
+ * Returns all environment variables, including empty ones.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function systemEnvironment(): Readonly<Record<string, string | undefined>> {
   return process.env
 }

@@ -1,4 +1,10 @@
-/** A signal that asks the process to stop, and its arrival time in milliseconds on the monotonic clock. */
+/**
+ * A signal that asks the process to stop, and its arrival time in milliseconds on the monotonic clock.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface StopRequest {
   readonly signal: 'SIGINT' | 'SIGTERM'
   readonly at: number
@@ -10,6 +16,10 @@ const SAME_WITHIN_MS = 300
 /**
  * Returns true if `next` is a duplicate of `first`. The terminal sends a signal to both a runner such as pnpm and its
  * script, and the runner forwards it again.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function isRepeatedSignal(first: StopRequest, next: StopRequest): boolean {
   return next.signal === first.signal && next.at - first.at < SAME_WITHIN_MS
@@ -27,6 +37,10 @@ let first: StopRequest | undefined
  * have finished, the process exits, unless the program has its own listener for that signal; the task's argument
  * `willExit` says which applies. A task that rejects sets the exit code to 1. A second signal exits immediately with
  * code 1.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function onStopSignal(task: (willExit: boolean) => Promise<void>): () => void {
   // The handler is prepended, so that its count of listeners still includes those added with `once`.

@@ -1,14 +1,26 @@
 import { MosaikError } from '../check/error.ts'
 import type { Expiration, Ticket, TicketHolder, TicketValidator } from './ticket.ts'
 
-/** A cache of successful validations, owned by the caller of `validateTickets`. See `createTicketCache`. */
+/**
+ * A cache of successful validations, owned by the caller of `validateTickets`. See `createTicketCache`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface TicketCache {
   /** Returns the cached expiration, or undefined if there is none or it has passed. */
   get(validator: TicketValidator, ticket: Ticket, holder: TicketHolder): Expiration | undefined
   set(validator: TicketValidator, ticket: Ticket, holder: TicketHolder, expiration: Expiration): void
 }
 
-/** Options of `createTicketCache`. */
+/**
+ * Options of `createTicketCache`.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface TicketCacheOptions {
   /** Maximum number of cached results. The least recently used one is evicted first. Default 4096. */
   readonly capacity?: number
@@ -21,6 +33,10 @@ const SHOWN_REASONS = 5
  * Creates a cache of accepted tickets, keyed by validator, ticket, peer and network, so that a signature is verified
  * once instead of at every change of the catalog. Rejections are not cached, because a ticket may become valid later
  * (`nbf`) and rejected peers are rarely checked again.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function createTicketCache({ capacity = CAPACITY }: TicketCacheOptions = {}): TicketCache {
   const results = new Map<string, Expiration>()

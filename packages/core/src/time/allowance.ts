@@ -1,4 +1,10 @@
-/** A token-bucket rate limiter. Times are milliseconds on the monotonic clock. */
+/**
+ * A token-bucket rate limiter. Times are milliseconds on the monotonic clock.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface Allowance {
   /** Takes one token. */
   spend(now: number): void
@@ -8,7 +14,13 @@ export interface Allowance {
   nextAt(): number
 }
 
-/** Creates a token bucket that holds `burst` tokens and gains one every `everyMs` milliseconds. */
+/**
+ * Creates a token bucket that holds `burst` tokens and gains one every `everyMs` milliseconds.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createAllowance(burst: number, everyMs: number): Allowance {
   /** Time at which the bucket is full again. */
   let fullAt = Number.NEGATIVE_INFINITY

@@ -1,6 +1,12 @@
 import type { Prng } from '../random/prng.ts'
 
-/** Parameters of an exponential backoff. */
+/**
+ * Parameters of an exponential backoff.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export interface BackoffPolicy {
   /** First delay, in milliseconds. */
   readonly initial: number
@@ -15,6 +21,10 @@ export interface BackoffPolicy {
 /**
  * Yields an endless sequence of exponentially growing delays in milliseconds. The jitter keeps many nodes from retrying
  * at the same moment.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function* backoff(policy: BackoffPolicy, prng: Prng): Generator<number, never, void> {
   let delay = Math.min(policy.initial, policy.max)

@@ -20,10 +20,10 @@ import {
 import type { EndpointCase, Rig } from './types.ts'
 
 const TALK = '/mosaik/suite/talk/1.0'
-/** A killed peer is noticed within 4 s; a busy machine gets some more. */
+/** Time allowed for detecting a killed peer: the expected 4 s, plus a margin for busy machines. */
 const NOTICED_MS = 8000
 
-/** The life of a connection and of an endpoint. */
+/** Cases for the lifecycle of connections and endpoints. */
 export const connectionCases: readonly EndpointCase[] = [
   {
     name: 'simultaneous dials end in one connection, and streams survive',
@@ -147,7 +147,7 @@ export const connectionCases: readonly EndpointCase[] = [
       const [a, b, gone] = [await rig.create(), await rig.create(), await rig.create()]
       const dead = addressOf(gone)
       await rig.wait(gone.close(), 'the close')
-      // Called in one turn: some transports refuse a dead address at once.
+      // Called in the same event-loop iteration, because some transports reject a dead address immediately.
       const calls = [a.open(dead, ECHO), a.connect(addressOf(b)), a.connections.changed()]
       const cut = Promise.all(calls.map((call) => assertRejectsWith(rig, call, 'ERR_CLOSED')))
       await rig.wait(Promise.all([a.close(), a.close(), cut]), 'the close')
@@ -201,7 +201,7 @@ export const connectionCases: readonly EndpointCase[] = [
 interface TenStreams {
   readonly a: Endpoint
   readonly b: Endpoint
-  /** The ten ends at `a`, then the ten at `b`. */
+  /** Returns recorders for ten streams: first the ends at `a`, then the ends at `b`. */
   readonly recorders: readonly ReturnType<typeof record>[]
 }
 

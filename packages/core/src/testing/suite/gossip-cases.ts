@@ -7,7 +7,7 @@ import type { EndpointCase, Rig } from './types.ts'
 
 const TOPIC = '/mosaik/suite/topic/1.0'
 
-/** Gossip over the connections there are. */
+/** Cases for gossip. */
 export const gossipCases: readonly EndpointCase[] = [
   {
     name: 'gossip from a leaf reaches all five on a hub, once, and not itself',
@@ -16,7 +16,7 @@ export const gossipCases: readonly EndpointCase[] = [
       const leaf = members[1] as Member
       const news = Buffer.from('news')
       leaf.topic.publish(news)
-      news.fill(0) // the topic has made a copy
+      news.fill(0) // `publish` must have copied the bytes
       const others = members.filter((member) => member !== leaf)
       await rig.wait(Promise.all(others.map((member) => member.heard((texts) => texts.includes('news')))), 'the news at all', 12_000)
       await rig.quiet(500)
@@ -87,7 +87,10 @@ interface Member {
   heard(condition: (texts: readonly string[]) => boolean): Promise<void>
 }
 
-/** A hub and `leaves` connected to it and to nobody else, all in the topic and aware of it. The hub comes first. */
+/**
+ * Creates a star of one hub and `leaves` nodes, and waits until all have joined the topic and see their neighbours. The
+ * hub is first in the result.
+ */
 async function hub(rig: Rig, leaves: number, judge?: (text: string) => GossipVerdict): Promise<Member[]> {
   const members: Member[] = []
   for (let i = 0; i <= leaves; i++) members.push(member(await rig.create(), i === 0 ? judge : undefined))

@@ -5,10 +5,10 @@ import { addressOf, assertRejectsWith, assertEcho, ECHO, isConnected, plainAddre
 import type { EndpointCase, Rig } from './types.ts'
 
 const UNREACHABLE = ['ERR_UNREACHABLE', 'ERR_TIMEOUT']
-/** The deadline of `open` is 10 s; nothing may take longer. */
+/** Time allowed for a failing `open`, whose own timeout is 10 s. */
 const OPEN_MS = 12_000
 
-/** Addresses, dialling, verification and refusals. */
+/** Cases for addresses, dialling, verification and rejected connections. */
 export const openCases: readonly EndpointCase[] = [
   {
     name: 'a stream carries bytes both ways and ends cleanly',

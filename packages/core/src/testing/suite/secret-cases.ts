@@ -6,7 +6,7 @@ import type { EndpointCase, Rig } from './types.ts'
 const OLD = 'the old secret of the suite'
 const NEW = 'the new secret of the suite'
 
-/** The option `secret`. */
+/** Cases for the `secret` option. */
 export const secretCases: readonly EndpointCase[] = [
   {
     name: 'nodes with a secret in common connect, in either direction',

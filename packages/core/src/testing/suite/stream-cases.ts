@@ -6,7 +6,7 @@ import type { EndpointCase, Rig } from './types.ts'
 
 const MIB = 1024 * 1024
 
-/** What a byte stream promises. */
+/** Cases for the guarantees of `ByteStream`. */
 export const streamCases: readonly EndpointCase[] = [
   {
     name: 'both ends know the peer, the protocol and the direction',
@@ -23,7 +23,7 @@ export const streamCases: readonly EndpointCase[] = [
       const sender = record(near)
       const early = Buffer.from('early')
       near.send(early)
-      early.fill(0) // the stream has made a copy
+      early.fill(0) // `send` must have copied the bytes
       near.end()
       await rig.quiet(200)
       const reader = record(far)
@@ -234,7 +234,7 @@ export const streamCases: readonly EndpointCase[] = [
   },
 ]
 
-/** `from` sends and aborts; `to` must learn of a reset, and of no end. */
+/** Sends from `from` and aborts, then asserts that `to` sees a reset and not a clean end. */
 async function assertReset(rig: Rig, from: ByteStream, to: ByteStream): Promise<void> {
   const [here, there] = [record(from), record(to)]
   to.send(new TextEncoder().encode('begin'))
@@ -252,7 +252,7 @@ async function assertReset(rig: Rig, from: ByteStream, to: ByteStream): Promise<
   assert.deepEqual([here.closes, there.closes], [1, 1])
 }
 
-/** A handler that throws may be seen as a refused open or as a reset. */
+/** Asserts that a stream whose handler throws fails, either as a rejected `open` or as a reset. */
 async function thrownAt(opening: Promise<ByteStream>): Promise<void> {
   const stream = await opening.catch(() => undefined)
   if (stream === undefined) return
