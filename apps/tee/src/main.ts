@@ -2,11 +2,11 @@
 /** The program: inspects and verifies evidence of trusted execution environments, fetches what that takes, and makes some. */
 import { runProgram } from '@mosaik/cli'
 import type { Program } from '@mosaik/cli'
-import { collateral } from './collateral.ts'
-import { image } from './image.ts'
-import { inspect } from './inspect.ts'
-import { quote } from './quote.ts'
-import { verify } from './verify.ts'
+import { collateral } from './commands/collateral.ts'
+import { image } from './commands/image.ts'
+import { inspect } from './commands/inspect.ts'
+import { quote } from './commands/quote.ts'
+import { verify } from './commands/verify.ts'
 
 const program: Program = {
   name: 'mosaik-tee',

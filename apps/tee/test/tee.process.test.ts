@@ -13,7 +13,7 @@ import { firmwareOf, kernelOf } from '../../../packages/tee-image/test/support/f
 import { debOf } from '../../../packages/tee-image/test/support/packages.ts'
 import { pcsOf } from '../../../packages/tee/test/support/services.ts'
 import { tdxCollateral, vector } from '../../../packages/tee/test/vectors.ts'
-import { writeBundle } from '../../../packages/tee/src/wire/bundle.ts'
+import { writeBundle } from '../../../packages/tee/src/wire/collateral.ts'
 
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))

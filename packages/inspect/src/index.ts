@@ -15,7 +15,7 @@
  */
 export { inspect } from './client.ts'
 export { createInspector } from './inspector.ts'
-export { VISITOR_TAG } from './logic/history.ts'
+export { VISITOR_TAG } from './logic/event-history.ts'
 export { withRates } from './logic/rates.ts'
 export type {
   ChannelReport, CollectionDefinition, CollectionReport, DiskReport, GroupEventReport, GroupReport, HistoryEvent, LinkReport, MemberReport,

@@ -1,7 +1,7 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import { expect, test } from 'vitest'
-import { History } from '../src/logic/history.ts'
+import { History } from '../src/logic/event-history.ts'
 
 function entry(label: string, parts: Partial<PeerEntry> = {}): PeerEntry {
   const facts = { peerId: peerIdOf(secretKey(label)), about: { label }, startedAt: 0, updatedAt: 0, signed: true }

@@ -4,7 +4,7 @@ import { peerIdOf, secretKey } from '@mosaik/core'
 import { withRates } from '@mosaik/inspect'
 import type { GroupReport, NodeReport, StreamReport } from '@mosaik/inspect'
 import { describe, expect, test } from 'vitest'
-import { linkTo } from '../src/logic/link.ts'
+import { linkTo } from '../src/driver/reporter.ts'
 import { MAX_REPORT_BYTES } from '../src/wire/protocol.ts'
 import { decodeReport, encodeReport } from '../src/wire/report.ts'
 

@@ -1,10 +1,8 @@
-import { createPublicKey } from 'node:crypto'
 import fc from 'fast-check'
+import { createPublicKey } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { decompressed, unpackPackage } from '../src/driver/unpack.ts'
-import { choosePackages } from '../src/logic/packages.ts'
-import type { Listed } from '../src/logic/packages.ts'
-import { compareVersions } from '../src/logic/versions.ts'
+import { choosePackages, compareVersions, type Listed } from '../src/logic/packages.ts'
 import { verifiedText } from '../src/wire/clearsigned.ts'
 import { apkOf, debOf } from './support/packages.ts'
 

@@ -1,25 +1,10 @@
 import { check, componentLogger, createScope, createWatch, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
-import type { Clock, Duration, Logger, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
+import type { Clock, Duration, Logger, Metrics, Ticket, WaitOptions, Watch } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
-import type { CollateralStore } from './collateral.ts'
-import { keepRenewed, makeTicket } from './driver/keeper.ts'
+import { keepRenewed, makeTicket } from './driver/ticket-renewal.ts'
 import { checkNames } from './logic/options.ts'
-import type { Evidence, Platform } from './types.ts'
+import type { CollateralStore, Evidence, QuoteProvider, TicketBoard } from './types.ts'
 import { copyOfEvidence } from './wire/copies.ts'
-
-/** Produces evidence about the guest that this program runs in. */
-export interface QuoteProvider {
-  readonly platform: Platform
-  /** `reportData` is included in the evidence. It must be 64 bytes; anything else rejects with `ERR_INVALID_OPTION`. */
-  quote(reportData: Uint8Array, options?: WaitOptions): Promise<Evidence>
-}
-
-/** The part of `@mosaik/discovery` that `attest` uses: `network.discovery` is one. */
-export interface TicketBoard {
-  readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
-  replaceTicket(ticket: Ticket): void
-  removeTicket(id: UniqueId): void
-}
 
 export interface AttestOptions extends WaitOptions {
   provider: QuoteProvider

@@ -1,15 +1,13 @@
 import { compareBytes, MosaikError } from '@mosaik/core'
-import { isSecured } from './logic/cca/lifecycle.ts'
+import { isSecured } from './logic/cca-lifecycle.ts'
 import { checkMeasurements } from './logic/criteria.ts'
 import { checkNames } from './logic/options.ts'
-import { checkCcaPolicy } from './logic/policy.ts'
-import type { CcaRules } from './logic/policy.ts'
+import { type CcaRules, checkCcaPolicy } from './logic/policy.ts'
 import { refuseCca } from './logic/refusal.ts'
 import { platformKey, realmKey, realmKeyHash } from './pki/cca-keys.ts'
 import { isRawSignature } from './pki/signature.ts'
 import type { CcaPolicy, CcaVerdict } from './types.ts'
-import { readCcaToken } from './wire/cca-token.ts'
-import type { CcaPlatform } from './wire/cca-token.ts'
+import { type CcaPlatform, readCcaToken } from './wire/cca-token.ts'
 
 /**
  * Verifies an Arm CCA token: the platform's claims with a key from the policy, the realm's claims with the key that the platform attests. Synchronous; makes no

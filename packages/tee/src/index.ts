@@ -15,10 +15,9 @@
  * @module
  */
 export { attest } from './attest.ts'
-export type { Attestation, AttestOptions, QuoteProvider, TicketBoard } from './attest.ts'
+export type { Attestation, AttestOptions } from './attest.ts'
 export { verifyCcaToken } from './cca.ts'
 export { createCollateralStore } from './collateral.ts'
-export type { CollateralLookup, CollateralSource, CollateralStore, CollateralStoreOptions } from './collateral.ts'
 export { amdKds } from './driver/kds.ts'
 export type { AmdKdsOptions } from './driver/kds.ts'
 export { intelPcs } from './driver/pcs.ts'
@@ -39,10 +38,15 @@ export type {
   CcaPolicy,
   CcaVerdict,
   Collateral,
+  CollateralLookup,
+  CollateralSource,
+  CollateralStore,
+  CollateralStoreOptions,
   Criteria,
   Evidence,
   Inspection,
   Platform,
+  QuoteProvider,
   SnpCollateral,
   SnpMeasurements,
   SnpPolicy,
@@ -57,6 +61,7 @@ export type {
   TeeClaims,
   TeeRefusal,
   TeeRefusalReason,
+  TicketBoard,
 } from './types.ts'
 export { teeValidator } from './validator.ts'
 export type { TeeValidatorOptions } from './validator.ts'

@@ -1,9 +1,17 @@
 import { check, MosaikError } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
-import type { QuoteProvider } from './attest.ts'
 import { inspectEvidence } from './inspect.ts'
 import { checkTexts } from './logic/options.ts'
-import type { CcaMeasurements, CcaPolicy, Platform, SnpMeasurements, SnpPolicy, TdxMeasurements, TdxPolicy } from './types.ts'
+import type {
+  CcaMeasurements,
+  CcaPolicy,
+  Platform,
+  QuoteProvider,
+  SnpMeasurements,
+  SnpPolicy,
+  TdxMeasurements,
+  TdxPolicy,
+} from './types.ts'
 
 /** The registers to compare, and any other fields of a policy for this guest's platform. CCA requires `keys`. */
 export type OwnPolicyOptions = WaitOptions &

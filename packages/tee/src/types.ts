@@ -1,4 +1,4 @@
-import type { NetworkId, PeerId } from '@mosaik/core'
+import type { Clock, Logger, Metrics, NetworkId, PeerId, Ticket, UniqueId, WaitOptions } from '@mosaik/core'
 
 /** Kinds of trusted execution environments: Intel TDX, AMD SEV-SNP, Arm CCA. */
 export type Platform = 'tdx' | 'snp' | 'cca'
@@ -303,4 +303,60 @@ export interface TeeClaims {
   /** Time at which the evidence was requested, by the guest's clock. */
   readonly quotedAt: number
   readonly expiresAt: number
+}
+
+/** Produces evidence about the guest that this program runs in. */
+export interface QuoteProvider {
+  readonly platform: Platform
+  /** `reportData` is included in the evidence. It must be 64 bytes; anything else rejects with `ERR_INVALID_OPTION`. */
+  quote(reportData: Uint8Array, options?: WaitOptions): Promise<Evidence>
+}
+
+/** The part of `@mosaik/discovery` that `attest` uses: `network.discovery` is one. */
+export interface TicketBoard {
+  readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
+  replaceTicket(ticket: Ticket): void
+  removeTicket(id: UniqueId): void
+}
+
+/** Synchronous lookup of collateral. */
+export interface CollateralLookup {
+  /** Returns undefined when none is known. */
+  find(evidence: Evidence): Collateral | undefined
+}
+
+/** Fetches collateral for one platform: `intelPcs()`, `amdKds()`, or your own implementation. */
+export interface CollateralSource {
+  readonly platform: Platform
+  /** Rejects with `ERR_UNREACHABLE`, naming the service and the cause. */
+  fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
+}
+
+/** Collateral in memory, by machine type. Fetches what is missing, and refreshes an entry after half of its validity. */
+export interface CollateralStore extends CollateralLookup, AsyncDisposable {
+  /** If nothing is known and a source exists, starts a fetch in the background and returns undefined. */
+  find(evidence: Evidence): Collateral | undefined
+  /**
+   * Returns the entry in memory, after fetching it if it is missing or due for a refresh. If all sources fail and no valid entry exists, rejects with
+   * `ERR_UNREACHABLE`, naming the service and the cause.
+   */
+  fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
+  /** All entries as one file, for the `bundle` option on a machine without a network. */
+  export(): Uint8Array
+  /** Cancels running fetches. `find` continues to return entries in memory. Idempotent. */
+  close(): Promise<void>
+}
+
+export interface CollateralStoreOptions {
+  /** Tried in this order, until one returns collateral that is valid and newer than the store's. Default: none, so the store makes no requests. */
+  readonly sources?: readonly CollateralSource[]
+  /** Output of another store's `export()`. */
+  readonly bundle?: Uint8Array
+  /** Directory that keeps the entries across restarts. Default: memory only. */
+  readonly directory?: string
+  /** Default: the system's. */
+  readonly clock?: Pick<Clock, 'now' | 'after'>
+  readonly logger?: Logger
+  /** Counts `mosaik.tee.collateral.fetches{result}`. */
+  readonly metrics?: Metrics
 }

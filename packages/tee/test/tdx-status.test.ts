@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest'
-import { converge } from '../src/logic/tdx/converge.ts'
-import { relaunched } from '../src/logic/tdx/relaunch.ts'
+import { converge, relaunched } from '../src/logic/tdx-tcb.ts'
 import type { PublishedStatus } from '../src/wire/signed-json.ts'
 
 // Intel's tables, written out.

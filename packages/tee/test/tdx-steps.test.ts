@@ -1,10 +1,8 @@
-import { verifyTdxQuote } from '@mosaik/tee'
-import type { TdxCollateral, TdxMeasurements, TdxPolicy } from '@mosaik/tee'
+import { type TdxCollateral, type TdxMeasurements, type TdxPolicy, verifyTdxQuote } from '@mosaik/tee'
 import { describe, expect, it } from 'vitest'
 import { newKey } from '../src/testing/der.ts'
-import { createIntelMachine, createIntelVendor } from '../src/testing/mock-intel.ts'
-import type { IntelChanges, IntelRole } from '../src/testing/mock-intel.ts'
-import { momentText } from '../src/wire/moments.ts'
+import { createIntelMachine, createIntelVendor, type IntelChanges, type IntelRole } from '../src/testing/mock-intel.ts'
+import { momentText } from '../src/wire/timestamps.ts'
 import { refusalOf } from './vectors.ts'
 
 // Every step of the verification, with evidence in which everything else holds: without the step it would pass.

@@ -1,5 +1,5 @@
 import type { Discovery } from '@mosaik/discovery'
-import { History } from '../logic/history.ts'
+import { History } from '../logic/event-history.ts'
 import type { Inspected } from '../types.ts'
 
 /** Returns a history that follows the catalog and the groups of a node until the signal aborts. */

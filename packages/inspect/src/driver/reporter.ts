@@ -1,10 +1,8 @@
-import { deadline, MosaikError } from '@mosaik/core'
-import type { GroupId, PeerId } from '@mosaik/core'
 import type { CollectionDescription } from '@mosaik/collections'
+import { type ConnectionInfo, deadline, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
 import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
-import type { History } from '../logic/history.ts'
-import { linkTo } from '../logic/link.ts'
+import type { History } from '../logic/event-history.ts'
 import { withoutGroupNames } from '../logic/withheld-names.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
@@ -146,4 +144,23 @@ export class Reporter {
 
 function trafficOf({ datums, bytes, dropped }: StreamDescription['stats']): Traffic {
   return { items: datums, bytes, dropped }
+}
+
+/** What the address of a connection tells of it. */
+export function linkTo(peerId: PeerId, connection: ConnectionInfo | undefined, rtt: number | undefined): LinkReport {
+  const address = connection?.address
+  return {
+    peerId,
+    address,
+    transport: address === undefined ? 'other' : address.includes('/quic') ? 'quic' : address.includes('/tcp/') ? 'tcp' : 'other',
+    relay: relayIn(address),
+    direction: connection?.direction,
+    rtt,
+  }
+}
+
+/** A relayed address is that of the relay and `/p2p-circuit`. */
+function relayIn(address = ''): PeerId | undefined {
+  const id = /\/p2p\/([^/]+)\/p2p-circuit/.exec(address)?.[1]
+  return isPeerId(id) ? id : undefined
 }

@@ -1,6 +1,6 @@
 import type { DisplacedText } from '@mosaik/collections'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
-import { MAX_HISTORY } from '../logic/history.ts'
+import { MAX_HISTORY } from '../logic/event-history.ts'
 import { MAX_ITEMS, MAX_NAME, MAX_PEERS, MAX_TEXT, withinLimits } from '../logic/limits.ts'
 import type {
   ChannelReport, CollectionReport, DiskReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeFacts, NodeReport, ReportList,

@@ -1,7 +1,9 @@
-import { createHash } from 'node:crypto'
-import { gunzipSync, zstdDecompressSync } from 'node:zlib'
-import { unpackTar } from 'modern-tar'
 import xz from 'xz-decompress'
+import { createHash } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { gunzipSync, zstdDecompressSync } from 'node:zlib'
+import { MosaikError } from '@mosaik/core'
+import { unpackTar } from 'modern-tar'
 import { readPkgInfo } from '../wire/apk-index.ts'
 import { readControl } from '../wire/apt-index.ts'
 import { readAr } from '../wire/ar.ts'
@@ -81,4 +83,13 @@ function pathOf(name: string): string {
     .split('/')
     .filter((part) => part !== '' && part !== '.')
     .join('/')
+}
+
+/** Files of a tar archive, which may be compressed with gzip, zstd or xz, by their path without a leading slash. */
+export async function readRootfs(path: string): Promise<Map<string, FileEntry>> {
+  try {
+    return await readTar(await decompressed(await readFile(path)))
+  } catch (cause) {
+    throw new MosaikError('ERR_INVALID_OPTION', `base.rootfs cannot be read as a tar archive: ${(cause as Error).message}`, { cause })
+  }
 }

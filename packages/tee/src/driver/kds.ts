@@ -1,12 +1,11 @@
 import { check } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
-import type { CollateralSource } from '../collateral.ts'
 import { checkNames } from '../logic/options.ts'
 import { refuseSnp } from '../logic/refusal.ts'
 import { readCertificate } from '../pki/certificate.ts'
 import { snpChipType } from '../pki/collateral-key.ts'
 import type { SnpChipType } from '../pki/collateral-key.ts'
-import type { Evidence, SnpCollateral } from '../types.ts'
+import type { CollateralSource, Evidence, SnpCollateral } from '../types.ts'
 import { Service, SERVICE_OPTIONS } from './service.ts'
 import type { ServiceOptions } from './service.ts'
 

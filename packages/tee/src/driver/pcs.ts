@@ -1,9 +1,8 @@
 import { check, MosaikError } from '@mosaik/core'
 import type { WaitOptions } from '@mosaik/core'
-import type { CollateralSource } from '../collateral.ts'
 import { checkNames } from '../logic/options.ts'
 import { tdxMachineType } from '../pki/collateral-key.ts'
-import type { Evidence, TdxCollateral } from '../types.ts'
+import type { CollateralSource, Evidence, TdxCollateral } from '../types.ts'
 import { Service, SERVICE_OPTIONS } from './service.ts'
 import type { Document, ServiceOptions } from './service.ts'
 

@@ -1,7 +1,7 @@
 import { abortable, check, MosaikError, sleep } from '@mosaik/core'
 import type { Clock, Duration, Http, HttpAnswer } from '@mosaik/core'
 import { systemClock, systemHttp } from '@mosaik/core/system'
-import { momentOfHttpDate } from '../wire/moments.ts'
+import { momentOfHttpDate } from '../wire/timestamps.ts'
 
 /** Options that the sources of both vendors have. */
 export interface ServiceOptions {

@@ -1,5 +1,5 @@
 import { refuseSnp, refuseTdx, refuserOf } from '../logic/refusal.ts'
-import type { SnpProduct } from '../logic/snp/product.ts'
+import type { SnpProduct } from '../logic/snp-product.ts'
 import type { Collateral, Evidence, SnpCollateral, SnpTcb, TdxCollateral } from '../types.ts'
 import { hex } from '../wire/hex.ts'
 import { readSnpReport } from '../wire/snp-report.ts'

@@ -1,4 +1,4 @@
-import { momentOf } from '../wire/moments.ts'
+import { momentOf } from '../wire/timestamps.ts'
 
 /** A value of DER, by its place in the bytes that hold it. Its children are read when they are asked for. */
 export interface Node {

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import { momentText } from '../wire/moments.ts'
+import { momentText } from '../wire/timestamps.ts'
 
 /** What a certificate of a mock says. */
 export interface CertificateFields {

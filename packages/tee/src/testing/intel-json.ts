@@ -1,4 +1,4 @@
-import { momentText } from '../wire/moments.ts'
+import { momentText } from '../wire/timestamps.ts'
 
 /** One level of TCB info or of an identity, as Intel's service writes it. */
 export interface LevelJson {

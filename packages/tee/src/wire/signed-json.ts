@@ -1,5 +1,5 @@
 import type { TcbStatus } from '../types.ts'
-import { momentOf } from './moments.ts'
+import { momentOf } from './timestamps.ts'
 
 /** The value of a signed body of Intel's service, and the bytes that its signature covers. */
 export interface SignedJson<T> {

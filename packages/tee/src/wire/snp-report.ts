@@ -1,6 +1,5 @@
-import { productOf, tcbOf } from '../logic/snp/product.ts'
-import type { SnpProduct } from '../logic/snp/product.ts'
 import { refuseSnp } from '../logic/refusal.ts'
+import { productOf, type SnpProduct, tcbOf } from '../logic/snp-product.ts'
 import type { SnpMeasurements, SnpTcb } from '../types.ts'
 import { hex, isZero } from './hex.ts'
 

@@ -4,8 +4,8 @@ import { MosaikError } from '@mosaik/node'
 import type { Logger } from '@mosaik/node'
 import { buildImage, measureBoot, measureFirmware } from '@mosaik/tee-image'
 import type { ImageOptions, MachineProfile } from '@mosaik/tee-image'
-import { readBytes } from './input.ts'
-import { tell } from './table.ts'
+import { readBytes } from '../input.ts'
+import { tell } from '../table.ts'
 
 /** An initrd holds a whole system. */
 const MAX_BYTES = 2 ** 31

@@ -1,9 +1,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { MosaikError } from '@mosaik/core'
-import type { Logger } from '@mosaik/core'
-import { readBundle } from '../wire/bundle.ts'
-import type { Bundle } from '../wire/bundle.ts'
+import { type Logger, MosaikError } from '@mosaik/core'
+import { type Bundle, readBundle } from '../wire/collateral.ts'
 
 const FILE = 'collateral.bundle'
 

@@ -1,4 +1,4 @@
-import type { SnpTcb } from '../../types.ts'
+import type { SnpTcb } from '../types.ts'
 
 /** Generations of processors whose root is known. */
 export type SnpProduct = 'Milan' | 'Genoa' | 'Turin'

@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises'
 import { Option } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
 import { createCollateralStore } from '@mosaik/tee'
-import { fileOperand, readEvidence } from './input.ts'
-import { sourcesAt, urlFlag } from './online.ts'
+import { fileOperand, readEvidence } from '../input.ts'
+import { sourcesAt, urlFlag } from '../online.ts'
 
 export const collateral: ProgramCommand<{ file: string; out: string; url?: string }> = {
   name: 'collateral',

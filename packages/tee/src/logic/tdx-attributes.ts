@@ -1,6 +1,6 @@
-import type { TdReport } from '../../wire/tdx-quote.ts'
-import type { TdxRules } from '../policy.ts'
-import { refuseTdx } from '../refusal.ts'
+import type { TdReport } from '../wire/tdx-quote.ts'
+import type { TdxRules } from './policy.ts'
+import { refuseTdx } from './refusal.ts'
 
 const bit = (...positions: readonly number[]): bigint => positions.reduce((sum, position) => sum | (1n << BigInt(position)), 0n)
 

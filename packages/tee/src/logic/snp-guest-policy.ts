@@ -1,8 +1,8 @@
-import type { SnpTcb } from '../../types.ts'
-import type { SnpReport } from '../../wire/snp-report.ts'
-import type { SnpRules } from '../policy.ts'
-import { refuseSnp } from '../refusal.ts'
-import { tcbText } from './product.ts'
+import type { SnpTcb } from '../types.ts'
+import type { SnpReport } from '../wire/snp-report.ts'
+import type { SnpRules } from './policy.ts'
+import { refuseSnp } from './refusal.ts'
+import { tcbText } from './snp-product.ts'
 
 const MIGRATION = 1n << 18n
 const DEBUG = 1n << 19n

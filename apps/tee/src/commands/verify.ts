@@ -3,9 +3,9 @@ import type { ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { createCollateralStore, verifyCcaToken, verifySnpReport, verifyTdxQuote } from '@mosaik/tee'
 import type { Collateral, Evidence, SnpCollateral, TdxCollateral } from '@mosaik/tee'
-import { fileOperand, readBytes, readEvidence } from './input.ts'
-import { sourcesAt, urlFlag } from './online.ts'
-import { tell } from './table.ts'
+import { fileOperand, readBytes, readEvidence } from '../input.ts'
+import { sourcesAt, urlFlag } from '../online.ts'
+import { tell } from '../table.ts'
 
 interface VerifyOptions {
   readonly file: string

@@ -1,12 +1,11 @@
 import { abortable, componentLogger, createScope, MosaikError, noMetrics, silentLogger } from '@mosaik/core'
 import type { Clock, Logger, Metrics, Scope, WaitOptions } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
-import type { CollateralSource, CollateralStore, CollateralStoreOptions } from '../collateral.ts'
 import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
-import type { Collateral, Evidence } from '../types.ts'
-import { readBundle, writeBundle } from '../wire/bundle.ts'
+import type { Collateral, CollateralSource, CollateralStore, CollateralStoreOptions, Evidence } from '../types.ts'
+import { readBundle, writeBundle } from '../wire/collateral.ts'
 import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts'
-import { readKept, writeKept } from './kept.ts'
+import { readKept, writeKept } from './disk-cache.ts'
 
 interface Entry {
   /** The store's own copy. */

@@ -1,11 +1,9 @@
 import { backoff, MosaikError, sleep } from '@mosaik/core'
 import type { Clock, Logger, Metrics, Ticket, WaitOptions } from '@mosaik/core'
 import { systemPrng } from '@mosaik/core/system'
-import type { QuoteProvider, TicketBoard } from '../attest.ts'
-import type { CollateralStore } from '../collateral.ts'
 import { lifetimeOf } from '../pki/collateral-key.ts'
 import { createTeeTicket, reportDataOf } from '../ticket.ts'
-import type { Collateral, Evidence, TeeClaims } from '../types.ts'
+import type { Collateral, CollateralStore, Evidence, QuoteProvider, TeeClaims, TicketBoard } from '../types.ts'
 import { copyOfEvidence } from '../wire/copies.ts'
 
 /** Settings for creating tickets. */

@@ -1,7 +1,7 @@
 import type { ProgramCommand } from '@mosaik/cli'
 import { inspectEvidence } from '@mosaik/tee'
-import { fileOperand, readEvidence } from './input.ts'
-import { tell } from './table.ts'
+import { fileOperand, readEvidence } from '../input.ts'
+import { tell } from '../table.ts'
 
 export const inspect: ProgramCommand<{ file: string }> = {
   name: 'inspect',

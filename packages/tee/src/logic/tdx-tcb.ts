@@ -1,0 +1,154 @@
+import type { TcbStatus } from '../types.ts'
+import type { EnclaveIdentity, Level, ModuleIdentity, PublishedStatus, SvnLevel, TcbInfo } from '../wire/signed-json.ts'
+import type { EnclaveReport, TdReport } from '../wire/tdx-quote.ts'
+import type { TdxRules } from './policy.ts'
+import { refuseTdx } from './refusal.ts'
+
+/** Status of a platform whose TDX module or quoting enclave is out of date: Intel's table. */
+const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
+  UpToDate: 'OutOfDate',
+  SWHardeningNeeded: 'OutOfDate',
+  ConfigurationNeeded: 'OutOfDateConfigurationNeeded',
+  ConfigurationAndSWHardeningNeeded: 'OutOfDateConfigurationNeeded',
+  OutOfDate: 'OutOfDate',
+  OutOfDateConfigurationNeeded: 'OutOfDateConfigurationNeeded',
+  Revoked: 'Revoked',
+}
+
+/** One status for a machine and its components. */
+export function converge(machine: PublishedStatus, components: readonly Level[]): PublishedStatus {
+  const has = (status: PublishedStatus): boolean => components.some((one) => one.status === status)
+  if (has('Revoked')) return 'Revoked'
+  return has('OutOfDate') ? WITH_OLD_COMPONENT[machine] : machine
+}
+
+const NO_ATTRIBUTES = '0000000000000000'
+
+/** Major version of the TDX module: the second of its security versions. Those above 0 have an identity of their own. */
+function moduleVersion(tcb: Uint8Array): number {
+  return tcb[1] ?? 0
+}
+
+function moduleIdentity(info: TcbInfo, version: number): ModuleIdentity | undefined {
+  const id = moduleId(version)
+  return info.modules.find((one) => one.id === id)
+}
+
+/** Refuses guests of a TDX module that Intel has not signed, or that has attributes. */
+export function checkModule({ tcb, moduleSigner, moduleAttributes }: TdReport, info: TcbInfo): void {
+  const version = moduleVersion(tcb)
+  const expected = version === 0 ? info.module : moduleIdentity(info, version)
+  if (expected === undefined) return refuseTdx('wrong-module', `the TCB info names no module ${moduleId(version)}`)
+  if (moduleSigner !== expected.signer) refuseTdx('wrong-module', `the TDX module's signer is ${moduleSigner}, expected ${expected.signer}`)
+  if (moduleAttributes !== expected.attributes || moduleAttributes !== NO_ATTRIBUTES) {
+    refuseTdx('wrong-module', `the TDX module has the attributes ${moduleAttributes}, expected ${NO_ATTRIBUTES}`)
+  }
+}
+
+function moduleId(version: number): string {
+  return `TDX_${version.toString(16).toUpperCase().padStart(2, '0')}`
+}
+
+/** Security versions of a machine and its quoting enclave. */
+interface PlatformTcb {
+  readonly svns: readonly number[]
+  readonly pceSvn: number
+  readonly enclaveSvn: number
+}
+
+/**
+ * Returns the TCB level of a platform with these TDX components, combined from the first matching levels of machine, TDX module and quoting enclave. Refuses a
+ * platform without a matching level (`no-tcb-level`).
+ */
+export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): Level {
+  const version = moduleVersion(tdx)
+  const first = version > 0 ? 2 : 0 // the first two components are the module's, whose own levels judge them
+  const machine = info.levels.find(
+    (level) =>
+      platform.pceSvn >= level.pce &&
+      level.sgx.every((least, i) => (platform.svns[i] ?? 0) >= least) &&
+      level.tdx.every((least, i) => i < first || (tdx[i] ?? 0) >= least),
+  )
+  const parts = [
+    machine ??
+      refuseTdx(
+        'no-tcb-level',
+        `no TCB level covers the machine with versions ${platform.svns.join('.')}, PCE ${platform.pceSvn}, TDX ${tdx.join('.')}`,
+      ),
+    ...(version > 0 ? [svnLevelOf('TDX module', tdx[0] ?? 0, moduleIdentity(info, version)?.levels ?? [])] : []),
+    svnLevelOf('quoting enclave', platform.enclaveSvn, enclave.levels),
+  ] as const
+  const [{ status }, ...components] = parts
+  return {
+    status: converge(status, components),
+    date: Math.min(...parts.map(({ date }) => date)),
+    advisories: [...new Set(parts.flatMap(({ advisories }) => advisories))].toSorted(),
+  }
+}
+
+function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Level {
+  return levels.find((level) => svn >= level.svn) ?? refuseTdx('no-tcb-level', `no TCB level covers the ${what} with version ${svn}`)
+}
+
+const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
+
+/** TCB level at the guest's launch. Its status takes into account updates of the platform since then. */
+export function guestLevel(
+  platform: PlatformTcb,
+  { tcb, currentTcb }: TdReport,
+  info: TcbInfo,
+  enclave: EnclaveIdentity,
+): Omit<Level, 'status'> & { readonly status: TcbStatus } {
+  const atLaunch = levelOf(platform, tcb, info, enclave)
+  if (currentTcb === undefined) return atLaunch
+  return { ...atLaunch, status: relaunched(atLaunch.status, levelOf(platform, currentTcb, info, enclave).status) }
+}
+
+/** Status of a guest whose platform was updated after its launch: if the platform is now up to date, a relaunch is enough. */
+export function relaunched(atLaunch: PublishedStatus, today: PublishedStatus): TcbStatus {
+  const wasOld = atLaunch === 'OutOfDate' || atLaunch === 'OutOfDateConfigurationNeeded'
+  if (!wasOld || !FINE.includes(today)) return atLaunch
+  const needsConfiguration = [atLaunch, today].some((status) => status.includes('Configuration'))
+  return needsConfiguration ? 'TDRelaunchAdvisedConfigurationNeeded' : 'TDRelaunchAdvised'
+}
+
+/** Refuses the quotes of any enclave but Intel's quoting enclave for TDX. */
+export function checkEnclave(report: EnclaveReport, identity: EnclaveIdentity): void {
+  const { miscSelectMask, attributesMask } = identity
+  const fields: readonly (readonly [name: string, value: bigint | string | number, expected: bigint | string | number])[] = [
+    ['MRSIGNER', report.signer, identity.signer],
+    ['ISVPRODID', report.product, identity.product],
+    ['MISCSELECT', numberOf(report.miscSelect) & numberOf(miscSelectMask), numberOf(identity.miscSelect)],
+    ['attributes', numberOf(report.attributes) & numberOf(attributesMask), numberOf(identity.attributes)],
+  ]
+  for (const [name, value, expected] of fields) {
+    if (value !== expected) refuseTdx('wrong-enclave', `${name} of the quoting enclave is ${shown(value)}, expected ${shown(expected)}`)
+  }
+}
+
+function numberOf(hex: string): bigint {
+  return BigInt(`0x${hex}`)
+}
+
+function shown(value: bigint | string | number): string {
+  return typeof value === 'bigint' ? `0x${value.toString(16)}` : String(value)
+}
+
+/** Refuses a TCB status (`tcb-status`) or open advisories (`open-advisory`) that the policy does not allow. */
+export function checkStatus(status: TcbStatus, advisories: readonly string[], { allow, advisories: accepted }: TdxRules): void {
+  const detail = { status, advisories }
+  const open = advisories.length === 0 ? '' : `, open are ${advisories.join(', ')}`
+  if (status === 'UpToDate') return
+  if (!allow.has(status)) {
+    const advice = status === 'Revoked' ? 'a status that cannot be allowed' : `update it, or allow '${status}'`
+    refuseTdx('tcb-status', `the platform is ${status}${open}; ${advice}`, detail)
+  }
+  const other = accepted === undefined ? undefined : advisories.find((advisory) => !accepted.has(advisory))
+  if (other !== undefined) refuseTdx('open-advisory', `the platform is ${status}, and ${other} is not in advisories`, detail)
+}
+
+/** Refuses collateral that knows fewer advisories than the policy asks for. */
+export function checkEvaluation(evaluation: number, { minEvaluation = 0 }: TdxRules): void {
+  if (evaluation >= minEvaluation) return
+  refuseTdx('old-evaluation', `the collateral has tcbEvaluationDataNumber ${evaluation}; minEvaluation is ${minEvaluation}`)
+}
