@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { GroupCloseReasons, PROTOCOL } from '../src/bond/wire/protocol.ts'
+import { GroupCloseReasons, BOND_PROTOCOL } from '../src/bond/wire/protocol.ts'
 import { groupHint, groupIdOf } from '../src/group-id.ts'
 import { groupKey } from '../src/group-key.ts'
 import type { CommandsData } from '../src/logic/entry.ts'
@@ -42,7 +42,7 @@ describe('what the protocol page shows', () => {
   })
 
   it('is every close code, in the table of all of them, too', () => {
-    expect(page).toContain(`\`${PROTOCOL}\``)
+    expect(page).toContain(`\`${BOND_PROTOCOL}\``)
     const all = readFileSync(new URL('PROTOCOL.md', docs), 'utf8')
     for (const { code, name } of Object.values(GroupCloseReasons)) {
       expect(all).toContain(`| ${code} | ${name} |`)

@@ -3,9 +3,9 @@ import type { CloseReason, GroupId, PeerId, Watch } from '@mosaik/core'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'
-import { Party } from './driver/local-group.ts'
+import { LocalGroup } from './driver/local-group.ts'
 import type { Bond, BondingOptions, Bonds, BondsOptions, Membership } from './types.ts'
-import { GroupCloseReasons, MAX_BULK_BYTES, MAX_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
+import { GroupCloseReasons, MAX_BULK_BYTES, MAX_GROUP_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 
 /**
  * Makes and keeps the bonds of a node, for all its groups. The discovery stays the caller's: close it afterwards. Throws
@@ -29,9 +29,9 @@ class NodeBonds implements Bonds {
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
     const { logger, labelOf } = this.#node.context
-    const party = new Party(options, logger, labelOf(options.groupId))
-    this.#node.join(party)
-    return new PartyMembership(this.#node, party)
+    const group = new LocalGroup(options, logger, labelOf(options.groupId))
+    this.#node.join(group)
+    return new BondedGroupTransport(this.#node, group)
   }
 
   heard(): ReadonlyMap<PeerId, number> {
@@ -47,79 +47,79 @@ class NodeBonds implements Bonds {
   }
 }
 
-class PartyMembership implements Membership {
+class BondedGroupTransport implements Membership {
   readonly #node: BondNode
-  readonly #party: Party
+  readonly #group: LocalGroup
   #leaving: Promise<void> | undefined
 
-  constructor(node: BondNode, party: Party) {
+  constructor(node: BondNode, group: LocalGroup) {
     this.#node = node
-    this.#party = party
+    this.#group = group
   }
 
   get groupId(): GroupId {
-    return this.#party.groupId
+    return this.#group.groupId
   }
 
   get bonds(): Watch<readonly Bond[]> {
-    return this.#party.bonds
+    return this.#group.bonds
   }
 
   send(peer: PeerId, bytes: Uint8Array, { bulk = false }: { readonly bulk?: boolean } = {}): boolean {
-    const max = bulk ? MAX_BULK_BYTES : MAX_CONTROL_BYTES
+    const max = bulk ? MAX_BULK_BYTES : MAX_GROUP_CONTROL_BYTES
     if (bytes.length > max) {
       throw new MosaikError('ERR_TOO_LARGE', `a ${bulk ? 'bulk' : 'control'} frame of ${bytes.length} bytes; ${max} are allowed`)
     }
-    const isSent = this.#node.findPair(peer)?.bond?.send(this.#party, bytes, bulk) ?? false
-    if (isSent) this.#party.traffic?.sent(bytes.length)
+    const isSent = this.#node.findPeer(peer)?.bond?.send(this.#group, bytes, bulk) ?? false
+    if (isSent) this.#group.traffic?.sent(bytes.length)
     return isSent
   }
 
   lastPieceAt(peer: PeerId): number | undefined {
-    return this.#party.pieceTimes.get(peer)
+    return this.#group.pieceTimes.get(peer)
   }
 
   want(peers: Iterable<PeerId>): void {
-    if (this.#party.left) return
-    const before = this.#party.configured
+    if (this.#group.left) return
+    const before = this.#group.configured
     const wanted = new Set(peers)
     wanted.delete(this.#node.context.endpoint.id)
-    this.#party.configured = wanted
-    for (const peer of wanted) if (!before.has(peer)) this.#node.pairWith(peer).consider(this.#party, true)
-    for (const peer of before) if (!wanted.has(peer)) this.#node.findPair(peer)?.consider(this.#party, false)
+    this.#group.configured = wanted
+    for (const peer of wanted) if (!before.has(peer)) this.#node.ensurePeer(peer).consider(this.#group, true)
+    for (const peer of before) if (!wanted.has(peer)) this.#node.findPeer(peer)?.consider(this.#group, false)
   }
 
   setObserver(observer: boolean): void {
-    if (this.#party.left || this.#party.observer === observer) return
-    this.#party.observer = observer
-    for (const pair of this.#node.pairs) {
-      pair.bond?.standing(this.#party)
-      if (!observer && this.#node.isNamed(this.#party, pair.peerId)) pair.consider(this.#party, true)
+    if (this.#group.left || this.#group.observer === observer) return
+    this.#group.observer = observer
+    for (const peerState of this.#node.peerStates) {
+      peerState.bond?.announceObserver(this.#group)
+      if (!observer && this.#node.isNamed(this.#group, peerState.peerId)) peerState.consider(this.#group, true)
     }
   }
 
   hasMetAll(ms: number): boolean {
-    return this.#node.company.hasMetAll(this.#party, ms)
+    return this.#node.knownMembers.hasMetAll(this.#group, ms)
   }
 
   unbonded(): readonly PeerEntry[] {
-    return this.#node.company.unbonded(this.#party)
+    return this.#node.knownMembers.unbonded(this.#group)
   }
 
   admits(entry: PeerEntry): boolean {
-    return this.#node.company.admits(this.#party, entry)
+    return this.#node.knownMembers.admits(this.#group, entry)
   }
 
   setStatus(status: Uint8Array): void {
     if (status.length > MAX_STATUS_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `a status of ${status.length} bytes; ${MAX_STATUS_BYTES} are allowed`)
     }
-    this.#party.status = new Uint8Array(status)
-    for (const { peerId } of this.#party.bonds.value) this.#node.findPair(peerId)?.bond?.status(this.#party)
+    this.#group.status = new Uint8Array(status)
+    for (const { peerId } of this.#group.bonds.value) this.#node.findPeer(peerId)?.bond?.status(this.#group)
   }
 
   leave(reason: CloseReason = GroupCloseReasons.Departed): Promise<void> {
-    this.#leaving ??= this.#node.leave(this.#party, reason)
+    this.#leaving ??= this.#node.leave(this.#group, reason)
     return this.#leaving
   }
 }

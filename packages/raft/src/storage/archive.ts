@@ -1,24 +1,24 @@
 import type { Disk } from '@mosaik/core'
 import { annexName, snapshotName } from './snapshot-file.ts'
 import type { EndedLog } from './types.ts'
-import { HEADER_BYTES, openSegment, readHead, readItems } from './wal/frame.ts'
-import type { EndedHistory, Start } from './wal/record.ts'
+import { SEGMENT_HEADER_BYTES, openSegment, readHead, readItems } from './wal/frame.ts'
+import type { ArchivedLineage, SegmentStart } from './wal/record.ts'
 import { recover } from './wal/recover.ts'
-import { inFile } from './wal/sectors.ts'
+import { fileOffset } from './wal/sectors.ts'
 import { segmentNumber, segmentPath } from './wal/segment.ts'
 import { LogState, readRange } from './wal/state.ts'
 
 /** Ended histories that are kept, and how many while their commands have not been handed over. */
-const KEPT = 3
-const WAITING = 16
+const MAX_HANDED_OVER = 3
+const MAX_NOT_HANDED_OVER = 16
 
 /** The ended histories that a store names once `next` has been added: those that are kept, and those to be deleted. */
-export function withEnded(ended: readonly EndedHistory[], next: EndedHistory): readonly EndedHistory[] {
-  return [...ended, next].slice(-WAITING - 1)
+export function withEnded(ended: readonly ArchivedLineage[], next: ArchivedLineage): readonly ArchivedLineage[] {
+  return [...ended, next].slice(-MAX_NOT_HANDED_OVER - 1)
 }
 
-export function keptOf(ended: readonly EndedHistory[]): readonly EndedHistory[] {
-  return ended.filter(({ isHandedOver }, i) => i >= ended.length - (isHandedOver ? KEPT : WAITING))
+export function retainedLineages(ended: readonly ArchivedLineage[]): readonly ArchivedLineage[] {
+  return ended.filter(({ isHandedOver }, i) => i >= ended.length - (isHandedOver ? MAX_HANDED_OVER : MAX_NOT_HANDED_OVER))
 }
 
 /**
@@ -26,7 +26,7 @@ export function keptOf(ended: readonly EndedHistory[]): readonly EndedHistory[] 
  * history counts once its first segment is durable, so everything before that segment belongs to the ended one. `accept` refuses the store
  * by throwing, before anything is changed.
  */
-export async function setAside(disk: Disk, directory: string, accept: (start: Start) => void): Promise<void> {
+export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
   const number = names.map(segmentNumber).findLast((found) => found !== undefined)
   const start = number === undefined ? undefined : await readStart(disk, directory, number)
@@ -38,17 +38,17 @@ export async function setAside(disk: Disk, directory: string, accept: (start: St
       disk,
       directory,
       newest,
-      names.filter((name) => isOf(newest, name, start)),
+      names.filter((name) => belongsToLineage(newest, name, start)),
     )
-  const kept = keptOf(start.ended)
+  const kept = retainedLineages(start.ended)
   for (const old of start.ended) if (!kept.includes(old)) await remove(disk, `${directory}/${old.directory}`)
 }
 
-function isOf({ snapshot }: EndedHistory, name: string, { since }: Start): boolean {
+function belongsToLineage({ snapshot }: ArchivedLineage, name: string, { since }: SegmentStart): boolean {
   return (segmentNumber(name) ?? since) < since || name === snapshotName(snapshot) || name === annexName(snapshot)
 }
 
-async function move(disk: Disk, directory: string, to: EndedHistory, names: readonly string[]): Promise<void> {
+async function move(disk: Disk, directory: string, to: ArchivedLineage, names: readonly string[]): Promise<void> {
   if (names.length === 0) return
   const into = `${directory}/${to.directory}`
   await disk.makeDirectory(into)
@@ -66,7 +66,7 @@ async function remove(disk: Disk, directory: string): Promise<void> {
 }
 
 /** An ended history below `root`. Its segments are read when entries are first asked for. */
-export function endedLog(disk: Disk, root: string, ended: EndedHistory, handedOver: () => Promise<void>): EndedLog {
+export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {
   const directory = `${root}/${ended.directory}`
   let reading: Promise<LogState> | undefined
   const read = async (): Promise<LogState> => {
@@ -95,7 +95,7 @@ export function endedLog(disk: Disk, root: string, ended: EndedHistory, handedOv
 const HEAD_BYTES = 512
 
 /** What a segment begins with, when that is all that its first frame holds. Throws for a later format. */
-async function readStart(disk: Disk, directory: string, number: number): Promise<Start | undefined> {
+async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)
   const file = await disk.open(path, 'read')
   try {
@@ -105,11 +105,11 @@ async function readStart(disk: Disk, directory: string, number: number): Promise
     }
     const top = await read(HEAD_BYTES)
     if (top === undefined || top.format === 1) return undefined
-    const head = readHead(top.bytes, HEADER_BYTES, top.salt)
+    const head = readHead(top.bytes, SEGMENT_HEADER_BYTES, top.salt)
     if (head === undefined) return undefined
-    const items = readItems((await read(inFile(head.end)))?.bytes ?? top.bytes, HEADER_BYTES, head)
+    const items = readItems((await read(fileOffset(head.end)))?.bytes ?? top.bytes, SEGMENT_HEADER_BYTES, head)
     const first = items?.length === 1 ? items[0] : undefined
-    return first !== undefined && 'mark' in first && first.mark.type === 'start' ? first.mark.start : undefined
+    return first !== undefined && 'control' in first && first.control.type === 'start' ? first.control.start : undefined
   } finally {
     await file.close()
   }

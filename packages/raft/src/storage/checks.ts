@@ -1,8 +1,8 @@
 import { abortable, check, MosaikError, type OptionNames, type SlabAllocator, warnUnknownOptions } from '@mosaik/core'
 import { systemLogger } from '@mosaik/core/system'
 import type { Cursor, Index } from '../logic/types.ts'
-import { pruned, refuse } from './errors.ts'
-import { MAX_CHUNK_BYTES, MAX_ENTRY_BYTES, MAX_STATE_BYTES, MAX_WRITE_BYTES } from './limits.ts'
+import { pruned, rejectArgument } from './errors.ts'
+import { MAX_CHUNK_BYTES, MAX_ENTRY_BYTES, MAX_STATE_BYTES, MAX_LOG_WRITE_BYTES } from './limits.ts'
 import type { LogEntry, LogWrite, NewSnapshot, NextHistory, OpenOptions } from './types.ts'
 
 /** Where the log begins and ends once all accepted writes are done. */
@@ -25,7 +25,7 @@ export function checkWrite({ reset, truncateFrom, entries = [], hardState }: Log
     last = Math.min(last, truncateFrom - 1)
   }
   const bytes = checkEntries(entries, last) + (hardState === undefined ? 0 : checkState('hardState', hardState))
-  if (bytes > MAX_WRITE_BYTES) throw new MosaikError('ERR_TOO_LARGE', `a write of ${bytes} bytes; the limit is ${MAX_WRITE_BYTES}`)
+  if (bytes > MAX_LOG_WRITE_BYTES) throw new MosaikError('ERR_TOO_LARGE', `a write of ${bytes} bytes; the limit is ${MAX_LOG_WRITE_BYTES}`)
   return { before, last: last + entries.length, bytes }
 }
 
@@ -35,7 +35,7 @@ function checkCursor(name: string, { index, term }: Cursor): void {
 }
 
 function checkState(name: string, bytes: Uint8Array): number {
-  if (!(bytes instanceof Uint8Array)) refuse(`${name} is not a Uint8Array`)
+  if (!(bytes instanceof Uint8Array)) rejectArgument(`${name} is not a Uint8Array`)
   if (bytes.length <= MAX_STATE_BYTES) return bytes.length
   throw new MosaikError('ERR_TOO_LARGE', `${name} has ${bytes.length} bytes; the limit is ${MAX_STATE_BYTES}`)
 }
@@ -46,14 +46,14 @@ export function checkRange(from: Index, to: Index, { before, last }: Extent): bo
   check.integer('to', to, { min: 0 })
   if (to < from) return false
   if (from <= before) throw pruned(`entries ${from} to ${to} cannot be read`, before + 1)
-  if (to > last) refuse(`to is ${to}; the last entry is ${last}`)
+  if (to > last) rejectArgument(`to is ${to}; the last entry is ${last}`)
   return true
 }
 
 /** True when there is something to prune. */
 export function checkPrune(upTo: Index, { before, last }: Extent): boolean {
   check.integer('upTo', upTo, { min: 0 })
-  if (upTo > last) refuse(`upTo is ${upTo}; the last entry is ${last}`)
+  if (upTo > last) rejectArgument(`upTo is ${upTo}; the last entry is ${last}`)
   return upTo > before
 }
 
@@ -62,9 +62,9 @@ function checkEntries(entries: readonly LogEntry[], last: Index): number {
   let expected = last
   for (const { index, term, bytes } of entries) {
     expected += 1
-    if (index !== expected) refuse(`an entry has the index ${index}; the next one is ${expected}`)
-    if (!Number.isSafeInteger(term) || term < 0) refuse(`entry ${index} has the term ${term}; it must be an integer of at least 0`)
-    if (!(bytes instanceof Uint8Array)) refuse(`entry ${index} has no bytes`)
+    if (index !== expected) rejectArgument(`an entry has the index ${index}; the next one is ${expected}`)
+    if (!Number.isSafeInteger(term) || term < 0) rejectArgument(`entry ${index} has the term ${term}; it must be an integer of at least 0`)
+    if (!(bytes instanceof Uint8Array)) rejectArgument(`entry ${index} has no bytes`)
     if (bytes.length > MAX_ENTRY_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `entry ${index} has ${bytes.length} bytes; the limit is ${MAX_ENTRY_BYTES}`)
     }
@@ -84,18 +84,18 @@ const NAME = /^[\w-]{1,100}$/
 export function checkNextHistory({ hardState, name }: NextHistory): void {
   checkState('hardState', hardState)
   if (typeof name !== 'string' || !NAME.test(name)) {
-    refuse(`name is ${JSON.stringify(name)}; it must be 1 to 100 letters, digits, "-" and "_"`)
+    rejectArgument(`name is ${JSON.stringify(name)}; it must be 1 to 100 letters, digits, "-" and "_"`)
   }
 }
 
 export function checkChunk(chunk: Uint8Array, number: number): Uint8Array {
-  if (!(chunk instanceof Uint8Array)) refuse(`chunk ${number} is not a Uint8Array`)
+  if (!(chunk instanceof Uint8Array)) rejectArgument(`chunk ${number} is not a Uint8Array`)
   if (chunk.length <= MAX_CHUNK_BYTES) return chunk
   throw new MosaikError('ERR_TOO_LARGE', `chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_CHUNK_BYTES}`)
 }
 
 /** The chunks, until the signal aborts: who makes them may never go on. */
-export async function* whileOpen(chunks: NewSnapshot['chunks'], signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
   const iterator = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]()
   try {
     for (;;) {
@@ -124,6 +124,6 @@ export function copyWrite({ reset, truncateFrom, entries, hardState, isImmutable
 }
 
 /** Warns of options of a store that do not exist. A store is made before its node, so this waits for the logger that `open` is given. */
-export function warnOfOptions(names: OptionNames, given: unknown, { logger = systemLogger }: OpenOptions): void {
+export function warnUnknownStoreOptions(names: OptionNames, given: unknown, { logger = systemLogger }: OpenOptions): void {
   warnUnknownOptions(logger, names, given)
 }

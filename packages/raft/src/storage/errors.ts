@@ -21,11 +21,11 @@ export function pruned(what: string, first: number): MosaikError {
 }
 
 /** What was asked for belongs to a history that another one has followed in this store. */
-export function historyEnded(what: string): MosaikError {
+export function lineageEndedError(what: string): MosaikError {
   return new MosaikError('ERR_SUPERSEDED', `${what}: another history takes the place of this one`)
 }
 
-export function refuse(message: string): never {
+export function rejectArgument(message: string): never {
   throw new MosaikError('ERR_INVALID_OPTION', message)
 }
 
@@ -34,6 +34,6 @@ export function notOpen(what: string): MosaikError {
 }
 
 /** The text of whatever was thrown. */
-export function reasonOf(error: unknown): string {
+export function thrownText(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -1,11 +1,11 @@
 import { check, createSlabAllocator, type Disk, MosaikError, optionNames } from '@mosaik/core'
 import { systemDisk } from '@mosaik/core/system'
 import type { Cursor, Index, Term } from '../logic/types.ts'
-import { endedLog, keptOf } from './archive.ts'
-import { checkNewSnapshot, checkNextHistory, checkPrune, checkWrite, copyWrite, type Extent, warnOfOptions } from './checks.ts'
-import { historyEnded, notOpen, pruned, reasonOf, storageError } from './errors.ts'
+import { endedLog, retainedLineages } from './archive.ts'
+import { checkNewSnapshot, checkNextHistory, checkPrune, checkWrite, copyWrite, type Extent, warnUnknownStoreOptions } from './checks.ts'
+import { lineageEndedError, notOpen, pruned, thrownText, storageError } from './errors.ts'
 import { MAX_OWNER_LENGTH } from './limits.ts'
-import { openStore, type OpenStore, type StoreOptions } from './open.ts'
+import { openDirectoryStore, type OpenStore, type StoreOptions } from './open.ts'
 import type { SnapshotFile } from './snapshot-file.ts'
 import type {
   EndedLog,
@@ -19,7 +19,7 @@ import type {
   SnapshotMark,
   StoreSpace,
 } from './types.ts'
-import type { Mark } from './wal/record.ts'
+import type { ControlRecord } from './wal/record.ts'
 import { readRange } from './wal/state.ts'
 
 const MIB = 2 ** 20
@@ -78,7 +78,7 @@ class FileLog implements LogStore {
   }
 
   async open(options: OpenOptions = {}): Promise<Opened> {
-    warnOfOptions(OPTIONS, this.#given, options)
+    warnUnknownStoreOptions(OPTIONS, this.#given, options)
     const { owner, group } = options
     check.text('owner', owner, { max: MAX_OWNER_LENGTH, default: undefined })
     check.text('group', group, { max: MAX_OWNER_LENGTH, default: undefined })
@@ -87,7 +87,7 @@ class FileLog implements LogStore {
     this.#opening = true
     try {
       await this.#closing?.catch(() => {}) // whoever closes it is told
-      const { store, opened } = await openStore(this.#options, { owner, group })
+      const { store, opened } = await openDirectoryStore(this.#options, { owner, group })
       this.#store = store
       this.#plan(store)
       return opened
@@ -142,9 +142,9 @@ class FileLog implements LogStore {
       return await readRange(this.#options.disk, state, { from, to, maxBytes }, (segment) => journal.fileOf(segment))
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) throw error
-      if (this.#needOpen().state !== state) throw historyEnded(`entries ${from} to ${to} cannot be read`)
+      if (this.#needOpen().state !== state) throw lineageEndedError(`entries ${from} to ${to} cannot be read`)
       if (from < this.first) throw pruned(`entries ${from} to ${to} are gone`, this.first)
-      throw MosaikError.is(error) ? error : storageError(`entries ${from} to ${to} cannot be read: ${reasonOf(error)}`, error)
+      throw MosaikError.is(error) ? error : storageError(`entries ${from} to ${to} cannot be read: ${thrownText(error)}`, error)
     }
   }
 
@@ -155,9 +155,9 @@ class FileLog implements LogStore {
 
   async prune(upTo: Index): Promise<void> {
     const { journal } = this.#needWritable()
-    if (!checkPrune(upTo, this.#planned)) return journal.submit({ marks: [], entries: [] }, 0)
+    if (!checkPrune(upTo, this.#planned)) return journal.submit({ controls: [], entries: [] }, 0)
     const at = { index: upTo, term: journal.termOf(upTo) as Term }
-    const done = journal.submit({ marks: [{ type: 'prune', at }], entries: [] }, 0)
+    const done = journal.submit({ controls: [{ type: 'prune', at }], entries: [] }, 0)
     this.#planned = { ...this.#planned, before: upTo }
     return done
   }
@@ -181,11 +181,11 @@ class FileLog implements LogStore {
 
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     checkNextHistory(next)
-    const history = { name: next.name, hardState: new Uint8Array(next.hardState) }
+    const lineage = { name: next.name, hardState: new Uint8Array(next.hardState) }
     return this.#save(snapshot, async (store, file) => {
       this.#isEnding = true
       try {
-        const directory = await store.succeed(file, history)
+        const directory = await store.succeed(file, lineage)
         if (this.#store === store) this.#plan(store)
         return { directory }
       } finally {
@@ -196,10 +196,10 @@ class FileLog implements LogStore {
 
   async ended(): Promise<readonly EndedLog[]> {
     const { directory, disk } = this.#options
-    const waiting = keptOf(this.#needOpen().state.ended).filter(({ isHandedOver }) => !isHandedOver)
+    const waiting = retainedLineages(this.#needOpen().state.ended).filter(({ isHandedOver }) => !isHandedOver)
     return waiting.map((each) => {
-      const mark = { type: 'handedOver', directory: each.directory } as const
-      return endedLog(disk, directory, each, async () => this.#needWritable().journal.submit({ marks: [mark], entries: [] }, 0))
+      const control = { type: 'handedOver', directory: each.directory } as const
+      return endedLog(disk, directory, each, async () => this.#needWritable().journal.submit({ controls: [control], entries: [] }, 0))
     })
   }
 
@@ -246,15 +246,15 @@ class FileLog implements LogStore {
     this.#planned = { before: window.before, last: window.last }
   }
 
-  #submit(store: OpenStore, write: LogWrite, also: readonly Mark[] = []): Promise<void> {
+  #submit(store: OpenStore, write: LogWrite, also: readonly ControlRecord[] = []): Promise<void> {
     const { bytes, ...planned } = checkWrite(write, this.#planned)
-    const done = store.journal.submit({ marks: [...marksOf(write), ...also], entries: write.entries ?? [] }, bytes)
+    const done = store.journal.submit({ controls: [...controlsOf(write), ...also], entries: write.entries ?? [] }, bytes)
     this.#planned = planned
     return done
   }
 
   #needWritable(): OpenStore {
-    if (this.#isEnding) throw historyEnded(`${this.#options.directory} cannot be written`)
+    if (this.#isEnding) throw lineageEndedError(`${this.#options.directory} cannot be written`)
     return this.#needOpen()
   }
 
@@ -264,10 +264,10 @@ class FileLog implements LogStore {
   }
 }
 
-function marksOf({ reset, truncateFrom, hardState }: LogWrite): Mark[] {
-  const marks: Mark[] = []
-  if (reset !== undefined) marks.push({ type: 'reset', at: reset })
-  if (truncateFrom !== undefined) marks.push({ type: 'truncate', from: truncateFrom })
-  if (hardState !== undefined) marks.push({ type: 'hardState', bytes: hardState })
-  return marks
+function controlsOf({ reset, truncateFrom, hardState }: LogWrite): ControlRecord[] {
+  const controls: ControlRecord[] = []
+  if (reset !== undefined) controls.push({ type: 'reset', at: reset })
+  if (truncateFrom !== undefined) controls.push({ type: 'truncate', from: truncateFrom })
+  if (hardState !== undefined) controls.push({ type: 'hardState', bytes: hardState })
+  return controls
 }

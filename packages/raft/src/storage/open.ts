@@ -1,12 +1,12 @@
 import { MosaikError, type Disk, type DiskLock } from '@mosaik/core'
-import { setAside, withEnded } from './archive.ts'
+import { archiveEnded, withEnded } from './archive.ts'
 import { Journal } from './wal/journal.ts'
 import { LogState } from './wal/state.ts'
-import type { Mark } from './wal/record.ts'
+import type { ControlRecord } from './wal/record.ts'
 import { recover, type Recovered } from './wal/recover.ts'
-import { reasonOf, storageError } from './errors.ts'
+import { thrownText, storageError } from './errors.ts'
 import type { SnapshotFile } from './snapshot-file.ts'
-import { Snapshots } from './snapshot-directory.ts'
+import { SnapshotDirectory } from './snapshot-directory.ts'
 import type { NextHistory, Opened } from './types.ts'
 
 export interface StoreOptions {
@@ -17,7 +17,7 @@ export interface StoreOptions {
 }
 
 /** Whose a store must be. */
-export interface Whose {
+export interface StoreOwnership {
   readonly owner: string | undefined
   readonly group: string | undefined
 }
@@ -26,23 +26,23 @@ export interface Whose {
 export interface OpenStore {
   readonly state: LogState
   readonly journal: Journal
-  readonly snapshots: Snapshots
+  readonly snapshots: SnapshotDirectory
   /** Ends the history, and begins the next one with this snapshot. Answers the directory of the ended one. */
   succeed(snapshot: SnapshotFile, next: NextHistory): Promise<string>
   close(): Promise<void>
 }
 
 /** Opens the store in a directory. Whatever fails, the lock and all files are given back. */
-export async function openStore(options: StoreOptions, whose: Whose): Promise<{ store: OpenStore; opened: Opened }> {
+export async function openDirectoryStore(options: StoreOptions, ownership: StoreOwnership): Promise<{ store: OpenStore; opened: Opened }> {
   const { disk, directory } = options
-  return told(directory, 'opened', async () => {
+  return withStorageErrors(directory, 'opened', async () => {
     await disk.makeDirectory(directory)
     const lock = await disk.lock(`${directory}/lock`)
-    const snapshots = new Snapshots(disk, directory, lock)
+    const snapshots = new SnapshotDirectory(disk, directory, lock)
     try {
-      const read = await readLog(options, whose)
+      const read = await readLog(options, ownership)
       await snapshots.open(read.state.snapshot)
-      const log = await openLog(options, read, whose, { lock, snapshots })
+      const log = await openLog(options, read, ownership, { lock, snapshots })
       const { found } = read
       const fresh = found.segments.length === 0
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
@@ -62,10 +62,10 @@ interface ReadLog {
   readonly isSealed: boolean
 }
 
-async function readLog({ directory, disk, cacheBytes }: StoreOptions, whose: Whose): Promise<ReadLog> {
-  await setAside(disk, directory, (start) => checkWhose(directory, start, whose))
+async function readLog({ directory, disk, cacheBytes }: StoreOptions, ownership: StoreOwnership): Promise<ReadLog> {
+  await archiveEnded(disk, directory, (start) => checkOwnership(directory, start, ownership))
   const state = new LogState(cacheBytes)
-  const found = await recover(disk, directory, state, { accept: () => checkWhose(directory, state, whose) })
+  const found = await recover(disk, directory, state, { accept: () => checkOwnership(directory, state, ownership) })
   return { state, found, isSealed: state.sealed }
 }
 
@@ -74,14 +74,19 @@ interface OpenLog {
   readonly journal: Journal
 }
 
-async function openLog(options: StoreOptions, { state, found }: ReadLog, whose: Whose, { lock, snapshots }: Held): Promise<OpenLog> {
+async function openLog(
+  options: StoreOptions,
+  { state, found }: ReadLog,
+  ownership: StoreOwnership,
+  { lock, snapshots }: Resources,
+): Promise<OpenLog> {
   const { directory, disk, segmentBytes } = options
   const snapshotPaths = (number: number): readonly string[] => snapshots.pathsOf(number)
   const journal = new Journal({ disk, directory, state, segmentBytes, verify: lock.verify?.bind(lock), snapshotPaths }, found)
   try {
     await journal.open(found)
-    const marks = newMarks(state, whose)
-    if (marks.length > 0) await journal.submit({ marks, entries: [] }, 0)
+    const controls = ownershipRecords(state, ownership)
+    if (controls.length > 0) await journal.submit({ controls, entries: [] }, 0)
   } catch (error) {
     await journal.close().catch(() => {})
     throw error
@@ -89,7 +94,7 @@ async function openLog(options: StoreOptions, { state, found }: ReadLog, whose: 
   return { state, journal }
 }
 
-function checkWhose(directory: string, state: Whose, { owner, group }: Whose): void {
+function checkOwnership(directory: string, state: StoreOwnership, { owner, group }: StoreOwnership): void {
   if (owner !== undefined && state.owner !== undefined && owner !== state.owner) {
     const advice = `Start this node with the secretKey of that peer, or give it a directory of its own`
     throw storageError(`${directory} belongs to ${state.owner}, not to ${owner}. ${advice}`)
@@ -100,26 +105,26 @@ function checkWhose(directory: string, state: Whose, { owner, group }: Whose): v
 }
 
 /** What the store does not know yet about whose it is. */
-function newMarks(state: Whose, { owner, group }: Whose): Mark[] {
-  const marks: Mark[] = []
-  if (owner !== undefined && state.owner === undefined) marks.push({ type: 'owner', owner })
-  if (group !== undefined && state.group === undefined) marks.push({ type: 'group', group })
-  return marks
+function ownershipRecords(state: StoreOwnership, { owner, group }: StoreOwnership): ControlRecord[] {
+  const controls: ControlRecord[] = []
+  if (owner !== undefined && state.owner === undefined) controls.push({ type: 'owner', owner })
+  if (group !== undefined && state.group === undefined) controls.push({ type: 'group', group })
+  return controls
 }
 
-interface Held {
+interface Resources {
   readonly lock: DiskLock
-  readonly snapshots: Snapshots
+  readonly snapshots: SnapshotDirectory
 }
 
 class DirectoryStore implements OpenStore {
-  readonly snapshots: Snapshots
+  readonly snapshots: SnapshotDirectory
   readonly #options: StoreOptions
   readonly #lock: DiskLock
   #log: OpenLog
   #succeeding: Promise<unknown> | undefined
 
-  constructor(options: StoreOptions, { lock, snapshots }: Held, log: OpenLog) {
+  constructor(options: StoreOptions, { lock, snapshots }: Resources, log: OpenLog) {
     this.#options = options
     this.#lock = lock
     this.snapshots = snapshots
@@ -146,7 +151,7 @@ class DirectoryStore implements OpenStore {
     const both = Promise.allSettled([this.snapshots.close(), this.journal.close()])
     const failed = (await both).find((outcome) => outcome.status === 'rejected')
     await this.#lock.unlock()
-    if (failed !== undefined) throw storageError(`${directory} cannot be closed: ${reasonOf(failed.reason)}`, failed.reason)
+    if (failed !== undefined) throw storageError(`${directory} cannot be closed: ${thrownText(failed.reason)}`, failed.reason)
   }
 
   async #succeed(file: SnapshotFile, { hardState, name }: NextHistory): Promise<string> {
@@ -158,27 +163,30 @@ class DirectoryStore implements OpenStore {
     }
     const { owner, group, window, last, snapshot } = state
     const since = journal.nextSegment
-    const place = `ended/${String(since).padStart(10, '0')}-${name}`
-    const old = { name, directory: place, snapshot, first: window.before + 1, last, isHandedOver: false }
+    const path = `ended/${String(since).padStart(10, '0')}-${name}`
+    const old = { name, directory: path, snapshot, first: window.before + 1, last, isHandedOver: false }
     const { at } = file.mark
     const log = { hardState, snapshot: file.number, boundary: at, last: at.index, since, ended: withEnded(state.ended, old) }
     await journal.succeed({ segment: since, owner, group, ...log })
     try {
-      const whose = { owner, group }
-      this.#log = await openLog(this.#options, await readLog(this.#options, whose), whose, { lock: this.#lock, snapshots: this.snapshots })
+      const ownership = { owner, group }
+      this.#log = await openLog(this.#options, await readLog(this.#options, ownership), ownership, {
+        lock: this.#lock,
+        snapshots: this.snapshots,
+      })
     } catch (cause) {
       throw journal.fail(cause)
     }
     await this.snapshots.succeed(file)
-    return `${this.#options.directory}/${place}`
+    return `${this.#options.directory}/${path}`
   }
 }
 
 /** What the disk says becomes `ERR_STORAGE`. */
-async function told<T>(directory: string, what: string, work: () => Promise<T>): Promise<T> {
+async function withStorageErrors<T>(directory: string, what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    throw MosaikError.is(error) ? error : storageError(`${directory} cannot be ${what}: ${reasonOf(error)}`, error)
+    throw MosaikError.is(error) ? error : storageError(`${directory} cannot be ${what}: ${thrownText(error)}`, error)
   }
 }

@@ -1,6 +1,6 @@
 import { type Disk, type DiskLock, MosaikError } from '@mosaik/core'
-import { notOpen, reasonOf, storageError } from './errors.ts'
-import { countOf, openSnapshot, readChunk, type SnapshotFile, TEMPORARY, writeSnapshot } from './snapshot-file.ts'
+import { notOpen, thrownText, storageError } from './errors.ts'
+import { countChunks, openSnapshot, readChunk, type SnapshotFile, TEMPORARY, writeSnapshot } from './snapshot-file.ts'
 import type { NewSnapshot } from './types.ts'
 
 const ENDINGS = ['.snap', '.annex', TEMPORARY]
@@ -12,7 +12,7 @@ interface Held {
 }
 
 /** The snapshot files of a store: one counts, older ones stay open until nobody reads them any more. */
-export class Snapshots {
+export class SnapshotDirectory {
   readonly #disk: Disk
   readonly #directory: string
   readonly #lock: DiskLock
@@ -107,13 +107,13 @@ export class Snapshots {
     try {
       let skipped = from
       for (const part of file.parts) {
-        for (let i = skipped; i < countOf(part); i++) {
+        for (let i = skipped; i < countChunks(part); i++) {
           if (!this.#held.has(file)) throw new MosaikError('ERR_CLOSED', `${part.path} was closed while it was read`)
           yield await readChunk(part, i).catch((error: unknown) => {
-            throw MosaikError.is(error) ? error : storageError(`${part.path} cannot be read: ${reasonOf(error)}`, error)
+            throw MosaikError.is(error) ? error : storageError(`${part.path} cannot be read: ${thrownText(error)}`, error)
           })
         }
-        skipped = Math.max(0, skipped - countOf(part))
+        skipped = Math.max(0, skipped - countChunks(part))
       }
     } finally {
       held.readers -= 1

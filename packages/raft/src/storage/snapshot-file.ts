@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib'
 import { canonical, decodeCanonical, type Disk, type DiskFile } from '@mosaik/core'
-import { checkChunk, whileOpen } from './checks.ts'
-import { corrupt, laterVersion, reasonOf, storageError } from './errors.ts'
+import { checkChunk, chunksUntilAborted } from './checks.ts'
+import { corrupt, laterVersion, thrownText, storageError } from './errors.ts'
 import { MAX_CHUNK_BYTES } from './limits.ts'
 import type { NewSnapshot, SnapshotMark } from './types.ts'
-import { encodeRecord, type RawRecord, readRecord, RECORD_HEAD, TAG } from './wal/record.ts'
+import { encodeRecord, type RawRecord, parseRecord, RECORD_HEAD, TAG } from './wal/record.ts'
 
 const FORMAT = 1
 
@@ -46,12 +46,12 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
     const annex = annexChunks > 0 ? await SnapshotWriter.create(disk, `${directory}/${annexName(number)}`, head) : undefined
     if (annex !== undefined) parts.unshift(annex)
     let count = 0
-    for await (const chunk of whileOpen(chunks, work.signal)) {
+    for await (const chunk of chunksUntilAborted(chunks, work.signal)) {
       await (annex !== undefined && count < annexChunks ? annex : main).add(checkChunk(chunk, count))
       count += 1
     }
-    await main.end(canonical([countOf(main), main.bytes]))
-    await annex?.end(canonical([countOf(annex), annex.bytes, main.checksum]))
+    await main.end(canonical([countChunks(main), main.bytes]))
+    await annex?.end(canonical([countChunks(annex), annex.bytes, main.checksum]))
     work.signal.throwIfAborted()
     for (const part of parts) await part.rename()
     await disk.syncDirectory(directory).catch(failed)
@@ -77,12 +77,12 @@ export async function openSnapshot(disk: Disk, directory: string, number: number
 }
 
 function snapshotOf(number: number, head: Described, parts: readonly ChunkFile[]): SnapshotFile {
-  const chunks = parts.reduce((sum, part) => sum + countOf(part), 0)
+  const chunks = parts.reduce((sum, part) => sum + countChunks(part), 0)
   const bytes = parts.reduce((sum, part) => sum + part.bytes, 0)
   return { number, parts, mark: { ...head, chunks, bytes } }
 }
 
-export function countOf({ offsets }: ChunkFile): number {
+export function countChunks({ offsets }: ChunkFile): number {
   return offsets.length - 1
 }
 
@@ -147,7 +147,7 @@ interface Head {
 export async function readChunk({ path, file, offsets }: ChunkFile, number: number): Promise<Uint8Array> {
   const [from, to] = [offsets[number] as number, offsets[number + 1] as number]
   const bytes = await file.read(from, to - from)
-  const record = readRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0)
+  const record = parseRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0)
   if (record?.tag !== TAG.chunk || record.body.length !== to - from - RECORD_HEAD)
     throw corrupt(path, from, `chunk ${number} is unreadable`)
   return record.body
@@ -232,7 +232,7 @@ class SnapshotWriter implements ChunkFile {
 }
 
 function failed(cause: unknown): never {
-  throw storageError(`a snapshot could not be written: ${reasonOf(cause)}`, cause)
+  throw storageError(`a snapshot could not be written: ${thrownText(cause)}`, cause)
 }
 
 const READ_BYTES = 2 ** 20
@@ -259,7 +259,7 @@ class SnapshotReader {
     const head = await this.#bytes(RECORD_HEAD)
     const length = head.readUInt32BE(0)
     if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record of ${length} bytes`)
-    const record = readRecord(await this.#bytes(RECORD_HEAD + length), 0)
+    const record = parseRecord(await this.#bytes(RECORD_HEAD + length), 0)
     if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
     this.checksum = crc32(head, this.checksum)
     this.offset += RECORD_HEAD + length

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { PROTOCOL } from '../../src/bond/wire/protocol.ts'
+import { BOND_PROTOCOL } from '../../src/bond/wire/protocol.ts'
 import { BondWorld, bytesOf, frames, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
 
@@ -73,7 +73,7 @@ test('a hundred groups share one stream and one heartbeat', async () => {
   for (const { endpoint } of [low, high]) {
     const { open } = endpoint
     endpoint.open = (to, protocol, options) => {
-      if (protocol === PROTOCOL) streams++
+      if (protocol === BOND_PROTOCOL) streams++
       return open.call(endpoint, to, protocol, options)
     }
   }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeFrame, encodeFrame } from '../../src/bond/wire/frames.ts'
 import type { BondFrame } from '../../src/bond/wire/frames.ts'
-import { GroupCloseReasons, MAX_FRAME_BYTES, PIECE_BYTES, PROTOCOL } from '../../src/bond/wire/protocol.ts'
+import { GroupCloseReasons, MAX_FRAME_BYTES, PIECE_BYTES, BOND_PROTOCOL } from '../../src/bond/wire/protocol.ts'
 import { idOf, RawPeer } from './support/raw.ts'
 import { BondWorld, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
@@ -183,7 +183,7 @@ test('a stranger to the catalog is refused after one sync; one with another netw
   const stranger = new RawPeer(s.world, endpoint, s.victim)
   await stranger.dial()
   expect(await stranger.ended()).toMatchObject({ name: 'UnknownPeer' })
-  const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, PROTOCOL))
+  const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, BOND_PROTOCOL))
   const link = createLink(stream, { clock: s.raw.endpoint.clock, firstMessageMs: 0 })
   link.send(encodeFrame({ type: 'start', proof: idOf('x'), run: 1n, token: 1n, seen: 0n }))
   expect(await s.world.sim.run(link.closed)).toMatchObject({ name: 'DifferentNetwork' })
@@ -192,7 +192,7 @@ test('a stranger to the catalog is refused after one sync; one with another netw
 
 test('who says nothing is cut off: at first, in a handshake, and with nothing in common', async () => {
   await using s = await scene('silent')
-  const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, PROTOCOL))
+  const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, BOND_PROTOCOL))
   const link = createLink(stream, { clock: s.raw.endpoint.clock, firstMessageMs: 0 })
   expect(await s.world.sim.run(link.closed)).toMatchObject({ name: 'Timeout' })
   await s.raw.bond()
@@ -207,7 +207,7 @@ test('no more than four bonds of one peer are being made at a time', async () =>
   await using s = await scene('many')
   const links = []
   for (let i = 0; i < 6; i++) {
-    const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, PROTOCOL))
+    const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, BOND_PROTOCOL))
     links.push(createLink(stream, { clock: s.raw.endpoint.clock, firstMessageMs: 0 }))
     await s.world.sim.run(50)
   }

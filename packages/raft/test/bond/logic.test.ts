@@ -1,79 +1,79 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Silence } from '../../src/bond/logic/failure-detector.ts'
-import { isSameProof, type Occasion, proofOf } from '../../src/bond/logic/proof.ts'
-import { Assembly } from '../../src/bond/logic/reassembler.ts'
-import { Outbound, type OutboundLimits } from '../../src/bond/logic/send-queue.ts'
-import { type Standing, whenDialled } from '../../src/bond/logic/simultaneous-dial.ts'
+import { BondFailureDetector } from '../../src/bond/logic/failure-detector.ts'
+import { isSameProof, type ProofInput, proofOf } from '../../src/bond/logic/proof.ts'
+import { Reassembler } from '../../src/bond/logic/reassembler.ts'
+import { SendQueue, type SendQueueLimits } from '../../src/bond/logic/send-queue.ts'
+import { type ExistingBond, resolveSimultaneousDial } from '../../src/bond/logic/simultaneous-dial.ts'
 import { decodeFrame, encodeFrame } from '../../src/bond/wire/frames.ts'
 import { idOf } from './support/raw.ts'
 
 describe('whenDialled', () => {
-  const ours: Standing = { dialledBy: 'us', started: true, token: 5n, run: undefined }
+  const ours: ExistingBond = { dialledBy: 'us', started: true, token: 5n, run: undefined }
   const fresh = { run: 1n, seen: 0n }
 
   test('nothing to rival, or what the peer gave up itself: accept', () => {
     for (const lower of [true, false]) {
-      expect(whenDialled(undefined, fresh, lower)).toBe('accept')
-      expect(whenDialled({ ...ours, started: false }, fresh, lower)).toBe('accept')
-      expect(whenDialled({ ...ours, dialledBy: 'them' }, fresh, lower)).toBe('accept')
-      expect(whenDialled(ours, { ...fresh, seen: 5n }, lower)).toBe('accept')
-      expect(whenDialled({ ...ours, run: 2n }, fresh, lower)).toBe('accept')
+      expect(resolveSimultaneousDial(undefined, fresh, lower)).toBe('accept')
+      expect(resolveSimultaneousDial({ ...ours, started: false }, fresh, lower)).toBe('accept')
+      expect(resolveSimultaneousDial({ ...ours, dialledBy: 'them' }, fresh, lower)).toBe('accept')
+      expect(resolveSimultaneousDial(ours, { ...fresh, seen: 5n }, lower)).toBe('accept')
+      expect(resolveSimultaneousDial({ ...ours, run: 2n }, fresh, lower)).toBe('accept')
     }
   })
 
   test('both have dialled: the dial of the lower id stays, on both sides', () => {
-    expect(whenDialled(ours, fresh, true)).toBe('refuse')
-    expect(whenDialled(ours, fresh, false)).toBe('accept')
-    expect(whenDialled({ ...ours, run: 1n }, { run: 1n, seen: 4n }, true)).toBe('refuse')
+    expect(resolveSimultaneousDial(ours, fresh, true)).toBe('refuse')
+    expect(resolveSimultaneousDial(ours, fresh, false)).toBe('accept')
+    expect(resolveSimultaneousDial({ ...ours, run: 1n }, { run: 1n, seen: 4n }, true)).toBe('refuse')
   })
 })
 
 describe('Silence', () => {
   test('counts ticks without an answer, each for at most twice its time', () => {
-    const silence = new Silence(0)
-    silence.tick(100, 100)
-    expect(silence.ms).toBe(100)
-    silence.tick(60_000, 100)
-    expect(silence.ms).toBe(300)
-    expect(silence.next(60_000)).toEqual({ sequence: 1, ack: 0 })
-    expect(silence.received({ sequence: 1, ack: 0 })).toBeUndefined()
-    expect(silence.ms).toBe(300)
-    expect(silence.received({ sequence: 2, ack: 1 })).toBe(60_000)
-    expect(silence.ms).toBe(0)
+    const detector = new BondFailureDetector(0)
+    detector.tick(100, 100)
+    expect(detector.ms).toBe(100)
+    detector.tick(60_000, 100)
+    expect(detector.ms).toBe(300)
+    expect(detector.next(60_000)).toEqual({ sequence: 1, ack: 0 })
+    expect(detector.received({ sequence: 1, ack: 0 })).toBeUndefined()
+    expect(detector.ms).toBe(300)
+    expect(detector.received({ sequence: 2, ack: 1 })).toBe(60_000)
+    expect(detector.ms).toBe(0)
   })
 
   test('answers when the newest acknowledged heartbeat was sent; refuses what cannot be', () => {
-    const silence = new Silence(0)
-    for (const at of [10, 20, 30]) silence.next(at)
-    expect(silence.received({ sequence: 1, ack: 2 })).toBe(20)
-    expect(silence.received({ sequence: 1, ack: 3 })).toBe('impossible')
-    expect(silence.received({ sequence: 2, ack: 1 })).toBe('impossible')
-    expect(silence.received({ sequence: 2, ack: 4 })).toBe('impossible')
-    expect(silence.received({ sequence: 2, ack: 3 })).toBe(30)
-    expect(silence.next(40)).toEqual({ sequence: 4, ack: 2 })
+    const detector = new BondFailureDetector(0)
+    for (const at of [10, 20, 30]) detector.next(at)
+    expect(detector.received({ sequence: 1, ack: 2 })).toBe(20)
+    expect(detector.received({ sequence: 1, ack: 3 })).toBe('impossible')
+    expect(detector.received({ sequence: 2, ack: 1 })).toBe('impossible')
+    expect(detector.received({ sequence: 2, ack: 4 })).toBe('impossible')
+    expect(detector.received({ sequence: 2, ack: 3 })).toBe(30)
+    expect(detector.next(40)).toEqual({ sequence: 4, ack: 2 })
   })
 
   test('an answer yields a time even when many later heartbeats are under way', () => {
-    const silence = new Silence(0)
-    for (let at = 1; at <= 200; at++) silence.next(at)
-    expect(silence.received({ sequence: 1, ack: 10 })).toBe(10)
-    expect(silence.received({ sequence: 2, ack: 200 })).toBe(64)
+    const detector = new BondFailureDetector(0)
+    for (let at = 1; at <= 200; at++) detector.next(at)
+    expect(detector.received({ sequence: 1, ack: 10 })).toBe(10)
+    expect(detector.received({ sequence: 2, ack: 200 })).toBe(64)
   })
 
   test('16 KiB of data count as an answer; fewer do not', () => {
-    const silence = new Silence(0)
-    silence.tick(100, 100)
-    silence.receivedData(16_383)
-    expect(silence.ms).toBe(100)
-    silence.receivedData(1)
-    expect(silence.ms).toBe(0)
+    const detector = new BondFailureDetector(0)
+    detector.tick(100, 100)
+    detector.receivedData(16_383)
+    expect(detector.ms).toBe(100)
+    detector.receivedData(1)
+    expect(detector.ms).toBe(0)
   })
 })
 
 describe('proofOf', () => {
   const secret = new Uint8Array(32).fill(9)
-  const occasion: Occasion = {
+  const occasion: ProofInput = {
     networkId: idOf('network'),
     groupId: idOf('group'),
     prover: 'p' as never,
@@ -83,7 +83,7 @@ describe('proofOf', () => {
   }
 
   test('depends on everything', () => {
-    const others: Occasion[] = [
+    const others: ProofInput[] = [
       { ...occasion, networkId: idOf('other') },
       { ...occasion, groupId: idOf('other') },
       { ...occasion, prover: 'q' as never },
@@ -102,7 +102,7 @@ describe('proofOf', () => {
 })
 
 describe('Outbound', () => {
-  const limits: OutboundLimits = {
+  const limits: SendQueueLimits = {
     pieceBytes: 10,
     maxPartial: 2,
     ownBytes: 200,
@@ -112,7 +112,7 @@ describe('Outbound', () => {
     reservedBytes: 100,
   }
 
-  function drain(outbound: Outbound): string[] {
+  function drain(outbound: SendQueue): string[] {
     const order: string[] = []
     for (let next = outbound.next(); next !== undefined; next = outbound.next()) {
       order.push(next.type === 'ready' ? 'ready' : `${next.type} ${next.n}:${next.payload.length}`)
@@ -121,7 +121,7 @@ describe('Outbound', () => {
   }
 
   test('own frames, then control in turn, then bulk in turn, piece by piece', () => {
-    const outbound = new Outbound(limits)
+    const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3]) outbound.open(n)
     outbound.push(1, new Uint8Array(25), true)
     outbound.push(2, new Uint8Array(12), true)
@@ -136,7 +136,7 @@ describe('Outbound', () => {
   })
 
   test('only so many long frames are begun at a time; short ones go by', () => {
-    const outbound = new Outbound(limits)
+    const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3, 4]) outbound.open(n)
     for (const n of [1, 2, 3]) outbound.push(n, new Uint8Array(20), true)
     outbound.push(4, new Uint8Array(5), true)
@@ -144,7 +144,7 @@ describe('Outbound', () => {
   })
 
   test('what is reserved for a group cannot be taken by others; who was refused is told once', () => {
-    const outbound = new Outbound(limits)
+    const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3, 4]) outbound.open(n)
     for (const n of [1, 2, 3]) while (outbound.push(n, new Uint8Array(68), true));
     expect(outbound.bytes).toBe(900)
@@ -165,10 +165,10 @@ describe('Outbound', () => {
     })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
-        const outbound = new Outbound(limits)
+        const outbound = new SendQueue(limits)
         const expected = new Map<string, string[]>()
         const got = new Map<string, string[]>()
-        const assembly = new Assembly(1000, limits.maxPartial)
+        const assembly = new Reassembler(1000, limits.maxPartial)
         const take = (): boolean => {
           const next = outbound.next()
           if (next === undefined || next.type === 'ready') return next !== undefined
@@ -203,7 +203,7 @@ describe('Outbound', () => {
   })
 
   test('closing a group frees its room and its place, and hands back its control frames', () => {
-    const outbound = new Outbound(limits)
+    const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3]) outbound.open(n)
     for (const n of [1, 2, 3]) outbound.push(n, new Uint8Array(20), true)
     outbound.push(1, new Uint8Array(3), false)
@@ -222,7 +222,7 @@ describe('Outbound', () => {
   })
 
   test('the own frames of a bond are bounded too', () => {
-    const outbound = new Outbound(limits)
+    const outbound = new SendQueue(limits)
     for (let i = 0; i < 3; i++) outbound.own(new Uint8Array(30))
     expect(outbound.overrun).toBe(false)
     outbound.own(new Uint8Array(30))
@@ -240,7 +240,7 @@ test('the nonce of a handshake outlives the buffer that it arrived in', () => {
 
 describe('Assembly', () => {
   test('refuses more at a time, and longer, than allowed', () => {
-    const assembly = new Assembly(20, 2)
+    const assembly = new Reassembler(20, 2)
     const piece = new Uint8Array(10)
     expect(assembly.part(1, piece)).toBeUndefined()
     expect(assembly.part(2, piece)).toBeUndefined()
@@ -254,7 +254,7 @@ describe('Assembly', () => {
   })
 
   test('copies pieces, and reuses the buffer of a finished frame for one other frame', () => {
-    const assembly = new Assembly(100, 2)
+    const assembly = new Reassembler(100, 2)
     const piece = new Uint8Array(2)
     assembly.part(1, piece.fill(1))
     assembly.part(1, piece.fill(2))
@@ -269,7 +269,7 @@ describe('Assembly', () => {
   })
 
   test('does not keep the buffer of a very large frame', () => {
-    const assembly = new Assembly(2 ** 24, 1)
+    const assembly = new Reassembler(2 ** 24, 1)
     const assemble = (piece: Uint8Array): Uint8Array => (assembly.part(1, piece), assembly.finish(1, piece) as Uint8Array)
     assemble(new Uint8Array(2 ** 20))
     expect(assemble(new Uint8Array(8)).buffer.byteLength).toBe(16)

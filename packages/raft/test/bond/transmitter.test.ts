@@ -1,6 +1,6 @@
 import { createMetrics, type Link } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import { BondMeters } from '../../src/bond/driver/metrics.ts'
+import { BondMetrics } from '../../src/bond/driver/metrics.ts'
 import { type BeatSource, Transmitter } from '../../src/bond/driver/transmitter.ts'
 import { decodeFrame } from '../../src/bond/wire/frames.ts'
 
@@ -15,7 +15,7 @@ test('a heartbeat that overtakes frames of the bond itself is told so: it must n
     told.push(isCaughtUp)
     return { type: 'beat', sequence, ack: 0, statuses: [] }
   }
-  const transmitter = new Transmitter(link, new BondMeters(createMetrics(), 'one'), { next, sentData: () => {} })
+  const transmitter = new Transmitter(link, new BondMetrics(createMetrics(), 'one'), { next, sentData: () => {} })
   transmitter.own({ type: 'standing', n: 1, observer: false }) // the link takes no more
   transmitter.own({ type: 'up', n: 2, hello: new Uint8Array(0) })
   due.push(1)

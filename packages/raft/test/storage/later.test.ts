@@ -3,7 +3,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { simDisk, type SimDisk } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
-import { encodeRecord, readRecord, TAG } from '../../src/storage/wal/record.ts'
+import { encodeRecord, parseRecord, TAG } from '../../src/storage/wal/record.ts'
 
 const SEGMENT = '/log/log-0000000001.seg'
 const SNAPSHOT = '/log/snapshot-0000000001.snap'
@@ -44,7 +44,7 @@ function otherKind(bytes: Buffer): void {
 const headWith =
   (fields: object) =>
   (bytes: Buffer): Uint8Array => {
-    const head = readRecord(bytes, 0)
+    const head = parseRecord(bytes, 0)
     const body = canonical({ ...(decodeCanonical(head?.body as Buffer) as object), ...fields })
     return Buffer.concat([encodeRecord(TAG.snapshotHead, body), bytes.subarray((head?.at as number) + (head?.body.length as number))])
   }

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
-import { gather, inFile, SECTOR_MARK, spread } from '../../src/storage/wal/sectors.ts'
+import { stripMarks, fileOffset, SECTOR_MARK, insertMarks } from '../../src/storage/wal/sectors.ts'
 
 it('what is spread over sectors is gathered again, wherever it begins and ends, and what was read stays as it is', () => {
   for (const from of [0, 1, 255, 510, 511, 512, 1_021, 1_022, 5_000]) {
     for (const length of [1, 2, 510, 511, 512, 513, 1_022, 3_000]) {
       const log = Buffer.from(Array.from({ length }, (_, i) => (from + i) % 251))
-      const block = Buffer.alloc(inFile(from + length) - inFile(from))
+      const block = Buffer.alloc(fileOffset(from + length) - fileOffset(from))
       log.copy(block, block.length - length)
-      spread(block, block.length - length, from)
-      for (let at = 0; at < block.length; at++) if ((inFile(from) + at) % 512 === 511) expect(block[at]).toBe(SECTOR_MARK)
+      insertMarks(block, block.length - length, from)
+      for (let at = 0; at < block.length; at++) if ((fileOffset(from) + at) % 512 === 511) expect(block[at]).toBe(SECTOR_MARK)
       const before = Buffer.from(block)
-      const { bytes, marks } = gather(block, inFile(from))
+      const { bytes, marks } = stripMarks(block, fileOffset(from))
       expect(bytes.equals(log), `${length} bytes from ${from}`).toBe(true)
       expect(marks).toEqual(new Uint8Array(block.length - length).fill(SECTOR_MARK))
       expect(block.equals(before)).toBe(true)

@@ -9,15 +9,15 @@ import {
   networkProof,
   type PeerId,
 } from '@mosaik/core'
-import { decodeFrame, encodeFrame, type Start, violation } from '../wire/frames.ts'
-import { MAX_FRAME_BYTES, PROTOCOL } from '../wire/protocol.ts'
+import { decodeFrame, encodeFrame, type StartFrame, bondViolation } from '../wire/frames.ts'
+import { MAX_FRAME_BYTES, BOND_PROTOCOL } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
 import { LINK_BYTES } from './transmitter.ts'
 
-export type DialResult = { readonly link: Link; readonly run: bigint } | { readonly failed: CloseReason }
+export type BondDialResult = { readonly link: Link; readonly run: bigint } | { readonly failed: CloseReason }
 
 /** One attempt to make a bond with a peer. */
-export class Dial {
+export class BondDial {
   readonly token: bigint
   /** Our `start` has been sent, and may come to something. */
   started = false
@@ -33,12 +33,12 @@ export class Dial {
   }
 
   /** `seen`: the token of the newest bond accepted from the peer. Never rejects. */
-  async run(seen: bigint): Promise<DialResult> {
-    const { endpoint, meters } = this.#context
+  async run(seen: bigint): Promise<BondDialResult> {
+    const { endpoint, metrics } = this.#context
     const { signal } = this.#abort
-    meters.dials.add()
+    metrics.dials.add()
     try {
-      const stream = await endpoint.open(this.#peerId, PROTOCOL, { signal })
+      const stream = await endpoint.open(this.#peerId, BOND_PROTOCOL, { signal })
       if (signal.aborted) stream.abort()
       signal.throwIfAborted()
       const link = this.#linkOf(stream)
@@ -46,11 +46,11 @@ export class Dial {
       const proof = networkProof(endpoint.networkId, endpoint.id, this.#peerId)
       link.send(encodeFrame({ type: 'start', proof, run: this.#context.run, token: this.token, seen }))
       const first = decodeFrame(await link.receive({ signal }))
-      if (first.type !== 'welcome') throw violation(`the answer to a start is a ${first.type}`)
+      if (first.type !== 'welcome') throw bondViolation(`the answer to a start is a ${first.type}`)
       return { link, run: first.run }
     } catch (error) {
       this.started = false
-      const reason = failure(error)
+      const reason = closeReasonOf(error)
       void this.#link?.close(reason)
       return { failed: reason }
     }
@@ -72,7 +72,7 @@ export class Dial {
 }
 
 /** What an attempt that came to nothing is called. */
-export function failure(error: unknown): CloseReason {
+export function closeReasonOf(error: unknown): CloseReason {
   if (MosaikError.is(error, 'ERR_CLOSED') && isReason(error.value)) return error.value
   const detail = error instanceof Error ? error.message : String(error)
   if (MosaikError.is(error, 'ERR_PROTOCOL')) return { ...CloseReasons.ProtocolViolation, detail }
@@ -89,12 +89,12 @@ function isReason(value: unknown): value is CloseReason {
 const PENDING = { total: 256, perPeer: 4 }
 
 /** Hears who dials, each within limits, and hands over whom the catalog knows. */
-export class Acceptor {
+export class BondAcceptor {
   readonly #context: BondContext
-  readonly #take: (link: Link, start: Start) => void
+  readonly #take: (link: Link, start: StartFrame) => void
   readonly #pending = createInboundGate(PENDING)
 
-  constructor(context: BondContext, take: (link: Link, start: Start) => void) {
+  constructor(context: BondContext, take: (link: Link, start: StartFrame) => void) {
     this.#context = context
     this.#take = take
   }
@@ -107,14 +107,14 @@ export class Acceptor {
     const leave = this.#pending.enter(link.peerId)
     if (leave === undefined) return this.#refuse(link, { ...CloseReasons.TooManyRequests, detail: 'too many bonds are being made' })
     void this.#admit(link)
-      .catch((error: unknown) => this.#refuse(link, failure(error)))
+      .catch((error: unknown) => this.#refuse(link, closeReasonOf(error)))
       .finally(leave)
   }
 
   async #admit(link: Link): Promise<void> {
     const { endpoint } = this.#context
     const start = decodeFrame(await link.receive())
-    if (start.type !== 'start') throw violation(`the first frame is a ${start.type}, not a start`)
+    if (start.type !== 'start') throw bondViolation(`the first frame is a ${start.type}, not a start`)
     if (start.proof !== networkProof(endpoint.networkId, link.peerId, endpoint.id)) return this.#refuse(link, CloseReasons.DifferentNetwork)
     if (this.#context.entryOf(link.peerId) === undefined) await this.#context.sync(link.peerId)
     if (this.#context.entryOf(link.peerId) === undefined) {
@@ -125,7 +125,7 @@ export class Acceptor {
 
   #refuse(link: Link, reason: CloseReason): void {
     if (link.ended === undefined) {
-      this.#context.meters.ended(reason.name)
+      this.#context.metrics.ended(reason.name)
       this.#context.logger.debug('refused a bond of %s: %s %s', link.peerId, reason.name, reason.detail ?? '')
     }
     void link.close(reason)

@@ -4,17 +4,17 @@ import { PeerContext } from '@mosaik/discovery'
 import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import type { BondsOptions } from '../types.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
-import { BondMeters } from './metrics.ts'
-import type { Party } from './local-group.ts'
+import { BondMetrics } from './metrics.ts'
+import type { LocalGroup } from './local-group.ts'
 
 /** What the tickets of a peer say: fine until then (ms since the epoch), or refused. */
-export type Judgement =
+export type GroupAdmission =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
 /** One node's discovery as bonds use it. */
 export class BondContext extends PeerContext {
-  readonly meters: BondMeters
+  readonly metrics: BondMetrics
   readonly handshakeMs: number
   /** What warnings call a group. */
   readonly labelOf: (groupId: GroupId) => string
@@ -24,7 +24,7 @@ export class BondContext extends PeerContext {
 
   constructor(discovery: Discovery, handshakeMs: number, { labelOf, linkClock }: Pick<BondsOptions, 'labelOf' | 'linkClock'>) {
     super(discovery, 'mosaik:groups', handshakeMs)
-    this.meters = new BondMeters(this.endpoint.metrics, shortId(this.endpoint.networkId))
+    this.metrics = new BondMetrics(this.endpoint.metrics, shortId(this.endpoint.networkId))
     this.handshakeMs = handshakeMs
     this.labelOf = labelOf ?? ((groupId) => `group ${groupId}`)
     this.linkClock = linkClock ?? this.clock
@@ -37,7 +37,7 @@ export class BondContext extends PeerContext {
   }
 
   /** Does this entry satisfy every validator of the group now? */
-  judge({ validators }: Party, entry: PeerEntry | undefined): Judgement {
+  checkTickets({ validators }: LocalGroup, entry: PeerEntry | undefined): GroupAdmission {
     if (validators.length === 0) return { allowed: true, until: 'never' }
     if (entry === undefined) return refused('it is not in the catalog, so its tickets are unknown')
     try {
@@ -48,6 +48,6 @@ export class BondContext extends PeerContext {
   }
 }
 
-function refused(detail: string): Judgement {
+function refused(detail: string): GroupAdmission {
   return { allowed: false, reason: { ...GroupCloseReasons.NotAllowed, detail } }
 }

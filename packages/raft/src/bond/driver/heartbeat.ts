@@ -1,76 +1,76 @@
 import type { Clock, Prng } from '@mosaik/core'
-import { Silence } from '../logic/failure-detector.ts'
+import { BondFailureDetector } from '../logic/failure-detector.ts'
 import type { HeartbeatTiming } from '../types.ts'
-import { type Beat, type Status, violation } from '../wire/frames.ts'
+import { type Beat, type BeatStatus, bondViolation } from '../wire/frames.ts'
 import { MAX_STATUSES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
-import type { Session } from './group-channels.ts'
+import type { GroupChannel } from './group-channels.ts'
 
 /** The bond, as its heart needs it. */
-export interface HeartHost {
+export interface HeartbeatHost {
   /** The side that sends heartbeats by the clock; the other one answers each. */
   readonly isPacer: boolean
   /** Groups that are up. */
-  readonly up: Session[]
+  readonly up: GroupChannel[]
   /** Undefined for one that has ended; throws for one that never was. */
-  sessionOf(n: number): Session | undefined
-  onStatus(session: Session, status: Uint8Array): void
+  channelAt(n: number): GroupChannel | undefined
+  onStatus(channel: GroupChannel, status: Uint8Array): void
   /** The peer has answered nothing for too long, for this group. */
-  onSilence(session: Session, ms: number): void
+  onSilence(channel: GroupChannel, ms: number): void
   /** There is a heartbeat to send. */
   onDue(): void
 }
 
 /** The heartbeats of one bond: what goes with them, and what their absence means. */
-export class Heart {
+export class Heartbeat {
   readonly #context: BondContext
-  readonly #host: HeartHost
-  readonly #pulse: Pulse
+  readonly #host: HeartbeatHost
+  readonly #timer: HeartbeatTimer
   /** Groups that have a status to tell. */
-  readonly #news = new Set<Session>()
+  readonly #pendingStatuses = new Set<GroupChannel>()
   #isDue = false
 
-  constructor(context: BondContext, host: HeartHost) {
+  constructor(context: BondContext, host: HeartbeatHost) {
     this.#context = context
     this.#host = host
-    this.#pulse = new Pulse(context.clock, context.prng, () => this.#onTick())
+    this.#timer = new HeartbeatTimer(context.clock, context.prng, () => this.#onTick())
   }
 
   /** A group is up; a handshake is as good as a heartbeat. */
-  join(session: Session): void {
-    this.#pulse.silence.heard(this.#context.clock.monotonic())
-    if (session.party.status !== undefined) this.#news.add(session)
+  join(channel: GroupChannel): void {
+    this.#timer.detector.restart(this.#context.clock.monotonic())
+    if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
     // At once, and so is the answer: what each may send the other depends on their statuses.
     if (this.#host.isPacer) this.#due()
   }
 
-  leave(session: Session): void {
-    this.#news.delete(session)
+  leave(channel: GroupChannel): void {
+    this.#pendingStatuses.delete(channel)
     this.retime()
   }
 
-  status(session: Session): void {
-    this.#news.add(session)
+  status(channel: GroupChannel): void {
+    this.#pendingStatuses.add(channel)
   }
 
   retime(): void {
-    this.#pulse.retime(this.#host.up.map(({ party }) => party.timing))
+    this.#timer.retime(this.#host.up.map(({ group }) => group.timing))
   }
 
   stop(): void {
-    this.#pulse.stop()
+    this.#timer.stop()
   }
 
   /** A heartbeat of the peer. Answers when the one was sent that it is the first to acknowledge. Throws `ERR_PROTOCOL`. */
   received(beat: Beat): number | undefined {
-    const sentAt = this.#pulse.silence.received(beat)
-    if (sentAt === 'impossible') throw violation('a heartbeat out of order')
+    const sentAt = this.#timer.detector.received(beat)
+    if (sentAt === 'impossible') throw bondViolation('a heartbeat out of order')
     for (const { n, status } of beat.statuses) {
-      const session = this.#host.sessionOf(n)
-      if (session === undefined) continue
-      if (!session.isUp) throw violation('a status before the handshake')
-      this.#host.onStatus(session, status)
+      const channel = this.#host.channelAt(n)
+      if (channel === undefined) continue
+      if (!channel.isUp) throw bondViolation('a status before the handshake')
+      this.#host.onStatus(channel, status)
     }
     if (!this.#host.isPacer) this.#due()
     return sentAt
@@ -78,12 +78,12 @@ export class Heart {
 
   /** The link has taken a frame other than a heartbeat. */
   sentData(bytes: number): void {
-    if (this.#pulse.silence.sentData(bytes)) this.#isDue = true
+    if (this.#timer.detector.sentData(bytes)) this.#isDue = true
   }
 
   /** A frame other than a heartbeat has arrived. */
   receivedData(bytes: number): void {
-    this.#pulse.silence.receivedData(bytes)
+    this.#timer.detector.receivedData(bytes)
   }
 
   /**
@@ -93,19 +93,19 @@ export class Heart {
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined
     this.#isDue = false
-    const statuses: Status[] = []
-    for (const session of this.#news) {
+    const statuses: BeatStatus[] = []
+    for (const channel of this.#pendingStatuses) {
       if (!isCaughtUp || statuses.length === MAX_STATUSES) break
-      this.#news.delete(session)
-      statuses.push({ n: session.n, status: session.party.status ?? new Uint8Array(0) })
+      this.#pendingStatuses.delete(channel)
+      statuses.push({ n: channel.n, status: channel.group.status ?? new Uint8Array(0) })
     }
-    this.#context.meters.heartbeats.add()
-    return { type: 'beat', ...this.#pulse.silence.next(this.#context.clock.monotonic()), statuses }
+    this.#context.metrics.heartbeats.add()
+    return { type: 'beat', ...this.#timer.detector.next(this.#context.clock.monotonic()), statuses }
   }
 
   #onTick(): void {
-    const { ms } = this.#pulse.silence
-    for (const session of this.#host.up) if (ms >= session.party.deadlineMs) this.#host.onSilence(session, ms)
+    const { ms } = this.#timer.detector
+    for (const channel of this.#host.up) if (ms >= channel.group.deadlineMs) this.#host.onSilence(channel, ms)
     if (this.#host.isPacer) this.#due()
   }
 
@@ -116,8 +116,8 @@ export class Heart {
 }
 
 /** The heartbeat of one bond, at the pace of the most demanding of its groups; none while no group is up. */
-class Pulse {
-  readonly silence: Silence
+class HeartbeatTimer {
+  readonly detector: BondFailureDetector
   readonly #clock: Clock
   readonly #prng: Prng
   readonly #onTick: () => void
@@ -129,7 +129,7 @@ class Pulse {
     this.#clock = clock
     this.#prng = prng
     this.#onTick = onTick
-    this.silence = new Silence(clock.monotonic())
+    this.detector = new BondFailureDetector(clock.monotonic())
   }
 
   /** The groups that are up have changed. */
@@ -140,7 +140,7 @@ class Pulse {
     const before = this.#timing
     this.#timing = fastest
     if (before !== undefined && before.interval <= fastest.interval) return
-    this.silence.heard(this.#clock.monotonic())
+    this.detector.restart(this.#clock.monotonic())
     this.#schedule(fastest)
   }
 
@@ -153,7 +153,7 @@ class Pulse {
     this.#cancel()
     this.#expected = interval - jitter * this.#prng.float()
     this.#cancel = this.#clock.after(this.#expected, () => {
-      this.silence.tick(this.#clock.monotonic(), this.#expected)
+      this.detector.tick(this.#clock.monotonic(), this.#expected)
       if (this.#timing !== undefined) this.#schedule(this.#timing)
       this.#onTick()
     })

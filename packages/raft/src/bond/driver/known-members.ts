@@ -1,13 +1,13 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
-import type { Party } from './local-group.ts'
+import type { LocalGroup } from './local-group.ts'
 
 /** What this node knows of the network: since when it has company, and who of it is in a group. */
-export class Company {
+export class KnownMembers {
   readonly #context: BondContext
   /** Peers by the groups that their entries name: each leader asks every few seconds, and must not scan the catalog for it. */
-  readonly #present = new Map<GroupId, Set<PeerId>>()
+  readonly #advertisers = new Map<GroupId, Set<PeerId>>()
   /** When this node began, or met its first peer: what it knows before that says little of the network. */
   #since: number
   #isAlone: boolean
@@ -23,39 +23,39 @@ export class Company {
   onEntry(entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
     if (before !== undefined) this.#remove(before)
     if (entry !== undefined) this.#add(entry)
-    this.#look()
+    this.#noteFirstPeer()
   }
 
-  #look(): void {
+  #noteFirstPeer(): void {
     if (!this.#isAlone || this.#context.discovery.catalog.value.size === 0) return
     this.#isAlone = false
     this.#since = this.#context.clock.monotonic()
   }
 
-  hasMetAll(party: Party, ms: number): boolean {
-    this.#look()
+  hasMetAll(group: LocalGroup, ms: number): boolean {
+    this.#noteFirstPeer()
     if (this.#context.clock.monotonic() - this.#since < ms) return false
-    return this.unbonded(party).length === 0
+    return this.unbonded(group).length === 0
   }
 
-  unbonded({ groupId, bonds }: Party): PeerEntry[] {
-    const unbonded = new Set(this.#present.get(groupId))
+  unbonded({ groupId, bonds }: LocalGroup): PeerEntry[] {
+    const unbonded = new Set(this.#advertisers.get(groupId))
     for (const { peerId } of bonds.value) unbonded.delete(peerId)
     return [...unbonded].flatMap((peerId) => this.#context.discovery.catalog.value.get(peerId) ?? [])
   }
 
-  admits(party: Party, entry: PeerEntry): boolean {
-    return this.#context.judge(party, entry).allowed
+  admits(group: LocalGroup, entry: PeerEntry): boolean {
+    return this.#context.checkTickets(group, entry).allowed
   }
 
   #add({ peerId, groups }: PeerEntry): void {
-    for (const groupId of groups) this.#present.set(groupId, (this.#present.get(groupId) ?? new Set<PeerId>()).add(peerId))
+    for (const groupId of groups) this.#advertisers.set(groupId, (this.#advertisers.get(groupId) ?? new Set<PeerId>()).add(peerId))
   }
 
   #remove({ peerId, groups }: PeerEntry): void {
     for (const groupId of groups) {
-      const peers = this.#present.get(groupId)
-      if (peers?.delete(peerId) === true && peers.size === 0) this.#present.delete(groupId)
+      const peers = this.#advertisers.get(groupId)
+      if (peers?.delete(peerId) === true && peers.size === 0) this.#advertisers.delete(groupId)
     }
   }
 }

@@ -6,10 +6,10 @@ import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, Traffic } from 
 import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
 /** Peers of which it is remembered why they were kept out. */
-const MAX_TOLD = 4096
+const MAX_REMEMBERED_REFUSALS = 4096
 
 /** A group of this node as its bonds use it: what it needs, what it is told, and whom it is bonded with. */
-export class Party {
+export class LocalGroup {
   readonly groupId: GroupId
   readonly label: GroupLabel | undefined
   /** What messages call the group. */
@@ -32,7 +32,7 @@ export class Party {
   /** Arrival time of the latest piece that left a bulk frame incomplete, for each bonded peer. */
   readonly pieceTimes: Map<PeerId, number> = new Map()
   /** Why peers were kept out, when that was told last. */
-  readonly #told = new Map<PeerId, string>()
+  readonly #refusals = new Map<PeerId, string>()
   readonly #options: BondingOptions
   readonly #logger: Logger
 
@@ -63,18 +63,18 @@ export class Party {
   }
 
   /** Is this another reason to keep the peer out than the last one? Undefined: there is none. */
-  isNews(peer: PeerId, reason: string | undefined): boolean {
-    if (this.#told.get(peer) === reason) return false
-    this.#told.delete(peer)
+  recordRefusal(peer: PeerId, reason: string | undefined): boolean {
+    if (this.#refusals.get(peer) === reason) return false
+    this.#refusals.delete(peer)
     if (reason === undefined) return true
-    if (this.#told.size >= MAX_TOLD) this.#told.delete(this.#told.keys().next().value as PeerId)
-    this.#told.set(peer, reason)
+    if (this.#refusals.size >= MAX_REMEMBERED_REFUSALS) this.#refusals.delete(this.#refusals.keys().next().value as PeerId)
+    this.#refusals.set(peer, reason)
     return true
   }
 
   /** The peer has left the network. */
   forget(peer: PeerId): void {
-    this.#told.delete(peer)
+    this.#refusals.delete(peer)
   }
 
   /** Undefined, or what the group threw. */

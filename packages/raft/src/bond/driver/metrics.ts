@@ -6,10 +6,10 @@ import { GroupCloseReasons } from '../wire/protocol.ts'
 const NAMES: ReadonlySet<string> = new Set([...Object.values(CloseReasons), ...Object.values(GroupCloseReasons)].map(({ name }) => name))
 
 /** What bonds count. Labels: the network, and why. */
-export class BondMeters {
+export class BondMetrics {
   readonly bonds: Gauge
   /** Groups on bonds: pairs of a group and a peer. */
-  readonly shares: Gauge
+  readonly channels: Gauge
   readonly invalidProofs: Counter
   /** Peers kept out of a group by their tickets, for each new reason. */
   readonly refusedTickets: Counter
@@ -20,7 +20,7 @@ export class BondMeters {
   readonly receivedBytes: Counter
   readonly dials: Counter
   /** Peers with the key of a group that are in another one. */
-  readonly misfits: Counter
+  readonly configMismatches: Counter
   readonly #metrics: Metrics
   readonly #network: string
 
@@ -29,7 +29,7 @@ export class BondMeters {
     this.#network = network
     const labels = { network }
     this.bonds = metrics.gauge('mosaik.groups.bonds.active', labels)
-    this.shares = metrics.gauge('mosaik.groups.bonds.groups', labels)
+    this.channels = metrics.gauge('mosaik.groups.bonds.groups', labels)
     this.invalidProofs = metrics.counter('mosaik.groups.proofs.invalid', labels)
     this.refusedTickets = metrics.counter('mosaik.groups.tickets.refused', labels)
     this.lostFrames = metrics.counter('mosaik.groups.frames.lost', labels)
@@ -37,7 +37,7 @@ export class BondMeters {
     this.sentBytes = metrics.counter('mosaik.groups.bytes.sent', labels)
     this.receivedBytes = metrics.counter('mosaik.groups.bytes.received', labels)
     this.dials = metrics.counter('mosaik.groups.dials', labels)
-    this.misfits = metrics.counter('mosaik.groups.misfits', labels)
+    this.configMismatches = metrics.counter('mosaik.groups.misfits', labels)
   }
 
   /** A bond has ended, for this reason. */

@@ -10,33 +10,33 @@ import {
   type Ticket,
 } from '@mosaik/core'
 import { createPeerRoster, type PeerEntry, type PeerFollower, type PeerRoster } from '@mosaik/discovery'
-import type { Start } from '../wire/frames.ts'
-import { PROTOCOL } from '../wire/protocol.ts'
-import { Misfits } from './config-mismatch.ts'
-import { Acceptor } from './connect.ts'
+import type { StartFrame } from '../wire/frames.ts'
+import { BOND_PROTOCOL } from '../wire/protocol.ts'
+import { ConfigMismatchDetector } from './config-mismatch.ts'
+import { BondAcceptor } from './connect.ts'
 import type { BondContext } from './context.ts'
-import { Company } from './known-members.ts'
-import type { Party } from './local-group.ts'
-import { Pair, type PairHost } from './peer-state.ts'
+import { KnownMembers } from './known-members.ts'
+import type { LocalGroup } from './local-group.ts'
+import { PeerState, type PeerStateHost } from './peer-state.ts'
 
 /** Bonds with peers that have proved no group yet; more are refused with `TooManyRequests`. */
 const MAX_UNPROVED = 256
 
 /** All groups of a node and all its peers. */
-export class BondNode implements PairHost, PeerFollower {
+export class BondNode implements PeerStateHost, PeerFollower {
   readonly context: BondContext
-  readonly company: Company
+  readonly knownMembers: KnownMembers
   readonly #scope: Scope
   readonly #roster: PeerRoster
-  readonly #parties = new Map<GroupId, { readonly party: Party; readonly withdraw: () => void }>()
-  readonly #pairs = new Map<PeerId, Pair>()
+  readonly #groups = new Map<GroupId, { readonly group: LocalGroup; readonly withdraw: () => void }>()
+  readonly #peerStates = new Map<PeerId, PeerState>()
   readonly #leaving = new Set<Promise<void>>()
-  readonly #misfits: Misfits
+  readonly #configMismatches: ConfigMismatchDetector
 
   constructor(context: BondContext) {
     this.context = context
-    this.company = new Company(context)
-    this.#misfits = new Misfits(context)
+    this.knownMembers = new KnownMembers(context)
+    this.#configMismatches = new ConfigMismatchDetector(context)
     const { logger } = context
     this.#scope = createScope({
       onError: (error) => {
@@ -44,8 +44,8 @@ export class BondNode implements PairHost, PeerFollower {
       },
     })
     this.#roster = createPeerRoster(context.discovery, this)
-    const acceptor = new Acceptor(context, (link, start) => this.#accept(link, start))
-    context.endpoint.handle(PROTOCOL, (stream) => acceptor.accept(stream))
+    const acceptor = new BondAcceptor(context, (link, start) => this.#accept(link, start))
+    context.endpoint.handle(BOND_PROTOCOL, (stream) => acceptor.accept(stream))
     this.#scope.spawn((signal) => this.#roster.follow(signal))
   }
 
@@ -53,131 +53,132 @@ export class BondNode implements PairHost, PeerFollower {
     return this.#scope.signal.aborted
   }
 
-  partyOf(groupId: GroupId): Party | undefined {
-    return this.#parties.get(groupId)?.party
+  groupOf(groupId: GroupId): LocalGroup | undefined {
+    return this.#groups.get(groupId)?.group
   }
 
-  isNamed(party: Party, peerId: PeerId): boolean {
-    return party.configured.has(peerId) || this.context.entryOf(peerId)?.groups.has(party.groupId) === true
+  isNamed(group: LocalGroup, peerId: PeerId): boolean {
+    return group.configured.has(peerId) || this.context.entryOf(peerId)?.groups.has(group.groupId) === true
   }
 
   /** Throws `ERR_ALREADY_EXISTS`, and what `advertise` throws. */
-  join(party: Party): void {
-    if (this.#parties.has(party.groupId)) {
-      throw new MosaikError('ERR_ALREADY_EXISTS', `group ${party.groupId} is joined already; leave it first`)
+  join(group: LocalGroup): void {
+    if (this.#groups.has(group.groupId)) {
+      throw new MosaikError('ERR_ALREADY_EXISTS', `group ${group.groupId} is joined already; leave it first`)
     }
-    const { groupId: group, hint, label } = party
+    const { groupId, hint, label } = group
     const named = label?.name === undefined ? {} : { name: label.name, kind: label.kind }
-    const withdraw = this.context.discovery.advertise({ group, hint, ...named })
-    this.#parties.set(party.groupId, { party, withdraw })
+    const withdraw = this.context.discovery.advertise({ group: groupId, hint, ...named })
+    this.#groups.set(group.groupId, { group, withdraw })
     for (const entry of [...this.#roster.entries]) {
-      if (entry.groups.has(party.groupId)) this.pairWith(entry.peerId).consider(party, true)
-      else this.#misfits.look(party, entry, (group) => this.#parties.has(group as GroupId))
+      if (entry.groups.has(group.groupId)) this.ensurePeer(entry.peerId).consider(group, true)
+      else this.#configMismatches.check(group, entry, (id) => this.#groups.has(id as GroupId))
     }
   }
 
-  leave(party: Party, reason: CloseReason): Promise<void> {
-    const joined = this.#parties.get(party.groupId)
-    if (joined?.party !== party) return Promise.resolve()
-    this.#parties.delete(party.groupId)
-    party.left = true
-    party.bonds.close(new MosaikError('ERR_CLOSED', `${party.title} was left`))
+  leave(group: LocalGroup, reason: CloseReason): Promise<void> {
+    const joined = this.#groups.get(group.groupId)
+    if (joined?.group !== group) return Promise.resolve()
+    this.#groups.delete(group.groupId)
+    group.left = true
+    group.bonds.close(new MosaikError('ERR_CLOSED', `${group.title} was left`))
     joined.withdraw()
-    const leaving = this.#leaveAll(party, reason).finally(() => this.#leaving.delete(leaving))
+    const leaving = this.#leaveAll(group, reason).finally(() => this.#leaving.delete(leaving))
     this.#leaving.add(leaving)
     return leaving
   }
 
   /** The pair with a peer; made when there is none. */
-  pairWith(peerId: PeerId): Pair {
-    let pair = this.#pairs.get(peerId)
-    if (pair === undefined) {
-      pair = new Pair(this, peerId)
-      this.#pairs.set(peerId, pair)
+  ensurePeer(peerId: PeerId): PeerState {
+    let peerState = this.#peerStates.get(peerId)
+    if (peerState === undefined) {
+      peerState = new PeerState(this, peerId)
+      this.#peerStates.set(peerId, peerState)
     }
-    return pair
+    return peerState
   }
 
   /** The pair with a peer, if anything is between us. */
-  findPair(peerId: PeerId): Pair | undefined {
-    return this.#pairs.get(peerId)
+  findPeer(peerId: PeerId): PeerState | undefined {
+    return this.#peerStates.get(peerId)
   }
 
-  forget(pair: Pair): void {
-    if (this.#pairs.get(pair.peerId) === pair) this.#pairs.delete(pair.peerId)
+  forget(peerState: PeerState): void {
+    if (this.#peerStates.get(peerState.peerId) === peerState) this.#peerStates.delete(peerState.peerId)
   }
 
   /** Of every pair, also of those that are made or forgotten meanwhile. */
-  get pairs(): Pair[] {
-    return [...this.#pairs.values()]
+  get peerStates(): PeerState[] {
+    return [...this.#peerStates.values()]
   }
 
   heard(): ReadonlyMap<PeerId, number> {
     const now = this.context.clock.monotonic()
     const heard = new Map<PeerId, number>()
-    for (const { peerId, bond } of this.#pairs.values()) if (bond?.heardAt !== undefined) heard.set(peerId, now - bond.heardAt)
+    for (const { peerId, bond } of this.#peerStates.values())
+      if (bond?.lastContactAt !== undefined) heard.set(peerId, now - bond.lastContactAt)
     return heard
   }
 
   onEntry(peerId: PeerId, entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
-    if (entry !== undefined && before !== undefined && isSameOffer(before, entry)) return
-    this.company.onEntry(entry, before)
-    for (const { party } of [...this.#parties.values()]) {
-      const isNamed = entry?.groups.has(party.groupId) === true || party.configured.has(peerId)
-      if (entry !== undefined) this.#misfits.look(party, entry, (group) => this.#parties.has(group as GroupId))
+    if (entry !== undefined && before !== undefined && isSameForBonds(before, entry)) return
+    this.knownMembers.onEntry(entry, before)
+    for (const { group } of [...this.#groups.values()]) {
+      const isNamed = entry?.groups.has(group.groupId) === true || group.configured.has(peerId)
+      if (entry !== undefined) this.#configMismatches.check(group, entry, (id) => this.#groups.has(id as GroupId))
       else {
-        this.#misfits.forget(party, peerId)
-        party.forget(peerId)
+        this.#configMismatches.forget(group, peerId)
+        group.forget(peerId)
       }
-      if (isNamed) this.pairWith(peerId).consider(party, true)
-      else if (before?.groups.has(party.groupId) === true || before === undefined) this.#pairs.get(peerId)?.consider(party, false)
+      if (isNamed) this.ensurePeer(peerId).consider(group, true)
+      else if (before?.groups.has(group.groupId) === true || before === undefined) this.#peerStates.get(peerId)?.consider(group, false)
     }
   }
 
   /** Whoever has refused this node may decide otherwise now. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     if (hasSameTickets(before, entry)) return
-    for (const pair of this.pairs) pair.considerAll(true)
+    for (const peerState of this.peerStates) peerState.considerAll(true)
   }
 
   onConnected(peerId: PeerId): void {
-    this.#pairs.get(peerId)?.connected()
+    this.#peerStates.get(peerId)?.connected()
   }
 
   async close(): Promise<void> {
     const closing = this.#scope.close(new MosaikError('ERR_CLOSED', 'the bonds of this node are closed'))
-    this.context.endpoint.unhandle(PROTOCOL)
-    for (const { party } of [...this.#parties.values()]) void this.leave(party, CloseReasons.GracefulShutdown)
-    await Promise.all([...this.pairs.map((pair) => pair.close()), ...this.#leaving, closing])
+    this.context.endpoint.unhandle(BOND_PROTOCOL)
+    for (const { group } of [...this.#groups.values()]) void this.leave(group, CloseReasons.GracefulShutdown)
+    await Promise.all([...this.peerStates.map((peerState) => peerState.close()), ...this.#leaving, closing])
   }
 
-  async #leaveAll(party: Party, reason: CloseReason): Promise<void> {
-    await Promise.all(this.pairs.map((pair) => pair.leave(party, reason)))
+  async #leaveAll(group: LocalGroup, reason: CloseReason): Promise<void> {
+    await Promise.all(this.peerStates.map((peerState) => peerState.leave(group, reason)))
   }
 
-  #accept(link: Link, start: Start): void {
+  #accept(link: Link, start: StartFrame): void {
     if (this.isClosed) return void link.close(CloseReasons.GracefulShutdown)
-    const unproved = this.pairs.filter(({ bond }) => bond?.up.length === 0).length
+    const unproved = this.peerStates.filter(({ bond }) => bond?.up.length === 0).length
     if (unproved >= MAX_UNPROVED) {
       return void link.close({ ...CloseReasons.TooManyRequests, detail: `${unproved} bonds have proved no group yet` })
     }
-    this.pairWith(link.peerId).accept(link, start)
+    this.ensurePeer(link.peerId).accept(link, start)
   }
 }
 
 /** The part of a peer's entry that decides on bonds. */
-interface Offer {
+interface BondingFields {
   readonly startedAt: number
   readonly groups: ReadonlySet<string>
   readonly tickets: readonly Ticket[]
 }
 
 /** Does this entry say the same as that one, as far as bonds are concerned? */
-function isSameOffer(a: Offer, b: Offer): boolean {
+function isSameForBonds(a: BondingFields, b: BondingFields): boolean {
   return a === b || (a.startedAt === b.startedAt && isSameSet(a.groups, b.groups) && hasSameTickets(a, b))
 }
 
-function hasSameTickets(a: Pick<Offer, 'tickets'>, b: Pick<Offer, 'tickets'>): boolean {
+function hasSameTickets(a: Pick<BondingFields, 'tickets'>, b: Pick<BondingFields, 'tickets'>): boolean {
   return isSameSet(new Set(a.tickets.map(({ id }) => id)), new Set(b.tickets.map(({ id }) => id)))
 }
 

@@ -1,11 +1,11 @@
 import { backoff, type CloseReason, CloseReasons, type GroupId, type Link, type PeerId } from '@mosaik/core'
-import { type Standing, whenDialled } from '../logic/simultaneous-dial.ts'
-import { encodeFrame, type Start } from '../wire/frames.ts'
+import { type ExistingBond, resolveSimultaneousDial } from '../logic/simultaneous-dial.ts'
+import { encodeFrame, type StartFrame } from '../wire/frames.ts'
 import { GroupCloseReasons } from '../wire/protocol.ts'
 import { type BondHost, PeerBond } from './bond.ts'
-import { Dial } from './connect.ts'
-import type { BondContext, Judgement } from './context.ts'
-import type { Party } from './local-group.ts'
+import { BondDial } from './connect.ts'
+import type { BondContext, GroupAdmission } from './context.ts'
+import type { LocalGroup } from './local-group.ts'
 
 /** How long something must have lasted for the failures before it to be forgotten, ms. */
 const STABLE_MS = 5_000
@@ -39,86 +39,86 @@ class Retry {
  * - `later`: it was refused or has not answered, and is tried again after a pause
  * - `parked`: both observe; whoever becomes a member, or another one, sees to it
  */
-interface Want {
+interface DesiredGroup {
   phase: 'now' | 'later' | 'parked'
   readonly retry: Retry
   cancel: () => void
 }
 
 /** The groups in which this node wants to be bonded with one peer, and when to try each again. */
-class Wants {
+class DesiredGroups {
   readonly #context: BondContext
-  readonly #onDue: (party: Party) => void
+  readonly #onDue: (group: LocalGroup) => void
   readonly #delays: () => Iterator<number>
-  readonly #wants = new Map<Party, Want>()
+  readonly #desiredGroups = new Map<LocalGroup, DesiredGroup>()
 
-  constructor(context: BondContext, delays: () => Iterator<number>, onDue: (party: Party) => void) {
+  constructor(context: BondContext, delays: () => Iterator<number>, onDue: (group: LocalGroup) => void) {
     this.#context = context
     this.#delays = delays
     this.#onDue = onDue
   }
 
   get size(): number {
-    return this.#wants.size
+    return this.#desiredGroups.size
   }
 
   /** What is to be tried now. */
-  get due(): Party[] {
-    return [...this.#wants].filter(([, { phase }]) => phase === 'now').map(([party]) => party)
+  get due(): LocalGroup[] {
+    return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
   }
 
-  get all(): Party[] {
-    return [...this.#wants.keys()]
+  get all(): LocalGroup[] {
+    return [...this.#desiredGroups.keys()]
   }
 
   /** It is wanted. `news`: something may have changed the outcome. Answers whether to try it now. */
-  add(party: Party, news: boolean): boolean {
-    const want = this.#wants.get(party)
-    if (want === undefined) {
-      this.#wants.set(party, { phase: 'now', retry: new Retry(this.#delays), cancel: () => {} })
+  add(group: LocalGroup, hasChanged: boolean): boolean {
+    const desired = this.#desiredGroups.get(group)
+    if (desired === undefined) {
+      this.#desiredGroups.set(group, { phase: 'now', retry: new Retry(this.#delays), cancel: () => {} })
       return true
     }
-    if (want.phase !== 'now' && news) {
-      want.retry.reset()
-      this.#now(want)
+    if (desired.phase !== 'now' && hasChanged) {
+      desired.retry.reset()
+      this.#now(desired)
     }
-    return want.phase === 'now'
+    return desired.phase === 'now'
   }
 
-  delete(party: Party): void {
-    this.#wants.get(party)?.cancel()
-    this.#wants.delete(party)
+  delete(group: LocalGroup): void {
+    this.#desiredGroups.get(group)?.cancel()
+    this.#desiredGroups.delete(group)
   }
 
   /** It is up. */
-  up(party: Party): void {
-    const want = this.#wants.get(party)
-    if (want !== undefined) this.#now(want)
+  up(group: LocalGroup): void {
+    const desired = this.#desiredGroups.get(group)
+    if (desired !== undefined) this.#now(desired)
   }
 
   /** Another attempt after a pause, unless `up` or `add` comes first. `upAt`: since when it had been up. */
-  later(party: Party, reason: CloseReason | undefined, upAt: number | undefined): void {
-    const want = this.#wants.get(party)
-    if (want === undefined) return
-    want.cancel()
-    want.cancel = () => {}
-    want.phase = reason?.code === GroupCloseReasons.BothObserve.code ? 'parked' : 'later'
-    if (want.phase === 'parked') return
+  later(group: LocalGroup, reason: CloseReason | undefined, upAt: number | undefined): void {
+    const desired = this.#desiredGroups.get(group)
+    if (desired === undefined) return
+    desired.cancel()
+    desired.cancel = () => {}
+    desired.phase = reason?.code === GroupCloseReasons.BothObserve.code ? 'parked' : 'later'
+    if (desired.phase === 'parked') return
     const { clock } = this.#context
-    want.cancel = clock.after(want.retry.failed(clock.monotonic(), upAt), () => {
-      this.#now(want)
-      this.#onDue(party)
+    desired.cancel = clock.after(desired.retry.failed(clock.monotonic(), upAt), () => {
+      this.#now(desired)
+      this.#onDue(group)
     })
   }
 
   clear(): void {
-    for (const party of this.all) this.delete(party)
+    for (const group of this.all) this.delete(group)
   }
 
-  #now(want: Want): void {
-    want.cancel()
-    want.cancel = () => {}
-    want.phase = 'now'
+  #now(desired: DesiredGroup): void {
+    desired.cancel()
+    desired.cancel = () => {}
+    desired.phase = 'now'
   }
 }
 
@@ -127,26 +127,26 @@ const REDIAL = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 }
 const REOPEN = { initial: 1_000, factor: 2, max: 60_000, jitter: 0.5 }
 
 /** The node, as a pair needs it. */
-export interface PairHost {
+export interface PeerStateHost {
   readonly context: BondContext
-  partyOf(groupId: GroupId): Party | undefined
+  groupOf(groupId: GroupId): LocalGroup | undefined
   /** The catalog or the group itself names this peer. */
-  isNamed(party: Party, peerId: PeerId): boolean
+  isNamed(group: LocalGroup, peerId: PeerId): boolean
   /** Nothing is wanted of the peer, and there is no bond. */
-  forget(pair: Pair): void
+  forget(peerState: PeerState): void
 }
 
 /** This node and one peer: what is wanted, and the one bond, or the one dial, that serves it. */
-export class Pair implements BondHost {
+export class PeerState implements BondHost {
   readonly peerId: PeerId
-  readonly #host: PairHost
+  readonly #host: PeerStateHost
   readonly #context: BondContext
-  readonly #wants: Wants
+  readonly #desiredGroups: DesiredGroups
   readonly #redial: Retry
   #bond: PeerBond | undefined
   /** Who dialled the bond, and how it is told from others. */
-  #standing: Standing | undefined
-  #dial: Dial | undefined
+  #origin: ExistingBond | undefined
+  #dial: BondDial | undefined
   /** The token of the newest bond accepted from the peer. */
   #seen = 0n
   #cancelRedial: (() => void) | undefined
@@ -154,16 +154,16 @@ export class Pair implements BondHost {
   #hasSynced = false
   #isClosed = false
 
-  constructor(host: PairHost, peerId: PeerId) {
+  constructor(host: PeerStateHost, peerId: PeerId) {
     const { context } = host
     this.#host = host
     this.#context = context
     this.peerId = peerId
     this.#redial = new Retry(() => backoff(REDIAL, context.prng))
-    this.#wants = new Wants(
+    this.#desiredGroups = new DesiredGroups(
       context,
       () => backoff(REOPEN, context.prng),
-      (party) => this.#attempt(party),
+      (group) => this.#attempt(group),
     )
   }
 
@@ -172,42 +172,42 @@ export class Pair implements BondHost {
   }
 
   /** Decides anew what to do about a group. `news`: something may have changed the outcome of what failed before. */
-  consider(party: Party, news: boolean): void {
+  consider(group: LocalGroup, hasChanged: boolean): void {
     if (this.#isClosed) return
-    if (this.#bond?.has(party) === true && this.#context.entryOf(this.peerId) !== undefined) this.#bond.rejudge(party)
-    if (!this.#isWanted(party)) {
-      if (this.#bond?.has(party) !== true) this.#wants.delete(party)
-      return this.#review()
+    if (this.#bond?.has(group) === true && this.#context.entryOf(this.peerId) !== undefined) this.#bond.recheckTickets(group)
+    if (!this.#isWanted(group)) {
+      if (this.#bond?.has(group) !== true) this.#desiredGroups.delete(group)
+      return this.#releaseIfUnused()
     }
-    if (news) this.#hurry()
-    if (this.#wants.add(party, news) && this.#bond?.has(party) !== true) this.#attempt(party)
+    if (hasChanged) this.#resetRedial()
+    if (this.#desiredGroups.add(group, hasChanged) && this.#bond?.has(group) !== true) this.#attempt(group)
   }
 
   /** The same for every group that there is between us. */
-  considerAll(news: boolean): void {
-    for (const party of new Set([...this.#wants.all, ...(this.#bond?.parties ?? [])])) this.consider(party, news)
+  considerAll(hasChanged: boolean): void {
+    for (const group of new Set([...this.#desiredGroups.all, ...(this.#bond?.groups ?? [])])) this.consider(group, hasChanged)
   }
 
   /** There is a connection that was not there before: the peer lives. */
   connected(): void {
-    if (this.#bond !== undefined || this.#wants.due.length === 0) return
-    this.#hurry()
+    if (this.#bond !== undefined || this.#desiredGroups.due.length === 0) return
+    this.#resetRedial()
     this.#ensureDial()
   }
 
   /** The group has left. Resolves when the bond is closed, if nobody else needs it. */
-  async leave(party: Party, reason: CloseReason): Promise<void> {
-    this.#wants.delete(party)
-    this.#bond?.leave(party, reason, true)
-    if (this.#wants.size === 0 && this.#bond?.isIdle === true) await this.#bond.close(GroupCloseReasons.NothingInCommon)
-    this.#review()
+  async leave(group: LocalGroup, reason: CloseReason): Promise<void> {
+    this.#desiredGroups.delete(group)
+    this.#bond?.leave(group, reason, true)
+    if (this.#desiredGroups.size === 0 && this.#bond?.isIdle === true) await this.#bond.close(GroupCloseReasons.NothingInCommon)
+    this.#releaseIfUnused()
   }
 
   /** The peer dials. Takes over the link. */
-  accept(link: Link, start: Start): void {
+  accept(link: Link, start: StartFrame): void {
     if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown)
-    const ours = this.#dial === undefined ? this.#standing : dialled(this.#dial, undefined)
-    if (whenDialled(ours, start, this.#context.endpoint.id < this.peerId) === 'refuse') {
+    const ours = this.#dial === undefined ? this.#origin : dialled(this.#dial, undefined)
+    if (resolveSimultaneousDial(ours, start, this.#context.endpoint.id < this.peerId) === 'refuse') {
       return void link.close({ ...GroupCloseReasons.AlreadyBonded, detail: 'both have dialled; the bond of the lower peer id stays' })
     }
     this.#giveUpDial(GroupCloseReasons.AlreadyBonded)
@@ -223,79 +223,79 @@ export class Pair implements BondHost {
   /** Ends everything. Resolves when the other side has hung up, within 2 s. */
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#wants.clear()
+    this.#desiredGroups.clear()
     this.#giveUpDial(CloseReasons.GracefulShutdown)
     this.#stopRedial()
     await this.#bond?.close(CloseReasons.GracefulShutdown)
   }
 
-  admit(groupId: GroupId): Party | CloseReason {
-    const party = this.#host.partyOf(groupId)
-    if (party === undefined) return GroupCloseReasons.GroupNotFound
-    const judgement = this.judge(party)
-    return judgement.allowed ? party : judgement.reason
+  admit(groupId: GroupId): LocalGroup | CloseReason {
+    const group = this.#host.groupOf(groupId)
+    if (group === undefined) return GroupCloseReasons.GroupNotFound
+    const admission = this.checkTickets(group)
+    return admission.allowed ? group : admission.reason
   }
 
   /** Do the peer's tickets hold? Tells of every new reason why not. */
-  judge(party: Party): Judgement {
-    const judgement = this.#context.judge(party, this.#context.entryOf(this.peerId))
-    const detail = judgement.allowed ? undefined : judgement.reason.detail
-    if (!party.isNews(this.peerId, detail) || detail === undefined) return judgement
-    this.#context.meters.refusedTickets.add()
-    this.#context.logger.info('%s is kept out of %s: %s', this.peerId, party.title, detail)
-    return judgement
+  checkTickets(group: LocalGroup): GroupAdmission {
+    const admission = this.#context.checkTickets(group, this.#context.entryOf(this.peerId))
+    const detail = admission.allowed ? undefined : admission.reason.detail
+    if (!group.recordRefusal(this.peerId, detail) || detail === undefined) return admission
+    this.#context.metrics.refusedTickets.add()
+    this.#context.logger.info('%s is kept out of %s: %s', this.peerId, group.title, detail)
+    return admission
   }
 
-  onGroupUp(party: Party): void {
+  onGroupUp(group: LocalGroup): void {
     this.#hasSynced = false
-    this.#wants.up(party)
+    this.#desiredGroups.up(group)
   }
 
-  onGroupEnded(party: Party, reason: CloseReason, upAt: number | undefined): void {
-    if (upAt === undefined) this.#context.logger.debug('%s refused or was refused in %s: %o', this.peerId, party.groupId, reason)
-    if (party.left) return
-    if (this.#isWanted(party)) {
-      this.#wants.add(party, false)
-      this.#wants.later(party, reason, upAt)
-    } else this.#wants.delete(party)
+  onGroupEnded(group: LocalGroup, reason: CloseReason, upAt: number | undefined): void {
+    if (upAt === undefined) this.#context.logger.debug('%s refused or was refused in %s: %o', this.peerId, group.groupId, reason)
+    if (group.left) return
+    if (this.#isWanted(group)) {
+      this.#desiredGroups.add(group, false)
+      this.#desiredGroups.later(group, reason, upAt)
+    } else this.#desiredGroups.delete(group)
   }
 
   onEnded(bond: PeerBond, reason: CloseReason): void {
     this.#context.logger.debug('the bond with %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
     if (this.#bond !== bond) return
     this.#bond = undefined
-    this.#standing = undefined
-    for (const party of this.#wants.due) if (!this.#isWanted(party)) this.#wants.delete(party)
+    this.#origin = undefined
+    for (const group of this.#desiredGroups.due) if (!this.#isWanted(group)) this.#desiredGroups.delete(group)
     this.#redialLater(bond.since)
-    this.#review()
+    this.#releaseIfUnused()
   }
 
-  #isWanted(party: Party): boolean {
-    if (party.left || !this.#host.isNamed(party, this.peerId)) return false
-    return this.judge(party).allowed
+  #isWanted(group: LocalGroup): boolean {
+    if (group.left || !this.#host.isNamed(group, this.peerId)) return false
+    return this.checkTickets(group).allowed
   }
 
-  #attempt(party: Party): void {
-    if (!this.#isWanted(party)) {
-      this.#wants.delete(party)
-      return this.#review()
+  #attempt(group: LocalGroup): void {
+    if (!this.#isWanted(group)) {
+      this.#desiredGroups.delete(group)
+      return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
     // Whoever may only ask hears nothing when the peer is not interested.
-    else if (!this.#bond.request(party)) this.#wants.later(party, undefined, undefined)
+    else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 
-  #hurry(): void {
+  #resetRedial(): void {
     this.#redial.reset()
     this.#stopRedial()
   }
 
   #ensureDial(): void {
     if (this.#isClosed || this.#bond !== undefined || this.#dial !== undefined || this.#cancelRedial !== undefined) return
-    if (this.#wants.due.length > 0) void this.#run(new Dial(this.#context, this.peerId))
+    if (this.#desiredGroups.due.length > 0) void this.#run(new BondDial(this.#context, this.peerId))
   }
 
-  async #run(dial: Dial): Promise<void> {
+  async #run(dial: BondDial): Promise<void> {
     this.#dial = dial
     const result = await dial.run(this.#seen)
     if (this.#dial !== dial) {
@@ -307,8 +307,8 @@ export class Pair implements BondHost {
       return this.#begin(result.link, dialled(dial, result.run))
     }
     this.#context.logger.debug('no bond with %s: %s %s', this.peerId, result.failed.name, result.failed.detail ?? '')
-    const isStranger = result.failed.code === CloseReasons.UnknownPeer.code
-    if (isStranger && !this.#hasSynced) {
+    const isUnknownToPeer = result.failed.code === CloseReasons.UnknownPeer.code
+    if (isUnknownToPeer && !this.#hasSynced) {
       this.#hasSynced = true
       const helped = await this.#context.sync(this.peerId)
       if (this.#dial !== dial) return
@@ -317,17 +317,17 @@ export class Pair implements BondHost {
     }
     this.#dial = undefined
     this.#redialLater(undefined)
-    this.#review()
+    this.#releaseIfUnused()
   }
 
-  #begin(link: Link, standing: Standing): void {
+  #begin(link: Link, origin: ExistingBond): void {
     this.#giveUpDial(GroupCloseReasons.AlreadyBonded)
     this.#stopRedial()
-    this.#standing = standing
+    this.#origin = origin
     const bond = new PeerBond(this.#context, link, this)
     this.#bond = bond
     bond.begin()
-    for (const party of this.#wants.due) if (this.#bond === bond) this.#attempt(party)
+    for (const group of this.#desiredGroups.due) if (this.#bond === bond) this.#attempt(group)
   }
 
   #giveUpDial(reason: CloseReason): void {
@@ -337,7 +337,7 @@ export class Pair implements BondHost {
   }
 
   #redialLater(since: number | undefined): void {
-    if (this.#isClosed || this.#cancelRedial !== undefined || this.#wants.due.length === 0) return
+    if (this.#isClosed || this.#cancelRedial !== undefined || this.#desiredGroups.due.length === 0) return
     const { clock } = this.#context
     this.#cancelRedial = clock.after(this.#redial.failed(clock.monotonic(), since), () => {
       this.#cancelRedial = undefined
@@ -351,14 +351,14 @@ export class Pair implements BondHost {
   }
 
   /** Gives up what nobody wants any more. */
-  #review(): void {
-    if (this.#wants.size > 0) return
+  #releaseIfUnused(): void {
+    if (this.#desiredGroups.size > 0) return
     this.#stopRedial()
     this.#giveUpDial(CloseReasons.Cancelled)
     if (this.#bond === undefined) this.#host.forget(this)
   }
 }
 
-function dialled({ started, token }: Dial, run: bigint | undefined): Standing {
+function dialled({ started, token }: BondDial, run: bigint | undefined): ExistingBond {
   return { dialledBy: 'us', started, token, run }
 }

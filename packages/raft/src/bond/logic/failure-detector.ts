@@ -16,7 +16,7 @@ const STRIDE_BYTES = 16 * 1024
  * On a narrow link, heartbeats queue behind data. The sender of the data therefore spreads heartbeats through it, which are answered as the data
  * arrives. The receiver counts the data itself as an answer. That does not hide a one-way failure: the side that receives nothing ends the bond.
  */
-export class Silence {
+export class BondFailureDetector {
   #sequence = 0
   #acked = 0
   #received = 0
@@ -79,7 +79,7 @@ export class Silence {
   }
 
   /** Begins anew: the peer has shown in another way that it is there. */
-  heard(now: number): void {
+  restart(now: number): void {
     this.#reset()
     this.#lastTick = now
   }

@@ -1,6 +1,6 @@
 import type { GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { isSameProof, proofOf } from './proof.ts'
-import type { Occasion } from './proof.ts'
+import type { ProofInput } from './proof.ts'
 
 export interface HandshakeOptions {
   readonly role: 'opener' | 'responder'
@@ -19,8 +19,8 @@ export interface HandshakeOptions {
  * - `proved`: both have proved themselves as far as the opener knows; it waits to hear so
  * - `up`: both know
  */
-export type Phase = 'opened' | 'answered' | 'proved' | 'up'
-export type Verdict = 'ok' | 'invalid' | 'out of turn'
+export type HandshakePhase = 'opened' | 'answered' | 'proved' | 'up'
+export type HandshakeResult = 'ok' | 'invalid' | 'out of turn'
 
 /**
  * How two peers prove a group's key to each other: open(nonce) → answer(nonce, proof) → prove(proof) → up. The responder
@@ -29,14 +29,14 @@ export type Verdict = 'ok' | 'invalid' | 'out of turn'
 export class Handshake {
   readonly #options: HandshakeOptions
   #theirNonce: Uint8Array | undefined
-  #phase: Phase
+  #phase: HandshakePhase
 
   constructor(options: HandshakeOptions) {
     this.#options = options
     this.#phase = options.role === 'opener' ? 'opened' : 'answered'
   }
 
-  get phase(): Phase {
+  get phase(): HandshakePhase {
     return this.#phase
   }
 
@@ -47,7 +47,7 @@ export class Handshake {
   }
 
   /** The opener has the responder's nonce and proof. With `ok`, `prove` comes next. */
-  answered(theirNonce: Uint8Array, proof: Uint8Array): Verdict {
+  answered(theirNonce: Uint8Array, proof: Uint8Array): HandshakeResult {
     if (this.#phase !== 'opened') return 'out of turn'
     this.#theirNonce = theirNonce
     if (!this.#holds(proof)) return 'invalid'
@@ -60,7 +60,7 @@ export class Handshake {
   }
 
   /** The responder has the opener's proof. With `ok` it is up. */
-  proved(proof: Uint8Array): Verdict {
+  proved(proof: Uint8Array): HandshakeResult {
     if (this.#phase !== 'answered') return 'out of turn'
     if (!this.#holds(proof)) return 'invalid'
     this.#phase = 'up'
@@ -68,7 +68,7 @@ export class Handshake {
   }
 
   /** The opener hears that its proof was accepted. */
-  confirmed(): Verdict {
+  confirmed(): HandshakeResult {
     if (this.#phase !== 'proved') return 'out of turn'
     this.#phase = 'up'
     return 'ok'
@@ -84,9 +84,9 @@ export class Handshake {
     return isSameProof(proof, this.#proof({ prover: peer, verifier: me, proverNonce: this.#theirs(), verifierNonce: nonce }))
   }
 
-  #proof(occasion: Pick<Occasion, 'prover' | 'verifier' | 'proverNonce' | 'verifierNonce'>): Uint8Array {
+  #proof(input: Pick<ProofInput, 'prover' | 'verifier' | 'proverNonce' | 'verifierNonce'>): Uint8Array {
     const { secret, networkId, groupId } = this.#options
-    return proofOf(secret, { networkId, groupId, ...occasion })
+    return proofOf(secret, { networkId, groupId, ...input })
   }
 
   #theirs(): Uint8Array {

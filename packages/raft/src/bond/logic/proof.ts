@@ -1,10 +1,10 @@
 import { blake3 } from '@noble/hashes/blake3.js'
 import { toBytes } from '@mosaik/core'
 import type { GroupId, NetworkId, PeerId } from '@mosaik/core'
-import { PROTOCOL } from '../wire/protocol.ts'
+import { BOND_PROTOCOL } from '../wire/protocol.ts'
 
 /** Whose proof to whom, on which occasion. */
-export interface Occasion {
+export interface ProofInput {
   readonly networkId: NetworkId
   readonly groupId: GroupId
   readonly prover: PeerId
@@ -21,9 +21,9 @@ const utf8 = new TextEncoder()
  * once, so it is of no use to anybody else, in the other direction, or later. Everything has a fixed length but the
  * texts, which carry theirs.
  */
-export function proofOf(secret: Uint8Array, { networkId, groupId, prover, verifier, proverNonce, verifierNonce }: Occasion): Uint8Array {
+export function proofOf(secret: Uint8Array, { networkId, groupId, prover, verifier, proverNonce, verifierNonce }: ProofInput): Uint8Array {
   const hash = blake3.create({ key: secret })
-  for (const text of [PROTOCOL, prover, verifier]) {
+  for (const text of [BOND_PROTOCOL, prover, verifier]) {
     const bytes = utf8.encode(text)
     hash.update(Uint8Array.of(bytes.length)).update(bytes)
   }

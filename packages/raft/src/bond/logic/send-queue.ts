@@ -1,11 +1,11 @@
 import { createFifo } from '@mosaik/core'
 
 /** A piece of a group's frame, or something of the bond itself that is encoded already. */
-export type Next =
+export type QueuedFrame =
   | { readonly type: 'ready'; readonly bytes: Uint8Array }
   | { readonly type: 'control' | 'part' | 'bulk'; readonly n: number; readonly payload: Uint8Array }
 
-export interface OutboundLimits {
+export interface SendQueueLimits {
   /** Bytes of a bulk frame that travel at a time. */
   readonly pieceBytes: number
   /** Bulk frames of more than one piece under way at a time. */
@@ -24,7 +24,7 @@ export interface OutboundLimits {
 /** What a frame costs besides its bytes: it bounds how many empty ones can wait. */
 const FRAME_COST = 32
 
-class Lane {
+class ChannelQueue {
   readonly n: number
   readonly control = createFifo<Uint8Array>()
   readonly bulk = createFifo<Uint8Array>()
@@ -44,21 +44,21 @@ class Lane {
  * What waits to be sent on a bond. The bond's own frames go first, then control frames of all groups in turn, then bulk
  * frames in turn, piece by piece. What exceeds a limit is refused and kept nowhere; no group takes what is reserved for others.
  */
-export class Outbound {
-  readonly #limits: OutboundLimits
+export class SendQueue {
+  readonly #limits: SendQueueLimits
   readonly #own = createFifo<Uint8Array>()
   #ownBytes = 0
-  readonly #lanes = new Map<number, Lane>()
+  readonly #channels = new Map<number, ChannelQueue>()
   /** Lanes with something to send, those whose turn it is first. */
-  readonly #control = new Set<Lane>()
-  readonly #bulk = new Set<Lane>()
+  readonly #control = new Set<ChannelQueue>()
+  readonly #bulk = new Set<ChannelQueue>()
   /** Lanes whose first bulk frame is under way. */
-  readonly #partial = new Set<Lane>()
+  readonly #partial = new Set<ChannelQueue>()
   /** Lanes of which something was refused; they are told when there is room again. */
-  readonly #refused = new Set<Lane>()
+  readonly #refused = new Set<ChannelQueue>()
   #totalBytes = 0
 
-  constructor(limits: OutboundLimits) {
+  constructor(limits: SendQueueLimits) {
     this.#limits = limits
   }
 
@@ -87,58 +87,58 @@ export class Outbound {
   }
 
   open(n: number): void {
-    this.#lanes.set(n, new Lane(n))
+    this.#channels.set(n, new ChannelQueue(n))
   }
 
   /** Drops what waits. Answers the control frames among it. */
   close(n: number): readonly Uint8Array[] {
-    const lane = this.#lanes.get(n)
-    if (lane === undefined) return []
-    this.#lanes.delete(n)
-    this.#control.delete(lane)
-    this.#bulk.delete(lane)
-    this.#partial.delete(lane)
-    this.#refused.delete(lane)
-    this.#totalBytes -= lane.controlBytes + lane.bulkBytes
-    return lane.control.toArray()
+    const channel = this.#channels.get(n)
+    if (channel === undefined) return []
+    this.#channels.delete(n)
+    this.#control.delete(channel)
+    this.#bulk.delete(channel)
+    this.#partial.delete(channel)
+    this.#refused.delete(channel)
+    this.#totalBytes -= channel.controlBytes + channel.bulkBytes
+    return channel.control.toArray()
   }
 
   /** Queues a frame of a group. False: there is no room for it. */
   push(n: number, bytes: Uint8Array, bulk: boolean): boolean {
-    const lane = this.#lanes.get(n)
-    if (lane === undefined) return false
+    const channel = this.#channels.get(n)
+    if (channel === undefined) return false
     const cost = bytes.length + FRAME_COST
-    const waiting = (bulk ? lane.bulkBytes : lane.controlBytes) + cost
+    const waiting = (bulk ? channel.bulkBytes : channel.controlBytes) + cost
     if (!this.#hasRoom(waiting, cost, bulk)) {
-      this.#refused.add(lane)
+      this.#refused.add(channel)
       return false
     }
     this.#totalBytes += cost
     if (bulk) {
-      lane.bulk.push(bytes)
-      lane.bulkBytes = waiting
-      this.#bulk.add(lane)
+      channel.bulk.push(bytes)
+      channel.bulkBytes = waiting
+      this.#bulk.add(channel)
     } else {
-      lane.control.push(bytes)
-      lane.controlBytes = waiting
-      this.#control.add(lane)
+      channel.control.push(bytes)
+      channel.controlBytes = waiting
+      this.#control.add(channel)
     }
     return true
   }
 
   /** What to send next; undefined when nothing waits. */
-  next(): Next | undefined {
+  next(): QueuedFrame | undefined {
     if (this.isEmpty) return undefined
     const own = this.#own.shift()
     if (own !== undefined) {
       this.#ownBytes -= own.length + FRAME_COST
       return { type: 'ready', bytes: own }
     }
-    for (const lane of this.#control) return this.#nextControl(lane)
-    for (const lane of this.#bulk) {
-      const isLong = (lane.bulk.first as Uint8Array).length > this.#limits.pieceBytes
-      if (isLong && !this.#partial.has(lane) && this.#partial.size >= this.#limits.maxPartial) continue
-      return this.#nextBulk(lane)
+    for (const channel of this.#control) return this.#nextControl(channel)
+    for (const channel of this.#bulk) {
+      const isLong = (channel.bulk.first as Uint8Array).length > this.#limits.pieceBytes
+      if (isLong && !this.#partial.has(channel) && this.#partial.size >= this.#limits.maxPartial) continue
+      return this.#nextBulk(channel)
     }
     return undefined
   }
@@ -146,10 +146,10 @@ export class Outbound {
   /** Groups of which something was refused and for which there is room again; each is answered once. */
   takeReady(): number[] {
     const ready: number[] = []
-    for (const lane of this.#refused) {
-      if (!this.#isRoomy(lane)) continue
-      this.#refused.delete(lane)
-      ready.push(lane.n)
+    for (const channel of this.#refused) {
+      if (!this.#isHalfEmpty(channel)) continue
+      this.#refused.delete(channel)
+      ready.push(channel.n)
     }
     return ready
   }
@@ -160,47 +160,47 @@ export class Outbound {
     return waiting <= (bulk ? bulkBytes : controlBytes) && this.#totalBytes + cost <= totalBytes
   }
 
-  #isRoomy({ controlBytes, bulkBytes }: Lane): boolean {
+  #isHalfEmpty({ controlBytes, bulkBytes }: ChannelQueue): boolean {
     const { controlBytes: control, bulkBytes: bulk, totalBytes, reservedBytes } = this.#limits
     if (controlBytes > control / 2 || bulkBytes > bulk / 2) return false
     return this.#totalBytes <= totalBytes / 2 || controlBytes + bulkBytes <= reservedBytes / 2
   }
 
-  #nextControl(lane: Lane): Next {
-    const payload = lane.control.shift() as Uint8Array
-    this.#control.delete(lane)
-    if (lane.control.length > 0) this.#control.add(lane)
-    lane.controlBytes -= payload.length + FRAME_COST
+  #nextControl(channel: ChannelQueue): QueuedFrame {
+    const payload = channel.control.shift() as Uint8Array
+    this.#control.delete(channel)
+    if (channel.control.length > 0) this.#control.add(channel)
+    channel.controlBytes -= payload.length + FRAME_COST
     this.#totalBytes -= payload.length + FRAME_COST
-    return { type: 'control', n: lane.n, payload }
+    return { type: 'control', n: channel.n, payload }
   }
 
-  #nextBulk(lane: Lane): Next {
-    const frame = lane.bulk.first as Uint8Array
+  #nextBulk(channel: ChannelQueue): QueuedFrame {
+    const frame = channel.bulk.first as Uint8Array
     const { pieceBytes } = this.#limits
-    const payload = frame.subarray(lane.sent, lane.sent + pieceBytes)
-    const isLast = lane.sent + payload.length === frame.length
+    const payload = frame.subarray(channel.sent, channel.sent + pieceBytes)
+    const isLast = channel.sent + payload.length === frame.length
     const paid = payload.length + (isLast ? FRAME_COST : 0)
-    lane.bulkBytes -= paid
+    channel.bulkBytes -= paid
     this.#totalBytes -= paid
     if (isLast) {
-      lane.bulk.shift()
-      lane.sent = 0
-      this.#partial.delete(lane)
+      channel.bulk.shift()
+      channel.sent = 0
+      this.#partial.delete(channel)
     } else {
-      lane.sent += payload.length
-      this.#partial.add(lane)
+      channel.sent += payload.length
+      this.#partial.add(channel)
     }
-    this.#endTurn(lane, payload.length)
-    return { type: isLast ? 'bulk' : 'part', n: lane.n, payload }
+    this.#endTurn(channel, payload.length)
+    return { type: isLast ? 'bulk' : 'part', n: channel.n, payload }
   }
 
   /** A turn is one piece, or as many whole frames. */
-  #endTurn(lane: Lane, sent: number): void {
-    lane.turn += sent
-    if (lane.bulk.length > 0 && lane.turn < this.#limits.pieceBytes) return
-    lane.turn = 0
-    this.#bulk.delete(lane)
-    if (lane.bulk.length > 0) this.#bulk.add(lane)
+  #endTurn(channel: ChannelQueue, sent: number): void {
+    channel.turn += sent
+    if (channel.bulk.length > 0 && channel.turn < this.#limits.pieceBytes) return
+    channel.turn = 0
+    this.#bulk.delete(channel)
+    if (channel.bulk.length > 0) this.#bulk.add(channel)
   }
 }

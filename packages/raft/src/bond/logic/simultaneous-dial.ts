@@ -1,5 +1,5 @@
 /** The bond with a peer that this node has or is making when the peer dials. */
-export interface Standing {
+export interface ExistingBond {
   /** Who dialled it. */
   readonly dialledBy: 'us' | 'them'
   /** Our `start` has been sent. */
@@ -11,7 +11,7 @@ export interface Standing {
 }
 
 /** What the peer's `start` says of the past. */
-export interface Arrival {
+export interface IncomingStart {
   readonly run: bigint
   readonly seen: bigint
 }
@@ -22,8 +22,12 @@ export interface Arrival {
  * `start` crossed ours: then the dial of the lower peer id stays, on both sides. They crossed when the peer, in the same
  * life, had not yet seen ours.
  */
-export function whenDialled(now: Standing | undefined, { run, seen }: Arrival, weAreLower: boolean): 'accept' | 'refuse' {
-  if (now === undefined || now.dialledBy === 'them' || !now.started) return 'accept'
-  const hasLostIt = seen === now.token || (now.run !== undefined && now.run !== run)
-  return hasLostIt || !weAreLower ? 'accept' : 'refuse'
+export function resolveSimultaneousDial(
+  existing: ExistingBond | undefined,
+  { run, seen }: IncomingStart,
+  weAreLower: boolean,
+): 'accept' | 'refuse' {
+  if (existing === undefined || existing.dialledBy === 'them' || !existing.started) return 'accept'
+  const peerLostOurs = seen === existing.token || (existing.run !== undefined && existing.run !== run)
+  return peerLostOurs || !weAreLower ? 'accept' : 'refuse'
 }

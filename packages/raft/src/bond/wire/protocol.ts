@@ -2,12 +2,12 @@ import { MAX_MESSAGE_BYTES } from '@mosaik/core'
 import type { CloseReason } from '@mosaik/core'
 
 /** One stream of this protocol joins two peers, for all groups that they have in common. */
-export const PROTOCOL = '/mosaik/groups/1'
+export const BOND_PROTOCOL = '/mosaik/groups/1'
 
 /** A bulk frame travels in pieces of this size; whatever has to be quick goes between them. */
 export const PIECE_BYTES: number = 64 * 1024
 /** The largest control frame of a group: one piece. */
-export const MAX_CONTROL_BYTES: number = PIECE_BYTES
+export const MAX_GROUP_CONTROL_BYTES: number = PIECE_BYTES
 /** The largest bulk frame of a group: the largest message of any protocol, and what a group writes around it. */
 export const MAX_BULK_BYTES: number = MAX_MESSAGE_BYTES + PIECE_BYTES
 /** Kind and number of the group. */

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
-import { END_BYTE, FRAME_HEAD, type FrameHead, HEADER_BYTES, MAGIC, readHead, readItems, type SegmentBytes } from './frame.ts'
-import { readRecord, RECORD_HEAD } from './record.ts'
-import { endOf, gather, SECTOR_MARK, sectorOf } from './sectors.ts'
+import { END_BYTE, FRAME_HEAD, type FrameHead, SEGMENT_HEADER_BYTES, MAGIC, readHead, readItems, type SegmentBytes } from './frame.ts'
+import { parseRecord, RECORD_HEAD } from './record.ts'
+import { sectorEnd, stripMarks, SECTOR_MARK, sectorOf } from './sectors.ts'
 
 /** What a disk writes as one. */
 const SECTOR_BYTES = 512
@@ -10,13 +10,13 @@ const SECTOR_BYTES = 512
  * What made a frame unreadable. `torn`: a crash before all of it had reached the disk, so nobody was told that it is durable.
  * Otherwise it had been whole, and went wrong later.
  */
-export interface Verdict {
+export interface Diagnosis {
   readonly torn: boolean
   readonly detail: string
 }
 
-const torn = (detail: string): Verdict => ({ torn: true, detail })
-const corrupt = (detail: string): Verdict => ({ torn: false, detail })
+const torn = (detail: string): Diagnosis => ({ torn: true, detail })
+const corrupt = (detail: string): Diagnosis => ({ torn: false, detail })
 
 /** True when everything from `at` on is zero: room that was taken ahead. */
 export function isBlank({ bytes, marks }: Pick<SegmentBytes, 'bytes' | 'marks'>, at: number): boolean {
@@ -26,7 +26,7 @@ export function isBlank({ bytes, marks }: Pick<SegmentBytes, 'bytes' | 'marks'>,
 /** True when every sector that ends within the frame was written to its end. */
 export function isMarked({ marks }: SegmentBytes, from: number, to: number): boolean {
   if (marks === undefined) return true
-  for (let sector = sectorOf(from); endOf(sector) <= to; sector++) if (marks[sector] !== SECTOR_MARK) return false
+  for (let sector = sectorOf(from); sectorEnd(sector) <= to; sector++) if (marks[sector] !== SECTOR_MARK) return false
   return true
 }
 
@@ -34,39 +34,39 @@ export function isMarked({ marks }: SegmentBytes, from: number, to: number): boo
  * Judges the unreadable frame at `at`. Room that was taken ahead is zero, and a part that never reached the disk has stayed so up to the end of
  * its sector, of the frame or of the file. All of these end with a byte that is not zero once it is written.
  */
-export function judge(segment: SegmentBytes, at: number, expected: number): Verdict {
+export function diagnoseFrame(segment: SegmentBytes, at: number, expected: number): Diagnosis {
   const { bytes, marks, salt } = segment
   const head = readHead(bytes, at, salt)
   if (head !== undefined && head.sequence !== expected) return corrupt(`frame ${head.sequence} stands where ${expected} belongs`)
   const later = laterFrame(segment, head === undefined ? at + 1 : head.end, expected)
   if (later !== undefined) return corrupt(`the frame is unreadable, and a later one follows at ${later}`)
-  if (marks === undefined) return judgeFirstFormat(bytes, at, head, expected)
-  if (head === undefined) return judgeHead(bytes, marks, at, FRAME_HEAD)
+  if (marks === undefined) return diagnoseFirstFormat(bytes, at, head, expected)
+  if (head === undefined) return diagnoseHead(bytes, marks, at, FRAME_HEAD)
   if (head.end > bytes.length) return torn('the file ends within a frame')
   if (bytes[head.end - 1] === 0) return torn('the end of the frame is missing')
-  for (let sector = sectorOf(at); endOf(sector) <= head.end; sector++)
+  for (let sector = sectorOf(at); sectorEnd(sector) <= head.end; sector++)
     if (marks[sector] === 0) return torn('a part of the frame is missing')
   return corrupt('the frame does not match its checksums')
 }
 
 /** Judges a segment whose header is unreadable, as it was read. Its format is not known, so both are looked at. */
-export function judgeSegment(raw: Buffer, expected: number): Verdict {
-  const gathered = gather(raw)
+export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
+  const gathered = stripMarks(raw)
   for (const layout of [{ bytes: raw, marks: undefined }, gathered]) {
     const later = laterFrame({ ...layout, salt: undefined }, 0, expected)
     if (later !== undefined) return corrupt(`the beginning is unreadable, and a later frame follows at ${later}`)
   }
-  return judgeHead(gathered.bytes, gathered.marks, 0, HEADER_BYTES)
+  return diagnoseHead(gathered.bytes, gathered.marks, 0, SEGMENT_HEADER_BYTES)
 }
 
 /** What is unreadable is a head. More than the head follows it, so the head is whole when anything does, or when its sector is. */
-function judgeHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Verdict {
+function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a head')
   const end = at + length
   if (end > bytes.length) return cut
   const last = sectorOf(end - 1)
   if (sectorOf(at) !== last && marks[sectorOf(at)] === 0) return cut
-  const isCut = (marks[last] ?? 0) === 0 && areZero(bytes, end, Math.min(endOf(last), bytes.length))
+  const isCut = (marks[last] ?? 0) === 0 && areZero(bytes, end, Math.min(sectorEnd(last), bytes.length))
   return isCut ? cut : corrupt('the head of a frame does not match its checksum')
 }
 
@@ -74,8 +74,8 @@ function judgeHead(bytes: Buffer, marks: Uint8Array, at: number, length: number)
  * Format 1 has no marks, so a sector of zeros may be one that never reached the disk or one of an entry. A frame that needs a single bit to be
  * right was whole. Damage of more bits in a frame with such a sector cannot be told from a crash.
  */
-function judgeFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Verdict {
-  if (flippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed')
+function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
+  if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed')
   const end = head?.end ?? at + FRAME_HEAD
   if (head === undefined && areZero(bytes, end, bytes.length)) return torn('the file ends within the head of a frame')
   if (end > bytes.length) return torn('the file ends within a frame')
@@ -124,7 +124,7 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 const MAX_BYTES = 64 * 1024
 
 /** True when the unreadable frame of format 1 at `at` is whole but for a single bit. */
-function flippedBit(bytes: Buffer, at: number, expected: number): boolean {
+function hasFlippedBit(bytes: Buffer, at: number, expected: number): boolean {
   if (at + FRAME_HEAD > bytes.length) return false
   const head = readHead(bytes, at, 0)
   if (head !== undefined) return head.end <= bytes.length && isOneOff(bytes, at + FRAME_HEAD, head.end)
@@ -140,7 +140,7 @@ function flippedBit(bytes: Buffer, at: number, expected: number): boolean {
 
 function isOneOff(bytes: Buffer, from: number, end: number): boolean {
   let next = from
-  for (let record = readRecord(bytes, next, end - 1); record !== undefined; record = readRecord(bytes, next, end - 1)) {
+  for (let record = parseRecord(bytes, next, end - 1); record !== undefined; record = parseRecord(bytes, next, end - 1)) {
     next = record.at + record.body.length
   }
   if (next === end - 1) return isBit((bytes[next] as number) ^ END_BYTE)
@@ -177,7 +177,7 @@ function areWhole(bytes: Buffer, from: number, end: number): boolean {
   if (end > bytes.length || bytes[end - 1] !== END_BYTE) return false
   let next = from
   while (next < end - 1) {
-    const record = readRecord(bytes, next, end - 1)
+    const record = parseRecord(bytes, next, end - 1)
     if (record === undefined) return false
     next = record.at + record.body.length
   }

@@ -1,8 +1,18 @@
 import { crc32 } from 'node:zlib'
 import { laterVersion } from '../errors.ts'
 import type { LogEntry } from '../types.ts'
-import { decodeMark, encodeMark, entrySize, type Mark, putEntry, type RawRecord, readRecord, TAG, type Unknown } from './record.ts'
-import { gather, inFile, spread } from './sectors.ts'
+import {
+  decodeControl,
+  encodeControl,
+  entrySize,
+  type ControlRecord,
+  putEntry,
+  type RawRecord,
+  parseRecord,
+  TAG,
+  type UnknownRecord,
+} from './record.ts'
+import { stripMarks, fileOffset, insertMarks } from './sectors.ts'
 
 /**
  * A frame is what one turn of the disk makes durable, whole or not at all: head · records · end byte.
@@ -43,7 +53,7 @@ export function readHead(bytes: Buffer, at: number, salt?: number): FrameHead | 
 const FORMAT = 2
 export const SEGMENT_FORMAT: number = FORMAT
 /** magic: 4 bytes · format: u32 · salt of the frames: u32 · crc32 of these: u32. The same in all later formats. */
-export const HEADER_BYTES = 16
+export const SEGMENT_HEADER_BYTES = 16
 const HEADER_MAGIC = Buffer.from('MSKL')
 
 /** A segment as it was read. Offsets count bytes of the log, without marks. */
@@ -70,28 +80,28 @@ export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined
   if (raw.length >= MAGIC.length && raw.compare(MAGIC, 0, MAGIC.length, 0, MAGIC.length) === 0) {
     return { format: 1, bytes: raw, marks: undefined, begin: 0, salt: 0 }
   }
-  if (raw.length < HEADER_BYTES || raw.compare(HEADER_MAGIC, 0, HEADER_MAGIC.length, 0, HEADER_MAGIC.length) !== 0) return undefined
+  if (raw.length < SEGMENT_HEADER_BYTES || raw.compare(HEADER_MAGIC, 0, HEADER_MAGIC.length, 0, HEADER_MAGIC.length) !== 0) return undefined
   if (crc32(raw.subarray(0, 12)) !== raw.readUInt32BE(12)) return undefined
   const format = raw.readUInt32BE(4)
   if (format !== FORMAT) throw laterVersion(path, `its format is ${format}, and this version reads formats 1 and ${FORMAT}`)
-  return { format, ...gather(raw), begin: HEADER_BYTES, salt: raw.readUInt32BE(8) }
+  return { format, ...stripMarks(raw), begin: SEGMENT_HEADER_BYTES, salt: raw.readUInt32BE(8) }
 }
 
 /** What belongs together: marks take effect before entries. */
 export interface FramePart {
-  readonly marks: readonly Mark[]
+  readonly controls: readonly ControlRecord[]
   readonly entries: readonly LogEntry[]
 }
 
 /** Where a frame goes. */
-export interface Spot {
+export interface FramePosition {
   /** Where the log's bytes of the segment end; at 0 the segment's header comes first. */
   readonly end: number
   /** Of the segment; a frame at 0 determines it. */
   readonly salt: number
 }
 
-export interface Frame {
+export interface EncodedFrame {
   /** As they go into the file. */
   readonly block: Buffer
   readonly salt: number
@@ -100,59 +110,59 @@ export interface Frame {
 }
 
 /** Hears where an entry's record begins, in the log's bytes of the segment. */
-export type Place = (at: number) => void
+export type EntryOffsetListener = (at: number) => void
 
 /** A frame in bytes, in memory from `allocate`. */
-export function encodeFrame(
+export function encodeWalFrame(
   sequence: number,
   parts: readonly FramePart[],
-  spot: Spot,
-  place: Place,
+  position: FramePosition,
+  onEntry: EntryOffsetListener,
   allocate: (size: number) => Buffer = Buffer.allocUnsafe,
-): Frame {
-  const marks = parts.map((part) => part.marks.map(encodeMark))
-  const begin = spot.end === 0 ? HEADER_BYTES : spot.end
+): EncodedFrame {
+  const controls = parts.map((part) => part.controls.map(encodeControl))
+  const begin = position.end === 0 ? SEGMENT_HEADER_BYTES : position.end
   let size = FRAME_HEAD + 1
-  for (const mark of marks.flat()) size += mark.length
+  for (const control of controls.flat()) size += control.length
   for (const { entries } of parts) for (const entry of entries) size += entrySize(entry)
   const end = begin + size
-  const block = allocate(inFile(end) - inFile(spot.end))
+  const block = allocate(fileOffset(end) - fileOffset(position.end))
   const frame = block.subarray(block.length - size)
   let at = FRAME_HEAD
   for (const [i, part] of parts.entries()) {
-    for (const mark of marks[i] as Buffer[]) at += mark.copy(frame, at)
+    for (const control of controls[i] as Buffer[]) at += control.copy(frame, at)
     for (const entry of part.entries) {
-      place(begin + at)
+      onEntry(begin + at)
       at = putEntry(frame, at, entry)
     }
   }
   frame[at] = END_BYTE
-  const salt = spot.end === 0 ? crc32(frame.subarray(FRAME_HEAD)) : spot.salt
+  const salt = position.end === 0 ? crc32(frame.subarray(FRAME_HEAD)) : position.salt
   putHead(frame, sequence, at - FRAME_HEAD, salt)
-  const shift = block.length - (end - spot.end)
-  if (spot.end === 0) putHeader(block, shift, salt)
-  spread(block, shift, spot.end)
+  const shift = block.length - (end - position.end)
+  if (position.end === 0) putHeader(block, shift, salt)
+  insertMarks(block, shift, position.end)
   return { block, salt, end }
 }
 
 /** An entry's record, still encoded, a mark, or what a later version has written. */
-export type Item = { readonly mark: Mark } | { readonly entry: RawRecord } | Unknown
+export type FrameItem = { readonly control: ControlRecord } | { readonly entry: RawRecord } | UnknownRecord
 
 /** What the frame between `at` and `head.end` holds; undefined when any of it is unreadable. */
-export function readItems(bytes: Buffer, at: number, { end }: FrameHead): Item[] | undefined {
+export function readItems(bytes: Buffer, at: number, { end }: FrameHead): FrameItem[] | undefined {
   if (end > bytes.length || bytes[end - 1] !== END_BYTE) return undefined
-  const items: Item[] = []
+  const items: FrameItem[] = []
   let next = at + FRAME_HEAD
   while (next < end - 1) {
-    const record = readRecord(bytes, next, end - 1)
+    const record = parseRecord(bytes, next, end - 1)
     if (record === undefined) return undefined
     next = record.at + record.body.length
     if (record.tag === TAG.entry) {
       items.push({ entry: record })
       continue
     }
-    const mark = decodeMark(record)
-    items.push('unknown' in mark ? mark : { mark })
+    const control = decodeControl(record)
+    items.push('unknown' in control ? control : { control })
   }
   return items
 }

@@ -1,19 +1,19 @@
 import { type Disk, type DiskFile, MosaikError } from '@mosaik/core'
 import type { Index, Term } from '../../logic/types.ts'
-import { reasonOf, storageError } from '../errors.ts'
-import { GROUP_BYTES, MAX_WAITING_BYTES } from '../limits.ts'
-import { encodeFrame, type FramePart, SEGMENT_FORMAT } from './frame.ts'
-import type { Start } from './record.ts'
+import { thrownText, storageError } from '../errors.ts'
+import { WAL_BATCH_BYTES, MAX_WAITING_BYTES } from '../limits.ts'
+import { encodeWalFrame, type FramePart, SEGMENT_FORMAT } from './frame.ts'
+import type { SegmentStart } from './record.ts'
 import type { Recovered } from './recover.ts'
-import { inFile } from './sectors.ts'
+import { fileOffset } from './sectors.ts'
 import { newSegment, type Segment } from './segment.ts'
 import type { LogState } from './state.ts'
 
 /** Room is taken ahead of small frames: a file that does not grow is synced faster. Large frames would be written twice. */
-const AHEAD = Buffer.alloc(512 * 1024)
+const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
 /** Memory for frames that is kept: for all but those of one very large write. */
-const MAX_KEPT_BYTES = GROUP_BYTES + 512 * 1024
+const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
 /** What an entry or a mark costs besides its bytes, on disk and while it waits, roughly. */
 const RECORD_BYTES = 64
 
@@ -30,13 +30,13 @@ export interface JournalOptions {
 }
 
 /** Parts that become durable together. */
-interface Group {
+interface Batch {
   readonly parts: FramePart[]
   bytes: number
   readonly done: PromiseWithResolvers<void>
 }
 
-interface Active {
+interface ActiveSegment {
   readonly segment: Segment
   readonly file: DiskFile
   salt: number
@@ -45,7 +45,7 @@ interface Active {
   /** Of the file, with the room taken ahead. */
   size: number
   /** The disk had no room to take ahead. */
-  isTight: boolean
+  isDiskFull: boolean
 }
 
 /** Writes frames one after the other; what comes while one is under way is joined into the next. One sync for each. */
@@ -54,10 +54,10 @@ export class Journal {
   failure: MosaikError | undefined
   readonly #options: JournalOptions
   readonly #segments: Segment[]
-  #active: Active | undefined
+  #active: ActiveSegment | undefined
   #sequence: number
-  #waiting: Group[] = []
-  #current: Group | undefined
+  #waiting: Batch[] = []
+  #current: Batch | undefined
   #waitingBytes = 0
   #running: Promise<void> | undefined
   #memory: Buffer = Buffer.alloc(0)
@@ -73,34 +73,34 @@ export class Journal {
     await this.#verify()
     const segment = segments.at(-1)
     if (segment?.format !== SEGMENT_FORMAT) return
-    this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write'), salt, end, size, isTight: false }
+    this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write'), salt, end, size, isDiskFull: false }
   }
 
   /** Resolves when `part` is durable and in the state. All that share a frame get the same promise. */
   submit(part: FramePart, payload: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
-    const bytes = payload + RECORD_BYTES * (part.marks.length + part.entries.length)
+    const bytes = payload + RECORD_BYTES * (part.controls.length + part.entries.length)
     if (this.#waitingBytes + bytes > MAX_WAITING_BYTES) {
       throw new MosaikError('ERR_TOO_LARGE', `${this.#waitingBytes} bytes wait for the disk already; wait for earlier writes`)
     }
-    let group = this.#waiting.at(-1)
+    let batch = this.#waiting.at(-1)
     // Nothing to write: it is done when what came before it is.
-    if (part.marks.length === 0 && part.entries.length === 0) return (group ?? this.#current)?.done.promise ?? Promise.resolve()
-    if (group === undefined || group.bytes + bytes > GROUP_BYTES) {
-      group = { parts: [], bytes: 0, done: Promise.withResolvers() }
-      this.#waiting.push(group)
+    if (part.controls.length === 0 && part.entries.length === 0) return (batch ?? this.#current)?.done.promise ?? Promise.resolve()
+    if (batch === undefined || batch.bytes + bytes > WAL_BATCH_BYTES) {
+      batch = { parts: [], bytes: 0, done: Promise.withResolvers() }
+      this.#waiting.push(batch)
     }
-    group.parts.push(part)
-    group.bytes += bytes
+    batch.parts.push(part)
+    batch.bytes += bytes
     this.#waitingBytes += bytes
     this.#running ??= this.#run()
-    return group.done.promise
+    return batch.done.promise
   }
 
   /** The term of an entry, also of one that is not durable yet. */
   termOf(index: Index): Term | undefined {
-    const groups = this.#current === undefined ? this.#waiting : [this.#current, ...this.#waiting]
-    for (const { parts } of groups.toReversed()) {
+    const batches = this.#current === undefined ? this.#waiting : [this.#current, ...this.#waiting]
+    for (const { parts } of batches.toReversed()) {
       for (const { entries } of parts.toReversed()) {
         const entry = entries[index - (entries[0]?.index ?? 0)]
         if (entry?.index === index) return entry.term
@@ -125,10 +125,15 @@ export class Journal {
   }
 
   /** Begins the next segment with `start` alone, durably: another history. Nothing else is written after it. */
-  async succeed(start: Start): Promise<void> {
+  async succeed(start: SegmentStart): Promise<void> {
     try {
       const { file } = await this.#roll()
-      const { block } = encodeFrame(this.#sequence + 1, [{ marks: [{ type: 'start', start }], entries: [] }], { end: 0, salt: 0 }, () => {})
+      const { block } = encodeWalFrame(
+        this.#sequence + 1,
+        [{ controls: [{ type: 'start', start }], entries: [] }],
+        { end: 0, salt: 0 },
+        () => {},
+      )
       await file.writeDurably(0, block)
       await this.#options.disk.syncDirectory(this.#options.directory)
       await file.close()
@@ -140,7 +145,7 @@ export class Journal {
   /** Nothing more is written; what waits is refused. */
   fail(cause: unknown): MosaikError {
     const where = this.#active?.segment.path ?? this.#options.directory
-    this.failure ??= storageError(`${where}: ${reasonOf(cause)}; nothing more is written until the store is opened again`, cause)
+    this.failure ??= storageError(`${where}: ${thrownText(cause)}; nothing more is written until the store is opened again`, cause)
     for (const { done } of this.#waiting.splice(0)) done.reject(this.failure)
     this.#waitingBytes = 0
     return this.failure
@@ -151,11 +156,11 @@ export class Journal {
     await this.idle()
     try {
       if (this.#segments.length === 0 || this.failure !== undefined) return
-      if (!this.#options.state.sealed) await this.#commit([{ marks: [{ type: 'sealed' }], entries: [] }], false)
+      if (!this.#options.state.sealed) await this.#commit([{ controls: [{ type: 'sealed' }], entries: [] }], false)
       if (this.#active === undefined) return
       const { file, end, size } = this.#active
-      if (size === inFile(end)) return
-      await file.truncate(inFile(end))
+      if (size === fileOffset(end)) return
+      await file.truncate(fileOffset(end))
       await file.datasync()
     } finally {
       await this.#active?.file.close()
@@ -164,16 +169,16 @@ export class Journal {
 
   async #run(): Promise<void> {
     await Promise.resolve() // what is written in this turn shares a frame
-    for (let group = this.#waiting.shift(); group !== undefined; group = this.#waiting.shift()) {
-      this.#current = group
+    for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
+      this.#current = batch
       try {
-        await this.#commit(group.parts)
+        await this.#commit(batch.parts)
         this.#current = undefined
-        this.#waitingBytes -= group.bytes
-        group.done.resolve()
+        this.#waitingBytes -= batch.bytes
+        batch.done.resolve()
         await this.#removeEmpty()
       } catch (cause) {
-        group.done.reject(this.fail(cause))
+        batch.done.reject(this.fail(cause))
       }
     }
     this.#current = undefined
@@ -184,12 +189,12 @@ export class Journal {
   async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
     const { state, segmentBytes, disk, directory } = this.#options
     const isNew = this.#active === undefined || this.#active.end >= segmentBytes
-    const active = isNew ? await this.#roll() : (this.#active as Active)
+    const active = isNew ? await this.#roll() : (this.#active as ActiveSegment)
     const start = { type: 'start', start: state.start(active.segment.number) } as const
-    const parts = isNew ? [{ marks: [start], entries: [] }, ...given] : given
+    const parts = isNew ? [{ controls: [start], entries: [] }, ...given] : given
     const sequence = this.#sequence + 1
     const offsets: number[] = []
-    const { block, salt, end } = encodeFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
+    const { block, salt, end } = encodeWalFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
     const verified = isAcknowledged ? this.#verify() : undefined // runs beside the write, which takes longer
     verified?.catch(() => {}) // awaited below, unless the write fails
     await this.#write(active, block)
@@ -199,8 +204,8 @@ export class Journal {
     active.salt = salt
     active.end = end
     let next = 0
-    for (const { marks, entries } of parts) {
-      for (const mark of marks) state.apply(mark)
+    for (const { controls, entries } of parts) {
+      for (const control of controls) state.apply(control)
       for (const { term, bytes } of entries) {
         state.push({ term, length: bytes.length, segment: active.segment, offset: offsets[next++] as number, bytes })
       }
@@ -221,11 +226,11 @@ export class Journal {
     return this.#memory.subarray(0, size)
   }
 
-  async #write(active: Active, block: Buffer): Promise<void> {
+  async #write(active: ActiveSegment, block: Buffer): Promise<void> {
     const { file } = active
-    const at = inFile(active.end)
+    const at = fileOffset(active.end)
     const after = at + block.length
-    if (after > active.size && block.length < SMALL_FRAME_BYTES && (await this.#takeRoom(active, at, after))) {
+    if (after > active.size && block.length < SMALL_FRAME_BYTES && (await this.#preallocate(active, at, after))) {
       await file.write(at, block)
       return file.datasync()
     }
@@ -234,28 +239,28 @@ export class Journal {
   }
 
   /** Extends the file with zeros beyond `after`. False when it does not: there is no need for it, or the disk is nearly full. */
-  async #takeRoom(active: Active, at: number, after: number): Promise<boolean> {
-    const end = Math.min(at + AHEAD.length, this.#options.segmentBytes)
-    if (end <= after || active.isTight) return false
+  async #preallocate(active: ActiveSegment, at: number, after: number): Promise<boolean> {
+    const end = Math.min(at + PREALLOCATION.length, this.#options.segmentBytes)
+    if (end <= after || active.isDiskFull) return false
     try {
-      await active.file.write(at, AHEAD.subarray(0, end - at))
+      await active.file.write(at, PREALLOCATION.subarray(0, end - at))
       active.size = end
     } catch {
-      active.isTight = true
+      active.isDiskFull = true
       await active.file.truncate(active.size) // gives back what it has got
     }
-    return !active.isTight
+    return !active.isDiskFull
   }
 
-  async #roll(): Promise<Active> {
+  async #roll(): Promise<ActiveSegment> {
     const { disk, directory } = this.#options
     await this.#verify() // no file is made in a directory that has replaced this one
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
     const file = await disk.open(segment.path, 'create')
-    if (previous?.live === 0) previous.hollow = true
+    if (previous?.live === 0) previous.isObsolete = true
     await this.#active?.file.close()
-    this.#active = { segment, file, salt: 0, end: 0, size: 0, isTight: false }
+    this.#active = { segment, file, salt: 0, end: 0, size: 0, isDiskFull: false }
     this.#segments.push(segment)
     return this.#active
   }
@@ -264,7 +269,7 @@ export class Journal {
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments
     const front = segments.findIndex((segment) => segment.live > 0 || segment === this.#active?.segment)
-    const empty = segments.filter((segment, i) => i < front || segment.hollow)
+    const empty = segments.filter((segment, i) => i < front || segment.isObsolete)
     for (const segment of empty) {
       await this.#options.disk.remove(segment.path)
       segments.splice(segments.indexOf(segment), 1)

@@ -4,8 +4,8 @@ import type { Cursor, Index } from '../../logic/types.ts'
 import type { LogEntry } from '../types.ts'
 
 /** What a frame says besides entries, in the order in which it takes effect. */
-export type Mark =
-  | { readonly type: 'start'; readonly start: Start }
+export type ControlRecord =
+  | { readonly type: 'start'; readonly start: SegmentStart }
   | { readonly type: 'owner'; readonly owner: string }
   | { readonly type: 'group'; readonly group: string }
   /** Of the ended history in this directory. */
@@ -70,7 +70,7 @@ export function entrySize(entry: LogEntry): number {
 }
 
 /** The record at `at` that must end by `end`; undefined when it does not, or its checksum is wrong. */
-export function readRecord(from: Buffer, at: number, end: number = from.length): RawRecord | undefined {
+export function parseRecord(from: Buffer, at: number, end: number = from.length): RawRecord | undefined {
   if (at + RECORD_HEAD > end) return undefined
   const length = from.readUInt32BE(at)
   const body = at + RECORD_HEAD
@@ -84,40 +84,42 @@ export function decodeEntry(body: Buffer): LogEntry {
   return { index: getNumber(body, 0), term: getNumber(body, 8), bytes: body.subarray(ENTRY_HEAD) }
 }
 
-export function encodeMark(mark: Mark): Buffer {
-  switch (mark.type) {
+export function encodeControl(control: ControlRecord): Buffer {
+  switch (control.type) {
     case 'start':
-      return encodeRecord(TAG.start, startBody(mark.start))
+      return encodeRecord(TAG.start, startBody(control.start))
     case 'owner':
-      return encodeRecord(TAG.owner, canonical(mark.owner))
+      return encodeRecord(TAG.owner, canonical(control.owner))
     case 'group':
-      return encodeRecord(TAG.group, canonical(mark.group))
+      return encodeRecord(TAG.group, canonical(control.group))
     case 'handedOver':
-      return encodeRecord(TAG.handedOver, canonical(mark.directory))
+      return encodeRecord(TAG.handedOver, canonical(control.directory))
     case 'reset':
     case 'prune':
-      return encodeRecord(TAG[mark.type], canonical([mark.at.index, mark.at.term]))
+      return encodeRecord(TAG[control.type], canonical([control.at.index, control.at.term]))
     case 'truncate':
-      return encodeRecord(TAG.truncate, canonical(mark.from))
+      return encodeRecord(TAG.truncate, canonical(control.from))
     case 'hardState':
-      return encodeRecord(TAG.hardState, mark.bytes)
+      return encodeRecord(TAG.hardState, control.bytes)
     case 'snapshot':
-      return encodeRecord(TAG.snapshot, canonical(mark.number))
+      return encodeRecord(TAG.snapshot, canonical(control.number))
     case 'sealed':
       return encodeRecord(TAG.sealed, new Uint8Array())
   }
 }
 
 /** What a later version has written, in words. */
-export interface Unknown {
+export interface UnknownRecord {
   readonly unknown: string
 }
 
 /** Its checksum is right, so a record that this version does not know was written by a later one. */
-export function decodeMark({ tag, body }: RawRecord): Mark | Unknown {
-  const mark = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : markOf(tag, valueOf(body))
+export function decodeControl({ tag, body }: RawRecord): ControlRecord | UnknownRecord {
+  const control = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : controlOf(tag, valueOf(body))
   return (
-    mark ?? { unknown: Object.values<number>(TAG).includes(tag) ? `a record of kind ${tag} with other fields` : `a record of kind ${tag}` }
+    control ?? {
+      unknown: Object.values<number>(TAG).includes(tag) ? `a record of kind ${tag} with other fields` : `a record of kind ${tag}`,
+    }
   )
 }
 
@@ -131,7 +133,7 @@ function valueOf(body: Buffer): unknown {
   }
 }
 
-function markOf(tag: number, value: unknown): Mark | undefined {
+function controlOf(tag: number, value: unknown): ControlRecord | undefined {
   if (tag === TAG.start) return startOf(value)
   if (tag === TAG.sealed && value === null) return { type: 'sealed' }
   if (typeof value === 'string') {
@@ -176,7 +178,7 @@ function getNumber(from: Buffer, at: number): number {
 }
 
 /** What a segment starts with: all that its predecessors said besides entries, so that they can be removed. */
-export interface Start {
+export interface SegmentStart {
   readonly segment: number
   readonly owner: string | undefined
   readonly hardState: Uint8Array | undefined
@@ -189,11 +191,11 @@ export interface Start {
   /** Number of the segment in which this history began. */
   readonly since: number
   /** Histories that the store held before, oldest first. */
-  readonly ended: readonly EndedHistory[]
+  readonly ended: readonly ArchivedLineage[]
 }
 
 /** A history that has ended, and where it is kept. */
-export interface EndedHistory {
+export interface ArchivedLineage {
   readonly name: string
   /** Its directory, below that of the store. */
   readonly directory: string
@@ -222,9 +224,9 @@ interface Written {
   readonly ended?: readonly WrittenEnded[]
 }
 
-type WrittenEnded = Omit<EndedHistory, 'last'> & { readonly last: readonly [number, number] }
+type WrittenEnded = Omit<ArchivedLineage, 'last'> & { readonly last: readonly [number, number] }
 
-function startBody({ owner, group, hardState, boundary, ended, ...rest }: Start): Uint8Array {
+function startBody({ owner, group, hardState, boundary, ended, ...rest }: SegmentStart): Uint8Array {
   return canonical({
     ...rest,
     owner: owner ?? null,
@@ -236,7 +238,7 @@ function startBody({ owner, group, hardState, boundary, ended, ...rest }: Start)
 }
 
 /** Undefined when a later version has written it. */
-function startOf(value: unknown): { readonly type: 'start'; readonly start: Start } | undefined {
+function startOf(value: unknown): { readonly type: 'start'; readonly start: SegmentStart } | undefined {
   if (!hasFields(value, FIELDS, 6)) return undefined
   const { format = 1, owner, group, hardState, boundary, since = 1, ended = [], ...rest } = value as unknown as Written
   if (format !== 1 || !ended.every((each) => hasFields(each, ENDED_FIELDS, ENDED_FIELDS.length))) return undefined

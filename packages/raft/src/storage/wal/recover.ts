@@ -2,10 +2,10 @@ import type { Disk } from '@mosaik/core'
 import { corrupt, laterVersion, storageError } from '../errors.ts'
 import { MAX_SEGMENT_BYTES } from '../limits.ts'
 import type { CutTail } from '../types.ts'
-import { isBlank, isMarked, judge, judgeSegment, type Verdict } from './corruption.ts'
-import { type Item, openSegment, readHead, readItems, type SegmentBytes } from './frame.ts'
+import { isBlank, isMarked, diagnoseFrame, diagnoseSegment, type Diagnosis } from './corruption.ts'
+import { type FrameItem, openSegment, readHead, readItems, type SegmentBytes } from './frame.ts'
 import { decodeEntry, RECORD_HEAD } from './record.ts'
-import { inFile, spread } from './sectors.ts'
+import { fileOffset, insertMarks } from './sectors.ts'
 import { newSegment, type Segment, segmentNumber, segmentPath } from './segment.ts'
 import type { LogState } from './state.ts'
 
@@ -80,12 +80,12 @@ class SegmentReader {
     const isEmpty = isBlank({ bytes: raw, marks: undefined }, 0)
     const found = isEmpty ? undefined : openSegment(path, raw)
     const read = found === undefined ? undefined : this.#frames({ ...found, segment: newSegment(this.#directory, number, found.format) })
-    const damage = read === undefined && !isEmpty ? judgeSegment(raw, this.sequence + 1) : read?.damage
-    const offset = read === undefined ? 0 : inFileOf(read.reading, read.end)
-    if (damage?.torn === false) throw corrupt(path, offset, damage.detail)
-    const isWhole = damage === undefined && read?.lastFrame !== undefined
-    if (!isWhole && !mayBeCut) throw corrupt(path, offset, `${damage?.detail ?? 'it is empty'}, though it had been written whole`)
-    if (damage !== undefined) this.cut = { file: path, offset, bytes: length - offset }
+    const diagnosis = read === undefined && !isEmpty ? diagnoseSegment(raw, this.sequence + 1) : read?.diagnosis
+    const offset = read === undefined ? 0 : fileOffsetIn(read.reading, read.end)
+    if (diagnosis?.torn === false) throw corrupt(path, offset, diagnosis.detail)
+    const isWhole = diagnosis === undefined && read?.lastFrame !== undefined
+    if (!isWhole && !mayBeCut) throw corrupt(path, offset, `${diagnosis?.detail ?? 'it is empty'}, though it had been written whole`)
+    if (diagnosis !== undefined) this.cut = { file: path, offset, bytes: length - offset }
     if (mayBeCut) this.#accept()
     // What a crash has left of a segment's first frame is not a segment.
     if (read?.lastFrame === undefined) return this.#remove(path)
@@ -97,18 +97,18 @@ class SegmentReader {
   }
 
   /** Takes in all frames, up to the first one that is unreadable. */
-  #frames(reading: Reading): { reading: Reading; end: number; lastFrame: number | undefined; damage: Verdict | undefined } {
+  #frames(reading: Reading): { reading: Reading; end: number; lastFrame: number | undefined; diagnosis: Diagnosis | undefined } {
     let [end, lastFrame]: [number, number | undefined] = [reading.begin, undefined]
     while (!isBlank(reading, end)) {
       const next = this.#frame(reading, end)
-      if (typeof next !== 'number') return { reading, end, lastFrame, damage: next }
+      if (typeof next !== 'number') return { reading, end, lastFrame, diagnosis: next }
       ;[end, lastFrame] = [next, end]
     }
-    return { reading, end, lastFrame, damage: undefined }
+    return { reading, end, lastFrame, diagnosis: undefined }
   }
 
   /** Takes in the frame at `at` and answers where it ends, or why it is unreadable. */
-  #frame(reading: Reading, at: number): number | Verdict {
+  #frame(reading: Reading, at: number): number | Diagnosis {
     const { segment, bytes, salt, begin } = reading
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
@@ -117,25 +117,26 @@ class SegmentReader {
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
-      return judge(reading, at, skips ? Math.max(head?.sequence ?? 0, expected) : expected)
+      return diagnoseFrame(reading, at, skips ? Math.max(head?.sequence ?? 0, expected) : expected)
     }
     for (const item of items) if ('unknown' in item) throw laterVersion(segment.path, `it has ${item.unknown}`)
     const first = items[0]
-    const starts = first !== undefined && 'mark' in first && first.mark.type === 'start' && first.mark.start.segment === segment.number
+    const starts =
+      first !== undefined && 'control' in first && first.control.type === 'start' && first.control.start.segment === segment.number
     if (starts !== (at === begin)) return { torn: false, detail: 'a segment starts at the wrong place' }
     for (const item of items) this.#take(item, reading)
     this.sequence = head.sequence
     return head.end
   }
 
-  #take(item: Item, reading: Reading): void {
+  #take(item: FrameItem, reading: Reading): void {
     if ('unknown' in item) return
-    if ('mark' in item) return this.#state.apply(item.mark)
+    if ('control' in item) return this.#state.apply(item.control)
     const { segment } = reading
     const offset = item.entry.at - RECORD_HEAD
     const { index, term, bytes } = decodeEntry(item.entry.body)
     const expected = this.#state.window.last + 1
-    if (index !== expected) throw corrupt(segment.path, inFileOf(reading, offset), `entry ${index} stands where ${expected} belongs`)
+    if (index !== expected) throw corrupt(segment.path, fileOffsetIn(reading, offset), `entry ${index} stands where ${expected} belongs`)
     this.#state.push({ term, length: bytes.length, segment, offset, bytes: undefined })
   }
 
@@ -157,10 +158,10 @@ class SegmentReader {
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
     const at = lastFrame === reading.begin ? 0 : lastFrame // the header is written with the first frame
-    const [from, to] = [inFileOf(reading, at), inFileOf(reading, end)]
+    const [from, to] = [fileOffsetIn(reading, at), fileOffsetIn(reading, end)]
     const block = Buffer.alloc(to - from)
     reading.bytes.copy(block, block.length - (end - at), at, end)
-    if (reading.marks !== undefined) spread(block, block.length - (end - at), at)
+    if (reading.marks !== undefined) insertMarks(block, block.length - (end - at), at)
     const file = await this.#disk.open(reading.segment.path, 'write')
     try {
       await file.write(from, block)
@@ -178,6 +179,6 @@ class SegmentReader {
   }
 }
 
-function inFileOf({ marks }: SegmentBytes, offset: number): number {
-  return marks === undefined ? offset : inFile(offset)
+function fileOffsetIn({ marks }: SegmentBytes, offset: number): number {
+  return marks === undefined ? offset : fileOffset(offset)
 }

@@ -9,7 +9,7 @@ const LOG_BYTES = SECTOR_BYTES - 1
 export const SECTOR_MARK = 0xa5
 
 /** Where a byte of the log stands in its file. */
-export function inFile(offset: number): number {
+export function fileOffset(offset: number): number {
   return offset + Math.floor(offset / LOG_BYTES)
 }
 
@@ -19,12 +19,12 @@ export function sectorOf(offset: number): number {
 }
 
 /** Where the part of the log in this sector ends. */
-export function endOf(sector: number): number {
+export function sectorEnd(sector: number): number {
   return (sector + 1) * LOG_BYTES
 }
 
 /** Makes room for marks: bytes of the log that go to `at` begin behind the first `marks` bytes of `block`, which is filled in the end. */
-export function spread(block: Buffer, marks: number, at: number): void {
+export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]
   for (; from + length <= block.length; length = LOG_BYTES) {
     block.copyWithin(to, from, from + length)
@@ -35,7 +35,7 @@ export function spread(block: Buffer, marks: number, at: number): void {
 }
 
 /** The log's bytes and the marks, of what was read at `at` of a file. Leaves `bytes` alone, which may be the disk's own memory. */
-export function gather(bytes: Buffer, at: number = 0): { readonly bytes: Buffer; readonly marks: Uint8Array } {
+export function stripMarks(bytes: Buffer, at: number = 0): { readonly bytes: Buffer; readonly marks: Uint8Array } {
   const log = Buffer.allocUnsafe(bytes.length)
   const first = LOG_BYTES - (at % SECTOR_BYTES)
   const marks = new Uint8Array(bytes.length <= first ? 0 : Math.ceil((bytes.length - first) / SECTOR_BYTES))

@@ -7,13 +7,13 @@ export interface Segment {
   /** Entries in it that have not been pruned, truncated or replaced. */
   live: number
   /** It had none when the next segment began, which repeats everything else. */
-  hollow: boolean
+  isObsolete: boolean
 }
 
 const NAME = /^log-(\d{10})\.seg$/
 
 export function newSegment(directory: string, number: number, format: number): Segment {
-  return { number, path: segmentPath(directory, number), format, live: 0, hollow: false }
+  return { number, path: segmentPath(directory, number), format, live: 0, isObsolete: false }
 }
 
 export function segmentPath(directory: string, number: number): string {

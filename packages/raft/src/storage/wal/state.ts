@@ -4,15 +4,24 @@ import { checkRange } from '../checks.ts'
 import { corrupt } from '../errors.ts'
 import { LogWindow } from '../log-window.ts'
 import type { LogEntry } from '../types.ts'
-import { decodeEntry, type EndedHistory, ENTRY_HEAD, type Mark, readRecord, RECORD_HEAD, type Start, TAG } from './record.ts'
-import { gather, inFile } from './sectors.ts'
+import {
+  decodeEntry,
+  type ArchivedLineage,
+  ENTRY_HEAD,
+  type ControlRecord,
+  parseRecord,
+  RECORD_HEAD,
+  type SegmentStart,
+  TAG,
+} from './record.ts'
+import { stripMarks, fileOffset } from './sectors.ts'
 import type { Segment } from './segment.ts'
 
 /** Memory that a cached entry takes besides its bytes: the view of them. */
 const VIEW_BYTES = 128
 
 /** Where one entry is. */
-export interface Slot {
+export interface EntrySlot {
   readonly term: Term
   /** Of its bytes. */
   readonly length: number
@@ -25,7 +34,7 @@ export interface Slot {
 
 /** What a file log says, as far as its frames have been read or made durable. */
 export class LogState {
-  readonly window: LogWindow<Slot> = new LogWindow()
+  readonly window: LogWindow<EntrySlot> = new LogWindow()
   /** Of the entries, on disk and in memory. */
   bytes = 0
   hardState: Uint8Array | undefined
@@ -33,7 +42,7 @@ export class LogState {
   group: string | undefined
   /** Number of the segment in which this history began. */
   since = 1
-  ended: readonly EndedHistory[] = []
+  ended: readonly ArchivedLineage[] = []
   /** Number of the snapshot file that counts; 0 for none. */
   snapshot = 0
   sealed = false
@@ -55,45 +64,45 @@ export class LogState {
   }
 
   /** What the next segment begins with. */
-  start(segment: number): Start {
+  start(segment: number): SegmentStart {
     const { owner, group, since, ended, hardState, snapshot, boundary, window } = this
     return { segment, owner, group, since, ended, hardState, snapshot, boundary, last: window.last }
   }
 
-  apply(mark: Mark): void {
+  apply(control: ControlRecord): void {
     this.sealed = false
-    switch (mark.type) {
+    switch (control.type) {
       case 'start':
-        return this.#begin(mark.start)
+        return this.#begin(control.start)
       case 'owner':
-        this.owner = mark.owner
+        this.owner = control.owner
         return
       case 'group':
-        this.group = mark.group
+        this.group = control.group
         return
       case 'handedOver':
-        this.ended = this.ended.map((each) => (each.directory === mark.directory ? { ...each, isHandedOver: true } : each))
+        this.ended = this.ended.map((each) => (each.directory === control.directory ? { ...each, isHandedOver: true } : each))
         return
       case 'reset':
-        this.boundary = mark.at
-        return this.window.restart(mark.at.index, this.#forget)
+        this.boundary = control.at
+        return this.window.restart(control.at.index, this.#forget)
       case 'truncate':
-        return this.#cut(mark.from)
+        return this.#cut(control.from)
       case 'prune':
-        this.boundary = mark.at
-        return this.window.dropThrough(mark.at.index, this.#forget)
+        this.boundary = control.at
+        return this.window.dropThrough(control.at.index, this.#forget)
       case 'hardState':
-        this.hardState = mark.bytes
+        this.hardState = control.bytes
         return
       case 'snapshot':
-        this.snapshot = mark.number
+        this.snapshot = control.number
         return
       case 'sealed':
         this.sealed = true
     }
   }
 
-  push(slot: Slot): void {
+  push(slot: EntrySlot): void {
     this.sealed = false
     this.window.push(slot)
     this.bytes += slot.length
@@ -108,7 +117,7 @@ export class LogState {
   }
 
   /** Segments that hold nothing any more may have been removed, so a start may go back, or leave a gap of what was pruned. */
-  #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: Start): void {
+  #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner
     this.group = group
     this.since = since
@@ -126,13 +135,13 @@ export class LogState {
     else this.window.cutFrom(from, this.#forget)
   }
 
-  readonly #forget = (slot: Slot): void => {
+  readonly #forget = (slot: EntrySlot): void => {
     this.bytes -= slot.length
     slot.segment.live -= 1
     this.#uncache(slot)
   }
 
-  #uncache(slot: Slot): void {
+  #uncache(slot: EntrySlot): void {
     if (slot.bytes === undefined) return
     slot.bytes = undefined
     this.#cached -= slot.length + VIEW_BYTES
@@ -147,10 +156,10 @@ interface Run {
   readonly segment: Segment
   readonly from: number
   to: number
-  readonly slots: { readonly index: Index; readonly slot: Slot }[]
+  readonly slots: { readonly index: Index; readonly slot: EntrySlot }[]
 }
 
-export interface Range {
+export interface EntryRange {
   readonly from: Index
   readonly to: Index
   /** Stops before the entry that would exceed it, but not before the first one. */
@@ -158,7 +167,12 @@ export interface Range {
 }
 
 /** The entries of a log in this range. Throws as `LogStore.entries` does. */
-export async function readRange(disk: Disk, { window }: LogState, range: Range, fileOf: FileOf = () => undefined): Promise<LogEntry[]> {
+export async function readRange(
+  disk: Disk,
+  { window }: LogState,
+  range: EntryRange,
+  fileOf: FileOf = () => undefined,
+): Promise<LogEntry[]> {
   const { from, to, maxBytes = Number.POSITIVE_INFINITY } = range
   if (!checkRange(from, to, { before: window.before, last: window.last })) return []
   const slots = []
@@ -175,7 +189,7 @@ export async function readRange(disk: Disk, { window }: LogState, range: Range, 
 export type FileOf = (segment: Segment) => DiskFile | undefined
 
 /** The entries in `slots`, which begin with number `first`: from memory, the others from disk, verified. */
-async function readEntries(disk: Disk, first: Index, slots: readonly Slot[], fileOf: FileOf): Promise<LogEntry[]> {
+async function readEntries(disk: Disk, first: Index, slots: readonly EntrySlot[], fileOf: FileOf): Promise<LogEntry[]> {
   const entries: LogEntry[] = []
   const runs: Run[] = []
   for (const [i, slot] of slots.entries()) {
@@ -192,7 +206,7 @@ async function readEntries(disk: Disk, first: Index, slots: readonly Slot[], fil
 
 const EMPTY = new Uint8Array()
 
-function addTo(runs: Run[], index: Index, slot: Slot): void {
+function addTo(runs: Run[], index: Index, slot: EntrySlot): void {
   const to = slot.offset + RECORD_HEAD + ENTRY_HEAD + slot.length
   const run = runs.at(-1)
   if (run?.segment === slot.segment && slot.offset >= run.to && to - run.from <= READ_BYTES) {
@@ -206,18 +220,18 @@ function addTo(runs: Run[], index: Index, slot: Slot): void {
 async function readRun(disk: Disk, { segment, from, to }: Run, open: DiskFile | undefined): Promise<Buffer> {
   const file = open ?? (await disk.open(segment.path, 'read'))
   try {
-    const [begin, end] = segment.format === 1 ? [from, to] : [inFile(from), inFile(to)]
+    const [begin, end] = segment.format === 1 ? [from, to] : [fileOffset(from), fileOffset(to)]
     const read = await file.read(begin, end - begin)
     const bytes = Buffer.from(read.buffer, read.byteOffset, read.length)
-    return segment.format === 1 ? bytes : gather(bytes, begin).bytes
+    return segment.format === 1 ? bytes : stripMarks(bytes, begin).bytes
   } finally {
     if (file !== open) await file.close()
   }
 }
 
-function entryOf(bytes: Buffer, { segment, from }: Run, index: Index, slot: Slot): LogEntry {
-  const record = readRecord(bytes, slot.offset - from)
+function entryOf(bytes: Buffer, { segment, from }: Run, index: Index, slot: EntrySlot): LogEntry {
+  const record = parseRecord(bytes, slot.offset - from)
   const entry = record?.tag === TAG.entry && record.body.length >= ENTRY_HEAD ? decodeEntry(record.body) : undefined
   if (entry?.index === index && entry.term === slot.term && entry.bytes.length === slot.length) return entry
-  throw corrupt(segment.path, segment.format === 1 ? slot.offset : inFile(slot.offset), `entry ${index} is unreadable`)
+  throw corrupt(segment.path, segment.format === 1 ? slot.offset : fileOffset(slot.offset), `entry ${index} is unreadable`)
 }

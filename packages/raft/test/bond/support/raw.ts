@@ -2,7 +2,7 @@ import { createLink, networkProof, peerIdOf, secretKey } from '@mosaik/core'
 import type { CloseReason, Endpoint, GroupId, Link, PeerId, SecretKey } from '@mosaik/core'
 import { decodeFrame, encodeFrame } from '../../../src/bond/wire/frames.ts'
 import type { BondFrame } from '../../../src/bond/wire/frames.ts'
-import { MAX_FRAME_BYTES, PROTOCOL } from '../../../src/bond/wire/protocol.ts'
+import { MAX_FRAME_BYTES, BOND_PROTOCOL } from '../../../src/bond/wire/protocol.ts'
 import { groupIdOf } from '../../../src/group-id.ts'
 import { groupKey, secretOf } from '../../../src/group-key.ts'
 import { proofOf } from '../../../src/bond/logic/proof.ts'
@@ -47,7 +47,7 @@ export class RawPeer {
   }
 
   async dial(run = 1n, token = 1n, seen = 0n): Promise<void> {
-    const stream = await this.world.sim.run(this.endpoint.open(this.victim.address, PROTOCOL))
+    const stream = await this.world.sim.run(this.endpoint.open(this.victim.address, BOND_PROTOCOL))
     this.link = createLink(stream, { clock: this.endpoint.clock, maxMessageBytes: MAX_FRAME_BYTES, firstMessageMs: 0 })
     const proof = networkProof(this.endpoint.networkId, this.id, this.victim.id)
     this.send({ type: 'start', proof, run, token, seen })

@@ -2,8 +2,8 @@ import { canonical, createLink, networkProof, peerIdOf, secretKey } from '@mosai
 import type { CloseReason, Endpoint, Link, PeerId, SecretKey } from '@mosaik/core'
 import { proofOf } from '../../../src/bond/logic/proof.ts'
 import { decodeFrame, encodeFrame } from '../../../src/bond/wire/frames.ts'
-import type { BondFrame, Status } from '../../../src/bond/wire/frames.ts'
-import { MAX_FRAME_BYTES, PROTOCOL } from '../../../src/bond/wire/protocol.ts'
+import type { BondFrame, BeatStatus } from '../../../src/bond/wire/frames.ts'
+import { MAX_FRAME_BYTES, BOND_PROTOCOL } from '../../../src/bond/wire/protocol.ts'
 import { groupKey, secretOf } from '../../../src/group-key.ts'
 import type { MessageBody, Envelope, Message } from '../../../src/logic/messages.ts'
 import { decodeMessage, encodeMessage } from '../../../src/wire/message-codec.ts'
@@ -42,7 +42,7 @@ export class EvilBond {
   #sequence = 0
   #ack = 0
   #parts: Uint8Array[] = []
-  readonly #news: Status[] = []
+  readonly #news: BeatStatus[] = []
 
   constructor(evil: EvilMember, victim: Node, link: Link) {
     this.#evil = evil
@@ -152,7 +152,7 @@ export class EvilMember {
   async bondWith(world: GroupWorld, victim: Node): Promise<EvilBond> {
     const { endpoint } = this
     victim.discovery.insert({ peerId: endpoint.id, addresses: [...endpoint.addresses] })
-    const stream = await world.run(endpoint.open(victim.endpoint.addresses[0] as string, PROTOCOL))
+    const stream = await world.run(endpoint.open(victim.endpoint.addresses[0] as string, BOND_PROTOCOL))
     const link = createLink(stream, { clock: endpoint.clock, maxMessageBytes: MAX_FRAME_BYTES, firstMessageMs: 0 })
     const bond = new EvilBond(this, victim, link)
     this.bonds.push(bond)
