@@ -4,7 +4,10 @@ import { noteVacancy } from './membership/vacancy.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
-/** Appends an entry of this leader's term. It is sent to the others while it is written here. */
+/**
+ * Appends an entry in this leader's term and returns its index. The entry is replicated in parallel with the local
+ * write.
+ */
 export function appendOwn(s: State, data: EntryData | RunData): Index {
   const entry = { index: s.log.lastIndex + 1, term: s.term, data } as Span
   appendEntry(s, entry)
@@ -12,7 +15,7 @@ export function appendOwn(s: State, data: EntryData | RunData): Index {
   return entry.index
 }
 
-/** Appends an entry, whoever wrote it; a configuration holds from this moment on. */
+/** Appends an entry to the log, in any role. A configuration takes effect as soon as it is appended. */
 export function appendEntry(s: State, entry: Span): void {
   const before = s.log.configuration
   s.log.append(entry)

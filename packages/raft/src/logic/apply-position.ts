@@ -1,14 +1,14 @@
 import type { State } from './state.ts'
 import type { Index, Term } from './types.ts'
 
-/** How far a member is in its history. */
+/** How far this member has applied the log, compared with how far the log is known to extend. */
 export interface ApplyPosition {
   readonly term: Term
-  /** It has applied an entry of this term, and so everything of earlier ones. */
+  /** Whether the member has applied an entry of the current term, and therefore all entries of earlier terms. */
   readonly isCurrent: boolean
-  /** The history is known to have reached this index. */
+  /** Highest index known to exist in this lineage's log, on this member or on the leader. */
   readonly reached: Index
-  /** Of the snapshot that is to replace its state; 0 for none. */
+  /** Index of the snapshot that is being installed, or 0 if there is none. */
   readonly installing: Index
 }
 

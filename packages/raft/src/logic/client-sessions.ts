@@ -3,31 +3,39 @@ import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 import { YoungMap } from './young-map.ts'
 
-/** Sessions that a group remembers; opening one more forgets the one that has been silent longest. */
+/** Maximum number of client sessions in a group. Opening one more evicts the least recently used session. */
 export const MAX_SESSIONS = 4_096
-/** Outcomes that a session may ask to be remembered: as many as a member may have calls. One more, and the session is forgotten. */
+/**
+ * Maximum number of cached outcomes per session, which equals a member's limit on pending calls. A session that exceeds
+ * it is evicted.
+ */
 export const MAX_SESSION_OUTCOMES = 65_536
-/** In all sessions together; one more forgets the session that has been silent longest. */
+/** Maximum number of cached outcomes in all sessions together. Exceeding it evicts the least recently used session. */
 export const MAX_OUTCOMES: number = 4 * MAX_SESSION_OUTCOMES
 
-/** What became of a batch. */
+/** The result of applying a batch: its log index and the reply to each command. */
 export interface BatchOutcome {
   readonly index: Index
   readonly replies: readonly unknown[]
 }
 
-/** `new`: apply it. `unknown`: its session is not open (any more); nobody applies it. Otherwise it has been applied, with this outcome if it is still remembered. */
+/**
+ * What the state machine should do with a batch:
+ * - `new`: apply it.
+ * - `unknown`: skip it, because its session is not open.
+ * - an object: skip it, because it was applied before. `outcome` is the cached result, unless that has been discarded.
+ */
 export type Admission = 'new' | 'unknown' | { readonly outcome: BatchOutcome | undefined }
 
 interface ClientSession {
   lastUsed: Index
-  /** Batches numbered below have been applied, and their replies received. */
+  /** The client has received the replies to all batches with a lower number. */
   lowWater: number
-  /** By the number of the first command. */
+  /** Cached outcomes, keyed by the number of the batch's first command. */
   readonly outcomes: YoungMap<number, BatchOutcome>
 }
 
-/** A session as a snapshot keeps it. */
+/** A client session as it is stored in a snapshot. */
 export interface StoredSession {
   readonly session: string
   readonly lastUsed: Index
@@ -36,8 +44,9 @@ export interface StoredSession {
 }
 
 /**
- * Which commands have been applied, per session: a part of the replicated state, changed by log entries only and so the
- * same on every member (th. 6.3). A batch may come after a later one; what counts is whether its own number is known.
+ * The client session table, which ensures that each command is applied at most once (Raft thesis, 6.3). The table is
+ * part of the replicated state: only log entries change it, so it is the same on every member. Batches may arrive out
+ * of order, so duplicates are detected by their exact number.
  */
 export class ClientSessions {
   readonly #sessions = new Map<string, ClientSession>()
@@ -47,7 +56,9 @@ export class ClientSessions {
     return this.#sessions.size
   }
 
-  /** Answers who is forgotten for it. Opening again changes nothing. */
+  /**
+   * Opens a session, unless it is open already. Returns the name of the session that was evicted to make room, if any.
+   */
   open(session: string, index: Index): string | undefined {
     if (this.#sessions.has(session)) return undefined
     this.#sessions.set(session, { lastUsed: index, lowWater: 0, outcomes: new YoungMap() })
@@ -66,7 +77,10 @@ export class ClientSessions {
     return outcome === undefined && number >= found.lowWater ? 'new' : { outcome }
   }
 
-  /** A batch that was `new` has been applied. Answers who is forgotten for it. */
+  /**
+   * Caches the outcome of a batch that has just been applied. Returns the name of the session that was evicted to stay
+   * within the limits, if any.
+   */
   settle(session: string, number: number, lowWater: number, outcome: BatchOutcome): string | undefined {
     const found = this.#sessions.get(session)
     if (found === undefined) return undefined
@@ -87,7 +101,10 @@ export class ClientSessions {
     return this.#outcomes > MAX_OUTCOMES ? this.#forgetSilent() : undefined
   }
 
-  /** Whether a batch that an ended history has handed over was here before: from its caller, or from another history. */
+  /**
+   * Whether a batch resubmitted after a merge was applied before, either directly from its client or as an earlier
+   * resubmission.
+   */
   hasHad({ session, number }: Caller): boolean {
     return [session, proxySessionOf(session)].some((name) => {
       const admission = this.admit(name, number)
@@ -95,7 +112,10 @@ export class ClientSessions {
     })
   }
 
-  /** It counts for its caller from now on. Answers who is forgotten for it. */
+  /**
+   * Records a resubmitted batch under its original client's session and number. Returns the sessions that were evicted,
+   * if any.
+   */
   count({ session, number, lowWater }: Caller, index: Index): (string | undefined)[] {
     const proxy = proxySessionOf(session)
     return [this.open(proxy, index), this.settle(proxy, number, lowWater, { index, replies: [] })]
@@ -109,7 +129,7 @@ export class ClientSessions {
     return silent
   }
 
-  /** In an order that is the same on every member. */
+  /** Returns all sessions for a snapshot, sorted so that every member produces the same list. */
   store(): StoredSession[] {
     return [...this.#sessions]
       .map(([session, { lastUsed, lowWater, outcomes }]) => ({
@@ -131,28 +151,31 @@ export class ClientSessions {
   }
 }
 
-/** The session for what comes of this one's from ended histories. Its own is not opened for it: that may have been forgotten, with all that it has had. */
+/**
+ * Returns the name of the session that records a client's resubmitted batches. The client's own session is not reopened
+ * for them: it may have been evicted, and reopening it would let its old commands be applied again.
+ */
 function proxySessionOf(session: string): string {
   return `~${session}`
 }
 
-/** The numbers in [from, to), by whichever is fewer: they, or what there is. */
+/** Deletes the outcomes numbered in [from, to). Iterates over the range or over the map, whichever is smaller. */
 function dropBetween(outcomes: YoungMap<number, BatchOutcome>, from: number, to: number): void {
   if (to - from <= outcomes.size) for (let number = from; number < to; number++) outcomes.delete(number)
   else for (const number of outcomes.keys()) if (number < to) outcomes.delete(number)
 }
 
-/** Of so many sessions, the newest, a leader knows that they have been opened: 16 times as many as a group remembers. */
+/** Number of most recently opened sessions that a leader remembers: 16 times `MAX_SESSIONS`. */
 const MAX_OPENINGS = 65_536
 
 /**
- * Where the log opens each session. A leader opens none a second time: the session may have ended since, and a copy of its commands that is
- * still on its way would be applied again.
+ * The log index at which each client session was opened. A leader uses this to avoid opening a session twice: the
+ * session may have ended in between, and delayed copies of its commands would then be applied again.
  */
 export class SessionOpenings {
   readonly #indexes = new Map<string, Index>()
 
-  /** With what the log still has. */
+  /** Starts with the `session-open` entries that the log still retains. */
   constructor(log: Log) {
     for (let index = log.first; index <= log.lastIndex; index++) {
       const data = log.spanAt(index)?.data

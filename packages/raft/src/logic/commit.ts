@@ -7,7 +7,7 @@ import { settleSnapshot, takeSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
-/** What each voter of the newest configuration is known to have. */
+/** Returns the match index of each voter in the latest configuration, or 0 for a voter that is not connected. */
 function matchesOf(s: State): number[] {
   const { voters } = s.log.configuration
   const matches = new Array<number>(voters.length)
@@ -22,7 +22,7 @@ function matchesOf(s: State): number[] {
   return matches
 }
 
-/** The highest index that `quorum` members have stored, learners included. */
+/** Returns the highest index that is stored on at least `quorum` members, learners included. */
 function quorumIndex({ options, peers, stored }: State): Index {
   if (options.quorum === 1) return Infinity
   const matches = [stored]
@@ -31,8 +31,9 @@ function quorumIndex({ options, peers, stored }: State): Index {
 }
 
 /**
- * Commits what a majority of the newest configuration has. Only an entry of the own term counts (th. 3.6.2, figure 8
- * of the paper); those before it come along. To be asked after every change of a match or of the configuration.
+ * Advances the leader's commit index to the highest entry that a majority of the voters has stored. Only an entry of
+ * the current term is committed this way; earlier entries are committed with it (Raft thesis, 3.6.2; figure 8 of the
+ * paper). Call this after every change to a match index or to the configuration.
  */
 export function advanceCommit(s: State): void {
   if (s.leading === undefined) return
@@ -40,7 +41,7 @@ export function advanceCommit(s: State): void {
   if (index > s.commit && s.log.termAt(index) === s.term) commitTo(s, Math.min(index, yieldIndexOf(s)))
 }
 
-/** Everything up to `index` is committed: hands it to the machine, and does what entries ask of the core itself. */
+/** Raises the commit index to `index` and applies the newly committed entries. */
 export function commitTo(s: State, index: Index): void {
   if (index <= s.commit) return
   s.commit = index
@@ -49,7 +50,7 @@ export function commitTo(s: State, index: Index): void {
   applyCommitted(s)
 }
 
-/** Hands the machine what it has not been handed yet. */
+/** Passes committed entries to the state machine, and carries out the entries that are addressed to the core itself. */
 export function applyCommitted(s: State): void {
   let from = s.applying + 1
   for (let index = from; index <= s.commit; index++) {
@@ -61,7 +62,8 @@ export function applyCommitted(s: State): void {
     const { kind } = entry.data
     if (kind === 'commands' || kind === 'no-op' || kind === 'session-open') continue
     if (isLongWork(entry.data)) {
-      // The driver gets such an entry alone, since it may apply it over many iterations of the event loop.
+      // A slow entry gets an `apply` effect of its own, because the driver may spread it over many event-loop
+      // iterations.
       emitApply(s, from, index - 1)
       from = index
     } else if (kind === 'session-expire') continue

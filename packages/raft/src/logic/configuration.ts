@@ -1,13 +1,13 @@
 import type { PeerId } from '@mosaik/core'
 import type { MemberId } from './types.ts'
 
-/** A voter as the configuration names it. */
+/** A voting member, as listed in a configuration. */
 export interface Voter extends MemberId {
-  /** Its log outlives its process, so that it may come back. */
+  /** Whether the voter's log is on disk, so that the voter can return after a restart. */
   readonly durable: boolean
 }
 
-/** Who votes. Only ever changed by one voter at a time. */
+/** The set of voters. It changes by only one voter at a time. */
 export interface Configuration {
   readonly voters: readonly Voter[]
 }
@@ -19,17 +19,17 @@ export function voterOf(configuration: Configuration, peerId: PeerId): Voter | u
   return undefined
 }
 
-/** Whether this very life of the peer has a vote. */
+/** Whether this exact incarnation of the peer is a voter. */
 export function isVoter(configuration: Configuration, member: MemberId): boolean {
   return voterOf(configuration, member.peerId)?.incarnation === member.incarnation
 }
 
-/** How many make a majority. */
+/** Returns the number of voters that form a majority. */
 export function majorityOf(configuration: Configuration): number {
   return Math.floor(configuration.voters.length / 2) + 1
 }
 
-/** Number of durable voters. */
+/** Returns the number of voters whose log is on disk. */
 export function countDurable(configuration: Configuration): number {
   return configuration.voters.filter(({ durable }) => durable).length
 }

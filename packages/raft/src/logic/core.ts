@@ -28,17 +28,20 @@ import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { onPeerVersion } from './versions.ts'
 
-/** One member of one group, as pure decisions: events in, effects out, in order. */
+/**
+ * The Raft logic of one group member, as a deterministic state machine without I/O: it takes events and returns
+ * effects.
+ */
 export interface Core {
-  /** For looking at. Only `step` changes it. */
+  /** The current state, for reading only. Only `step` changes it. */
   readonly state: Readonly<State>
-  /** What follows from an event. Nothing else ever happens. */
+  /** Handles one event and returns the effects that the driver must execute, in order. */
   step(event: Event): Effect[]
 }
 
 /**
- * A member that begins where its store left it, or with nothing. The same options, seed and events give the same
- * effects, on every machine.
+ * Creates a core from the state in its store (`restored`), or an empty one. The same options, seed and events produce
+ * the same effects on every machine.
  */
 export function createCore(options: CoreOptions, prng: Prng, restored?: RestoredState): Core {
   const state = initialState(options, prng)
@@ -50,7 +53,7 @@ export function createCore(options: CoreOptions, prng: Prng, restored?: Restored
     step(event) {
       if (state.halted === undefined) {
         dispatch(state, event)
-        // A leader that has just stopped still tells the others how far the log is committed.
+        // A leader that has just halted still sends its final commit index to the followers.
         if (state.halted !== undefined) broadcastAppend(state)
         else finishStep(state)
       }
@@ -117,7 +120,9 @@ function dispatch(s: State, event: Event): void {
   }
 }
 
-/** What every step ends with. */
+/**
+ * Runs the work that is deferred to the end of each step, so that it happens once however many handlers asked for it.
+ */
 function finishStep(s: State): void {
   beginStamps(s)
   if (s.leading !== undefined && isInTransition(s)) {
@@ -136,7 +141,7 @@ function finishStep(s: State): void {
   if (s.mustReplicate) broadcastAppend(s)
   advanceTransfer(s)
   advanceDeparture(s)
-  // A step may append at most one write; it ends where the log ends now.
+  // A step issues at most one write, which covers the log up to its current end.
   const write = s.out.currentWrite
   if (write > s.lastWrite) {
     s.lastWrite = write
@@ -161,7 +166,7 @@ function restore(s: State, restored: RestoredState): void {
     s.snapshot = snapshot
     s.lastMark = snapshot.index
   }
-  // The tail that the store keeps behind a snapshot serves others; this node begins at the snapshot.
+  // The store may retain entries that the snapshot already covers. The in-memory log starts after the snapshot.
   for (const entry of entries) if (entry.index > s.log.base.index) s.log.append(entry)
   s.stored = s.log.lastIndex
   s.commit = Math.min(Math.max(hardState.commit, snapshot?.index ?? 0), s.log.lastIndex)

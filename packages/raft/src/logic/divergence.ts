@@ -4,7 +4,9 @@ import type { Peer } from './peer.ts'
 import { type DivergenceCheck, isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 
-/** The leader's running hash at an index that both have committed. */
+/**
+ * Compares the leader's log hash at a committed index with this member's, and starts a divergence check if they differ.
+ */
 export function compareHash(s: State, index: Index, hash: number | undefined): void {
   if (hash === undefined || index > s.commit) return
   const own = s.log.hashAt(index)
@@ -30,7 +32,10 @@ export function onAudit(s: State, peer: Peer, m: AuditMessage): void {
   concludeDivergenceCheck(s, s.divergenceCheck, own)
 }
 
-/** Who differs from a majority of the voters leaves, be it the leader; where there is no majority nobody can tell who is right. */
+/**
+ * Ends the divergence check once enough voters have reported their log hash. A member that differs from the majority
+ * halts and rejoins, even if it is the leader. If no majority agrees, the correct log is unknown and the group fails.
+ */
 function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, own: number): void {
   const { configuration } = s.log
   const counts = new Map<number, number>()
@@ -39,15 +44,15 @@ function concludeDivergenceCheck(s: State, { index, hashes }: DivergenceCheck, o
   if (most >= majorityOf(configuration)) {
     const right = [...counts].find(([, count]) => count === most)?.[0]
     if (right === own) return
-    s.halted = `the log up to ${index} is not that of the majority`
+    s.halted = `this member's log up to index ${index} differs from the majority's`
     return s.out.emit({ type: 'diverged', index, peerId: s.options.me.peerId })
   }
   if (hashes.size < configuration.voters.length) return
-  s.halted = `the voters have ${counts.size} different logs up to ${index}, and no majority has the same`
+  s.halted = `the voters have ${counts.size} different logs up to index ${index}, and no majority agrees on one`
   s.out.emit({ type: 'fatal', reason: s.halted })
 }
 
-/** On a tick: an audit that has not ended may begin again with the next heartbeat. */
+/** Discards a divergence check that has run for an election timeout, so that the next heartbeat can start a new one. */
 export function expireDivergenceCheck(s: State): void {
   if (s.divergenceCheck !== undefined && s.now - s.divergenceCheck.at >= s.options.timing.electionTimeout) s.divergenceCheck = undefined
 }

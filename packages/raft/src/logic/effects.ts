@@ -6,11 +6,11 @@ import type { Message } from './messages.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, LineageId, MemberId, Term } from './types.ts'
 
-/** What must survive a restart besides entries. */
+/** The state that must survive a restart, apart from the log entries. */
 export interface HardState {
   readonly lineage: Lineage | undefined
   readonly term: Term
-  /** Whom this member voted for in `term`. */
+  /** The member that this member voted for in `term`. */
   readonly vote: MemberId | undefined
   readonly commit: Index
 }
@@ -19,59 +19,73 @@ export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 export type Standing = 'voter' | 'learner' | 'observer'
 export type RefusalReason = 'no-leader' | 'busy' | 'leaving' | 'yielded'
 
-/** Everything a core can want. Effects are run in order; a `send` waits for the write it names, which is the only other order there is. */
+/**
+ * An action that the core asks the driver to perform, or a change that it reports. The driver executes effects in
+ * order, except that a `send` waits for the write that it names.
+ */
 export type Effect =
   | PersistEffect
   | SendEffect
   | ApplyEffect
-  /** Right after `index` has been applied, take a snapshot; answer with `snapshot-taken`. */
+  /** Take a snapshot right after applying `snapshot.index`, then report `snapshot-taken`. */
   | { readonly type: 'take-snapshot'; readonly snapshot: SnapshotMeta }
-  /** Fetch this state (from several members, the leader last), install it, answer with `snapshot-installed` or `snapshot-failed`. */
+  /**
+   * Fetch this snapshot from other members (the leader last) and install it, then report `snapshot-installed` or
+   * `snapshot-failed`.
+   */
   | { readonly type: 'need-snapshot'; readonly snapshot: SnapshotMeta }
-  /** A majority has this root: `snapshot` is the one to keep and to serve; older ones may go. */
+  /**
+   * A majority of the voters agrees on this snapshot's root hash. Keep and serve it; older snapshots may be discarded.
+   */
   | { readonly type: 'snapshot-settled'; readonly snapshot: SnapshotMeta }
-  /** The store may forget entries up to here, once the settled snapshot is stored. */
+  /** The store may discard entries up to `upTo`, once the settled snapshot is stored. */
   | { readonly type: 'prune'; readonly upTo: Index }
-  /** A read may be answered from the applied state, which has at least `index`. */
+  /** The read may now be served: the state machine has applied at least `index`. */
   | { readonly type: 'read-ready'; readonly id: number; readonly index: Index }
   | { readonly type: 'read-refused'; readonly id: number; readonly reason: RefusalReason }
-  /** Appended at the leader, at this index: not yet committed. */
+  /** The leader has appended the proposal at `index`. It is not committed yet. */
   | { readonly type: 'accepted'; readonly id: number; readonly index: Index; readonly term: Term }
-  /** Not appended by this try. */
+  /** This attempt did not append the proposal. */
   | { readonly type: 'refused'; readonly id: number; readonly reason: RefusalReason }
   | { readonly type: 'role'; readonly role: Role; readonly term: Term }
   | { readonly type: 'leader'; readonly leader: PeerId | undefined; readonly term: Term }
   | { readonly type: 'lineage'; readonly lineage: Lineage }
-  /** The newest configuration has changed, committed or not. */
+  /** The latest configuration has changed. It may not be committed yet. */
   | { readonly type: 'membership'; readonly configuration: Configuration }
   | { readonly type: 'committed'; readonly index: Index }
-  /** The history has committed its end. The member keeps all of it. */
+  /**
+   * This lineage has committed its `yield` entry and will merge into `by`. The member keeps its log and state for now.
+   */
   | { readonly type: 'ended'; readonly by: LineageId }
   /** This leader does not merge with `other` until the members of both lineages run a version that merges states. */
   | { readonly type: 'merge-postponed'; readonly other: LineageId }
   /**
-   * The history has ended or is stuck, and the last of `line` can take this member in. Fetch the state of `snapshot` aside. Once all of it is there, put this log
-   * aside and begin there with that state, as a new member; answer `successor-failed` if it cannot be had.
+   * This lineage has ended or lost its majority, and the member can move to the lineage that `by` describes. Fetch
+   * `snapshot` without touching the current state. Once it is complete, archive this log and restart from the snapshot
+   * as a new incarnation. Report `successor-failed` if the fetch fails.
    */
   | { readonly type: 'need-successor'; readonly by: LogOutline; readonly snapshot: SnapshotMeta }
-  /** This member has dropped what it acknowledged, or must: it must come back as a new member. */
+  /** This member must discard state that it has acknowledged, so it has to rejoin as a new incarnation. */
   | { readonly type: 'breach'; readonly reason: string }
-  /** The log of this member is not that of the majority. Come back as a new member. */
+  /** This member's log or state differs from the majority's, so it has to rejoin as a new incarnation. */
   | { readonly type: 'diverged'; readonly index: Index; readonly peerId: PeerId }
-  /** The next tick is needed in so many ms, and not with the next beat. */
+  /** Deliver the next tick in `ms` milliseconds, ahead of the regular schedule. */
   | { readonly type: 'tick-in'; readonly ms: number }
-  /** The store has not completed a write for `ms`. */
+  /** A write to the store has been pending for `ms` milliseconds. */
   | { readonly type: 'store-stalled'; readonly ms: number }
-  /** No way out: the group stops on this node. */
+  /** An unrecoverable error has occurred: stop the group on this node. */
   | { readonly type: 'fatal'; readonly reason: string }
-  /** Everything that leaving takes has been tried. */
+  /** The member has finished leaving the group, and the driver can shut down. */
   | { readonly type: 'departed' }
 
-/** One write: first what is cut, then entries, then the hard state. Writes complete in order; report the last one with `stored`. */
+/**
+ * One write to the store: truncate the log, append the entries, then save the hard state. Writes complete in order, and
+ * the driver reports the latest completed one with `stored`.
+ */
 export interface PersistEffect {
   readonly type: 'persist'
   readonly write: number
-  /** Everything from this index on goes first. */
+  /** Index from which existing entries are deleted before `entries` are appended. */
   readonly truncateFrom: Index | undefined
   readonly entries: readonly Span[]
   readonly hardState: HardState | undefined
@@ -80,18 +94,18 @@ export interface PersistEffect {
 export interface SendEffect {
   readonly type: 'send'
   readonly to: PeerId
-  /** Must not leave before this write is durable. */
+  /** Number of the write that must be durable before the message is sent. */
   readonly after: number
   readonly message: Message
 }
 
-/** Hand these committed entries to the state machine, in order; report `applied`. */
+/** Apply these committed entries to the state machine in order, then report `applied`. */
 export interface ApplyEffect {
   readonly type: 'apply'
   readonly entries: readonly Span[]
 }
 
-/** What a core starts from when its store remembers. */
+/** The stored state from which a core restarts. */
 export interface RestoredState {
   readonly hardState: HardState
   readonly snapshot: SnapshotMeta | undefined

@@ -11,16 +11,23 @@ import { becomeFollower, hasLiveLeader, setLeader, setRole, setTerm, campaignsBe
 import { isVoterPeer, standingOf, type State } from './state.ts'
 import type { Cursor } from './types.ts'
 
-/** Whether this node may stand at all: not before it knows the voters of this very lineage, which its founding entry names. */
+/**
+ * Whether this member may start an election. It must be a voter in a configuration of this lineage, not merely of the
+ * parent lineage.
+ */
 export function canCampaign(s: State): boolean {
   if (s.lineage === undefined || s.installing !== undefined) return false
   if (s.log.configurationIndex <= (s.lineage.fork?.index ?? 0)) return false
   if (s.options.preference === 'observer' || !reachesEnoughMembers(s)) return false
-  // A member that its newest entry removes may still be the only one that has this entry: it stands until that is committed (th. 4.2.2).
+  // A member that the latest configuration removes may be the only one that has that entry, so it can still campaign
+  // until the entry is committed (Raft thesis, 4.2.2).
   return standingOf(s) === 'voter' || (s.log.configurationIndex > s.commit && isVoter(s.log.formerConfiguration, s.options.me))
 }
 
-/** Asks whether an election would be won, before anybody's term changes (th. 9.6). */
+/**
+ * Starts a pre-vote, which checks whether this member could win an election without changing any term (Raft thesis,
+ * 9.6).
+ */
 export function preCampaign(s: State): void {
   s.votes.clear()
   setRole(s, 'pre-candidate')
@@ -29,7 +36,9 @@ export function preCampaign(s: State): void {
   requestVotes(s, true, false)
 }
 
-/** Stands for the next term. `transfer`: because the leader asked for it. */
+/**
+ * Starts an election for the next term. `transfer` is true if the leader requested it as part of a leadership transfer.
+ */
 export function campaign(s: State, transfer: boolean): void {
   setTerm(s, s.term + 1)
   s.vote = s.options.me
@@ -50,7 +59,10 @@ function requestVotes(s: State, pre: boolean, transfer: boolean): void {
   recordVote(s, s.options.me.peerId, 'granted')
 }
 
-/** Counts against the voters of the newest configuration, who cannot become fewer by staying silent. */
+/**
+ * Records a vote and acts on the result. The majority is counted over all voters of the latest configuration, connected
+ * or not.
+ */
 function recordVote(s: State, from: PeerId, verdict: VoteVerdict): void {
   s.votes.set(from, verdict)
   let granted = 0
@@ -72,7 +84,7 @@ function isVoterPeerId(s: State, peerId: PeerId): boolean {
   return peer !== undefined && isVoterPeer(s, peer)
 }
 
-/** Opens the term with a no-op, so that what earlier terms left behind can commit. */
+/** Makes this member the leader. It appends a no-op entry, so that entries of earlier terms can commit. */
 export function becomeLeader(s: State): void {
   s.votes.clear()
   s.leading = { since: s.now, start: s.log.lastIndex + 1, transfer: undefined, heartbeatAt: s.now, refusing: new Set(), reports: new Map() }
@@ -83,12 +95,12 @@ export function becomeLeader(s: State): void {
   advanceCommit(s)
 }
 
-/** Whether a log that ends at `a` has all that one that ends at `b` can have committed (paper, 5.4.1). */
+/** Whether a log that ends at `a` is at least as up to date as one that ends at `b` (Raft paper, 5.4.1). */
 export function isUpToDate(a: Cursor, b: Cursor): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index)
 }
 
-/** Terms above the own one have been dealt with: `m.campaign` is the own term, or a pre-vote's. */
+/** Handles a vote or pre-vote request. For a real vote with a higher term, `receive` has already adopted that term. */
 export function onVote(s: State, peer: Peer, m: VoteRequest): void {
   const verdict = decideVote(s, peer, m)
   if (verdict === 'granted' && !m.pre) {
@@ -98,11 +110,12 @@ export function onVote(s: State, peer: Peer, m: VoteRequest): void {
     resetElectionTimer(s)
   }
   if (verdict === 'granted' && (s.fastElectionsLeft > 0 || hasJustPreCampaigned(s))) {
-    s.fastElectionsLeft = 0 // the other one replaces the leader: this member no longer stands
+    s.fastElectionsLeft = 0 // this member drops its own campaign in favour of the candidate
     becomeFollower(s, s.term, undefined)
   }
   s.out.send(peer.id.peerId, { type: 'vote-answer', pre: m.pre, campaign: m.campaign, verdict }, 'vote')
-  // The asker may have denied this member a moment ago, when it still trusted the leader. It cannot win itself, so this member asks again.
+  // The requester may have denied this member's pre-vote a moment ago, while it still trusted the leader. Its log is
+  // too short for it to win, so this member retries at once.
   if (m.pre && s.role === 'pre-candidate' && s.fastElectionsLeft === 0 && !isUpToDate(m.last, s.log.last)) preCampaign(s)
 }
 
@@ -115,13 +128,16 @@ function decideVote(s: State, peer: Peer, m: VoteRequest): VoteVerdict {
   return sameMember(s.vote, peer.id) || (s.vote === undefined && s.leader === undefined) ? 'granted' : 'denied'
 }
 
-/** Of two that ask at once after losing their leader, one gives way; otherwise both would be told yes, and split the votes. */
+/**
+ * Breaks the tie between two members that request pre-votes at the same time: true if this member goes first. Otherwise
+ * both would win the pre-vote and then split the real vote.
+ */
 function hasPriorityOver(s: State, peer: Peer, m: VoteRequest): boolean {
   const isRival = s.fastElectionsLeft > 0 ? s.role === 'pre-candidate' : hasJustPreCampaigned(s) && !s.votes.has(peer.id.peerId)
   return isRival && isUpToDate(s.log.last, m.last) && !campaignsBefore(s, peer.id.peerId)
 }
 
-/** Whether this member has asked for pre-votes so recently that the responses may still be under way. */
+/** Whether this member requested pre-votes so recently that the responses may still be in flight. */
 function hasJustPreCampaigned(s: State): boolean {
   return s.role === 'pre-candidate' && s.now - s.lastContactAt < s.options.timing.heartbeatInterval
 }

@@ -6,55 +6,74 @@ import type { PeerStatus } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Index, MemberId } from './types.ts'
 
-/** Everything that can happen to a core. */
+/** An input to the core. */
 export type Event =
   /**
-   * Time has passed, ms. At most one heartbeat interval of it counts: time in which the node itself stood still is
-   * nobody's silence. `heard`: how many ms ago the bond with each peer was last alive; the map may be shared by all
-   * groups of a node. Only with it does a group in which nothing happens cease its heartbeats. `isContactPending`: a node that may
-   * have a lineage has not answered yet.
+   * A timer tick.
+   * - `elapsed`: milliseconds since the last tick. At most one heartbeat interval is counted, so that a pause of this
+   *   process is not mistaken for the silence of its peers.
+   * - `heard`: for each peer, milliseconds since its bond last showed activity. All groups of a node may share this
+   *   map. Without it, the group never becomes quiescent.
+   * - `isContactPending`: whether a node that may already have a lineage has yet to respond.
    */
   | { readonly type: 'tick'; readonly elapsed: number; readonly heard?: ReadonlyMap<PeerId, number>; readonly isContactPending?: boolean }
   | { readonly type: 'message'; readonly from: PeerId; readonly message: Message }
-  /** A message came that only a later version knows: it is dropped and counted. */
+  /** A message arrived that only a later version understands. The core counts it and does nothing else. */
   | { readonly type: 'unknown-message' }
-  /** This node wants entries appended, here or at the leader. Each is answered by `accepted` or `refused`, once per try, unless the leader is lost. */
+  /**
+   * Append these proposals, or forward them to the leader. Each attempt ends in one `accepted` or `refused` effect,
+   * unless the leader is lost.
+   */
   | { readonly type: 'propose'; readonly proposals: readonly Proposal[] }
-  /** Everything up to this `persist` effect is durable. */
+  /** All `persist` effects up to the one numbered `write` are durable. */
   | { readonly type: 'stored'; readonly write: number }
   /** The state machine has applied everything up to `index`. */
   | { readonly type: 'applied'; readonly index: Index }
-  /** A mutually proven bond with this very member. A bond of the peer's earlier life counts as gone for good. */
+  /**
+   * A bond with this member is established and authenticated. Any earlier incarnation of the same peer counts as gone
+   * for good.
+   */
   | { readonly type: 'bond-up'; readonly member: MemberId }
-  /** `broken`: the connection broke without a word, as it does when the process of the peer is gone. */
+  /**
+   * The bond with a peer has ended. `broken` means that the connection dropped without a close message, as when the
+   * peer's process dies.
+   */
   | { readonly type: 'bond-down'; readonly peerId: PeerId; readonly broken?: boolean }
   /** The operating system reports that the process of this member has ended. */
   | { readonly type: 'process-ended'; readonly member: MemberId }
   /** A bonded peer has announced the protocol version that it speaks. */
   | ({ readonly type: 'peer-version'; readonly peerId: PeerId } & PeerStatus)
-  /** The snapshot that `take-snapshot` asked for is there. `chunks`: how much work that was; the more, the longer until the next. */
+  /**
+   * The snapshot requested by `take-snapshot` is complete. `chunks` is its size: larger snapshots are taken less often.
+   */
   | { readonly type: 'snapshot-taken'; readonly index: Index; readonly root: string; readonly chunks?: number }
-  /** The state of `snapshot` has been fetched, verified and stored, and replaces the machine's. */
+  /** The snapshot has been fetched, verified and stored, and has replaced the state machine's state. */
   | { readonly type: 'snapshot-installed'; readonly snapshot: SnapshotMeta }
-  /** The fetch that `need-snapshot` asked for has failed: ask again when the leader offers again. */
+  /** The fetch requested by `need-snapshot` has failed. The core retries when the leader repeats its offer. */
   | { readonly type: 'snapshot-failed' }
-  /** The state that `need-successor` asked for could not be fetched. */
+  /** The fetch requested by `need-successor` has failed. */
   | { readonly type: 'successor-failed' }
-  /** What this member could hand over has changed. */
+  /** The driver reports a change in what this member could bring into a merge. */
   | { readonly type: 'holdings'; readonly holdings: Holdings }
-  /** The operator's word that missing voters with a log on disk will not return. */
+  /** An operator declares that the missing voters will not return, even those with a log on disk. */
   | { readonly type: 'recover' }
-  /** A linearizable read: answered by `read-ready` or `read-refused`. */
+  /** Start a linearizable read. It ends in a `read-ready` or `read-refused` effect. */
   | { readonly type: 'read'; readonly id: number }
   | { readonly type: 'cancel-read'; readonly id: number }
-  /** Hand leadership to `to`, or to whoever has most. From any member. */
+  /** Transfer leadership to `to`, or by default to the best-suited voter. Any member may request this. */
   | { readonly type: 'transfer'; readonly to?: PeerId | undefined }
-  /** This node leads more gladly than it did. Less gladly is not taken: who has a vote keeps it until it leaves. */
+  /**
+   * Raise this node's preference for leadership. A lower preference is ignored, because a voter keeps its vote until it
+   * leaves.
+   */
   | { readonly type: 'preference'; readonly preference: Preference }
   /**
-   * This node has been in the network for `bootstrapDelay`, and is bonded with every node that it knows to be in the group: without a
-   * lineage it founds one now.
+   * This node has been in the network for `bootstrapDelay` and is bonded with every known member of the group. If it
+   * has no lineage yet, it bootstraps one without further delay.
    */
   | { readonly type: 'all-met' }
-  /** Leave: hand over leadership, ask for removal, say goodbye. `departed` follows, with `force` at once. */
+  /**
+   * Leave the group: hand over leadership, ask to be removed and send a goodbye. The `departed` effect follows,
+   * immediately if `force` is set.
+   */
   | { readonly type: 'close'; readonly force?: boolean }

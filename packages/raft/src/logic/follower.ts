@@ -10,7 +10,10 @@ import { reportSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Index } from './types.ts'
 
-/** A message that only a leader sends has come, of the own term. False from a second leader, which cannot be. */
+/**
+ * Accepts the sender of a leader-only message as the leader of the current term. Returns false if the term already has
+ * another leader, which Raft rules out.
+ */
 export function acceptLeader(s: State, peer: Peer): boolean {
   const { peerId } = peer.id
   if (s.role === 'leader' || (s.leader !== undefined && s.leader !== peerId)) {
@@ -23,13 +26,14 @@ export function acceptLeader(s: State, peer: Peer): boolean {
   return true
 }
 
-/** Compares entry by entry; cuts only what conflicts, and never what is committed. */
+/** Handles an AppendEntries request. Only conflicting entries are truncated, and committed entries never are. */
 export function onAppend(s: State, peer: Peer, m: AppendRequest): void {
   s.isQuiescent = false
   if (s.installing !== undefined) return
   const { previous, entries } = m
   const known = s.log.termAt(previous.index)
-  // Below the boundary, and up to the commit position, everything matches: it is the same lineage.
+  // Committed and pruned entries must match the leader's, so only a mismatch above the commit index is an ordinary
+  // rejection.
   if (previous.index > s.commit && known !== previous.term) return rejectAppend(s, peer, m)
   if (previous.index > s.log.base.index && known !== previous.term) return haltOnConflict(s, previous.index)
   let last = previous.index
@@ -60,7 +64,7 @@ function overwrite(s: State, entries: readonly Entry[]): boolean {
   return true
 }
 
-/** What follows is for later versions. All that this member has stays. */
+/** Halts on an entry kind that only a later version understands. The store is left intact for the upgraded member. */
 function haltOnUnknownEntry(s: State, index: Index, kind: number): void {
   s.halted = `entry ${index} is of kind ${kind}, which this version does not know: the group has been upgraded; upgrade this member`
   s.out.emit({ type: 'fatal', reason: s.halted })
@@ -71,7 +75,7 @@ function rejectAppend(s: State, peer: Peer, m: AppendRequest): void {
   s.out.send(peer.id.peerId, { type: 'append-answer', index: m.previous.index, hint })
 }
 
-/** Drops what a leader has overwritten: none of it was committed. */
+/** Deletes the uncommitted entries from index `from` on, because they conflict with a more authoritative log. */
 export function truncateLog(s: State, from: Index): void {
   const isReconfigured = s.log.configurationIndex >= from
   s.log.truncate(from)
@@ -82,21 +86,22 @@ export function truncateLog(s: State, from: Index): void {
 }
 
 function haltOnConflict(s: State, index: Index): void {
-  s.halted = `entry ${index} is committed here (up to ${s.commit}), and the leader of term ${s.term} has another one there`
+  s.halted = `the leader of term ${s.term} has a conflicting entry at index ${index}, but this member has committed up to ${s.commit}`
   s.out.emit({ type: 'breach', reason: s.halted })
 }
 
 export function onHeartbeat(s: State, peer: Peer, m: HeartbeatRequest): void {
   s.isQuiescent = m.idle && s.heard !== undefined && m.commit === s.log.lastIndex && m.commit === s.commit
   if (m.answer) s.out.send(peer.id.peerId, { type: 'heartbeat-answer', round: m.round, idle: s.isQuiescent })
-  // A report may be lost. Rounds of reads, which have no hash, come far too often.
+  // Repeat the snapshot report, which may have been lost. Heartbeats for reads carry no hash and are too frequent for
+  // this.
   if (m.hash !== undefined && s.taken.length > 0) reportSnapshot(s)
   if (s.installing !== undefined) return
   commitTo(s, Math.min(m.commit, s.log.lastIndex))
   compareHash(s, m.commit, m.hash)
 }
 
-/** What this follower needs is in no log any more. */
+/** Handles the leader's offer of a snapshot, which it sends when it has pruned entries that this follower needs. */
 export function onSnapshotOffer(s: State, peer: Peer, m: SnapshotOffer): void {
   const { snapshot } = m
   if (s.installing !== undefined) return
@@ -108,25 +113,30 @@ export function onSnapshotOffer(s: State, peer: Peer, m: SnapshotOffer): void {
   commitTo(s, snapshot.index)
 }
 
-/** Everything that the snapshot stands for is in the log already, perhaps with more behind it that others count on. */
+/**
+ * Whether the log already contains the snapshot's last entry. Installing the snapshot would then be needless, and could
+ * discard later entries that this member has acknowledged.
+ */
 export function hasUpTo({ log }: State, { index, term }: SnapshotMeta): boolean {
   return index >= log.first && log.termAt(index) === term
 }
 
-/** While it is fetched and installed, this member takes no entries and judges nobody. */
+/**
+ * Asks the driver to fetch and install a snapshot. Meanwhile this member accepts no entries and abstains from votes.
+ */
 export function requestSnapshot(s: State, snapshot: SnapshotMeta): void {
   s.installing = snapshot
   s.out.emit({ type: 'need-snapshot', snapshot })
 }
 
-/** The machine has the state of `snapshot`; the log begins behind it. */
+/** Restarts the log after a snapshot that the driver has installed in the state machine. */
 export function onSnapshotInstalled(s: State, snapshot: SnapshotMeta): void {
   const isAwaited = s.installing?.index === snapshot.index
   s.installing = undefined
   if (!isAwaited || snapshot.index <= s.commit) return
-  // A snapshot of the parent, from before the fork, is as good.
+  // The snapshot may come from the parent lineage, before the fork. The member then keeps its current lineage.
   if (snapshot.lineage.id === s.lineage?.id) s.lineage = snapshot.lineage
-  // As the store has done: what else was here contradicts the snapshot.
+  // Any existing entries conflict with the snapshot. The store has already discarded them.
   s.log.reset(snapshot)
   s.out.logReplaced()
   s.writes.length = 0

@@ -2,18 +2,18 @@ import type { PeerId } from '@mosaik/core'
 import type { LineageFacts } from './lineage/lineage.ts'
 import { committedCursor, type State } from './state.ts'
 
-/** What the own lineage can say for itself. */
+/** Returns this member's lineage together with its current statistics, for a `hello` message. */
 export function factsOf(s: State): LineageFacts | undefined {
   if (s.lineage === undefined) return undefined
   return { ...s.lineage, commands: s.log.commandsUpTo(s.commit), entries: s.commit, quorum: isLed(s) }
 }
 
-/** Whether the history has a leader and can go on: it is for others to join. */
+/** Whether this lineage has a leader and has not ended, so that other members can join it. */
 function isLed(s: State): boolean {
   return s.leader !== undefined && s.ended === undefined
 }
 
-/** Introduces this node to a member. */
+/** Sends a `hello` message, which describes this member and its log, to a peer. */
 export function sendHello(s: State, to: PeerId): void {
   const { preference, durable } = s.options
   const origin = factsOf(s)

@@ -7,7 +7,7 @@ import { hasLiveLeader } from './role.ts'
 import { reportSnapshot } from './snapshot.ts'
 import { isVoterPeer, standingOf, type State } from './state.ts'
 
-/** From here or, at another member, by way of the leader (th. 3.10). */
+/** Starts a leadership transfer (Raft thesis, 3.10). A follower forwards the request to the leader. */
 export function transferLeadership(s: State, to: PeerId | undefined): void {
   if (s.leading === undefined) {
     if (s.leader !== undefined && s.peers.has(s.leader)) s.out.send(s.leader, { type: 'transfer', to }, 'nothing')
@@ -18,7 +18,7 @@ export function transferLeadership(s: State, to: PeerId | undefined): void {
   s.leading.transfer = { to: target.id.peerId, until: s.now + s.options.timing.electionTimeout, sent: false }
 }
 
-/** The voter that has most, among those the gladdest to lead. */
+/** Returns the best transfer target among the responsive voters that are not leaving. */
 function mostAdvanced(s: State): Peer | undefined {
   let best: Peer | undefined
   for (const peer of s.peers.values()) {
@@ -29,22 +29,23 @@ function mostAdvanced(s: State): Peer | undefined {
   return best
 }
 
-/** Orders candidates for leadership: the most willing first, then the most advanced. */
+/** Orders candidates for leadership: first by preference, then by match index, then by peer id. */
 export function byReadiness(a: Peer, b: Peer): number {
   const delayFactor = (peer: Peer): number => electionDelayFactor(peer.introduction?.preference ?? 'normal')
   return delayFactor(a) - delayFactor(b) || (b.progress?.match ?? 0) - (a.progress?.match ?? 0) || (a.id.peerId < b.id.peerId ? -1 : 1)
 }
 
 /**
- * Meanwhile nothing is appended, neither for others nor of the leader's own: the target catches up and is told to stand, and whoever had
- * more than the target would not vote for it. Given up after an election timeout, or when the target leaves.
+ * Sends `timeout-now` to the transfer's target once it has the whole log. The leader appends nothing during a transfer,
+ * because a voter with a longer log would not vote for the target. The transfer is abandoned after an election timeout,
+ * or when the target leaves.
  */
 export function advanceTransfer(s: State): void {
   const transfer = s.leading?.transfer
   if (s.leading === undefined || transfer === undefined) return
   if (s.now >= transfer.until || s.peers.get(transfer.to)?.isLeaving !== false) {
     s.leading.transfer = undefined
-    return reportSnapshot(s) // a root that a majority has agreed on meanwhile
+    return reportSnapshot(s) // a majority may have agreed on a snapshot root during the transfer
   }
   if (transfer.sent || s.peers.get(transfer.to)?.progress?.match !== s.log.lastIndex) return
   transfer.sent = true
@@ -55,13 +56,16 @@ export function onTimeoutNow(s: State): void {
   if (canCampaign(s) && s.closing === undefined && s.role !== 'leader') campaign(s, true)
 }
 
-/** Election timeouts for which a member is without a leader before a follower that reaches it wants to lead, and between two such attempts. */
+/**
+ * In election timeouts: how long a peer must be leaderless before a follower requests leadership, and the pause between
+ * such requests.
+ */
 const BRIDGE_DELAY = 16
 const BRIDGE_INTERVAL = 64
 
 /**
- * On a tick of a follower. A leader feeds only members that it is bonded with. Where a firewall keeps one from it, a voter that reaches
- * both of them asks to lead instead.
+ * Requests leadership for this follower if one of its peers has long been without a leader. A leader replicates only to
+ * members that it is bonded with, so when a firewall separates the two, a voter that reaches both should lead instead.
  */
 export function tickBridgeTransfer(s: State): void {
   const { merge, options } = s
@@ -76,10 +80,13 @@ export function tickBridgeTransfer(s: State): void {
   }
 }
 
-/** A write that is pending for an election timeout, and at least this long, counts as hanging, ms. */
+/** A write counts as stalled after an election timeout, but never sooner than this many milliseconds. */
 const MIN_STALL_MS = 2_000
 
-/** On a tick: reports a store that hangs, once until it has caught up. A leader then hands over, provided that the other voters commit without it. */
+/**
+ * Reports a stalled store, once until all its writes have completed. A leader with a stalled store also transfers
+ * leadership, provided that the other voters can commit without it.
+ */
 export function checkStoreStall(s: State): void {
   const [oldest] = s.writes
   const { electionTimeout } = s.options.timing
@@ -91,7 +98,7 @@ export function checkStoreStall(s: State): void {
   s.isStoreStalled = true
   const { leading } = s
   if (leading === undefined || leading.transfer !== undefined || s.commit <= s.stored) return
-  // Nothing is appended during a transfer, so one that failed is not repeated at once.
+  // A transfer blocks proposals, so the leader waits before it retries a failed one.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < 2 * electionTimeout) return
   const [best] = [...s.peers.values()].filter((peer) => isVoterPeer(s, peer) && !peer.isLeaving && isCaughtUp(s, peer)).sort(byReadiness)
   if (best === undefined) return

@@ -1,6 +1,7 @@
 import type { Entry, EntryData, EntryRun } from './entry.ts'
 
-// A running 32-bit hash of a log: it finds faults, not forgers, so a turn and an odd factor for each word are enough.
+// A running 32-bit hash of the log. It detects bugs, not attacks, so one rotation and one multiplication per word are
+// enough.
 
 const FACTOR = 0x9e3779b1
 const COMMANDS = 'commands'.charCodeAt(0)
@@ -26,7 +27,7 @@ function mixText(hash: number, text: string): number {
   return h
 }
 
-/** The running hash after `entry`, of the one before it. */
+/** Returns the running hash after `entry`, given the hash before it. */
 export function hashAfter(hash: number, entry: Entry): number {
   const { data } = entry
   const start = mix(mix(hash, entry.term), data.kind.charCodeAt(0))
@@ -36,7 +37,7 @@ export function hashAfter(hash: number, entry: Entry): number {
   return (h ^ (h >>> 15)) >>> 0
 }
 
-/** Returns `hashAfter` entry `i` of a run, without making an object of that entry. */
+/** Like `hashAfter` for entry `i` of a run, but without allocating an object for that entry. */
 export function hashAfterCommand(hash: number, { term, data }: EntryRun, i: number): number {
   const { memory, bounds } = data
   const end = bounds[2 * i + 1] as number

@@ -23,7 +23,7 @@ interface ConfigurationAt {
   readonly configuration: Configuration
 }
 
-/** What is known of the boundary below the first entry. */
+/** The state of the log at the last pruned entry, just before the first retained one. */
 export interface LogBase {
   readonly index: Index
   readonly term: Term
@@ -33,19 +33,18 @@ export interface LogBase {
   readonly configurationIndex: Index
 }
 
-/** Terms whose beginning is remembered. */
+/** Number of most recent terms for which the log remembers the first index. */
 const MAX_TERMS = 1_024
 
 const EMPTY: LogBase = { index: 0, term: 0, hash: 0, commands: 0, configuration: NO_VOTERS, configurationIndex: 0 }
 
 /**
- * The retained part of the log, in memory. Arrays run beside the entries with what is known of the log *up to* each of
- * them: the running hash, the bytes and the commands so far. So frames are cut, hashes compared and lineages judged
- * without looking at entries again.
+ * The retained part of the Raft log, in memory. Parallel arrays hold cumulative values for each index: the running
+ * hash, the byte count and the command count. With them, sizing a frame or comparing logs never has to scan entries.
  */
 export class Log {
   #base: LogBase = EMPTY
-  /** One element for each index. The entries of a run share theirs. */
+  /** One element per index. All entries of a run refer to the same object. */
   #entries: Span[] = []
   #hashes: number[] = []
   #sizes: number[] = []
@@ -54,14 +53,14 @@ export class Log {
   #yieldIndex: Index | undefined
   #configurations: ConfigurationAt[] = [{ index: 0, configuration: NO_VOTERS }]
   #bindings: Binding[] = [UNBOUND]
-  /** Where the newest terms began, oldest first. */
+  /** The first entry of each recent term, oldest first. */
   #terms: Cursor[] = []
 
   get base(): LogBase {
     return this.#base
   }
 
-  /** The first index that is still here (or would be). */
+  /** Index of the first retained entry, or of the next entry if the log is empty. */
   get first(): Index {
     return this.#base.index + 1
   }
@@ -79,12 +78,12 @@ export class Log {
     return { term: this.lastTerm, index: this.lastIndex }
   }
 
-  /** Who votes by the newest entry that says so, committed or not. */
+  /** The latest configuration in the log, committed or not. */
   get configuration(): Configuration {
     return (this.#configurations.at(-1) as ConfigurationAt).configuration
   }
 
-  /** Who voted before the newest configuration, where that is known. */
+  /** The configuration before the latest one, or no voters if it is unknown. */
   get formerConfiguration(): Configuration {
     return this.#configurations.at(-2)?.configuration ?? NO_VOTERS
   }
@@ -93,7 +92,7 @@ export class Log {
     return (this.#configurations.at(-1) as ConfigurationAt).index
   }
 
-  /** By the newest entry that says so, committed or not. */
+  /** The latest binding (ancestry and merge status) in the log, committed or not. */
   get binding(): Binding {
     return this.#bindings.at(-1) as Binding
   }
@@ -102,17 +101,17 @@ export class Log {
     return this.#bindings.findLast((each) => each.index <= index) ?? UNBOUND
   }
 
-  /** Where each term up to `index` began, oldest first: the newest 1024. */
+  /** Returns the first entry of each term up to `index`, oldest first. Only the latest 1024 terms are known. */
   termsUpTo(index: Index): readonly Cursor[] {
     return this.#terms.filter((each) => each.index <= index)
   }
 
-  /** Where this lineage gives way to another: nothing behind it ever commits. */
+  /** Index of the `yield` entry that ends this lineage, if there is one. No later entry ever commits. */
   get yieldIndex(): Index | undefined {
     return this.#yieldIndex
   }
 
-  /** Undefined above the end and below the boundary, where nothing is known. */
+  /** Returns the term at `index`, or undefined if the index lies beyond the end of the log or before its base. */
   termAt(index: Index): Term | undefined {
     const at = index - this.#base.index - 1
     return at === -1 ? this.#base.term : this.#entries[at]?.term
@@ -123,13 +122,13 @@ export class Log {
     return at === -1 ? this.#base.hash : this.#hashes[at]
   }
 
-  /** Commands in the lineage up to and with `index`. */
+  /** Returns the number of commands in the lineage up to and including `index`. */
   commandsUpTo(index: Index): number {
     const at = index - this.#base.index - 1
     return at < 0 ? this.#base.commands : (this.#commands[Math.min(at, this.#commands.length - 1)] ?? this.#base.commands)
   }
 
-  /** Bytes of the entries in (from, to]. */
+  /** Returns the approximate size in bytes of the entries in (from, to]. */
   bytesBetween(from: Index, to: Index): number {
     return this.#bytesUpTo(to) - this.#bytesUpTo(from)
   }
@@ -139,11 +138,11 @@ export class Log {
     return this.#entries[index - this.#base.index - 1]
   }
 
-  /** What a snapshot at `index` stands for, its root aside. */
+  /** Returns the log metadata for a snapshot taken at `index`. */
   describe(index: Index): Omit<LogBase, 'index'> & { readonly index: Index } {
     const term = this.termAt(index)
     const hash = this.hashAt(index)
-    assert(term !== undefined && hash !== undefined, `the log knows ${index}`)
+    assert(term !== undefined && hash !== undefined, `index ${index} is within the log`)
     const at = this.#configurations.findLast((each) => each.index <= index) as ConfigurationAt
     return { index, term, hash, commands: this.commandsUpTo(index), configuration: at.configuration, configurationIndex: at.index }
   }
@@ -181,9 +180,9 @@ export class Log {
     }
   }
 
-  /** Drops everything from `index` on. */
+  /** Deletes all entries from `index` on. */
   truncate(index: Index): void {
-    assert(index > this.#base.index, `${index} is above the boundary ${this.#base.index}`)
+    assert(index > this.#base.index, `index ${index} is above the log's base ${this.#base.index}`)
     const keep = index - this.#base.index - 1
     this.#entries.length = keep
     const last = this.#entries.at(-1)
@@ -197,7 +196,7 @@ export class Log {
     this.#terms = this.#terms.filter((each) => each.index < index)
   }
 
-  /** Drops everything up to and with `index`, which becomes the boundary. */
+  /** Deletes all entries up to and including `index`, which becomes the new base. */
   prune(index: Index): void {
     const count = index - this.#base.index
     if (count <= 0) return
@@ -214,7 +213,7 @@ export class Log {
     this.#configurations = [{ index: base.configurationIndex, configuration: base.configuration }, ...later]
   }
 
-  /** Starts over from a snapshot. */
+  /** Discards all entries and restarts the log after `snapshot`. */
   reset(snapshot: SnapshotMeta | undefined): void {
     const { index, term, hash, commands, configuration, configurationIndex } = snapshot ?? EMPTY
     this.#base = { index, term, hash, commands, configuration, configurationIndex }
@@ -229,7 +228,7 @@ export class Log {
     this.#terms = snapshot === undefined ? [] : [...(snapshot.terms ?? [{ term, index }])]
   }
 
-  /** Entries [from, to], all of them here. */
+  /** Returns the entries in [from, to], none of which may have been pruned. */
   slice(from: Index, to: Index): Entry[] {
     return this.spans(from, to).flatMap(entriesOf)
   }
@@ -245,7 +244,10 @@ export class Log {
     return spans
   }
 
-  /** The last index of a frame that begins at `from`: as many entries as fit, at least one if there is one. */
+  /**
+   * Returns the last index of a frame that starts at `from`. The frame holds as many entries as fit the limits, but at
+   * least one if any exists.
+   */
   frameEnd(from: Index, maxEntries: number, maxBytes: number): Index {
     const limit = this.#bytesUpTo(from - 1) + maxBytes
     const last = Math.min(this.lastIndex, from + maxEntries - 1)
@@ -259,7 +261,10 @@ export class Log {
     return low
   }
 
-  /** The highest position at or below `index` whose term is at most `term`: where two logs may still agree. */
+  /**
+   * Returns the highest position at or below `index` whose term is at most `term`. This is the last place where the log
+   * can match another log that has `term` at `index`.
+   */
   candidateFor(index: Index, term: Term): Cursor {
     let at = Math.min(index, this.lastIndex)
     while (at > this.#base.index && (this.termAt(at) as Term) > term) at--

@@ -6,12 +6,14 @@ import type { Preference } from './options.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, LineageId, MemberId, Term } from './types.ts'
 
-/** What every message says of its sender. Who that is, the bond knows. */
+/** The fields that every message carries about its sender. The sender's peer id is known from the bond. */
 export interface Envelope {
-  /** The sender's history; undefined while it has none. */
+  /** The sender's lineage, or undefined if it has none yet. */
   readonly lineage: LineageId | undefined
   readonly term: Term
-  /** The sender's life. A message of another life than the bond's is dropped. */
+  /**
+   * The sender's incarnation. The message is dropped if this differs from the incarnation that established the bond.
+   */
   readonly incarnation: string
 }
 
@@ -47,29 +49,35 @@ export type MessageBody =
   | FetchRequest
   | FetchResponse
 
-/** What members tell each other of themselves, when a bond comes up and when it changes. */
+/** A member's description of itself, sent when a bond is established and whenever the description changes. */
 export interface HelloMessage {
   readonly type: 'hello'
   readonly preference: Preference
   readonly durable: boolean
-  /** Where the lineage comes from. */
+  /** The sender's lineage with its origin, or undefined if it has none yet. */
   readonly origin: LineageFacts | undefined
   readonly last: Cursor
   readonly committed: Cursor
-  /** Whether a leader is known, which means that the lineage has its quorum. */
+  /** Whether the sender knows a leader, and its lineage has not ended. */
   readonly led: boolean
-  /** The newest voters known, so that who is founding or recovering knows whom it waits for. */
+  /**
+   * The latest configuration that the sender knows. It tells a bootstrapping or recovering member which voters to wait
+   * for.
+   */
   readonly configuration: Configuration
 }
 
-/** Asked of voters only. `pre` asks whether it would be granted, and changes nothing (th. 9.6). */
+/** Raft's RequestVote, sent only to voters. With `pre` it is a pre-vote, which changes no state (Raft thesis, 9.6). */
 export interface VoteRequest {
   readonly type: 'vote'
   readonly pre: boolean
-  /** The term that is stood for. */
+  /** The term in which the sender wants to be elected. */
   readonly campaign: Term
   readonly last: Cursor
-  /** The leader itself asked for this election, so who hears it still may grant (th. 3.10). */
+  /**
+   * Whether the leader requested this election. Voters may then grant it even though they have a live leader (Raft
+   * thesis, 3.10).
+   */
   readonly transfer: boolean
 }
 
@@ -84,7 +92,7 @@ export interface VoteResponse {
 
 export interface AppendRequest {
   readonly type: 'append'
-  /** What stands right before the first entry. */
+  /** Position of the entry just before `entries`. */
   readonly previous: Cursor
   readonly entries: readonly Span[]
   readonly commit: Index
@@ -92,38 +100,41 @@ export interface AppendRequest {
   readonly unknown?: number
 }
 
-/** `hint` undefined: everything up to `index` is as the leader has it, durably. Otherwise `previous` (at `index`) did not match. */
+/**
+ * The response to an append. Without `hint`, the follower's log matches the leader's up to `index` and is durable. With
+ * `hint`, the follower rejected the append whose previous entry was at `index`.
+ */
 export interface AppendResponse {
   readonly type: 'append-answer'
   readonly index: Index
-  /** The last own position that may still match: try there. */
+  /** The last position in the follower's log that may still match, from which the leader should retry. */
   readonly hint: Cursor | undefined
 }
 
 export interface HeartbeatRequest {
   readonly type: 'heartbeat'
-  /** Not beyond what the receiver is known to have. */
+  /** The leader's commit index, capped at the receiver's match index. */
   readonly commit: Index
-  /** Of the read index (th. 6.4): echoed by the answer. */
+  /** Number of the pending ReadIndex round, or 0 (Raft thesis, 6.4). The response echoes it. */
   readonly round: number
-  /** Whether an answer is wanted: not when this only carries news of a commit. */
+  /** Whether the follower should respond. False if the heartbeat only announces a new commit index. */
   readonly answer: boolean
   /** The running hash of the leader's log at `commit`. */
   readonly hash: number | undefined
-  /** False from a leader that has stepped down: do not wait for it. */
+  /** False if the sender has stepped down, so that followers stop waiting for it. */
   readonly leading: boolean
-  /** Everybody has everything: from the answer on, a living bond counts as a heartbeat. */
+  /** Proposes quiescence: all followers are up to date, so activity on the bond can replace heartbeats. */
   readonly idle: boolean
 }
 
 export interface HeartbeatResponse {
   readonly type: 'heartbeat-answer'
   readonly round: number
-  /** Agreed. */
+  /** Whether the follower agrees to become quiescent. */
   readonly idle: boolean
 }
 
-/** A follower asks for a position to read at, for all its waiting reads at once. */
+/** A follower's request for a read index. One request serves all of its waiting reads. */
 export interface ReadRequest {
   readonly type: 'read'
   readonly ticket: number
@@ -132,23 +143,27 @@ export interface ReadRequest {
 export interface ReadResponse {
   readonly type: 'read-answer'
   readonly ticket: number
-  /** Undefined: not the leader (any more). */
+  /** The read index, or undefined if the sender is not the leader or has too many reads waiting. */
   readonly index: Index | undefined
 }
 
-/** Proposals of a member on their way to the leader. */
+/** Proposals that a member forwards to the leader. */
 export interface ForwardRequest {
   readonly type: 'forward'
   readonly proposals: readonly Proposal[]
 }
 
 export interface Proposal {
-  /** Identifies the proposal in the leader's answer. The commands of a run have consecutive ids, starting with this one. */
+  /**
+   * Identifies the proposal in the leader's response. The commands of a run have consecutive ids, starting with this
+   * one.
+   */
   readonly id: number
   readonly data: ProposedData | RunData
   /**
-   * From here on its member sends again whatever of this session waits, in order. After a leader has refused a proposal it refuses all
-   * later ones of the same session until this comes: what was on its way behind it must not overtake it.
+   * Marks the start of a retransmission: from this proposal on, the member resends all pending proposals of the session
+   * in order. After refusing a proposal, the leader refuses the session's later ones until it sees this flag, so that
+   * they cannot overtake the refused one.
    */
   readonly again?: true
 }
@@ -159,63 +174,66 @@ export interface ForwardResponse {
   readonly refused: readonly number[]
 }
 
-/** A member asks the leader to hand over. */
+/** Asks the leader to transfer leadership. */
 export interface TransferRequest {
   readonly type: 'transfer'
   readonly to: PeerId | undefined
 }
 
-/** Stand for election at once: you have everything. */
+/** Tells the target of a leadership transfer, which now has the whole log, to start an election at once. */
 export interface TimeoutNow {
   readonly type: 'timeout-now'
 }
 
-/** What you need next is no longer in my log: install this. */
+/** Tells a member to install a snapshot, because the sender has pruned the entries that the member needs next. */
 export interface SnapshotOffer {
   readonly type: 'snapshot-offer'
   readonly snapshot: SnapshotMeta
-  /** In answer to a *fetch*: it comes from a survivor, who need not lead. */
+  /** Whether the offer responds to a `fetch` request, in which case the sender need not be the leader. */
   readonly fetched?: boolean
 }
 
-/** The root of my snapshot at a mark. */
+/** Reports to the leader the root hash of the sender's snapshot at index `mark`. */
 export interface SnapshotReport {
   readonly type: 'snapshot-report'
   readonly mark: Index
   readonly root: string
 }
 
-/** To all members. First with `isLeaving`: remove me from the voters, and do not promote me. Then without: goodbye. */
+/**
+ * Sent to all peers by a member that leaves. With `isLeaving`, it asks to be removed from the voters and not to be
+ * promoted. Without, it is the final goodbye.
+ */
 export interface DepartureMessage {
   readonly type: 'departure'
   readonly isLeaving: boolean
 }
 
-/** From the leader to a member that is leaving: it need not wait any longer. Since version 3. */
+/** The leader's permission for a leaving member to go. Since protocol version 3. */
 export interface DepartureResponse {
   readonly type: 'departure-answer'
 }
 
-/** The voters that the sender knows to be absent. Since version 3. */
+/** Lists the voters that the sender knows to be absent. Since protocol version 3. */
 export interface AbsencesMessage {
   readonly type: 'absences'
   readonly voters: readonly AbsenceReport[]
 }
 
 export interface AbsenceReport extends MemberId {
-  /** Time since the last contact that the sender knows of, ms. */
+  /** Milliseconds since the voter's last contact that the sender knows of. */
   readonly silence: number
   /** Whether there is proof that this incarnation will not return. */
   readonly isForGood: boolean
 }
 
-/** May I found a lineage with you in it? With `parent`, a child of it: a recovery. */
+/** Asks a peer for consent to create a lineage. With `parent`, the new lineage is a child that recovers the parent. */
 export interface BootstrapRequest {
   readonly type: 'founding'
   readonly lineageToBe: LineageId
   readonly parent: LineageId | undefined
   readonly last: Cursor
-  /** The operator of the sender has said that missing voters will not return. */
+  /** Whether an operator has declared that the missing voters will not return. */
   readonly forced?: boolean
 }
 
@@ -227,21 +245,27 @@ export interface BootstrapResponse {
   readonly committed: Cursor
 }
 
-/** Who recovers a lineage without a leader asks a survivor for what that one has and it has not. */
+/** Asks a peer for the log entries that the sender lacks, while their lineage has no leader. */
 export interface FetchRequest {
   readonly type: 'fetch'
-  /** The last entry that may be common. */
+  /** The last entry that the two logs may have in common. */
   readonly previous: Cursor
 }
 
-/** No entries and another `previous`: try there. No entries and the same: that is all. */
+/**
+ * The response to a `fetch` request. If `entries` is empty, a changed `previous` is the position from which to retry,
+ * and an unchanged one means that there are no more entries.
+ */
 export interface FetchResponse {
   readonly type: 'fetched'
   readonly previous: Cursor
   readonly entries: readonly Entry[]
 }
 
-/** The running hash of my log at a committed index; `answer`: tell me yours. */
+/**
+ * The sender's running log hash at a committed index, for a divergence check. With `answer`, the receiver replies with
+ * its own hash.
+ */
 export interface AuditMessage {
   readonly type: 'audit'
   readonly index: Index
@@ -249,49 +273,58 @@ export interface AuditMessage {
   readonly answer: boolean
 }
 
-/** How members of the first release say that they met another history. Not answered: their rules can lose what one of the two holds. */
+/** The merge request of protocol version 1. It is ignored, because that version's merge rules can lose data. */
 export interface MeetMessage {
   readonly type: 'meet'
   readonly other: LineageId
   readonly facts: LineageFacts
 }
 
-/** `free`: it could take the other history in, or yield to it. `takes`: it is bound to take it in. `busy`: it is bound otherwise. `yields`: it has ended. */
+/**
+ * A lineage's position in a merge negotiation:
+ * - `free`: it could absorb the other lineage, or yield to it.
+ * - `takes`: it is bound to absorb the other lineage.
+ * - `busy`: it cannot merge with the other lineage now.
+ * - `yields`: it has ended in favour of the other lineage.
+ */
 export type Stance = 'free' | 'takes' | 'busy' | 'yields'
 
-/** From the leader of one history to that of another one; followers carry it where the two have no bond. */
+/** Negotiates a merge between the leaders of two lineages. Followers relay it if the leaders have no bond. */
 export interface MergeMessage {
   readonly type: 'merge'
-  /** The history that is spoken to. */
+  /** The lineage to which the message is addressed. */
   readonly to: LineageId
-  /** The history that speaks, as it is now. */
+  /** The current summary of the sender's lineage. */
   readonly claim: LineageSummary
   readonly stance: Stance
-  /** Names the sender's present period. */
+  /** Random id of the sender's current merge period. */
   readonly round: number
-  /** The newest round of the other side that has arrived; 0: none. */
+  /** The latest `round` received from the other lineage, or 0. */
   readonly echo: number
-  /** How many members have carried it. */
+  /** Number of times that the message has been relayed. */
   readonly hops: number
 }
 
-/** A follower tells its leader that it is bonded with a member of another history. */
+/** A follower's report to its leader that it is bonded with a member of another lineage. */
 export interface SightingMessage {
   readonly type: 'sighting'
   readonly other: LineageId
 }
 
-/** From a member of an ended history to a living one: offer me your state. From a follower to its leader: somebody needs a snapshot. */
+/**
+ * Asks a member of a live lineage for a `state-offer`. Sent by a follower to its own leader, it asks the leader to
+ * trigger a snapshot.
+ */
 export interface StateRequest {
   readonly type: 'state-request'
 }
 
-/** From a living history to a member of an ended one: install this, and go on here. */
+/** Offers a live lineage's snapshot to a member of another lineage, which can install it and join. */
 export interface StateOffer {
   readonly type: 'state-offer'
-  /** The history that offers it, after those that it continues. */
+  /** The offering lineage's ancestors, oldest first, followed by the lineage itself. */
   readonly line: readonly Lineage[]
-  /** Where each term began in its log, until now. */
+  /** The first entry of each term in the offering lineage's log, up to the current term. */
   readonly terms: readonly Cursor[]
   readonly snapshot: SnapshotMeta
 }

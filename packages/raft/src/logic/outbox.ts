@@ -4,16 +4,16 @@ import type { MessageBody, Envelope } from './messages.ts'
 import type { Log } from './log.ts'
 import type { Index } from './types.ts'
 
-/** Who signs the messages, as it is at the moment. */
+/** The part of the core's state from which message envelopes and writes are filled in. */
 export interface SenderState extends HardState {
   readonly options: { readonly me: { readonly incarnation: string } }
   readonly log: Log
 }
 
-/** What must be durable before a message may leave: all that has been written, the vote and term, or nothing. */
+/** What must be durable before a message is sent: all writes so far (`log`), the term and vote (`vote`), or nothing. */
 export type Durability = 'log' | 'vote' | 'nothing'
 
-/** Collects what a step wants. One step makes at most one write. */
+/** Collects the effects of one step, and combines its changes to the log and the hard state into at most one write. */
 export class EffectCollector {
   #effects: Effect[] = []
   #write = 0
@@ -27,7 +27,7 @@ export class EffectCollector {
     this.#sender = sender
   }
 
-  /** The write that will have everything up to now. */
+  /** Number of the write that covers all changes made so far. */
   get currentWrite(): number {
     return this.#isDirty ? this.#write + 1 : this.#write
   }
@@ -36,7 +36,7 @@ export class EffectCollector {
     return this.#isHardStateDirty || this.#dirtyFrom !== undefined || this.#truncateFrom !== undefined
   }
 
-  /** An entry has been appended at `index`. */
+  /** Records that an entry has been appended at `index` and must be written. */
   appended(index: Index): void {
     if (this.#dirtyFrom === undefined || index < this.#dirtyFrom) this.#dirtyFrom = index
   }
@@ -46,19 +46,22 @@ export class EffectCollector {
     if (this.#dirtyFrom !== undefined && this.#dirtyFrom > index) this.#dirtyFrom = index
   }
 
-  /** Term, vote or lineage have changed. */
+  /** Records that the term, vote or lineage has changed and must be written. */
   hardStateChanged(): void {
     this.#isHardStateDirty = true
     this.#voteWrite = this.#write + 1
   }
 
-  /** What was to be written no longer exists: a snapshot has replaced the log. */
+  /** Cancels the pending log changes, because a snapshot has replaced the log. */
   logReplaced(): void {
     this.#dirtyFrom = undefined
     this.#truncateFrom = undefined
   }
 
-  /** Signs `content` itself, which is sent to nobody else: a copy would cost more than all the rest. */
+  /**
+   * Queues a message. The envelope is added to `content` in place, because a copy would dominate the cost of sending.
+   * The caller must not reuse `content`.
+   */
   send(to: PeerId, content: MessageBody, needs: Durability = 'vote'): void {
     const after = needs === 'log' ? this.currentWrite : needs === 'vote' ? this.#voteWrite : 0
     const { lineage, term, options } = this.#sender()
@@ -73,7 +76,7 @@ export class EffectCollector {
     this.#effects.push(effect)
   }
 
-  /** The effects of the step, its write first. */
+  /** Returns the effects of the step, with its write first, and resets the collector. */
   flush(): Effect[] {
     const effects = this.#effects
     this.#effects = []

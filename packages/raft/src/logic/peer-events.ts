@@ -20,7 +20,7 @@ export function onBondUp(s: State, member: MemberId): void {
   const voter = voterOf(s.log.configuration, member.peerId)
   s.peers.set(member.peerId, new Peer(member, s.now, voter !== undefined))
   forgetAbsence(s, member)
-  // A recovery's question or its answer may have been lost with the former bond, so the recovery asks again.
+  // A recovery request or its response may have been lost with the previous bond, so the recovery starts over.
   if (s.recovery.ask?.asked.includes(member.peerId) === true) s.recovery.ask = undefined
   if (voter !== undefined && voter.incarnation !== member.incarnation) noteAbsences(s)
   sendHello(s, member.peerId)
@@ -32,7 +32,7 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
   if (peer === undefined) return
   s.peers.delete(peerId)
   if (peerId === s.leader) {
-    // Another process of the leader's node may answer next, which has never agreed to the silence.
+    // The next bond may be with a restarted process, which has not agreed to quiescence.
     s.isQuiescent = false
     if (isBroken) startFastElection(s)
   }
@@ -44,8 +44,8 @@ export function onBondDown(s: State, peerId: PeerId, isBroken: boolean): void {
 }
 
 /**
- * A member has said goodbye (`hasLeft`), or its process has ended. A voter in memory is then gone for good. One with a disk may return as the
- * same member, and others that continued without it would fork the lineage.
+ * Handles a member that has sent its goodbye (`hasLeft`), or whose process has ended. An in-memory voter is then gone
+ * for good. A durable voter may return as the same incarnation, so continuing without it could fork the lineage.
  */
 export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   if (sameMember(s.peers.get(member.peerId)?.id, member)) onBondDown(s, member.peerId, true)
@@ -55,11 +55,12 @@ export function onPeerGone(s: State, member: MemberId, hasLeft: boolean): void {
   absence.isForGood ||= voterOf(s.log.configuration, member.peerId)?.durable === false
 }
 
-/** What a member says of itself. A leader feeds whoever has its lineage, or none. */
+/** Handles a peer's `hello` message. A leader starts replicating to a peer that has the same lineage, or none yet. */
 export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void {
   peer.introduction = m
   peer.leaderlessSince = m.led || m.lineage === undefined || m.lineage !== s.lineage?.id ? undefined : (peer.leaderlessSince ?? s.now)
-  // Who is without a leader has not heard that this node leads.
+  // The peer knows no leader, so the group cannot stay quiescent: a leader resumes heartbeats, and a follower stops
+  // following that peer.
   if (s.isQuiescent && !m.led) {
     if (s.leading !== undefined) unquiesce(s)
     else if (s.leader === peer.id.peerId) becomeFollower(s, s.term, undefined)
@@ -73,14 +74,14 @@ export function onHello(s: State, peer: Peer, m: Envelope & HelloMessage): void 
 }
 
 /**
- * From now on this node stands more gladly. An observer becomes a learner, which the leader may give a vote when it reads
- * so in the hello. The other way would leave voters behind that never vote, so it is not taken.
+ * Raises this node's preference for leadership. An observer becomes a learner, which the leader may promote after the
+ * next `hello`. A lower preference is ignored, because it could leave the configuration with voters that never vote.
  */
 export function prefer(s: State, preference: Preference): void {
   const before = s.options.preference
   if (electionDelayFactor(preference) >= electionDelayFactor(before)) return
   s.options = { ...s.options, preference }
-  // Who founds nothing has not waited yet to found something.
+  // An observer cannot bootstrap, so its bootstrap delay starts only now.
   if (before === 'observer') s.bootstrap.startedAt = s.now
   randomizeElectionTimeout(s)
   s.mustSendHello = true

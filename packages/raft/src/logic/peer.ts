@@ -3,54 +3,57 @@ import type { HelloMessage } from './messages.ts'
 import { Progress, type WindowLimits } from './progress.ts'
 import type { LineageId, MemberId, Term } from './types.ts'
 
-/** What a member announces with the heartbeats of a bond. */
+/** The status that a member announces in the heartbeats of a bond. */
 export interface PeerStatus {
   readonly version: number
-  /** Whether its state has stamps. Default false. */
+  /** Whether the member's state has stamps, which merging states requires. Default false. */
   readonly hasStamps?: boolean
-  /** Its `quorum` option. Default 1. */
+  /** The member's `quorum` option. Default 1. */
   readonly quorum?: number
 }
 
-/** What a hello said, and under which lineage. */
+/** A peer's latest `hello` message, with the lineage and term from its envelope. */
 export interface Introduction extends HelloMessage {
   readonly lineage: LineageId | undefined
   readonly term: Term
 }
 
-/** A member with whom there is a bond. A new bond makes a new peer. */
+/** This member's view of another member with which it has a bond. Each new bond gets a new `Peer`. */
 export class Peer {
   readonly id: MemberId
-  /** When the bond came up. */
+  /** When the bond was established. */
   readonly since: number
-  /** An earlier life of the same peer had a vote when it came: it is no newcomer. */
+  /**
+   * Whether some incarnation of this peer was a voter when the bond was established. Such a peer does not count as a
+   * newcomer.
+   */
   readonly isReturning: boolean
-  /** When it last said something of the own lineage. */
+  /** When the last message of this member's lineage arrived from the peer. */
   lastContactAt: number
   introduction: Introduction | undefined
-  /** While this node leads. */
+  /** The replication progress of the peer. Set only while this member is the leader. */
   progress: Progress | undefined
-  /** The highest read round it has confirmed in this leadership. */
+  /** The highest ReadIndex round that the peer has confirmed to this leader. */
   readRound = 0
-  /** It goes by the bond now, instead of heartbeats. */
+  /** Whether the peer has agreed to quiescence, in which activity on the bond replaces heartbeats. */
   isQuiescent = false
-  /** When it announced that it leaves. */
+  /** When the peer announced its departure. */
   leavingSince: number | undefined
-  /** This member's last index when the peer announced that it leaves. */
+  /** This member's last log index when the peer announced its departure. */
   leavingIndex = 0
-  /** Whether this leader has told it that it may leave. */
+  /** Whether this leader has told the peer that it may leave. */
   isReleased = false
-  /** Whether this leader awaits a sign of life from it. */
+  /** Whether this leader is waiting for a response that confirms that the peer is alive. */
   isProbed = false
-  /** The absent voters that it has reported, with the last contact in this member's ticked time. */
+  /** The absent voters that the peer has reported. `since` is converted to this member's clock. */
   readonly reports: Map<PeerId, Pick<Absence, 'incarnation' | 'since' | 'isForGood'>> = new Map()
-  /** Since when it has said that it is of this history and has no leader. */
+  /** Time since which the peer has reported being in this lineage without a leader. */
   leaderlessSince: number | undefined
-  /** Protocol version that it has announced; 1 until then, and for members that announce none. */
+  /** The protocol version that the peer has announced, or 1 if it has announced none. */
   version = 1
-  /** Whether it has announced that its state has stamps. */
+  /** Whether the peer has announced that its state has stamps. */
   hasStamps = false
-  /** When a snapshot was last offered to it. */
+  /** When this leader last offered a snapshot to the peer. */
   offeredAt: number = -Infinity
 
   constructor(id: MemberId, now: number, isReturning = false) {
@@ -64,17 +67,17 @@ export class Peer {
     return this.leavingSince !== undefined
   }
 
-  /** Whether it is a voter or could become one: it has introduced itself, and not as an observer. */
+  /** Whether the peer is a voter or could become one: it has sent its `hello`, and is not an observer. */
   get mayVote(): boolean {
     return this.introduction !== undefined && this.introduction.preference !== 'observer'
   }
 
-  /** Whether it has been here for less than `delay`. */
+  /** Whether the peer is new to the group and has been bonded for less than `delay` ms. */
   isNewcomer(now: number, delay: number): boolean {
     return !this.isReturning && now - this.since < delay
   }
 
-  /** Begin to feed it: with an empty window, from `next` on. */
+  /** Resets the replication progress, so that the leader starts sending at index `next`. */
   startReplication(next: number, window: WindowLimits): void {
     this.progress = new Progress(next, window)
     this.readRound = 0
@@ -83,17 +86,17 @@ export class Peer {
   }
 }
 
-/** A voter without a bond. */
+/** The record of a voter with which this member has no bond. */
 export interface Absence {
   readonly incarnation: string
-  /** When this member first missed the voter, in ticked time. */
+  /** When this member first noticed that the voter was missing. */
   readonly notedAt: number
-  /** When the voter was last in contact, in ticked time. */
+  /** When any member last had contact with the voter. */
   since: number
-  /** Whether a member saw the contact end. Otherwise `since` is only when this member first missed the voter. */
+  /** Whether some member saw the contact end. If not, `since` only equals `notedAt`. */
   isWitnessed: boolean
   /** Whether there is proof that this incarnation will not return. */
   isForGood: boolean
-  /** Whether it said goodbye to this member. */
+  /** Whether the voter sent its goodbye to this member. */
   hasLeft: boolean
 }

@@ -1,20 +1,24 @@
 import type { Index } from './types.ts'
 
-/** What the first frames to a follower may have: little, since the way to it may be slow, and more with every prompt answer. */
+/**
+ * Initial size of the send window in bytes. It starts small because the link may be slow, and grows with each prompt
+ * response.
+ */
 const FIRST_BYTES = 16 * 1024
 
-/** What bounds the frames that are on their way to one follower. */
+/** Limits on the appends in flight to one follower. */
 export interface WindowLimits {
   readonly frames: number
-  /** Of all frames on their way, once the follower has shown that it keeps up. */
+  /** Maximum size of the send window in bytes, reached once the follower has shown that it keeps up. */
   readonly bytes: number
-  /** An answer within this time, ms, is prompt. */
+  /** A response that arrives within this many milliseconds counts as prompt. */
   readonly promptMs: number
 }
 
 /**
- * Frames on their way to one follower, oldest first, in a ring. How many bytes they may have follows what the way carries: it doubles
- * with every prompt answer and halves with every late one, so that a slow link never holds so much that heartbeats come too late.
+ * A ring buffer of the appends in flight to one follower, oldest first. Its byte limit adapts to the link: it doubles
+ * with each prompt response and halves with each late one. This keeps a slow link from queueing so much that heartbeats
+ * arrive too late.
  */
 export class InFlight {
   readonly #window: WindowLimits
@@ -42,7 +46,7 @@ export class InFlight {
     return this.#count === this.#lasts.length || (this.#count > 0 && this.#bytes >= this.#allowed)
   }
 
-  /** What the next frame may have. One entry that has more goes alone. */
+  /** Bytes available for the next append. A larger entry is sent alone. */
   get room(): number {
     return Math.max(0, this.#allowed - this.#bytes)
   }
@@ -56,7 +60,7 @@ export class InFlight {
     this.#bytes += bytes
   }
 
-  /** Everything up to `index` has arrived. */
+  /** Frees the appends that end at or before `index`, and adapts the window to their round-trip times. */
   acknowledge(index: Index, now: number): void {
     while (this.#count > 0 && (this.#lasts[this.#start] as number) <= index) {
       const took = now - (this.#times[this.#start] as number)
@@ -67,7 +71,7 @@ export class InFlight {
     }
   }
 
-  /** The oldest frame may be lost: room for another. */
+  /** Treats the oldest append as lost, which makes room for another. */
   forgetOldest(): void {
     if (this.#count > 0) this.#drop()
   }
@@ -85,45 +89,52 @@ export class InFlight {
   }
 }
 
-/** A frame that waits for its fate is sent again after a heartbeat interval, then twice that, up to so many times it. */
+/**
+ * An unanswered probe is resent after one heartbeat interval. The wait doubles each time, up to this many intervals.
+ */
 const MAX_PROBE_BACKOFF = 32
-/** Frames on their way to one follower however small they are. */
+/** Number of appends that may be in flight to a follower before the leader starts to batch small ones. */
 const EAGER_FRAMES = 2
 
 /**
- * How a follower is fed: `probe` sends one frame and waits for its fate, `replicate` keeps a window of frames in flight,
- * `snapshot` waits until the follower has what the log no longer has.
+ * How the leader replicates to a follower:
+ * - `probe`: it sends one append at a time, to find where the logs match.
+ * - `replicate`: it keeps a window of appends in flight.
+ * - `snapshot`: it sends no entries until the follower has installed a snapshot.
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
-/** What the leader knows of one follower's log. Always `match < next`. */
+/** The leader's view of one follower's log. `match < next` always holds. */
 export class Progress {
   state: ProgressState = 'probe'
-  /** Known to be durable there and the same as here. */
+  /** Highest index up to which the follower's log is known to match the leader's and to be durable. */
   match: Index = 0
-  /** The next entry to send. */
+  /** Index of the next entry to send. */
   next: Index
-  /** Last told about the commit. */
+  /** The commit index that was last sent to the follower. */
   commitSent: Index = 0
-  /** What the snapshot on its way has. */
+  /** Index of the snapshot that was last offered to the follower. */
   snapshotIndex: Index = 0
-  /** What the first one had that it was offered since the log has sufficed: it may still be fetching that. */
+  /**
+   * Index of the first snapshot offered since the follower entered the `snapshot` state. The follower may still be
+   * fetching that one, so the leader retains the log after it, within limits.
+   */
   firstOffered: Index = 0
-  /** What it had when it last answered a heartbeat. */
+  /** The value of `match` at the follower's last heartbeat response. */
   matchAtHeartbeat: Index = -1
   resumedAt: number = -Infinity
-  /** Send time of the newest acknowledged frame that reached the commit index of that time. */
+  /** Send time of the latest acknowledged append that included all entries committed at that time. */
   currentAt: number = -Infinity
   /** When entries were last sent, and when new ones were last acknowledged. */
   #sentAt = -Infinity
   #matchedAt = -Infinity
-  /** The oldest such frame that is in flight. */
+  /** The oldest unacknowledged append that included all entries committed when it was sent. */
   #current: { readonly last: Index; readonly at: number } | undefined
   readonly #window: WindowLimits
   readonly #inFlight: InFlight
   #probed = false
   #probedAt = 0
-  /** How many prompt answers a probe is given time for. */
+  /** Number of heartbeat intervals to wait before an unanswered probe is resent. */
   #probeBackoff = 1
 
   constructor(next: Index, window: WindowLimits) {
@@ -136,18 +147,18 @@ export class Progress {
     return this.#inFlight.count
   }
 
-  /** Bytes that the next frame may have; one entry that has more goes alone. */
+  /** Bytes available for the next append. A larger entry is sent alone. */
   get room(): number {
     return this.#inFlight.room
   }
 
-  /** Whether nothing may be sent before an answer. */
+  /** Whether the leader must wait for a response before it sends more entries. */
   get isPaused(): boolean {
     if (this.state === 'replicate') return this.#inFlight.isFull
     return this.state === 'snapshot' || this.#probed
   }
 
-  /** So many frames are on their way that a small one may as well wait for the next answer, and for what comes until then. */
+  /** Whether enough appends are in flight for the leader to hold back a small one, and batch it with later entries. */
   get mayGather(): boolean {
     return this.state === 'replicate' && this.#inFlight.count >= EAGER_FRAMES
   }
@@ -157,7 +168,7 @@ export class Progress {
     return this.state === 'replicate' && this.#sentAt > time && this.#matchedAt > time
   }
 
-  /** A frame that ends at `last` has been sent. */
+  /** Records that an append ending at index `last` has been sent. */
   sent(last: Index, bytes: number, now: number): void {
     if (this.state === 'replicate') {
       if (last < this.next) return
@@ -170,12 +181,12 @@ export class Progress {
     }
   }
 
-  /** The frame just sent, which ends at `last`, has everything that is committed. */
+  /** Records that the append just sent, which ends at index `last`, includes all committed entries. */
   sentCurrent(last: Index, now: number): void {
     this.#current ??= { last, at: now }
   }
 
-  /** The follower has everything up to `index`. True if that is news. */
+  /** Records that the follower's log matches up to `index`. Returns whether `match` has advanced. */
   matched(index: Index, now: number): boolean {
     this.#inFlight.acknowledge(index, now)
     this.#probeBackoff = 1
@@ -193,7 +204,10 @@ export class Progress {
     return isNews
   }
 
-  /** `previous` did not match; `candidate` may. False if the answer is to a frame of before. */
+  /**
+   * Handles the rejection of the append that followed index `previous`; `candidate` is the last index that may match.
+   * Returns false if the rejection is stale.
+   */
   refused(previous: Index, candidate: Index): boolean {
     if (this.state === 'snapshot') return false
     if (this.state === 'replicate' ? previous <= this.match : previous !== this.next - 1) return false
@@ -202,7 +216,10 @@ export class Progress {
     return true
   }
 
-  /** An answer came that says nothing about entries: what was lost on the way is sent again, a frame at a time, ever less often. */
+  /**
+   * Handles a heartbeat response from a follower that is making no progress. Appends may have been lost, so this allows
+   * one more to be sent. Probes back off exponentially.
+   */
   resume(now: number): void {
     if (this.state === 'replicate') {
       if (this.isPaused || this.mayGather) this.#inFlight.forgetOldest()
@@ -218,7 +235,7 @@ export class Progress {
     this.snapshotIndex = index
   }
 
-  /** The connection is new: what was in flight is lost. */
+  /** Returns to the `probe` state and forgets all appends in flight. */
   restart(): void {
     this.#become('probe')
   }

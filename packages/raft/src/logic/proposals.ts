@@ -10,7 +10,7 @@ import type { Peer } from './peer.ts'
 import type { Leadership, State } from './state.ts'
 import type { Index } from './types.ts'
 
-/** Why nothing can be appended right now. */
+/** Returns the reason why this member cannot append proposals now, or undefined if it can. */
 function rejectionReason(s: State): RefusalReason | undefined {
   if (s.leading === undefined) return 'no-leader'
   if (s.log.yieldIndex !== undefined) return 'yielded'
@@ -21,15 +21,21 @@ function rejectionReason(s: State): RefusalReason | undefined {
 /** Whether the uncommitted part of the log would stay below its limits if it grew by `entries` and `bytes`. */
 function hasRoom({ log, commit, stored, options }: State, entries: number, bytes: number): boolean {
   const { uncommittedEntries, uncommittedBytes } = options.limits
-  // Others may have committed what waits for this node's disk yet, and that holds only so much.
+  // Followers may commit entries before the leader's own disk has written them. These count too, to bound the queue of
+  // pending writes.
   const settled = Math.min(commit, stored)
   return log.lastIndex + entries - settled < uncommittedEntries && log.bytesBetween(settled, log.lastIndex) + bytes < uncommittedBytes
 }
 
-/** Sessions that may be behind with a refused proposal; of more, order is not kept. */
+/**
+ * Maximum number of sessions that the leader blocks after a refusal. Beyond it, a session's proposals may be reordered.
+ */
 const MAX_REFUSING = 4_096
 
-/** Appends the proposals that the log takes, and calls `tell` with the index of each id, or with the reason why it has none. */
+/**
+ * Appends as many proposals as the log accepts. Calls `tell` for each id, with its log index or the reason for its
+ * refusal.
+ */
 function admitAll(s: State, proposals: readonly Proposal[], tell: (id: number, fate: Index | RefusalReason) => void): void {
   for (const proposal of proposals) {
     const { id, data } = proposal
@@ -46,7 +52,7 @@ function split({ id, again }: Proposal, run: RunData): Proposal[] {
   return Array.from({ length: entryCountOf(run) }, (_, i) => ({ id: id + i, data: commandAt(run, i), ...(again && i === 0 && { again }) }))
 }
 
-/** Appends it, or answers why not. */
+/** Appends one proposal and returns its index, or returns the reason for refusing it. */
 function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   const { leading } = s
   if (again === true) leading?.refusing.delete(data.session)
@@ -56,13 +62,19 @@ function admit(s: State, { data, again }: Proposal): Index | RefusalReason {
   return reason
 }
 
-/** Whether a proposal that belongs to a merge must wait: a piece for voters without stamps, or a command whose effect a state will bring. */
+/**
+ * Whether a proposal that results from a merge must wait. A piece waits until all voters have stamps, and a resubmitted
+ * command waits while its lineage's whole state is expected.
+ */
 function isPremature(s: State, data: Proposal['data']): boolean {
   if (data.kind === 'piece') return !everyVoterHasStamps(s)
   return data.kind === 'commands' && data.caller !== undefined && s.now < s.merge.expectsStateUntil
 }
 
-/** A session that the log has opened already stays as it is, open or ended. */
+/**
+ * Appends a proposal and returns its index. A repeated `session-open` is not appended; it returns the index of the
+ * original.
+ */
 function appendOnce(s: State, data: Proposal['data']): Index {
   const openings = ((s.leading as Leadership).openings ??= new SessionOpenings(s.log))
   if (data.kind !== 'session-open') return appendOwn(s, data)
@@ -77,7 +89,7 @@ function refuseSession(leading: Leadership | undefined, session: string): void {
   if (leading !== undefined && leading.refusing.size < MAX_REFUSING) leading.refusing.add(session)
 }
 
-/** Of this node: appended here, or sent to the leader. */
+/** Handles this member's own proposals: a leader appends them, and a follower forwards them to the leader. */
 export function propose(s: State, proposals: readonly Proposal[]): void {
   if (s.leading === undefined && s.leader !== undefined && s.peers.has(s.leader)) {
     return s.out.send(s.leader, { type: 'forward', proposals }, 'nothing')
@@ -89,7 +101,7 @@ export function propose(s: State, proposals: readonly Proposal[]): void {
   advanceCommit(s)
 }
 
-/** Of another member. */
+/** Handles proposals that another member has forwarded. */
 export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   const accepted: { id: number; index: Index }[] = []
   const refused: number[] = []
@@ -101,8 +113,9 @@ export function onForward(s: State, peer: Peer, proposals: readonly Proposal[]):
 }
 
 /**
- * Sent in an older term. Since then its member may have sent the same to another leader, seen it applied, and left: nothing of it is
- * appended. A member that still waits sends it again, in order.
+ * Refuses proposals that were forwarded in an older term. Their sender may since have retried them with another leader,
+ * seen them applied and left, so appending them could apply them twice. A sender that is still waiting resends them in
+ * order.
  */
 export function refuseStale(s: State, peer: Peer, proposals: readonly Proposal[]): void {
   for (const { data } of proposals) refuseSession(s.leading, data.session)
@@ -116,13 +129,14 @@ export function onForwardResponse(s: State, m: ForwardResponse): void {
 }
 
 /**
- * Sessions of which something was lost on its way to the leader: what came behind it must not overtake it. As a leader does after it has
- * refused a proposal, nothing more of such a session is let pass until one says `again`.
+ * Tracks the client sessions that have lost a proposal on its way to the leader. Later proposals of such a session must
+ * not overtake the lost one, so they are dropped until one has the `again` flag. The leader does the same after a
+ * refusal.
  */
 export class LostProposals {
   readonly #sessions = new Set<string>()
 
-  /** What may go out; the rest is lost as well. */
+  /** Returns the proposals that may be sent. The others count as lost too. */
   pass(proposals: readonly Proposal[]): readonly Proposal[] {
     if (this.#sessions.size === 0) return proposals
     return proposals.filter(({ data: { session }, again }) => {

@@ -2,15 +2,16 @@ import type { PeerId } from '@mosaik/core'
 import type { Peer } from './peer.ts'
 import { isVoterPeer, type State } from './state.ts'
 
-// A group in which nothing happens says nothing: once everybody has everything and has agreed to it, hearing the leader's node
-// at all (by what its bond carries for all groups) counts as hearing the leader. Who resigns still says so.
+// An idle group sends no heartbeats. Once all followers are up to date and have agreed, the group is quiescent: any
+// activity on the bond with the leader's node, which all groups share, counts as a heartbeat. A leader that steps down
+// still announces it.
 
-/** Whether everybody has everything, and nothing is under way. */
+/** Whether all followers have the whole log and nothing is pending, so that the leader can propose quiescence. */
 export function isFullyReplicated(s: State): boolean {
   const { leading, log, commit, reads } = s
   if (leading === undefined || commit !== log.lastIndex || leading.transfer !== undefined || s.closing !== undefined) return false
   if (reads.round !== undefined || s.absences.size > 0 || s.writes.length > 0 || s.heard === undefined) return false
-  // Ticked time runs slowly in an idle group, which would stretch the deadlines of a merge.
+  // The core's clock runs slowly in a quiescent group, which would stretch the deadlines of a merge.
   if (s.now < s.merge.expectsStateUntil || log.binding.bound !== undefined) return false
   for (const peer of s.peers.values()) {
     const { progress, isLeaving } = peer
@@ -20,26 +21,32 @@ export function isFullyReplicated(s: State): boolean {
   return s.peers.size > 0
 }
 
-/** In an idle group time passes more slowly, and a newcomer would wait longer than it has to. */
+/**
+ * Whether a peer is waiting out `newcomerDelay`. The core's clock runs slowly in a quiescent group, which would prolong
+ * that wait.
+ */
 function awaitsVote(s: State, peer: Peer): boolean {
   if (peer.introduction?.preference === 'observer' || isVoterPeer(s, peer)) return false
   return peer.isNewcomer(s.now, s.options.timing.newcomerDelay)
 }
 
-/** The leader says something again: heartbeats go on until all have agreed anew. */
+/** Ends quiescence on the leader. Heartbeats resume until all followers have agreed to quiesce again. */
 export function unquiesce(s: State): void {
   s.isQuiescent = false
   for (const peer of s.peers.values()) peer.isQuiescent = false
 }
 
-/** A follower has agreed to the silence. */
+/** Makes the leader quiescent if all followers have agreed to it. */
 export function tryQuiesce(s: State): void {
   if (!isFullyReplicated(s)) return
   for (const peer of s.peers.values()) if (!peer.isQuiescent) return
   s.isQuiescent = true
 }
 
-/** Whether time means nothing to an idle member for now: whom it depends on was heard within `ms`, and nothing of its own waits. */
+/**
+ * Whether a quiescent member can skip ticks: it has nothing pending, and the bonds that it depends on were active
+ * within the last `ms`.
+ */
 export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: number): boolean {
   if (!s.isQuiescent || s.closing !== undefined || s.reads.asked !== undefined || s.installing !== undefined) return false
   const isOnTime = (peerId: PeerId): boolean => (heard.get(peerId) ?? Infinity) < ms
@@ -48,14 +55,18 @@ export function canQuiesce(s: State, heard: ReadonlyMap<PeerId, number>, ms: num
   return true
 }
 
-/** On a tick: in an idle group whoever has been heard by any means has been heard. `heard`: how many ms ago, by peer. */
+/**
+ * Counts activity on a bond as contact with that peer, while the group is quiescent. `heard` has the milliseconds since
+ * each bond was last active.
+ */
 export function noteBondActivity(s: State, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.heard = heard
   if (!s.isQuiescent || heard === undefined) return
   if (s.leading !== undefined) {
     for (const peer of s.peers.values()) peer.lastContactAt = Math.max(peer.lastContactAt, s.now - (heard.get(peer.id.peerId) ?? Infinity))
   } else if (s.leader !== undefined) {
-    // Ticked time runs slowly in an idle group, so the bond may know of a longer silence. Beyond half a timeout that may be this member's own stall.
+    // The core's clock runs slowly in a quiescent group, so the bond may report a longer silence than the core has
+    // counted. That is trusted only up to half an election timeout, since more may be due to a stall of this process.
     const silence = heard.get(s.leader) ?? Infinity
     const counted = Math.max(s.now - s.lastContactAt, s.options.timing.electionTimeout / 2)
     s.lastContactAt = s.now - Math.min(silence, counted)

@@ -3,8 +3,8 @@ import type { Index } from './types.ts'
 export type VoteResult = 'won' | 'lost' | 'open'
 
 /**
- * The highest index that a majority has, of what each voter has (absent ones 0). Sorts `matches` in place: a handful
- * of numbers, on the hottest path of all.
+ * Returns the highest index that a majority of the voters has stored, given each voter's match index. Sorts `matches`
+ * in place with an insertion sort, because the array is tiny and this is the hottest path.
  */
 export function majorityIndex(matches: number[]): Index {
   const count = matches.length
@@ -21,7 +21,10 @@ export function majorityIndex(matches: number[]): Index {
   return matches[(count - 1) >> 1] as number
 }
 
-/** Counts against all voters: who abstains or is silent is neither for nor against, and still counted in `voters`. */
+/**
+ * Returns the result of an election so far. Voters that abstain or stay silent count towards `voters`, but not for or
+ * against.
+ */
 export function tallyVotes(voters: number, granted: number, denied: number): VoteResult {
   const majority = Math.floor(voters / 2) + 1
   if (voters > 0 && granted >= majority) return 'won'

@@ -24,7 +24,9 @@ export function cancelRead(s: State, id: number): void {
   if (reads.round?.local.includes(id) === true) reads.round = { ...reads.round, local: reads.round.local.filter((each) => each !== id) }
 }
 
-/** Another leader or none: whatever has no position yet begins again. */
+/**
+ * Restarts all reads that have no read index yet, after a change of leader or term. Followers' requests are refused.
+ */
 export function requeueReads(s: State): void {
   const { reads } = s
   reads.waiting.push(...(reads.round?.local ?? []), ...(reads.asked?.ids ?? []))
@@ -36,14 +38,20 @@ export function requeueReads(s: State): void {
   reads.asked = undefined
 }
 
-/** Drops the requests of a peer whose bond has ended. Its next process uses the same tickets again, and would accept an index from before its own read. */
+/**
+ * Drops the read requests of a peer whose bond has ended. Its next process reuses the same tickets, and would accept a
+ * read index from before its own read began.
+ */
 export function forgetReadsOf({ reads }: State, peerId: PeerId): void {
   const isOfOther = (read: RemoteRead): boolean => read.peerId !== peerId
   reads.waitingRemote = reads.waitingRemote.filter(isOfOther)
   if (reads.round !== undefined) reads.round = { ...reads.round, remote: reads.round.remote.filter(isOfOther) }
 }
 
-/** At the end of every step: asks what can be asked. */
+/**
+ * Starts a ReadIndex round on a leader, or requests a read index on a follower, and releases the reads that are ready.
+ * Called at the end of every step.
+ */
 export function advanceReads(s: State): void {
   const { reads } = s
   if (s.leading !== undefined) beginRound(s)
@@ -56,7 +64,10 @@ export function advanceReads(s: State): void {
   if (reads.positioned.length > 0) releaseReads(s)
 }
 
-/** Before the leader has committed an entry of its own term it cannot know what has been committed. */
+/**
+ * Starts a ReadIndex round for all waiting reads. A new leader waits until it has committed an entry of its own term,
+ * because only then does it know the commit index.
+ */
 function beginRound(s: State): void {
   const { reads } = s
   if (s.leading === undefined || reads.round !== undefined || reads.waiting.length + reads.waitingRemote.length === 0) return
@@ -115,15 +126,15 @@ export function onReadResponse(s: State, m: ReadResponse): void {
   const { reads } = s
   if (reads.asked?.ticket !== m.ticket) return
   const { ids } = reads.asked
-  // Who no longer leads is not asked again at once: the next leader, or the next heartbeat interval, is waited for.
+  // After a refusal, wait for a new leader or for one heartbeat interval before asking again.
   if (m.index === undefined) return void (reads.asked = { ticket: 0, ids, until: s.now + s.options.timing.heartbeatInterval })
   reads.asked = undefined
   for (const id of ids) reads.positioned.push({ id, index: m.index })
 }
 
 /**
- * On a tick: an answer that does not come is asked for again, and a round is counted again. The voters may have changed so that those who have confirmed it are
- * a majority now, and none of them confirms it twice.
+ * Retries a read request that has timed out, and recounts the pending round. After a change of voters, the existing
+ * confirmations may form a majority, and no follower would confirm the round a second time.
  */
 export function retryReads(s: State): void {
   const { reads } = s

@@ -22,12 +22,12 @@ import { onStateOffer, onStateRequest } from './lineage/merge-handoff.ts'
 import { onTimeoutNow, transferLeadership } from './leader-transfer.ts'
 
 /**
- * More elections than anybody can have missed. Terms end at 2⁵³ − 1, and a group that is there, or remembers that it was, can never elect
- * anybody again: no single message may take it there.
+ * Largest accepted jump in the term, far more elections than a member can have missed. Terms end at 2⁵³ − 1, and a
+ * group that reaches that limit can never elect a leader again, so no single message may take it there.
  */
 const MAX_TERM_LEAP = 2 ** 24
 
-/** One message of a bonded member: first what concerns lineages, then terms, then what it says. */
+/** Handles a message from a bonded peer: checks its lineage, then its term, then dispatches it by type. */
 export function receive(s: State, from: Peer['id']['peerId'], m: Message): void {
   const peer = s.peers.get(from)
   if (peer === undefined || peer.id.incarnation !== m.incarnation) return void s.ignored++
@@ -44,7 +44,10 @@ export function receive(s: State, from: Peer['id']['peerId'], m: Message): void 
   if (s.leader !== leader && s.leader !== undefined && s.leading === undefined) reportSnapshot(s)
 }
 
-/** What is said across lineages, or before there is one. */
+/**
+ * Handles the message types that are accepted from any lineage, or from a member without one. Returns whether it
+ * handled the message.
+ */
 function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- handle has the others, all of them
   switch (m.type) {
@@ -81,7 +84,10 @@ function receiveAnyLineage(s: State, peer: Peer, m: Message): boolean {
   }
 }
 
-/** What survivors say who have lost their majority: terms mean nothing there. */
+/**
+ * Handles the log transfer between members that have no leader, for which terms are ignored. Returns whether it handled
+ * the message.
+ */
 function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'fetch') onFetch(s, peer, m)
   else if (m.type === 'fetched') onFetched(s, peer, m)
@@ -91,7 +97,10 @@ function receiveWithoutLeader(s: State, peer: Peer, m: Message): boolean {
   return true
 }
 
-/** A higher term: true if the message is still to be handled. */
+/**
+ * Reacts to a message with a higher term, usually by becoming a follower. Returns whether the message should still be
+ * handled.
+ */
 function acceptTerm(s: State, peer: Peer, m: Message): boolean {
   if (m.type === 'vote') {
     if (m.pre) return true
@@ -105,7 +114,10 @@ function acceptTerm(s: State, peer: Peer, m: Message): boolean {
   return true
 }
 
-/** A lower term: who thinks it leads learns that it does not; old answers mean nothing, and old proposals may have been taken since. */
+/**
+ * Reacts to a message with a lower term, and returns whether to drop it. A deposed leader is told the current term, old
+ * responses are ignored, and old proposals are refused.
+ */
 function isStale(s: State, peer: Peer, m: Message): boolean {
   switch (m.type) {
     case 'append':
@@ -146,7 +158,7 @@ function isStale(s: State, peer: Peer, m: Message): boolean {
   }
 }
 
-/** Nobody else may say this: not who was deposed, nor who never led. */
+/** Whether the peer is the current leader. If not, its message is counted as ignored. */
 function isFromLeader(s: State, peer: Peer): boolean {
   if (peer.id.peerId === s.leader) return true
   s.ignored++

@@ -8,7 +8,10 @@ import { offerableSnapshot } from './snapshot.ts'
 import type { State } from './state.ts'
 import type { Cursor } from './types.ts'
 
-/** Starts to feed a member of this lineage: from the end of the own log or, of who has just said where its log ends, from there. */
+/**
+ * Starts replicating to a peer, unless it belongs to another lineage. Probing starts at `last`, the end of the peer's
+ * log if known, or else at the end of the leader's.
+ */
 export function startReplication(s: State, peer: Peer, last: Cursor = s.log.last): void {
   if (s.leading === undefined || peer.progress !== undefined) return
   if (peer.introduction === undefined) return
@@ -20,7 +23,7 @@ export function startReplication(s: State, peer: Peer, last: Cursor = s.log.last
   s.mustReplicate = true
 }
 
-/** Sends every follower what its window has room for, and tells it what has been committed. */
+/** Sends each follower the entries that fit into its window, and the latest commit index. */
 export function broadcastAppend(s: State): void {
   s.mustReplicate = false
   if (s.leading === undefined) return
@@ -52,14 +55,17 @@ function sendAppend(s: State, peer: Peer, progress: Progress): void {
   progress.commitSent = Math.min(s.commit, end)
 }
 
-/** Asks whether the last frames have arrived: they have been silent for a heartbeat. */
+/**
+ * Sends an empty append, to find out whether earlier appends were lost after a heartbeat interval without
+ * acknowledgement.
+ */
 function sendProbe(s: State, peer: Peer, progress: Progress): void {
   const index = progress.next - 1
   const term = s.log.termAt(index)
   if (term !== undefined) s.out.send(peer.id.peerId, { type: 'append', previous: { term, index }, entries: [], commit: s.commit })
 }
 
-/** What the follower needs is no longer here. */
+/** Offers the snapshot to a follower whose next entry has been pruned. */
 function offerSnapshot(s: State, peer: Peer, progress: Progress): void {
   const snapshot = offerableSnapshot(s, peer)
   if (snapshot === undefined) return
@@ -75,7 +81,8 @@ export function onAppendResponse(s: State, peer: Peer, m: AppendResponse): void 
   if (m.hint === undefined) {
     if (m.index > s.log.lastIndex) return
     if (progress.matched(m.index, s.now)) advanceCommit(s)
-    // An older snapshot than the last one offered will do, if the log has what is behind it.
+    // The follower may have installed an older snapshot than the one last offered. That is enough if the log still has
+    // the entries after it.
     if (progress.state === 'snapshot' && progress.match + 1 >= s.log.first) progress.restart()
     s.mustReplicate = true
     return
@@ -91,20 +98,20 @@ export function onHeartbeatResponse(s: State, peer: Peer, m: HeartbeatResponse):
   confirmRound(s, peer, m.round)
   peer.isQuiescent = m.idle
   if (m.idle && !s.isQuiescent) tryQuiesce(s)
-  // Rounds of reads come far more often than heartbeats, and say nothing about lost frames.
+  // Check for lost appends at most twice per heartbeat interval. Responses to ReadIndex rounds arrive far more often.
   if (s.now - progress.resumedAt < s.options.timing.heartbeatInterval / 2) return
   const isStalled = progress.match === progress.matchAtHeartbeat
   progress.matchAtHeartbeat = progress.match
   progress.resumedAt = s.now
   if (progress.match >= s.log.lastIndex) return
-  // What is acknowledged all the time is only slow.
+  // A follower that keeps acknowledging entries is merely slow, and has lost nothing.
   if (progress.state === 'replicate' && !isStalled) return
   if (progress.state === 'replicate' && progress.next > s.log.lastIndex) sendProbe(s, peer, progress)
   progress.resume(s.now)
   s.mustReplicate = true
 }
 
-/** To all followers, at the heartbeat interval. */
+/** Sends a heartbeat to every follower, and repeats overdue snapshot offers. */
 export function sendHeartbeats(s: State): void {
   const { leading } = s
   if (leading === undefined) return

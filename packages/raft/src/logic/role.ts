@@ -6,12 +6,12 @@ import { standingOf } from './state.ts'
 import type { State } from './state.ts'
 import type { Term } from './types.ts'
 
-/** Between the turns of two voters whose leader is gone, ms; twice as much each time. */
+/** Delay between two voters' first attempts in a fast election, in ms. It doubles with each attempt. */
 const SLOT_MS = 8
-/** How often a voter may ask so early, for each leader that it loses. */
+/** Number of fast election attempts that a voter makes after losing its leader. */
 const FAST_ELECTIONS = 6
 
-/** A new term has no vote yet. */
+/** Moves to `term`, and clears the vote if that is a new term. */
 export function setTerm(s: State, term: Term): void {
   if (term === s.term) return
   s.term = term
@@ -21,13 +21,15 @@ export function setTerm(s: State, term: Term): void {
 
 export function setLeader(s: State, leader: PeerId | undefined): void {
   if (leader === s.leader) return
-  // Members of other lineages, and who is about to recover this one, go by whether it is led.
+  // Other lineages and recovering members need to know whether this lineage has a leader.
   if ((leader === undefined) !== (s.leader === undefined)) s.mustSendHello = true
   s.leader = leader
   if (leader !== undefined) s.fastElectionsLeft = 0
-  // A leader may make this log more advanced than the one that is being fetched, and a late response would then cut committed entries.
+  // Cancel any recovery fetch. The leader may advance this log beyond the fetched one, and a late response would then
+  // truncate committed entries.
   if (leader !== undefined) s.recovery.fetching = undefined
-  // Quiet is what a leader and its followers agree on. Who waits for an election looks often, or all would stand at once.
+  // Quiescence requires a leader. A member that awaits an election needs frequent ticks, or all voters would campaign
+  // at the same moment.
   if (leader === undefined) s.isQuiescent = false
   s.out.emit({ type: 'leader', leader, term: s.term })
 }
@@ -38,7 +40,7 @@ export function setRole(s: State, role: Role): void {
   s.out.emit({ type: 'role', role, term: s.term })
 }
 
-/** Waits anew for a leader, for a time drawn at random so that not all stand at once. */
+/** Restarts the election timer with a new random timeout, so that voters do not all campaign at once. */
 export function resetElectionTimer(s: State): void {
   s.lastContactAt = s.now
   randomizeElectionTimeout(s)
@@ -47,7 +49,7 @@ export function resetElectionTimer(s: State): void {
 export function randomizeElectionTimeout(s: State): void {
   const { electionTimeout, electionJitter } = s.options.timing
   s.randomizedElectionTimeout = (electionTimeout + Math.floor(s.prng.float() * electionJitter)) * electionDelayFactor(s.options.preference)
-  // A candidate waits as long as ever: a vote is written to disk before it is given.
+  // A candidate always waits for the full timeout, because voters write their vote to disk before they respond.
   if (s.fastElectionsLeft === 0 || s.role === 'candidate' || standingOf(s) !== 'voter') return
   const before = s.log.configuration.voters.filter(({ peerId }) => campaignsBefore(s, peerId)).length
   s.randomizedElectionTimeout = SLOT_MS * 2 ** (FAST_ELECTIONS - s.fastElectionsLeft--) * (before + s.prng.float() / 2)
@@ -55,8 +57,9 @@ export function randomizeElectionTimeout(s: State): void {
 }
 
 /**
- * The connection to the leader broke, which its kernel does when the process is gone: nobody has to wait for its silence to last. The voters ask in turn whether they
- * would be elected. If the leader is alive, those who hear it say no, and nothing has happened. After a few turns everybody waits as usual.
+ * Starts a fast election after the connection to the leader broke, which usually means that its process has died.
+ * Instead of waiting for the election timeout, the voters request pre-votes in turn. If the leader is alive, its other
+ * followers deny them and nothing changes. After `FAST_ELECTIONS` attempts, the usual timeout applies again.
  */
 export function startFastElection(s: State): void {
   setLeader(s, undefined)
@@ -64,7 +67,9 @@ export function startFastElection(s: State): void {
   resetElectionTimer(s)
 }
 
-/** Whether a bonded peer has its turn before this member: it leads more gladly, or as gladly with a lower id. */
+/**
+ * Whether a peer campaigns before this member: it has a higher preference, or the same preference and a lower peer id.
+ */
 export function campaignsBefore({ peers, options }: State, peerId: PeerId): boolean {
   const other = peers.get(peerId)?.introduction?.preference
   if (other === undefined) return false
@@ -72,12 +77,15 @@ export function campaignsBefore({ peers, options }: State, peerId: PeerId): bool
   return theirs < ours || (theirs === ours && peerId < options.me.peerId)
 }
 
-/** Whether a leader has been heard so recently that nobody else may be elected (th. 4.2.3). */
+/**
+ * Whether this member is the leader or had contact with it within an election timeout. It then denies votes (Raft
+ * thesis, 4.2.3).
+ */
 export function hasLiveLeader(s: State): boolean {
   return s.leader !== undefined && (s.role === 'leader' || s.now - s.lastContactAt < s.options.timing.electionTimeout)
 }
 
-/** Follows whoever leads `term`, if that is known. */
+/** Makes this member a follower in `term`. `leader` is undefined if the leader is not known. */
 export function becomeFollower(s: State, term: Term, leader: PeerId | undefined): void {
   const hasLed = s.leading !== undefined
   const formerTerm = s.term

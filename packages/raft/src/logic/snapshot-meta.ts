@@ -2,31 +2,34 @@ import type { Configuration } from './configuration.ts'
 import type { Lineage, LineageFacts } from './lineage/lineage.ts'
 import type { Cursor, Index, LineageId, Term } from './types.ts'
 
-/** What a snapshot keeps of histories that were met, in the form of the first release: see `binding.ts`. */
+/**
+ * A snapshot's record of a lineage that was absorbed or is about to be, in the format of protocol version 1. See
+ * `lineage/binding.ts`.
+ */
 export interface Meet {
   readonly other: LineageId
   readonly facts: LineageFacts
 }
 
-/** All that a log needs to know of what a snapshot replaces. */
+/** The metadata of a snapshot: everything that the log needs to know about the entries that the snapshot replaces. */
 export interface SnapshotMeta {
   readonly lineage: Lineage
-  /** The last entry whose effect is in the state. */
+  /** Index of the last entry that the snapshot includes. */
   readonly index: Index
   readonly term: Term
-  /** Of the state, as a majority reported it; empty until then. */
+  /** Root hash of the snapshot's state, or an empty string before it has been computed. */
   readonly root: string
   /** The running hash of the log at `index`. */
   readonly hash: number
-  /** Commands in the lineage up to `index`. */
+  /** Number of commands in the lineage up to `index`. */
   readonly commands: number
   readonly configuration: Configuration
-  /** The entry that set it. */
+  /** Index of the entry that set `configuration`. */
   readonly configurationIndex: Index
-  /** The histories that were taken in up to `index`, and the one that is to be. */
+  /** The lineages absorbed up to `index`, and the one that this lineage is bound to absorb. */
   readonly meets: readonly Meet[]
-  /** Histories that `lineage` continues, oldest first. Only for members of version 2 and later. */
+  /** The ancestors of `lineage`, oldest first. Sent only to members of protocol version 2 and later. */
   readonly ancestors?: readonly Lineage[]
-  /** Where each term began, oldest first. Only for members of version 2 and later. */
+  /** The first entry of each term, oldest first. Sent only to members of protocol version 2 and later. */
   readonly terms?: readonly Cursor[]
 }

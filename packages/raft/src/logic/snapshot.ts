@@ -11,44 +11,59 @@ import { isVoterPeer, type State } from './state.ts'
 import type { Index } from './types.ts'
 import { MERGE_VERSION } from './versions.ts'
 
-/** Own snapshots that wait for a root. */
+/** Maximum number of local snapshots that wait for their root hash to be committed. */
 const MAX_TAKEN = 4
-/** While the last mark has no root, the log may grow so many times more before the next: a large state takes its time to be hashed. */
+/**
+ * Factor by which the snapshot interval grows while the last snapshot has no committed root. A large state takes time
+ * to hash.
+ */
 const PENDING_FACTOR = 8
-/** For so many chunks the log may grow by its limit once more before the next mark: snapshots cost a share of what entries do. */
+/**
+ * The snapshot interval grows by its base length for every this many chunks of state, which keeps snapshots a fixed
+ * share of the total work.
+ */
 const CHEAP_CHUNKS = 64
-/** Chunks that are hashed at most for each `snapshotEntries` entries. With the defaults, that is one item for each entry. */
+/**
+ * At most this many chunks are hashed per `snapshotEntries` log entries. With the defaults, that is one state item per
+ * entry.
+ */
 const CHUNKS_PER_INTERVAL = 4
-/** The tail behind a snapshot may be so many times longer for those who are fetching an older one. */
+/** Factor by which the retained log tail may grow for followers that are still fetching an older snapshot. */
 const FETCHER_FACTOR = 8
 
 interface LastSnapshot {
   readonly chunks: number
-  /** Whether the last mark has no root yet. */
+  /** Whether the last snapshot's root hash has yet to be committed. */
   readonly isPending: boolean
 }
 
-/** The snapshot that may be offered: a majority has agreed on its root. */
+/** Returns the settled snapshot, if any, without the fields that the peer's protocol version does not understand. */
 export function offerableSnapshot({ snapshot }: State, peer: Peer): SnapshotMeta | undefined {
   if (snapshot === undefined || peer.version >= MERGE_VERSION) return snapshot
   const { ancestors: _, terms: __, ...known } = snapshot
   return known
 }
 
-/** A committed mark: every member takes its snapshot at the same place. */
+/** Handles a committed `snapshot-mark` entry, at which every member takes a snapshot. */
 export function takeSnapshot(s: State, mark: Index): void {
   s.lastMark = Math.max(s.lastMark, mark)
   s.out.emit({ type: 'take-snapshot', snapshot: metaOf(s, mark, '') })
 }
 
-/** A mark may lie before a fork. The snapshot then names the lineage of that time, since `bindingOf` takes it for the end of the line. */
+/**
+ * Returns the metadata for a snapshot at `index`. If the index lies before a fork, the metadata names the lineage of
+ * that time, as `bindingOf` expects.
+ */
 function metaOf({ lineage, log }: State, index: Index, root: string): SnapshotMeta {
   const binding = log.bindingAt(index)
   const owner = binding.line.at(-1) ?? (lineage as Lineage)
   return { lineage: owner, root, ...log.describe(index), ...snapshotFieldsOf(binding), terms: log.termsUpTo(index) }
 }
 
-/** The leader asks for a snapshot once the log has grown enough since the last, for how large the state is (th. 5.1.2). */
+/**
+ * Makes the leader append a `snapshot-mark` entry once the log has grown enough, relative to the size of the state
+ * (Raft thesis, 5.1.2).
+ */
 export function proposeMark(s: State): void {
   const { leading, log, options } = s
   if (
@@ -64,7 +79,7 @@ export function proposeMark(s: State): void {
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 
-/** `entries` and `bytes` have been committed since the last mark. */
+/** Whether the next snapshot is due, given the `entries` and `bytes` committed since the last one. */
 export function isSnapshotDue({ snapshotEntries, snapshotBytes }: Limits, last: LastSnapshot, entries: number, bytes: number): boolean {
   const times = (last.isPending ? PENDING_FACTOR : 1) * (1 + last.chunks / CHEAP_CHUNKS)
   return entries >= Math.max(times, last.chunks / CHUNKS_PER_INTERVAL) * snapshotEntries || bytes >= times * snapshotBytes
@@ -79,7 +94,7 @@ export function onSnapshotTaken(s: State, index: Index, root: string, chunks = 0
   else reportSnapshot(s)
 }
 
-/** Tells the leader (again, when it is a new one) the root of the newest own snapshot. */
+/** Reports the root hash of this member's latest snapshot to the leader. It is called again for each new leader. */
 export function reportSnapshot(s: State): void {
   const newest = s.taken.at(-1)
   if (newest === undefined) return
@@ -95,7 +110,7 @@ export function onSnapshotReport(s: State, peer: Peer, m: SnapshotReport): void 
   tallyRoots(s, m.mark, m.root)
 }
 
-/** Commits a root once a majority of the voters has reported the same for a mark. */
+/** Appends a `snapshot-root` entry once a majority of the voters has reported the same root hash for a snapshot. */
 function tallyRoots(s: State, mark: Index, root: string): void {
   const { leading } = s
   if (leading === undefined || leading.transfer !== undefined || mark <= (s.snapshot?.index ?? 0) || mark <= (leading.rooted ?? 0)) return
@@ -109,7 +124,7 @@ function tallyRoots(s: State, mark: Index, root: string): void {
   }
   const reported = [...counts.values()].reduce((sum, each) => sum + each, 0)
   if (reported === configuration.voters.length && Math.max(...counts.values()) < majorityOf(configuration)) {
-    s.halted = `the voters have ${counts.size} different states at ${mark}, and no majority has the same: the machine is not deterministic`
+    s.halted = `the voters have ${counts.size} different states at index ${mark}, and no majority agrees on one: the state machine is not deterministic`
     return s.out.emit({ type: 'fatal', reason: s.halted })
   }
   if ((counts.get(root) ?? 0) < majorityOf(configuration)) return
@@ -117,7 +132,10 @@ function tallyRoots(s: State, mark: Index, root: string): void {
   appendOwn(s, { kind: 'snapshot-root', mark, root })
 }
 
-/** A committed root: the snapshot may be served, and the log below it forgotten but for a tail. */
+/**
+ * Handles a committed root hash. If this member's snapshot matches, it becomes the settled snapshot and the log is
+ * pruned. Otherwise the member has diverged.
+ */
 export function settleSnapshot(s: State, mark: Index, root: string): void {
   if (mark <= (s.snapshot?.index ?? 0)) return
   s.rooted = { mark, root }
@@ -126,7 +144,7 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
   const snapshot = s.taken[at] as SnapshotMeta
   s.taken.splice(0, at + 1)
   if (snapshot.root !== root) {
-    s.halted = `the state at ${mark} is not that of the majority`
+    s.halted = `this member's state at index ${mark} differs from the majority's`
     return s.out.emit({ type: 'diverged', index: mark, peerId: s.options.me.peerId })
   }
   s.snapshot = snapshot
@@ -135,7 +153,10 @@ export function settleSnapshot(s: State, mark: Index, root: string): void {
   pruneLog(s)
 }
 
-/** Keeps a tail behind the snapshot, and what those will need who are fetching one: else they would have to fetch the next. */
+/**
+ * Prunes the log up to the settled snapshot, except for a tail. It also retains the entries that followers need after
+ * the snapshot that they are fetching, so that they do not have to fetch another.
+ */
 export function pruneLog(s: State): void {
   const { tailEntries, tailBytes } = s.options.limits
   const limit = Math.min(s.snapshot?.index ?? 0, s.applied, s.stored)
@@ -147,7 +168,10 @@ export function pruneLog(s: State): void {
   s.out.emit({ type: 'prune', upTo })
 }
 
-/** The oldest snapshot that a member is fetching, as far back as is kept for its sake. */
+/**
+ * Returns the index of the oldest snapshot that a follower is fetching, ignoring snapshots that are too old to retain
+ * the log for.
+ */
 function neededByFetchers({ peers, log, commit, options }: State): Index {
   const { tailEntries, tailBytes } = options.limits
   let needed = Number.POSITIVE_INFINITY

@@ -12,65 +12,68 @@ import type { Absence, Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'
 
-/** What only a leader has. */
+/** The state that exists only while this member is the leader. */
 export interface Leadership {
   readonly since: number
-  /** The no-op (or founding entry) that opened the term. */
+  /** Index of the `no-op` or `founding` entry that opened the term. */
   readonly start: Index
-  /** Hands over: to whom, and when it gives up. */
+  /** The leadership transfer in progress: its target, its deadline, and whether `timeout-now` has been sent. */
   transfer: { readonly to: PeerId; readonly until: number; sent: boolean } | undefined
   heartbeatAt: number
-  /** Sessions of which a proposal was refused, and which have not begun again. */
+  /** Client sessions that are blocked after a refused proposal, until one of their proposals has the `again` flag. */
   readonly refusing: Set<string>
-  /** Sessions that the log has opened; undefined until something is proposed. */
+  /** The client sessions that the log has opened. Built on the first proposal of the term. */
   openings?: SessionOpenings
-  /** Roots that members have reported for a mark. */
+  /** The latest snapshot root hash that each voter has reported. */
   readonly reports: Map<PeerId, { readonly mark: Index; readonly root: string }>
-  /** The newest mark whose root has been appended. */
+  /** Index of the latest snapshot for which this leader has appended a `snapshot-root` entry. */
   rooted?: Index
-  /** When it last offered to hand over to a member that should decide without it. */
+  /** When this leader last started a transfer on its own, because its store stalled or it should not be a voter. */
   offeredAt?: number
-  /** Whether it has appended the entry at which stamps begin. */
+  /** Whether this leader has appended the entry from which the state machine keeps stamps. */
   hasBegunStamps?: boolean
 }
 
-/** Where a write ends, until it is durable. */
+/** A write that the store has not completed yet. `last` is the last log index that it covers. */
 export interface PendingWrite {
   readonly write: number
   last: Index
-  /** When it was requested. */
+  /** When the write was issued. */
   readonly at: number
 }
 
-/** The whole state of a core. Owned by one core; only the functions beside it change it, within a step. */
+/** The complete state of a core. Only the functions in `logic/` change it, and only during a step. */
 export interface State {
-  /** Of these only the preference may change. */
+  /** The core's options. Only `preference` can change. */
   options: CoreOptions
   readonly prng: Prng
   readonly out: EffectCollector
   readonly log: Log
-  /** Ticked ms. */
+  /**
+   * The core's clock in ms, to which all times in the state refer. Each tick advances it by at most one heartbeat
+   * interval, so it runs slower than real time when ticks are rare.
+   */
   now: number
   lineage: Lineage | undefined
   term: Term
   vote: MemberId | undefined
   role: Role
   leader: PeerId | undefined
-  /** When a leader was last heard, or when this node last had reason to wait for one. */
+  /** Start of the election timer: the last contact with a leader, or the last reset of the timer. */
   lastContactAt: number
-  /** How long it waits this time. */
+  /** Time after `lastContactAt` at which this member campaigns, in ms. */
   randomizedElectionTimeout: number
-  /** The connection to the leader broke: so many times this member may still stand without waiting for long. */
+  /** Remaining election attempts with a short timeout, after the connection to the leader broke. */
   fastElectionsLeft: number
-  /** Durable up to here. */
+  /** Highest log index that is durable in this member's store. */
   stored: Index
   readonly writes: PendingWrite[]
-  /** Whether a hanging write has been reported. */
+  /** Whether a stalled write has been reported. */
   isStoreStalled: boolean
-  /** The newest write that has been asked for. */
+  /** Number of the latest write that was issued. */
   lastWrite: number
   commit: Index
-  /** Handed to the machine. */
+  /** Highest log index that has been passed to the state machine. */
   applying: Index
   applied: Index
   leading: Leadership | undefined
@@ -81,39 +84,39 @@ export interface State {
   mustSendAbsences: boolean
   vacancy: Vacancy | undefined
   readonly reads: ReadState
-  /** The settled snapshot, which is the boundary of what may be pruned. */
+  /** The settled snapshot: the latest one whose root hash is committed. The log can be pruned up to its index. */
   snapshot: SnapshotMeta | undefined
-  /** Own snapshots under no root yet, oldest first. */
+  /** Local snapshots whose root hash is not committed yet, oldest first. */
   readonly taken: SnapshotMeta[]
-  /** The newest committed root. */
+  /** The latest committed snapshot root hash. */
   rooted: { readonly mark: Index; readonly root: string } | undefined
   installing: SnapshotMeta | undefined
   lastMark: Index
-  /** Of the newest own snapshot. */
+  /** Number of chunks in the latest local snapshot. */
   chunks: number
   divergenceCheck: DivergenceCheck | undefined
   bootstrap: BootstrapState
   recovery: RecoveryState
   merge: MergeState
-  /** Undefined until the driver has reported it. */
+  /** What this member could bring into a merge. Undefined until the driver has reported it. */
   holdings: Holdings | undefined
-  /** The history has committed its end, and this member still has all of it. */
+  /** Set once this lineage has committed its `yield` entry, until the member moves to another lineage. */
   ended: EndedLineage | undefined
-  /** Leaving: since when. */
+  /** When this member started to leave the group, or undefined if it is not leaving. */
   closing: number | undefined
   /** Whether the leader has confirmed that this member may leave. */
   isReleased: boolean
-  /** Messages that were dropped: of another life, or of somebody who claims to lead and does not. */
+  /** Number of dropped messages, such as those from a stale incarnation or from a false leader. */
   ignored: number
-  /** Nothing is done any more, and why. */
+  /** The reason why the core has halted. A halted core ignores all events. */
   halted: string | undefined
-  /** As of the last tick: how long ago each bond was alive. */
+  /** For each peer, the milliseconds since its bond was last active, as of the last tick. */
   heard: ReadonlyMap<PeerId, number> | undefined
-  /** Nothing happens, and all have agreed that bonds speak for members. */
+  /** Whether the group is quiescent, so that activity on bonds replaces heartbeats. See `quiescence.ts`. */
   isQuiescent: boolean
-  /** What this node says of itself has changed. */
+  /** Whether the content of this member's `hello` message has changed and must be sent again. */
   mustSendHello: boolean
-  /** A step has changed what followers should have. */
+  /** Whether this step has produced entries or a commit index that followers must receive. */
   mustReplicate: boolean
 }
 
@@ -134,36 +137,44 @@ export function hasQuorumOf({ options, peers }: State, holds: (peer: Peer) => bo
   return count >= options.quorum
 }
 
-/** Whether this bonded peer is the very voter that the configuration names. */
+/** Whether this exact incarnation of the peer is a voter in the latest configuration. */
 export function isVoterPeer(s: State, peer: Peer): boolean {
   return isVoter(s.log.configuration, peer.id)
 }
 
-/** The voters as they were before recent removals. Every member tracks this, since any of them may be the next leader. */
+/**
+ * The voter seats to refill after recent removals. Every member tracks this, since any of them may be the next leader.
+ */
 export interface Vacancy {
   /** Number of voters to restore: odd, and at least three. */
   readonly places: number
-  /** Places that were held by durable voters. */
+  /** Number of seats that were held by durable voters. */
   readonly disks: number
-  /** Time left, ms. Counted in real time, since ticked time slows down in an idle group. */
+  /**
+   * Milliseconds until the vacancy expires. Counted in real time, since the core's clock runs slowly in a quiescent
+   * group.
+   */
   left: number
 }
 
-/** Two members have found that their logs differ below a committed index: now every voter says what it has. */
+/** A poll of all voters' log hashes, started when two members find that their logs differ at a committed index. */
 export interface DivergenceCheck {
   readonly index: Index
   readonly at: number
-  /** The running hash at `index`, by voter. */
+  /** Each voter's running log hash at `index`. */
   readonly hashes: Map<PeerId, number>
 }
 
-/** Reads of other members that share a round. */
+/** A follower's request for a read index. */
 export interface RemoteRead {
   readonly peerId: PeerId
   readonly ticket: number
 }
 
-/** One question to a majority: do I still lead? All reads that waited when it was asked share it (th. 6.4). */
+/**
+ * One ReadIndex round, in which a majority confirms that this member is still the leader. All reads that were waiting
+ * at its start share it (Raft thesis, 6.4).
+ */
 interface ReadRound {
   readonly number: number
   readonly index: Index
@@ -171,7 +182,10 @@ interface ReadRound {
   readonly remote: readonly RemoteRead[]
 }
 
-/** Where strong reads stand: `waiting` → (`round` here, or `asked` of the leader) → `positioned` → applied: ready. */
+/**
+ * The pending linearizable reads. A read starts in `waiting`, then joins a `round` on the leader or is `asked` of the
+ * leader on a follower. With its read index it moves to `positioned`, and is released once that index is applied.
+ */
 export interface ReadState {
   waiting: number[]
   waitingRemote: RemoteRead[]

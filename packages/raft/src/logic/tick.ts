@@ -18,10 +18,16 @@ import { becomeFollower, setLeader } from './role.ts'
 import { proposeMark } from './snapshot.ts'
 import { hasQuorumOf, isVoterPeer, type Leadership, type State } from './state.ts'
 
-/** Appends replace heartbeats for at most this many intervals, since only a heartbeat compares the hashes of the logs. */
+/**
+ * Appends can replace heartbeats for at most this many intervals, because only heartbeats carry the log hash that
+ * detects divergence.
+ */
 const MAX_INTERVALS = 4
 
-/** Time passes. A node that stood still for long has not been left alone for long. */
+/**
+ * Advances the clock and runs all timers. The clock advances by at most one heartbeat interval, so that a pause of this
+ * process does not make its peers look dead.
+ */
 export function onTick(s: State, elapsed: number, heard: ReadonlyMap<PeerId, number> | undefined): void {
   s.now += Math.min(elapsed, s.options.timing.heartbeatInterval)
   ageVacancy(s, elapsed)
@@ -47,7 +53,10 @@ function tickLeader(s: State, leading: Leadership): void {
   reviewMembership(s)
 }
 
-/** Appends that every follower receives and acknowledges do what a heartbeat would, unless a read or a change of voters waits for one. */
+/**
+ * Whether the leader must send heartbeats now. It skips them while all followers acknowledge appends, unless a read or
+ * a configuration change needs one.
+ */
 function isHeartbeatDue(s: State, leading: Leadership): boolean {
   const { heartbeatInterval } = s.options.timing
   const elapsed = s.now - leading.heartbeatAt
@@ -65,7 +74,10 @@ function tickFollower(s: State): void {
   if (silence >= s.randomizedElectionTimeout && canCampaign(s)) preCampaign(s)
 }
 
-/** Whether a majority, and `quorum` members, have been heard within an election timeout (th. 6.2). */
+/**
+ * Whether the leader has had contact with a majority of the voters, and with `quorum` members, within an election
+ * timeout (CheckQuorum; Raft thesis, 6.2).
+ */
 function hasQuorum(s: State, leading: Leadership): boolean {
   const { electionTimeout } = s.options.timing
   if (s.now - leading.since < electionTimeout) return true

@@ -1,21 +1,27 @@
 import type { PeerId, UniqueId } from '@mosaik/core'
 
-/** The position of a log entry, of whatever kind. The first has 1; 0 means none. */
+/** The position of an entry in the log. The first entry has index 1, and 0 means no entry. */
 export type Index = number
 /** Raft's logical time: at most one leader in each term of a lineage. */
 export type Term = number
-/** Names one history: everything that follows from one founding entry. */
+/**
+ * The id of a lineage: one continuous log of a group. A group has several lineages when its members start or recover
+ * separately, until these merge.
+ */
 export type LineageId = UniqueId
 
-/** A position in a log, and whose term wrote what is there. */
+/** A position in a log: the index and term of an entry. */
 export interface Cursor {
   readonly term: Term
   readonly index: Index
 }
 
-/** One life of a node in a group: whoever has forgotten what it acknowledged comes back as another member. */
+/**
+ * One incarnation of a node in a group. A node that has lost state that it acknowledged must rejoin as a new
+ * incarnation.
+ */
 export interface MemberId {
   readonly peerId: PeerId
-  /** 16 hex digits, drawn at random unless a durable store restores it. */
+  /** A random id of 16 hex digits. A durable store preserves it across restarts. */
   readonly incarnation: string
 }

@@ -1,7 +1,7 @@
 import { assert } from '@mosaik/core'
 import type { State } from './state.ts'
 
-/** What holds after every step, whatever happened. Throws `ERR_ASSERTION` with the inequality that does not. */
+/** Checks the invariants that hold after every step. Throws `ERR_ASSERTION`, naming the invariant that is violated. */
 export function validate(s: Readonly<State>): void {
   const { log, commit, applied, applying, stored } = s
   const at = `term ${s.term}, role ${s.role}`
@@ -13,8 +13,8 @@ export function validate(s: Readonly<State>): void {
   assert(log.lastTerm <= s.term, `last term ${log.lastTerm} ≤ term (${at})`)
   assert(log.configurationIndex <= log.lastIndex, `configuration ${log.configurationIndex} ≤ last ${log.lastIndex} (${at})`)
   assert(log.yieldIndex === undefined || commit <= log.yieldIndex, `committed ${commit} ≤ yield (${at})`)
-  assert((s.role === 'leader') === (s.leading !== undefined), `only a leader leads (${at})`)
-  assert(s.role !== 'leader' || s.leader === s.options.me.peerId, `a leader follows itself (${at})`)
+  assert((s.role === 'leader') === (s.leading !== undefined), `only a leader has leadership state (${at})`)
+  assert(s.role !== 'leader' || s.leader === s.options.me.peerId, `a leader names itself as the leader (${at})`)
   assert(s.lineage !== undefined || (s.role === 'follower' && log.lastIndex === 0), `without a lineage there is no log and no role (${at})`)
   let previous = 0
   for (const write of s.writes) {
@@ -23,7 +23,7 @@ export function validate(s: Readonly<State>): void {
   }
   for (const [peerId, { progress }] of s.peers) {
     if (progress === undefined) continue
-    assert(s.leading !== undefined, `only a leader feeds ${peerId} (${at})`)
+    assert(s.leading !== undefined, `only a leader replicates to ${peerId} (${at})`)
     assert(progress.match < progress.next, `match ${progress.match} < next ${progress.next} of ${peerId} (${at})`)
     assert(progress.match <= log.lastIndex, `match ${progress.match} of ${peerId} ≤ last ${log.lastIndex} (${at})`)
     assert(progress.inFlight <= s.options.limits.window, `${peerId} has at most a window in flight (${at})`)

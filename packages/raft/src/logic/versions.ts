@@ -11,8 +11,8 @@ export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = f
 }
 
 /**
- * Whether every voter of the newest configuration knows `version`. Only then may a kind of entry, command or reply be used that is new in
- * it. A voter without a bond counts as one of version 1: it may return with an earlier program.
+ * Whether every voter supports protocol `version`. Only then may the group use an entry kind, command or reply that is
+ * new in that version. A voter without a bond counts as version 1, because it may return running older software.
  */
 export function everyVoterKnows(s: State, version: number): boolean {
   const { me } = s.options
@@ -24,8 +24,8 @@ export function everyVoterKnows(s: State, version: number): boolean {
 }
 
 /**
- * Whether no voter that is here is too old for `version`. Enough for what follows a merge, before which every voter knew it: the store of one
- * that is away opens with no earlier program.
+ * Whether no bonded voter is older than protocol `version`. This weaker check is enough after a merge: every voter
+ * supported the version before the merge, and older software cannot open an absent voter's store.
  */
 export function noVoterLacks(s: State, version: number): boolean {
   return s.log.configuration.voters.every((voter) => {
@@ -34,8 +34,11 @@ export function noVoterLacks(s: State, version: number): boolean {
   })
 }
 
-/** From this version on members merge histories without losing what either holds. */
+/** The first protocol version that merges lineages without losing the commands of either. */
 export const MERGE_VERSION = 2
 
-/** From this version on members keep stamps and merge states. */
+/**
+ * The first protocol version that keeps stamps and merges states. It also added absence reports and departure
+ * responses.
+ */
 export const STAMPS_VERSION = 3

@@ -1,4 +1,4 @@
-/** Insertions between two copies: this many, plus `INSERTIONS_PER_ENTRY` for each entry. */
+/** The map is copied after this many insertions, plus `INSERTIONS_PER_ENTRY` for each entry that it holds. */
 const MIN_INSERTIONS = 1_024
 const INSERTIONS_PER_ENTRY = 4
 

@@ -5,43 +5,47 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { sectionOf } from './chunks.ts'
 import { count, flag, listOf, malformed, optional, toCanonical, record, type Shape, text, UnsupportedError } from './shape.ts'
 
-// The annex of a snapshot holds what merges need. It is not under the snapshot's root, so members of earlier versions compute the same root.
+// The annex of a snapshot holds the metadata that merging states requires. The snapshot's root hash does not cover it,
+// so members of older versions compute the same root.
 
-/** The sections of an annex follow those of the state. `CONTRIBUTION` is only stored, and never sent. */
+/** Section numbers of the annex, which follow those of the state. `CONTRIBUTION` is only stored, never sent. */
 const [COVERAGE, STAMPS, STAGED, CONTRIBUTION] = [2, 3, 4, 5]
 const RANGES_PER_RECORD = 1_024
 const MAX_IDS = 1_024
 const KEY_BYTES = 4
 const EMPTY: SnapshotSource = { count: 0, items: () => [] }
 
-/** A state in the form in which it is contributed. */
+/** A state, encoded as the records in which it is contributed to another lineage. */
 export interface Records {
-  /** Records of `encodeCoverage`. */
+  /** The state's coverage, as encoded by `encodeCoverage`. */
   readonly coverage: readonly Uint8Array[]
-  /** Records of the machine. */
+  /** The records that the state machine has produced. */
   readonly entries: Iterable<Uint8Array>
 }
 
-/** The pieces of a contribution that have arrived. */
+/** The pieces of a contribution that have been received, but not yet merged. */
 export interface Staged extends Records {
   readonly id: string
   readonly entries: readonly Uint8Array[]
 }
 
-/** A state of this member that its lineage has not merged yet. */
+/** A state that this member has brought from another lineage, and that its current lineage has not merged yet. */
 export interface Contribution extends Records {
-  /** The same on all members that hold the same state. */
+  /** Id of the contribution. It is the same on all members that hold the same state. */
   readonly id: string
-  /** Names of the ended lineages whose writes it holds. */
+  /** Names of the ended lineages whose writes the state contains. */
   readonly lineages: readonly string[]
-  /** The entry that changed the state last, if the state is that of one log. */
+  /** The entry that last changed the state. Absent unless the state comes from a single log. */
   readonly lastWrite?: BatchName
 }
 
-/** `Stamps` is a view of the machine's stamps, or the items of one. */
+/**
+ * The merge metadata of a snapshot. `Stamps` is either a view of the state machine's stamps, or a list of received
+ * items.
+ */
 export interface Annex<Stamps> {
   readonly coverage: readonly StampRange[]
-  /** Undefined for a machine that does not merge states. */
+  /** The state machine's stamps, or undefined if it does not merge states. */
   readonly stamps: Stamps | undefined
   readonly staged: readonly Staged[]
   /** Ids of the latest contributions that were merged, oldest first. */
@@ -80,7 +84,7 @@ export function encodeCoverage(ranges: readonly StampRange[]): Uint8Array[] {
   return Array.from({ length: recordsOf(ranges) }, (_, number) => coverageRecord(ranges, number))
 }
 
-/** Throws `ERR_PROTOCOL`. */
+/** Decodes one record of `encodeCoverage`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeCoverage(bytes: Uint8Array): readonly StampRange[] {
   return rangesShape(decodeCanonical(bytes), 'coverage')
 }
@@ -94,7 +98,7 @@ function coverageRecord(ranges: readonly StampRange[], number: number): Uint8Arr
   return canonical(some.map(({ session, from, to, usedAt }) => [session, from, to - from, usedAt]))
 }
 
-/** Returns the sections of an annex for a `Chunker`, with empty ones in place of the state's. */
+/** Returns the sections of an annex for a `Chunker`. The sections of the state itself are left empty. */
 export function annexSections(annex: AnnexView | undefined, contributions: readonly Contribution[] = []): readonly SnapshotSource[] {
   const own = contributions.length === 0 ? EMPTY : contributionSource(contributions)
   if (annex === undefined) return [EMPTY, EMPTY, EMPTY, EMPTY, EMPTY, own]
@@ -106,7 +110,7 @@ export function annexSections(annex: AnnexView | undefined, contributions: reado
   return [EMPTY, EMPTY, covered, stamps ?? EMPTY, numbered(pieces.length, (number) => pieces[number] as Uint8Array), own]
 }
 
-/** A section whose keys are the numbers from 0 on. */
+/** Returns a section whose keys are consecutive numbers, starting at 0. */
 function numbered(length: number, valueAt: (number: number) => Uint8Array): SnapshotSource {
   return {
     count: length,
@@ -116,7 +120,10 @@ function numbered(length: number, valueAt: (number: number) => Uint8Array): Snap
   }
 }
 
-/** A section that is only ever read from its beginning, so that its length need not be known. A key begins with its contribution's number. */
+/**
+ * Returns the section that holds contributions. It is only ever read from the start, so its length need not be known.
+ * Each key begins with the number of its contribution.
+ */
 function contributionSource(contributions: readonly Contribution[]): SnapshotSource {
   return {
     count: Number.NaN,
@@ -141,7 +148,7 @@ export function isAnnexChunk(chunk: Uint8Array): boolean {
   return sectionOf(chunk) >= COVERAGE && sectionOf(chunk) <= CONTRIBUTION
 }
 
-/** Builds an annex from its items. Its methods throw `ERR_PROTOCOL`. */
+/** Rebuilds an annex from its items. Its methods throw `ERR_PROTOCOL` for malformed input. */
 export class AnnexReceiver {
   #head: Head | undefined
   readonly #coverage: StampRange[] = []
@@ -161,14 +168,14 @@ export class AnnexReceiver {
     }
   }
 
-  /** Returns undefined if no annex was added. */
+  /** Returns the annex, or undefined if none of its items were added. */
   annex(): ReceivedAnnex | undefined {
     if (this.#head === undefined) return undefined
     const { hasStamps, merged } = this.#head
     let at = 0
     const take = (length: number): Uint8Array[] => this.#pieces.slice(at, (at += length))
     const staged = this.#head.staged.map(({ id, coverage, entries }) => ({ id, coverage: take(coverage), entries: take(entries) }))
-    if (at !== this.#pieces.length) throw malformed('annex: the number of its pieces')
+    if (at !== this.#pieces.length) throw malformed('annex: the number of pieces does not match its header')
     return { coverage: this.#coverage, stamps: hasStamps ? this.#stamps : undefined, staged, merged }
   }
 

@@ -3,10 +3,10 @@ import { MosaikError } from '@mosaik/core'
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const SMALLEST = 128
 const CACHE_SLOTS = 2048
-/** The cached strings end with random bytes, so the hash covers only that many. */
+/** Number of trailing bytes that the cache hashes. The cached strings end in random bytes, so these are enough. */
 const HASHED_BYTES = 8
 const WORD = 2 ** 32
-/** Characters that could forge or hide lines where the text is printed. */
+/** Matches the characters that could forge or hide lines when the text is printed. */
 // eslint-disable-next-line no-control-regex -- control characters are what is looked for
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 
@@ -17,13 +17,13 @@ export function unpooledCopy(bytes: Uint8Array): Buffer {
   return copy
 }
 
-/** Writes one frame, part by part. With its `size` known, in one piece of memory. */
+/** Writes a frame field by field. If `size` is large enough, the frame needs only one allocation. */
 export class FieldWriter {
-  // not cleared, and small ones from a shared pool: only what has been written is given away
+  // The buffer is uninitialised, and a small one comes from Node's shared pool. `done` exposes only the written part.
   #memory: Buffer
   #end = 0
 
-  /** A frame that is kept for long needs an `allocate` that does not use the shared pool, and its exact `size`. */
+  /** For a long-lived frame, pass its exact `size` and an `allocate` function that bypasses Node's shared pool. */
   constructor(kind: number, size: number = SMALLEST, allocate: (size: number) => Buffer = Buffer.allocUnsafe) {
     this.#memory = allocate(size)
     this.u8(kind)
@@ -54,15 +54,15 @@ export class FieldWriter {
     return this.u32(Number(value >> 32n)).u32(Number(value & 0xffff_ffffn))
   }
 
-  /** A safe integer that is not negative, in eight bytes. */
+  /** Writes a non-negative safe integer as eight bytes. */
   count(value: number): this {
     return this.u32(Math.floor(value / WORD)).u32(value % WORD)
   }
 
-  /** `length` as `Buffer.byteLength` says. */
+  /** Writes a string as UTF-8. `length` must be its `Buffer.byteLength`. */
   text(value: string, length: number): this {
     this.#room(length)
-    // A call into Node costs more than copying a short ASCII text here.
+    // For a short ASCII string, this loop is faster than a call into Node.
     if (length !== value.length) this.#memory.write(value, this.#end, length)
     else for (let i = 0; i < length; i++) this.#memory[this.#end + i] = value.charCodeAt(i)
     this.#end += length
@@ -94,10 +94,13 @@ export class FieldWriter {
   }
 }
 
-/** Values of short byte strings that recur in many frames, such as the names of sessions. A newer string replaces one with the same hash. */
+/**
+ * Caches the decoded values of short byte strings that recur in many frames, such as session names. A new string evicts
+ * an older one with the same hash.
+ */
 export class DecodeCache<T> {
   readonly slots: ({ readonly bytes: Uint8Array; readonly value: T } | undefined)[] = new Array<undefined>(CACHE_SLOTS).fill(undefined)
-  /** Reads exactly `length` bytes. */
+  /** Decodes a value on a cache miss. It must read exactly `length` bytes. */
   readonly decode: (reader: FieldReader, length: number) => T
 
   constructor(decode: (reader: FieldReader, length: number) => T) {
@@ -105,7 +108,10 @@ export class DecodeCache<T> {
   }
 }
 
-/** Reads one frame, part by part, behind its kind. Every method throws `ERR_PROTOCOL` for what is not there. */
+/**
+ * Reads a frame field by field, starting after its kind byte. Every method throws `ERR_PROTOCOL` if the frame is too
+ * short or malformed.
+ */
 export class FieldReader {
   readonly #bytes: Uint8Array
   readonly #type: string
@@ -126,7 +132,7 @@ export class FieldReader {
 
   flag(): boolean {
     const value = this.u8()
-    if (value > 1) throw this.#violation(`has the flag ${value}`)
+    if (value > 1) throw this.#violation(`has a flag of ${value}, which must be 0 or 1`)
     return value === 1
   }
 
@@ -141,12 +147,12 @@ export class FieldReader {
     return (BigInt(this.u32()) << 32n) | BigInt(this.u32())
   }
 
-  /** Eight bytes as a number, which is not exact above the safe integers. */
+  /** Reads eight bytes as a number. The result is inexact beyond `Number.MAX_SAFE_INTEGER`. */
   count(): number {
     return this.u32() * WORD + this.u32()
   }
 
-  /** Shares memory with the frame. */
+  /** Returns the next `length` bytes as a view of the frame. */
   bytes(length: number): Uint8Array {
     const at = this.#take(length)
     return this.#bytes.subarray(at, at + length)
@@ -156,14 +162,14 @@ export class FieldReader {
     this.#take(length)
   }
 
-  /** What is left, which may be so much. Shares memory with the frame. */
+  /** Returns the remaining bytes as a view of the frame. Throws if there are more than `max`. */
   rest(max: number): Uint8Array {
-    if (this.left > max) throw this.#violation(`has ${this.left} bytes at its end; ${max} are allowed`)
+    if (this.left > max) throw this.#violation(`has ${this.left} bytes of payload; at most ${max} are allowed`)
     return this.bytes(this.left)
   }
 
   text(length: number, max: number): string {
-    if (length > max) throw this.#violation(`has a text of ${length} bytes; ${max} are allowed`)
+    if (length > max) throw this.#violation(`has a text of ${length} bytes; at most ${max} are allowed`)
     const bytes = this.bytes(length)
     try {
       return decoder.decode(bytes).replace(CONTROLS, ' ')

@@ -3,23 +3,26 @@ import { MosaikError } from '@mosaik/core'
 import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { malformed } from './shape.ts'
 
-/** Largest chunk of a state: what is encoded, hashed, sent or installed at a time. */
+/** Maximum size of a snapshot chunk in bytes. A state is encoded, hashed, sent and installed one chunk at a time. */
 export const MAX_CHUNK_BYTES: number = 256 * 1024
 const HEAD_BYTES = 1
-/** Lengths of the key and the value. */
+/** Size of an item's header, which holds the lengths of its key and value. */
 const RECORD_BYTES = 8
 const MAX_RECORD_BYTES = 2 ** 32 - 1
-/** Set in the head of a chunk that is a piece of an item too large for one. */
+/** Flag in a chunk's first byte: the chunk holds part of an item that is too large for one chunk. */
 const PIECE = 0x80
-/** A chunk that begins with a larger item is not packed by its source, since that encodes the first item three times. */
+/**
+ * If a chunk's first item is larger than this, the source's `packItems` is not used, since it would encode that item
+ * three times.
+ */
 const MAX_PACKED_BYTES = 2_048
 
-/** Where a chunk begins: enough to make it again. */
+/** The position in the state at which a chunk starts. It is enough to recreate the chunk. */
 export interface ChunkStart {
   readonly section: number
-  /** Of the first item, a copy; undefined: at the first of all. */
+  /** A copy of the first item's key, or undefined for the start of the section. */
   readonly key: Uint8Array | undefined
-  /** Bytes of that item that are in chunks before. */
+  /** Number of bytes of that item that are in earlier chunks. */
   readonly offset: number
 }
 
@@ -34,11 +37,11 @@ const BEGINNING: ChunkStart = { section: 0, key: undefined, offset: 0 }
 let packing: Buffer | undefined
 
 /**
- * Cuts a state into chunks: its sections one after the other, each a list of items. Where it cuts depends on the items and `maxItems`
- * alone, so it is the same on every member, and the same when it begins anew at the start of any chunk.
+ * Splits a state into chunks, section by section. The chunk boundaries depend only on the items and `maxItems`. They
+ * are therefore the same on every member, and when chunking resumes at the start of any chunk.
  *
- * A chunk is a head (the section, u8) and items: length of the key u32, length of the value u32, key, value. An item that does
- * not fit into a chunk alone is cut by bytes; the heads of its chunks have the highest bit set.
+ * A chunk is a header (the section number, u8) followed by items: key length u32, value length u32, key, value. An item
+ * that is too large for one chunk is split over several, whose headers have the highest bit set.
  */
 export class Chunker {
   readonly #sections: readonly SnapshotSource[]
@@ -46,7 +49,7 @@ export class Chunker {
   #section: number
   #items: Iterator<SnapshotItem>
   #item: SnapshotItem | undefined
-  /** Of the item that is being cut. */
+  /** Number of bytes of the current oversized item that earlier chunks hold. */
   #offset: number
   #last: Uint8Array | undefined
 
@@ -59,7 +62,7 @@ export class Chunker {
     this.#item = this.#pull()
   }
 
-  /** Undefined at the end. Throws `ERR_GROUP_FAILED` for items out of order. */
+  /** Returns the next chunk, or undefined at the end. Throws `ERR_GROUP_FAILED` if the items are not sorted by key. */
   next(): Chunk | undefined {
     while (this.#item === undefined) {
       if (this.#section >= this.#sections.length - 1) return undefined
@@ -74,7 +77,7 @@ export class Chunker {
     return { start, bytes: (size <= MAX_PACKED_BYTES ? this.#packed(start.key) : undefined) ?? this.#whole() }
   }
 
-  /** Like `#whole`. Returns undefined if the source has no `packItems`. */
+  /** Like `#whole`, but lets the source encode its items itself. Returns undefined if the source has no `packItems`. */
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource
     if (source.packItems === undefined) return undefined
@@ -137,55 +140,57 @@ export class Chunker {
     if (next.done === true) return undefined
     const [key] = next.value
     if (this.#last !== undefined && !isBelow(this.#last, key)) {
-      throw new MosaikError('ERR_GROUP_FAILED', 'the state machine gave the items of its snapshot out of order')
+      throw new MosaikError('ERR_GROUP_FAILED', 'the state machine returned snapshot items out of order; their keys must ascend')
     }
     this.#last = key
     return next.value
   }
 }
 
-/** Takes chunks in their order, and gives the items. */
+/** Reassembles the items of a state from its chunks, which must be passed in order. */
 export class Unchunker {
-  /** Where each chunk so far began. */
+  /** The start position of each chunk read so far. */
   readonly starts: ChunkStart[] = []
-  /** The item whose pieces are coming. */
+  /** The oversized item that is being reassembled. */
   #record: Uint8Array | undefined
   #filled = 0
 
-  /** Throws `ERR_PROTOCOL`. The items share memory with the chunk. */
+  /**
+   * Returns the complete items in a chunk, which share memory with it. Throws `ERR_PROTOCOL` if the chunk is malformed.
+   */
   read(chunk: Uint8Array): { readonly section: number; readonly items: readonly SnapshotItem[] } {
     const head = chunk[0]
     if (head === undefined) throw malformed('chunk: empty')
     const section = head & ~PIECE
     const body = chunk.subarray(HEAD_BYTES)
     if (head !== section) return { section, items: this.#append(section, body) }
-    if (this.#record !== undefined) throw malformed('chunk: the item before is not complete')
+    if (this.#record !== undefined) throw malformed('chunk: the previous item is incomplete')
     const items = readRecords(body)
     this.starts.push({ section, key: copyOf(items[0]), offset: 0 })
     return { section, items }
   }
 
-  /** Throws `ERR_PROTOCOL` when an item is not complete. */
+  /** Checks the end of the state. Throws `ERR_PROTOCOL` if the last item is incomplete. */
   end(): void {
-    if (this.#record !== undefined) throw malformed('chunk: the last item is not complete')
+    if (this.#record !== undefined) throw malformed('chunk: the last item is incomplete')
   }
 
   #append(section: number, piece: Uint8Array): readonly SnapshotItem[] {
     if (this.#record === undefined) {
-      if (piece.length < RECORD_BYTES) throw malformed('chunk: a piece without a head')
+      if (piece.length < RECORD_BYTES) throw malformed('chunk: the first piece of a split item has no header')
       const view = viewOf(piece)
       this.#record = new Uint8Array(RECORD_BYTES + view.getUint32(0) + view.getUint32(4))
       this.#filled = 0
     }
     const record = this.#record
-    if (this.#filled + piece.length > record.length) throw malformed('chunk: a piece too large')
+    if (this.#filled + piece.length > record.length) throw malformed('chunk: a piece extends beyond the end of its item')
     this.starts.push({ section, key: undefined, offset: this.#filled })
     record.set(piece, this.#filled)
     this.#filled += piece.length
     if (this.#filled < record.length) return []
     this.#record = undefined
     const items = readRecords(record)
-    // Only now is the key whole that all of its pieces begin at.
+    // The item's key is known only now, so fill it into the start positions of all its chunks.
     for (let i = this.starts.length - 1, offset = -1; offset !== 0; i--) {
       offset = (this.starts[i] as ChunkStart).offset
       this.starts[i] = { section, key: copyOf(items[0]), offset }
@@ -198,29 +203,29 @@ export function sectionOf([head = 0]: Uint8Array): number {
   return head & ~PIECE
 }
 
-/** By which chunks are verified. */
+/** Returns the SHA-256 hash with which a chunk is verified. */
 export function hashOf(bytes: Uint8Array): Uint8Array {
   return hash('sha256', bytes, 'buffer')
 }
 
-/** Of its key: the chunk that it came in is not held for it. */
+/** Returns a copy of an item's key, so that the key does not keep the whole chunk in memory. */
 function copyOf(item: SnapshotItem | undefined): Uint8Array | undefined {
   return item === undefined ? undefined : new Uint8Array(item[0])
 }
 
-/** Keys are short, and `Buffer.compare` takes longer to call than this loop takes to run. */
+/** Whether key `a` sorts before `b`. Keys are short, so this loop is faster than a call to `Buffer.compare`. */
 function isBelow(a: Uint8Array, b: Uint8Array): boolean {
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) if (a[i] !== b[i]) return (a[i] as number) < (b[i] as number)
   return a.length < b.length
 }
 
-/** Bytes that an item takes in a chunk. */
+/** Returns the size of an item in a chunk, in bytes. */
 export function recordSize([key, value]: SnapshotItem): number {
   return RECORD_BYTES + key.length + value.length
 }
 
-/** Returns the offset behind the item. */
+/** Writes an item at offset `at`, and returns the offset after it. */
 export function writeRecord(bytes: Buffer, at: number, [key, value]: SnapshotItem): number {
   bytes.writeUInt32BE(key.length, at)
   bytes.writeUInt32BE(value.length, at + 4)
@@ -233,10 +238,10 @@ function readRecords(bytes: Uint8Array): SnapshotItem[] {
   const view = viewOf(bytes)
   const items: SnapshotItem[] = []
   for (let at = 0; at < bytes.length;) {
-    if (at + RECORD_BYTES > bytes.length) throw malformed('chunk: an item is cut')
+    if (at + RECORD_BYTES > bytes.length) throw malformed('chunk: an item is truncated')
     const valueAt = at + RECORD_BYTES + view.getUint32(at)
     const end = valueAt + view.getUint32(at + 4)
-    if (end > bytes.length) throw malformed('chunk: an item is cut')
+    if (end > bytes.length) throw malformed('chunk: an item is truncated')
     items.push([bytes.subarray(at + RECORD_BYTES, valueAt), bytes.subarray(valueAt, end)])
     at = end
   }

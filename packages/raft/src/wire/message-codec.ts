@@ -27,11 +27,11 @@ import {
 } from './shape.ts'
 
 const PLAIN = 1
-/** Histories that a snapshot, or a claim, may name. */
+/** Maximum length of a list of lineages in a snapshot, a summary or an offer. */
 const MAX_LINEAGES = 64
-/** Terms whose beginning a snapshot may tell. */
+/** Maximum length of a list of term starts in a snapshot or an offer. */
 const MAX_TERMS = 4_096
-/** As many as a configuration has voters. */
+/** Maximum number of voters in an `absences` message, the same as in a configuration. */
 const MAX_ABSENT = 255
 const factsShape: Shape<LineageFacts> = record<LineageFacts>({
   id: uniqueIdShape,
@@ -77,7 +77,7 @@ const number: Shape<number> = (value, what) => {
   return value
 }
 
-/** An entry outside of an append: rare. */
+/** An entry in a `fetched` message. Appends use the faster encoding in `replication-codec.ts`. */
 const entryShape: Shape<Entry> = (value, what) => {
   const { index, term, data } = record<{ index: number; term: number; data: Uint8Array }>({ index: count, term: count, data: bytes })(
     value,
@@ -148,7 +148,7 @@ const envelopeShape: Shape<Envelope & { type: string; content: unknown }> = reco
   content: (value) => value,
 })
 
-/** Large messages go behind small ones: those that carry entries. */
+/** Whether a message carries entries. Such messages may be large, so they are sent at a lower priority. */
 export function isBulk(message: Message): boolean {
   return (message.type === 'append' && message.entries.length > 0) || message.type === 'fetched' || message.type === 'forward'
 }
@@ -168,7 +168,7 @@ function contentOf(message: Message, fields: object): CanonicalValue {
   return toCanonical({ previous: message.previous, entries })
 }
 
-/** As `decodeMessage`; undefined for a message that only a later version knows. */
+/** Like `decodeMessage`, but returns undefined for a message that only a later version understands. */
 export function readMessage(frame: Uint8Array): Message | undefined {
   try {
     return decodeMessage(frame)
@@ -178,7 +178,7 @@ export function readMessage(frame: Uint8Array): Message | undefined {
   }
 }
 
-/** Throws `ERR_PROTOCOL`, as `UnsupportedError` for what only a later version knows. Payloads share memory with the bytes. */
+/** Decodes a message. Throws `ERR_PROTOCOL`, as an `UnsupportedError` if only a later version understands it. */
 export function decodeMessage(frame: Uint8Array): Message {
   const kind = frame[0] ?? 0
   if (isReplicationKind(kind)) return decodeReplication(frame)

@@ -16,7 +16,10 @@ import { encodeEntryData, isTooLong, unsupportedKind, viewEntryData } from './en
 import { countAt, ENTRY_HEADER_BYTES, type ListLayout, setCount, viewRun } from './run-codec.ts'
 import { count, malformed } from './shape.ts'
 
-/** Messages that every command or read takes: by hand, at a tenth of what canonical CBOR costs. */
+/**
+ * Frame kinds of the messages that every command or read involves. They are encoded by hand, which costs a tenth of
+ * canonical CBOR.
+ */
 const KINDS = {
   append: 2, 'append-answer': 3, heartbeat: 4, 'heartbeat-answer': 5, read: 6, 'read-answer': 7, forward: 8, 'forward-answer': 9,
 } as const // prettier-ignore
@@ -24,22 +27,25 @@ export type ReplicationType = keyof typeof KINDS
 type Of<K extends ReplicationType> = Extract<MessageBody, { type: K }>
 
 const TYPES: readonly (ReplicationType | undefined)[] = [undefined, undefined, ...(Object.keys(KINDS) as ReplicationType[])]
-/** Entries in one frame, and proposals in one forward. */
+/** Maximum number of entries or proposals in one frame. */
 export const MAX_FRAME_ENTRIES = 65_536
 const INCARNATION_BYTES = 8
 const ID_BYTES = 32
 const NO_LINEAGE = '0'.repeat(2 * ID_BYTES)
-/** Kind, lineage, life, term. */
+/** Size of the frame header: kind, lineage, incarnation and term. */
 const HEADER_BYTES = 1 + ID_BYTES + INCARNATION_BYTES + 8
-/** Number, again, length. */
+/** Size of a proposal's prefix: id, `again` flag and length. */
 const PROPOSAL_HEADER_BYTES = 8 + 1 + 4
 
-/** The entries of a run have the same term. */
+/** The layout of the entries in an append. Entries form a run only if they have the same term. */
 const ENTRIES: ListLayout = {
   prefixBytes: ENTRY_HEADER_BYTES,
   continues: (frame, first, at) => countAt(frame, at) === countAt(frame, first),
 }
-/** The proposals of a run have consecutive ids, and only the first may say `again`. */
+/**
+ * The layout of forwarded proposals. They form a run only if their ids are consecutive and none but the first has the
+ * `again` flag.
+ */
 const PROPOSALS: ListLayout = {
   prefixBytes: PROPOSAL_HEADER_BYTES,
   continues: (frame, first, at, n) => countAt(frame, at) === countAt(frame, first) + n && frame.getUint8(at + 8) === 0,
@@ -51,7 +57,10 @@ const senders = new DecodeCache((from): Sender => {
   const id = idFromBytes(from.bytes(ID_BYTES))
   return { lineage: id === NO_LINEAGE ? undefined : id, incarnation: Buffer.from(from.bytes(INCARNATION_BYTES)).toString('hex') }
 })
-/** The encoded senders of this process, by incarnation. The table is emptied when it is full. */
+/**
+ * Cache of the encoded lineage and incarnation of this process's members, keyed by incarnation. It is cleared when it
+ * is full.
+ */
 const encodedSenders = new Map<string, { readonly lineage: Sender['lineage']; readonly bytes: Uint8Array }>()
 const MAX_ENCODED_SENDERS = 4_096
 
@@ -65,7 +74,7 @@ export function isReplicationKind(kind: number | undefined): boolean {
   return TYPES[kind ?? 0] !== undefined
 }
 
-/** Undefined: a message of another type. */
+/** Encodes a replication or read message. Returns undefined for any other type. */
 export function encodeReplication(message: Message): Uint8Array | undefined {
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- the shapes of message-codec.ts have the others, all of them
   switch (message.type) {
@@ -108,15 +117,18 @@ export function encodeReplication(message: Message): Uint8Array | undefined {
   }
 }
 
-/** Throws `ERR_PROTOCOL`. The message shares no memory with the frame. */
+/**
+ * Decodes a replication or read message, which shares no memory with the frame. Throws `ERR_PROTOCOL` if it is
+ * malformed.
+ */
 export function decodeReplication(frame: Uint8Array): Message {
   const type = TYPES[frame[0] ?? 0] as ReplicationType
-  // The entries of one frame are neighbours in one log, so they share one copy. A buffer for each is much slower.
+  // The entries of a frame are adjacent in the log, so they share one copy of it. A buffer per entry is much slower.
   const bytes = type === 'append' || type === 'forward' ? unpooledCopy(frame) : frame
   const from = new FieldReader(bytes, type)
   const { lineage, incarnation } = from.cached(ID_BYTES + INCARNATION_BYTES, senders)
   const term = position(from, type)
-  // What stands behind the content is of a later version.
+  // Trailing bytes are ignored, because a later version may append fields.
   const message = decodeContent(type, from, bytes) as Of<ReplicationType> & { -readonly [K in keyof Envelope]: Envelope[K] }
   message.lineage = lineage
   message.term = term
@@ -151,7 +163,10 @@ function encodeAppend(message: Envelope & AppendRequest): Uint8Array {
   return to.done()
 }
 
-/** Copies a run that has room for a header in front of each entry in one piece, and then writes the headers. */
+/**
+ * Copies a run into the frame with a single copy, then fills in the entry headers. The run must have a header-sized gap
+ * before each entry.
+ */
 function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void {
   const first = (bounds[0] as number) - ENTRY_HEADER_BYTES
   const copy = to.editable(new Uint8Array(memory.buffer, memory.byteOffset + first, (bounds.at(-1) as number) - first))
@@ -162,7 +177,7 @@ function copyRun(to: FieldWriter, term: Term, { memory, bounds }: RunData): void
   }
 }
 
-/** Returns how many entries a list has on the wire, and their size with a prefix in front of each. */
+/** Returns the number of entries that a list has on the wire, and their total size including a prefix for each. */
 function measure(list: readonly (Span | Proposal)[], prefixBytes: number): { readonly length: number; readonly size: number } {
   let [length, size] = [0, 0]
   for (const { data } of list) {
@@ -240,7 +255,7 @@ function decodeAppend(from: FieldReader, frame: Uint8Array): Of<'append'> {
   return { type, previous, entries, commit }
 }
 
-/** Reads the entries that form a run with `first`, which was read last. */
+/** Reads the following entries that form a run with `first`, the entry just read. Returns `first` if there are none. */
 function readRun(first: EntryData, from: FieldReader, frame: Uint8Array, more: number, layout: ListLayout): EntryData | RunData {
   if (more === 0) return first
   const end = frame.length - from.left
@@ -266,12 +281,12 @@ function decodeForward(from: FieldReader, frame: Uint8Array): ForwardRequest {
     const id = position(from, type)
     const again = from.flag()
     const bytes = from.bytes(from.u32())
-    // An entry that fits into this frame, but not into the leader's own, would end the leader.
-    if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes`)
+    // An entry that fits into this frame but not into the leader's append would make the leader fail.
+    if (isTooLong(bytes)) throw malformed(`forward: a proposal of ${bytes.length} bytes is too large`)
     const data = readRun(viewEntryData(bytes), from, frame, length - i - 1, PROPOSALS)
     const { kind } = data
     if (kind !== 'run' && kind !== 'commands' && kind !== 'session-open' && kind !== 'session-expire' && kind !== 'piece') {
-      throw malformed(`forward: members propose no ${kind}`)
+      throw malformed(`forward: only a leader may append an entry of kind ${kind}`)
     }
     proposals.push(again ? { id, data, again } : { id, data })
     i += entryCountOf(data)
@@ -293,7 +308,7 @@ function listOf<T>(from: FieldReader, what: string, item: () => T): T[] {
 
 function lengthOf(from: FieldReader, what: string): number {
   const length = from.u32()
-  if (length > MAX_FRAME_ENTRIES) throw malformed(`${what}: a list of ${length}`)
+  if (length > MAX_FRAME_ENTRIES) throw malformed(`${what}: a list of ${length} items is too long`)
   return length
 }
 

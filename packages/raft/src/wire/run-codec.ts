@@ -1,27 +1,31 @@
 import type { Caller, CommandsData, EntryData, RunData } from '../logic/entry.ts'
 import { COMMAND_HEADER_BYTES, COMMANDS, encodeEntryData, viewEntryData } from './entry-codec.ts'
 
-/** A larger entry joins no run: it gains nothing from one, and it is checked against the limits of size on its own. */
+/**
+ * Maximum size of an entry in a run. A larger one gains nothing from a run, and needs its own check against the size
+ * limits.
+ */
 const MAX_ENTRY_BYTES = 64 * 1024
 /** The fields of a single command's header that follow the session's name: number, low water, count of commands, and the command's length. */
 const TAIL_BYTES = 8 + 8 + 4 + COMMAND_HEADER_BYTES
-/** Term and length, in front of each entry of an append. */
+/** Size of the prefix of each entry in an append: term and length. */
 export const ENTRY_HEADER_BYTES: number = 8 + 4
-/** A larger batch gets a buffer of its own. */
+/** Maximum size of a batch in a shared buffer. A larger batch gets a buffer of its own. */
 const MAX_SHARED_BYTES = 4 * 1024
 const MAX_SLAB_BYTES = 32 * 1024
 
-/** How a frame lists its entries. */
+/** Describes the prefix that precedes each entry in a frame. */
 export interface ListLayout {
-  /** Length of the fields in front of each entry. The last four bytes are the entry's length. */
+  /** Size of the prefix in bytes. Its last four bytes are the entry's length. */
   readonly prefixBytes: number
   /** Whether the prefix at `at` allows its entry to be element `n` of a run that began with the prefix at `first`. */
   readonly continues: (frame: DataView, first: number, at: number, n: number) => boolean
 }
 
 /**
- * Returns the run that begins with `first`, which ends at offset `end` of a frame, and takes up to `more` entries after it. Returns `first` if no
- * entry continues it. A malformed entry only ends the run, so the caller finds it next and refuses it.
+ * Returns the run that starts with entry `first`, which ends at offset `end` of the frame, and includes up to `more`
+ * following entries. Returns `first` itself if the next entry does not continue it. A malformed entry merely ends the
+ * run; the caller rejects it when it decodes that entry.
  */
 export function viewRun(first: EntryData, frame: DataView, end: number, more: number, layout: ListLayout): EntryData | RunData {
   if (first.kind !== 'commands' || first.payloads.length !== 1 || first.caller !== undefined) return first
@@ -48,7 +52,7 @@ export function viewRun(first: EntryData, frame: DataView, end: number, more: nu
   return bounds.length === 2 ? first : { kind: 'run', session, number, lowWater, memory: frame, bounds, headerBytes }
 }
 
-/** Reads eight bytes as `FrameWriter.count` writes them. Returns NaN if the value is not a safe integer. */
+/** Reads an integer as written by `FieldWriter.count`. Returns NaN if the value is not a safe integer. */
 export function countAt(frame: DataView, at: number): number {
   const high = frame.getUint32(at)
   return high < 2 ** 21 ? high * 2 ** 32 + frame.getUint32(at + 4) : NaN
@@ -67,7 +71,7 @@ export function setCount(frame: DataView, at: number, value: number): void {
   frame.setUint32(at + 4, value >>> 0)
 }
 
-/** A batch of this member that has been encoded. */
+/** An encoded batch of this member's commands. It lies between `start` and `end` in `memory`. */
 export class SealedCommands {
   readonly session: string
   readonly number: number
@@ -87,25 +91,25 @@ export class SealedCommands {
     this.end = end
   }
 
-  /** Returns the batch with views of its commands. */
+  /** Decodes the batch. Its payloads are views of the encoded bytes. */
   open(): CommandsData {
     return viewEntryData(new Uint8Array(this.memory.buffer, this.start, this.end - this.start)) as CommandsData
   }
 }
 
 /**
- * Encodes the batches of one member one behind the other, in the layout of an append, so that a leader copies a whole run into a frame at once.
- * Its buffers grow with the load, and are shared only by neighbours in the log.
+ * Encodes a member's batches back to back in the layout of an append, so that the leader can copy a whole run into a
+ * frame at once. The buffers grow with the load, and each is shared only by batches that are adjacent in the log.
  */
 export class CommandSealer {
   #bytes = new Uint8Array(0)
   #memory = new DataView(this.#bytes.buffer)
   #used = 0
   #session = ''
-  /** The kind of the entry and the name of the session, encoded. */
+  /** The encoded start of each entry: its kind and the session name. */
   #name = new Uint8Array(0)
 
-  /** The result keeps none of the buffers that the payloads came in. */
+  /** Encodes a batch. The payloads are copied, so the result does not keep their buffers alive. */
   seal(session: string, number: number, lowWater: number, payloads: readonly Uint8Array[]): SealedCommands {
     if (session !== this.#session) {
       this.#session = session
@@ -133,7 +137,7 @@ export class CommandSealer {
 
   #reserve(length: number): number {
     if (this.#used + length > this.#bytes.length) {
-      // The buffer is not cleared: the bytes in front of each entry are written when it is sent.
+      // The buffer can stay uninitialised: the gap before each entry is overwritten when the entry is sent.
       const { buffer } = Buffer.allocUnsafeSlow(Math.min(MAX_SLAB_BYTES, 2 * Math.max(length, this.#bytes.length)))
       this.#bytes = new Uint8Array(buffer)
       this.#memory = new DataView(buffer)
@@ -144,7 +148,9 @@ export class CommandSealer {
   }
 }
 
-/** Returns the data of sealed batches of one session, in order. Single commands that lie one behind the other become a run. */
+/**
+ * Converts sealed batches of one session into entry data, in order. Adjacent single commands are combined into runs.
+ */
 export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | RunData)[] {
   const gathered: (CommandsData | RunData)[] = []
   for (let from = 0, to = 1; from < batches.length; from = to++) {

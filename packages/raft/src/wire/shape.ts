@@ -1,17 +1,23 @@
 import { isPeerId, isUniqueId, MosaikError } from '@mosaik/core'
 import type { CanonicalValue, PeerId, UniqueId } from '@mosaik/core'
 
-/** Looks at a value that came from outside and answers it with its type, or throws `ERR_PROTOCOL` naming what is wrong. */
+/**
+ * Validates an untrusted value and returns it typed. Throws `ERR_PROTOCOL`, with `what` as the name of the invalid
+ * field.
+ */
 export interface Shape<T> {
   (value: unknown, what: string): T
-  /** The field may be absent. */
+  /** Whether the field may be absent from its record. */
   readonly isOptional?: true
 }
 
 const MAX_TEXT = 256
 const INCARNATION = /^[0-9a-f]{16}$/
 
-/** `ERR_PROTOCOL` for what is not malformed but of a later version: a message is dropped, and an entry means that this member is too old. */
+/**
+ * An `ERR_PROTOCOL` error for input that is well formed but belongs to a later version. Such a message is dropped,
+ * whereas such an entry stops the member until it is upgraded.
+ */
 export class UnsupportedError extends MosaikError {
   constructor(what: string) {
     super('ERR_PROTOCOL', `${what} is of a later version; upgrade this member`)
@@ -52,7 +58,7 @@ export const peerIdShape: Shape<PeerId> = (value, what) => {
   return value
 }
 
-/** 16 hex digits. */
+/** An incarnation id: 16 lower-case hex digits. */
 export const incarnationShape: Shape<string> = (value, what) => {
   if (typeof value !== 'string' || !INCARNATION.test(value)) throw malformed(what)
   return value
@@ -65,7 +71,7 @@ export function oneOf<T>(...allowed: readonly T[]): Shape<T> {
   }
 }
 
-/** `undefined` travels as null. */
+/** Returns a shape that also accepts null, which is how `undefined` is encoded. */
 export function maybe<T>(shape: Shape<T>): Shape<T | undefined> {
   return (value, what) => (value === null ? undefined : shape(value, what))
 }
@@ -84,8 +90,9 @@ export function listOf<T>(shape: Shape<T>, max: number): Shape<readonly T[]> {
 type Fields<T> = { readonly [K in keyof T]-?: Shape<T[K]> }
 
 /**
- * These fields. Others are ignored: a later version may add what is of use to those who know it. What every member must know to have the same
- * state is never such a field, but a new kind of entry or a new section of the state.
+ * Returns the shape of a map with these fields. Unknown fields are ignored, so that later versions can add optional
+ * information. Anything that affects the replicated state must instead be a new kind of entry or a new section of the
+ * state.
  */
 export function record<T extends object>(fields: Fields<T>): Shape<T> {
   const names = Object.keys(fields) as (keyof T & string)[]
@@ -95,13 +102,13 @@ export function record<T extends object>(fields: Fields<T>): Shape<T> {
     const result: Record<string, unknown> = {}
     for (const name of names) {
       if (Object.hasOwn(from, name)) result[name] = fields[name](from[name], `${what}.${name}`)
-      else if (fields[name].isOptional !== true) throw malformed(`${what}: no ${name}`)
+      else if (fields[name].isOptional !== true) throw malformed(`${what}: ${name} is missing`)
     }
     return result as T
   }
 }
 
-/** For the canonical encoder: `undefined` becomes null, in fields that `record` then finds again. */
+/** Prepares a value for the canonical CBOR encoder by replacing `undefined` with null, recursively. */
 export function toCanonical(value: unknown): CanonicalValue {
   if (value === undefined) return null
   if (Array.isArray(value)) return value.map(toCanonical)

@@ -3,27 +3,31 @@ import type { Index } from '../logic/types.ts'
 import { MAX_CHUNK_BYTES } from './chunks.ts'
 import { count, malformed } from './shape.ts'
 
-// Frames of a group beside those of its core, whose kinds are 1 to 9. The frames of an annex have the next three kinds, in the same order.
+// Snapshot transfer uses the frame kinds 10 to 12, after those of the core (1 to 9). Kinds 13 to 15 are the same frames
+// for the annex.
 const ASK = 10
 const TYPES = ['ask', 'part', 'gone'] as const
 const ANNEX_ASK = ASK + TYPES.length
 
-/** Part 0 is the list of the hashes of all chunks, 32 bytes each; its hash is the snapshot's root. Chunks are parts from 1 on. */
+/**
+ * Size of a chunk hash. Part 0 of a snapshot lists the hashes of all chunks, and its own hash is the snapshot's root.
+ * The chunks are the parts from 1 on.
+ */
 export const HASH_BYTES = 32
 export const MAX_CHUNKS = 65_536
 
-/** Names one part of a snapshot. */
+/** Identifies one part of a snapshot. */
 export interface PartName {
   readonly index: Index
   readonly part: number
-  /** Present if the part belongs to the annex: the root of the snapshot that the annex accompanies. */
+  /** Set if the part belongs to an annex: the root hash of the snapshot that the annex accompanies. */
   readonly annexOf?: string
 }
 
 export type SnapshotFrame =
   | (PartName & { readonly type: 'ask' })
   | (PartName & { readonly type: 'part'; readonly bytes: Uint8Array })
-  /** Not here, not yet or not any more: ask somebody else. */
+  /** The sender cannot serve this part now, so the requester should ask another member. */
   | (PartName & { readonly type: 'gone' })
 
 export function encodeSnapshotFrame(frame: SnapshotFrame): Uint8Array {
@@ -39,14 +43,14 @@ export function isSnapshotFrame([kind = 0]: Uint8Array): boolean {
   return kind >= ASK && kind < ANNEX_ASK + TYPES.length
 }
 
-/** Throws `ERR_PROTOCOL`. The result shares no memory with `bytes`. */
+/** Decodes a snapshot frame, without sharing memory with `bytes`. Throws `ERR_PROTOCOL` if it is malformed. */
 export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const kind = bytes[0] ?? 0
   const reader = new FieldReader(bytes, 'snapshot')
   const index = count(Number(reader.u64()), 'snapshot: index')
   const part = reader.u32()
-  if (part > MAX_CHUNKS) throw malformed(`snapshot: part ${part}`)
-  if (!isSnapshotFrame(bytes)) throw malformed(`frame: kind ${kind}`)
+  if (part > MAX_CHUNKS) throw malformed(`snapshot: part number ${part} is too high`)
+  if (!isSnapshotFrame(bytes)) throw malformed(`frame: invalid kind ${kind}`)
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
   return type === 'part'

@@ -3,18 +3,18 @@ import type { Index, LineageId } from '../logic/types.ts'
 import type { SnapshotItem } from '../types.ts'
 import { count, maybe, toCanonical, record, uniqueIdShape } from './shape.ts'
 
-/** Bytes of items in one message. */
+/** Maximum bytes of items in one message. */
 const PIECE_BYTES = 256 * 1024
 const COUNT_BYTES = 4
 export const MAX_PIECE_BYTES: number = COUNT_BYTES + PIECE_BYTES
 
-/** The first message of a member that sends its state. */
+/** The first message that a member sends when a node outside the group reads its state. */
 export interface StateHead {
-  /** Undefined while the member has not founded or joined a lineage. */
+  /** The member's lineage, or undefined if it has none yet. */
   readonly lineage: LineageId | undefined
   /** Log index of the last applied entry. */
   readonly index: Index
-  /** Number of items. */
+  /** Number of items in the state. */
   readonly count: number
 }
 
@@ -22,12 +22,12 @@ const HEAD = record<StateHead>({ lineage: maybe(uniqueIdShape), index: count, co
 
 export const encodeStateHead = (head: StateHead): Uint8Array => canonical(toCanonical(head))
 
-/** Throws for bytes that are not a head. */
+/** Decodes a `StateHead`. Throws if the bytes are malformed. */
 export const decodeStateHead = (bytes: Uint8Array): StateHead => HEAD(decodeCanonical(bytes), 'head')
 
 /**
- * Yields the messages that carry these items, all in the same buffer. Each begins with the number of items that are complete at its end; an
- * item may span several.
+ * Yields the messages that carry these items, reusing one buffer for all of them. An item may span several messages.
+ * Each message begins with the number of items completed so far.
  */
 export function* encodePieces(items: Iterable<SnapshotItem>): Generator<Uint8Array> {
   const piece = Buffer.alloc(MAX_PIECE_BYTES)
@@ -53,7 +53,7 @@ export function* encodePieces(items: Iterable<SnapshotItem>): Generator<Uint8Arr
   if (complete > 0) yield piece.subarray(0, end)
 }
 
-/** Throws for a message that is too short. */
+/** Decodes a message of `encodePieces`. Throws if it is too short. */
 export function decodePiece(message: Uint8Array): { readonly complete: number; readonly bytes: Buffer } {
   const piece = Buffer.from(message)
   return { complete: piece.readUInt32BE(), bytes: piece.subarray(COUNT_BYTES) }

@@ -1,23 +1,29 @@
 import type { PeerStatus } from '../logic/peer.ts'
 
 /**
- * The version of the messages and entries that this program knows. Members of the first release announce none and end a bond on which
- * they receive an unknown field or type: they get only what version 1 has.
+ * The version of the group protocol that this software speaks. Members of version 1 announce no version, and close the
+ * group's channel when they receive an unknown field or type, so they are sent only what version 1 defines.
  */
 export const GROUP_VERSION = 3
 
 const HAS_STAMPS = 1
 const HANDS_OVER = 2
 
-/** What a member announces on each bond with its heartbeat. */
+/** The status that a member announces in the heartbeats of each bond. */
 export interface MemberStatus extends Required<PeerStatus> {
-  /** Id of its process, where the system has one. */
+  /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
-  /** Whether its lineage may lack writes: it holds some of another lineage, or is a founder that has not met all members. Only readiness uses this. */
+  /**
+   * Whether the member's lineage may still lack writes: the member holds some from another lineage, or it bootstrapped
+   * before it had connected to all members. Only readiness checks use this.
+   */
   readonly isHandingOver: boolean
 }
 
-/** Encodes version, flags, quorum and the length of the process id, a u8 each, then that id. Later versions may append to it. */
+/**
+ * Encodes the version, flags, quorum and length of the process id (one byte each), then the process id. Later versions
+ * may append fields.
+ */
 export function encodeStatus({
   hasStamps,
   isHandingOver,
@@ -27,7 +33,7 @@ export function encodeStatus({
   return Uint8Array.of(GROUP_VERSION, (hasStamps ? HAS_STAMPS : 0) | (isHandingOver ? HANDS_OVER : 0), quorum, id.length, ...id)
 }
 
-/** Returns undefined if the peer announces no version. */
+/** Decodes a status. Returns undefined if the peer announces no version. */
 export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): MemberStatus | undefined {
   if (version === 0) return undefined
   return {

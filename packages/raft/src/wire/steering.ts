@@ -3,13 +3,16 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import type { CloseReason, GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { malformed, maybe, oneOf, peerIdShape, toCanonical, record, uniqueIdShape } from './shape.ts'
 
-/** One request of a node outside a group to a member. The close frame is the answer, except for a read that succeeds. */
+/**
+ * The protocol with which a node outside a group sends one request to a member. The close frame is the response, except
+ * for a successful read.
+ */
 export const STEER_PROTOCOL = '/mosaik/steer/1.0'
 export const MAX_STEER_BYTES = 1024
 export const STEER_ACTIONS = ['transfer', 'recover'] as const
 const READ_ACTIONS = ['read', 'read-stale'] as const
 
-/** The node that is to lead is an observer. */
+/** Close reason for a leadership transfer whose target is an observer. */
 export const CannotLead: CloseReason = Object.freeze({ code: 30_422, name: 'CannotLead' })
 
 export interface SteerInstruction {
@@ -34,10 +37,13 @@ const REQUEST = record<SteerRequest>({
 
 export const encodeSteerRequest = (request: SteerRequest): Uint8Array => canonical(toCanonical(request))
 
-/** Throws for bytes that are not a request. */
+/** Decodes a `SteerRequest`. Throws if the bytes are malformed. */
 export const decodeSteerRequest = (bytes: Uint8Array): SteerRequest => REQUEST(decodeCanonical(bytes), 'request')
 
-/** Shows that `caller` knows the group's secret. It needs no nonce: the connection proves both peer ids, so only the caller can repeat it. */
+/**
+ * Returns the proof that `caller` knows the group's secret. It needs no nonce: the connection authenticates both peer
+ * ids, so only the caller could replay it.
+ */
 export function steerProof(
   secret: Uint8Array,
   { group, action, to }: SteerInstruction,

@@ -4,26 +4,28 @@ import type { Index, LineageId } from '../types.ts'
 import { bareLineage, type Lineage } from './lineage.ts'
 
 /**
- * Where a history comes from, and what it is bound to, by the entries up to `index`. A `meet` entry that names another history binds this one
- * to take it in; the same name again says that this is done, and the history's own id that nothing has come of it.
+ * A lineage's ancestry and merge status, derived from the log entries up to `index`.
+ *
+ * A `meet` entry that names another lineage binds this lineage to absorb it. A second `meet` entry with the same id
+ * records that the merge is complete, and one with this lineage's own id cancels the merge.
  */
 export interface Binding {
-  /** The entry that set it; 0: none. */
+  /** Index of the entry that last changed the binding, or 0. */
   readonly index: Index
-  /** This history, after those that it continues, oldest first; the newest 16. */
+  /** This lineage's ancestors, oldest first, followed by the lineage itself. Only the latest 16 are kept. */
   readonly line: readonly Lineage[]
-  /** The history that is to be taken in. Until that is done this one yields to nobody. */
+  /** The lineage that this one is bound to absorb. While it is set, this lineage yields to no other. */
   readonly bound: LineageId | undefined
-  /** The newest histories that have been taken in, oldest first. */
+  /** The most recently absorbed lineages, oldest first. */
   readonly took: readonly LineageId[]
 }
 
-/** Ancestors, and histories taken in, that are remembered. */
+/** Maximum length of `line` and of `took`. */
 const MAX_KNOWN = 16
 
 export const UNBOUND: Binding = { index: 0, line: [], bound: undefined, took: [] }
 
-/** The binding after an entry; undefined where the entry does not change it. */
+/** Returns the binding after an entry, or undefined if the entry does not change it. */
 export function bindingAfter(before: Binding, index: Index, data: EntryData): Binding | undefined {
   const { line, bound, took } = before
   if (data.kind === 'founding') {
@@ -35,15 +37,15 @@ export function bindingAfter(before: Binding, index: Index, data: EntryData): Bi
   return { index, line, bound: undefined, took: [...took.filter((each) => each !== bound), bound].slice(-MAX_KNOWN) }
 }
 
-/** For the metadata of a snapshot. */
+/** Returns the fields that store a binding in a snapshot's metadata. `bindingOf` is the inverse. */
 export function snapshotFieldsOf({ index, line, bound, took }: Binding): Pick<SnapshotMeta, 'meets' | 'ancestors'> {
   const ancestors = line.slice(0, -1)
   return { meets: meetsOf({ index, bound, took }), ...(ancestors.length > 0 && { ancestors }) }
 }
 
 /**
- * In the form of the first release, whose members wrote facts of their own history there; entries of this form name the other history in
- * both places.
+ * Encodes a binding in the `meets` format of protocol version 1. Version 1 stored its own lineage's id in `facts.id`;
+ * these records repeat `other` there, which tells the two apart.
  */
 function meetsOf({ index, bound, took }: Pick<Binding, 'index' | 'bound' | 'took'>): Meet[] {
   const meet = (other: LineageId, isBound: boolean, entries: Index): Meet => ({

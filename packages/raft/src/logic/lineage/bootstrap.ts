@@ -15,21 +15,23 @@ import { bareLineage, type Lineage } from './lineage.ts'
 import { initialMergeState } from './state.ts'
 
 const NONCE_BYTES = 16
-/** A promise is kept for so many election timeouts. */
+/** How long a granted bootstrap request excludes other requests, in election timeouts. */
 const GRANT_TIMEOUT = 2
-/** Longest wait for nodes that have not answered, in ms of ticked time from joining: stalls of the event loop do not count. */
+/** How long after joining a member waits for nodes that have not responded, in ms. Event-loop stalls do not count. */
 const CONTACT_MS = 10_000
 
-/** On a tick, while there is no lineage: waits, asks, founds. */
+/**
+ * Advances the bootstrap of a member without a lineage: it waits, asks its peers for consent, then creates a lineage.
+ */
 export function tickBootstrap(s: State): void {
   if (isBootstrapBlocked(s)) return
   const { ask } = s.bootstrap
   if (ask !== undefined) return concludeBootstrap(s, s.now - ask.at >= s.options.timing.electionTimeout && !hasJustJoined(s))
-  // Counted from the moment it joined, whoever comes meanwhile.
+  // The delay runs from the moment this member joined. Peers that arrive later do not restart it.
   if (s.now - s.bootstrap.startedAt >= s.options.timing.bootstrapDelay * electionDelayFactor(s.options.preference)) requestBootstrap(s)
 }
 
-/** Everybody who is known to be in the group is bonded: there is nothing to wait for. */
+/** Skips the rest of the bootstrap delay, because every known member of the group is bonded. */
 export function onAllMet(s: State): void {
   if (!isBootstrapBlocked(s) && s.bootstrap.ask === undefined) requestBootstrap(s)
 }
@@ -38,12 +40,18 @@ function hasJustJoined(s: State): boolean {
   return s.now - s.bootstrap.startedAt < CONTACT_MS
 }
 
-/** Whether a member that has just joined still waits for a node that may have a lineage, before it founds one or a child. */
+/**
+ * Whether a member that has just joined must still wait for a node that may have a lineage. Until then it neither
+ * bootstraps nor recovers.
+ */
 export function awaitsContact(s: State): boolean {
   return hasJustJoined(s) && (s.bootstrap.isContactPending || [...s.peers.values()].some((peer) => peer.introduction === undefined))
 }
 
-/** There is a lineage, or this node founds none now. */
+/**
+ * Whether this member must not bootstrap now: it has a lineage, is closing, is an observer or has granted a peer's
+ * request.
+ */
 function isBootstrapBlocked(s: State): boolean {
   const { bootstrap, options } = s
   if (s.lineage !== undefined || s.closing !== undefined || options.preference === 'observer') return true
@@ -54,12 +62,15 @@ function isBootstrapBlocked(s: State): boolean {
   return false
 }
 
-/** Bonded, without a lineage, not an observer and not leaving. */
+/** Whether a peer can take part in a bootstrap: it has no lineage, is not an observer and is not leaving. */
 function canBootstrap(peer: Peer): boolean {
   return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === undefined
 }
 
-/** What decides on who founds: a disk first, then the best preference, then the lowest peer id. */
+/**
+ * The facts that decide which member bootstraps: a durable store wins, then the higher preference, then the lower peer
+ * id.
+ */
 interface FounderRank {
   readonly peerId: PeerId
   readonly durable: boolean
@@ -78,17 +89,20 @@ function ownRank({ options }: State): FounderRank {
   return { peerId: options.me.peerId, durable: options.durable, delayFactor: electionDelayFactor(options.preference) }
 }
 
-/** Whether `a` should found rather than `b`, although `b` has asked first. */
+/** Whether `a` should bootstrap instead of `b`, even if `b` asked first. */
 function outranks(a: FounderRank, b: FounderRank): boolean {
   return a.durable === b.durable ? a.delayFactor < b.delayFactor : a.durable
 }
 
-/** Of two that ask at once. */
+/** Whether `a` wins over `b` when both request a bootstrap at the same time. */
 function precedes(a: FounderRank, b: FounderRank): boolean {
   return outranks(a, b) || (!outranks(b, a) && a.peerId < b.peerId)
 }
 
-/** Unless it has to wait: after an attempt, for `minMembers`, or for a new bond's introduction, which may name a lineage. */
+/**
+ * Asks the peers for consent to create a lineage. Does nothing during the retry delay, with fewer than `minMembers`
+ * members, or while a new peer's `hello` is outstanding, since that may name an existing lineage.
+ */
 function requestBootstrap(s: State): void {
   const { heartbeatInterval } = s.options.timing
   const peers = [...s.peers.values()]
@@ -102,7 +116,10 @@ function requestBootstrap(s: State): void {
   concludeBootstrap(s, false)
 }
 
-/** The id of a new history: of the group, the founder, chance and, for a child, where it comes from. */
+/**
+ * Derives the id of a new lineage from the group id, this peer id, a random nonce and, for a child lineage, its
+ * `origin`.
+ */
 export function newLineageId(s: State, origin: string): LineageId {
   const nonce = [...s.prng.bytes(NONCE_BYTES)].map((byte) => byte.toString(16).padStart(2, '0')).join('')
   return deriveId(s.options.groupId, `${s.options.me.peerId} ${nonce} ${origin}`)
@@ -120,7 +137,10 @@ export function onBootstrapRequest(s: State, peer: Peer, m: BootstrapRequest): v
   if (!granted && insists(s, peer)) onAllMet(s)
 }
 
-/** One promise at a time, but who comes first may take another's: else many who ask at once would hold each other up for ever. */
+/**
+ * Whether to grant a peer's bootstrap request. A member grants one request at a time, but a higher-ranked requester
+ * displaces a lower-ranked one. Otherwise simultaneous requests could block each other forever.
+ */
 function mayGrant(s: State, peer: Peer): boolean {
   if (s.lineage !== undefined || s.closing !== undefined || s.options.preference === 'observer' || insists(s, peer)) return false
   const { granted, ask } = s.bootstrap
@@ -129,7 +149,7 @@ function mayGrant(s: State, peer: Peer): boolean {
   return ask === undefined || precedes(rankOf(peer), ownRank(s))
 }
 
-/** A member that should found rather than the one that asks does so at once. */
+/** Whether this member outranks the requester, and therefore declines and requests a bootstrap itself. */
 function insists(s: State, peer: Peer): boolean {
   return s.lineage === undefined && !s.bootstrap.wasDeclined && outranks(ownRank(s), rankOf(peer))
 }
@@ -140,7 +160,7 @@ export function onBootstrapResponse(s: State, peer: Peer, m: BootstrapResponse):
   concludeBootstrap(s, false)
 }
 
-/** All have answered, or have had the time to. */
+/** Creates the lineage or schedules a retry, once every peer has responded or the request has timed out (`isLate`). */
 function concludeBootstrap(s: State, isLate: boolean): void {
   const { ask } = s.bootstrap
   if (ask === undefined) return
@@ -158,7 +178,7 @@ function concludeBootstrap(s: State, isLate: boolean): void {
   createLineage(s, { id: ask.lineageToBe }, granters)
 }
 
-/** Begins a history: the founding entry opens its first term here, so its founder leads it without a vote. */
+/** Creates a lineage and becomes its leader without an election. The `founding` entry opens the first term. */
 export function createLineage(s: State, lineage: Lineage, granters: readonly Peer[]): void {
   s.lineage = lineage
   s.ended = undefined
@@ -186,8 +206,9 @@ function originOf(lineage: Lineage): Omit<Lineage, 'id'> {
 }
 
 /**
- * The founder and, of those that granted, whoever should vote. Of two in memory the founder votes alone until the other has stayed: either
- * could only hold up the other, and a program that writes once and ends may be one of them.
+ * Returns the initial voters: the founder, and those consenting peers that should vote. If these are just two in-memory
+ * members and the peer is a newcomer, the founder votes alone. Either of two voters can block the other, and the peer
+ * may be a short-lived program.
  */
 function firstConfiguration(s: State, granters: readonly Peer[]): Configuration {
   const { me, durable, maxVoters } = s.options

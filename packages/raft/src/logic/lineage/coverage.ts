@@ -1,10 +1,10 @@
 import type { Coverage } from '../../merging.ts'
 
-/** Ranges that a coverage keeps. One more evicts the range that was used least recently. */
+/** Maximum number of ranges in a `CoverageSet`. Adding one more evicts the least recently used range. */
 export const MAX_RANGES = 65_536
 const BUCKET_SIZE = 256
 
-/** The stamps of one session from `from` to `to`, both included. */
+/** The commands of one client session numbered from `from` to `to`, both included. */
 export interface StampRange {
   readonly session: string
   readonly from: number
@@ -13,7 +13,7 @@ export interface StampRange {
   readonly usedAt: number
 }
 
-/** A range in the list that orders all ranges by their last use. */
+/** A range as a node of the linked list that orders all ranges by last use. */
 interface Link {
   readonly session: string
   from: number
@@ -23,7 +23,10 @@ interface Link {
   newer: Link | undefined
 }
 
-/** The stamps that a state has applied or merged, as exact ranges. The same calls give the same ranges on every member. */
+/**
+ * The stamps (client session and number) of the commands that a state has applied or merged, stored as exact ranges.
+ * The same calls produce the same ranges on every member.
+ */
 export class CoverageSet implements Coverage {
   readonly #sessions = new Map<string, RangeList>()
   readonly #limit: number
@@ -130,11 +133,11 @@ export class CoverageSet implements Coverage {
 }
 
 /**
- * The ranges of one session in ascending order. They neither overlap nor touch. They are kept in buckets, because one session can have all ranges,
- * and `splice` takes 0.1 ms in an array of that size.
+ * The ranges of one session in ascending order. They neither overlap nor touch. They are split into buckets, because a
+ * single session can hold all `MAX_RANGES` ranges, and `splice` takes 0.1 ms on an array of that size.
  */
 class RangeList {
-  /** No bucket is empty. */
+  /** The ranges, in sorted buckets that are never empty. */
   readonly #buckets: Link[][]
 
   constructor(first: Link) {
@@ -165,7 +168,7 @@ class RangeList {
     if (bucket.length === 0) this.#buckets.splice(at, 1)
   }
 
-  /** Returns the position of the first bucket that reaches `number`, or of the last one. */
+  /** Returns the position of the first bucket that ends at `number` or later, or else of the last bucket. */
   #bucketOf(number: number): number {
     let low = 0
     let high = this.#buckets.length - 1

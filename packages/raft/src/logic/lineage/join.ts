@@ -5,7 +5,7 @@ import { bareLineage, type Lineage } from './lineage.ts'
 import { isRecoveryDue, needsRecovery } from './recovery-timing.ts'
 import { initialMergeState, initialRecoveryState } from './state.ts'
 
-/** Joins a history from its beginning, as a learner. */
+/** Makes a member without a log join `lineage` as a learner. */
 export function adoptLineage(s: State, lineage: Lineage): void {
   s.lineage = bareLineage(lineage)
   s.merge = initialMergeState()
@@ -17,7 +17,7 @@ export function adoptLineage(s: State, lineage: Lineage): void {
   s.mustSendHello = true
 }
 
-/** A member joins a lineage that it meets: one with a leader, or else the one with the longest log. */
+/** Joins the lineage of a bonded peer: one that has a leader if possible, otherwise the one with the longest log. */
 export function joinKnownLineage(s: State): void {
   let found: Lineage | undefined
   let longest = 0
@@ -29,10 +29,12 @@ export function joinKnownLineage(s: State): void {
   if (found !== undefined) adoptLineage(s, found)
 }
 
-/** Nobody here has anything of this lineage: there is nothing to go on with, nor to lose. */
+/**
+ * Leaves a lineage of which no reachable member has any log entry. There is nothing to recover, and nothing is lost.
+ */
 export function abandonEmptyLineage(s: State): void {
   if (s.term > 0) {
-    s.halted = 'nobody has anything of the lineage that this member has voted in'
+    s.halted = 'this member has voted in a lineage of which no reachable member has any log entry'
     return s.out.emit({ type: 'breach', reason: s.halted })
   }
   s.lineage = undefined
@@ -44,8 +46,10 @@ export function abandonEmptyLineage(s: State): void {
 }
 
 /**
- * Survivors of this history have gone on as its child. A member that promised to follow them does, and so does one that would have to go on
- * without a majority itself. It keeps its log, so only where that has nothing beyond the fork. Others stay, and the two histories merge.
+ * Switches to the peer's lineage if that is a child of this one, created by a recovery. Returns whether it did.
+ *
+ * A member switches if it granted that recovery, or if it would otherwise have to recover by itself. It keeps its log,
+ * so the log must not extend beyond the fork. All other members stay, and the two lineages merge later.
  */
 export function followChild(s: State, peer: Peer): boolean {
   const child = peer.introduction?.origin

@@ -1,58 +1,73 @@
 import type { Cursor, Index, LineageId } from '../types.ts'
 
-/** Where a history comes from. */
+/**
+ * The identity and origin of a lineage: one Raft log, from its `founding` entry on.
+ *
+ * A group normally has one lineage. It has several when members bootstrap separately, or when survivors recover from
+ * the loss of their majority by forking a child lineage. Lineages merge when their members connect.
+ */
 export interface Lineage {
   readonly id: LineageId
   readonly parent?: LineageId
-  /** The last entry it shares with its parent. */
+  /** The last entry that this lineage took over from its parent. */
   readonly fork?: Cursor
-  /** What its founder knew the parent to have committed. Between this and the fork, the parent may have written something else. */
+  /**
+   * The parent's commit index as known at the fork. Between this index and the fork, the parent may have committed
+   * different entries.
+   */
   readonly shared?: Index
 }
 
-/** What is compared when two lineages meet. */
+/** A lineage together with statistics about its log. */
 export interface LineageFacts extends Lineage {
-  /** Committed commands, each of a batch counted. */
+  /** Number of committed commands. Each command of a batch counts. */
   readonly commands: number
-  /** Committed entries. */
+  /** Number of committed entries. */
   readonly entries: Index
-  /** Whether the lineage could commit when it said so. */
+  /** Whether the lineage had a leader when these facts were sent. */
   readonly quorum: boolean
 }
 
-/** Without the facts that a hello adds. */
+/** Returns only the `Lineage` fields, dropping extras such as those of `LineageFacts`. */
 export function bareLineage({ id, parent, fork, shared }: Lineage): Lineage {
   return { id, ...(parent !== undefined && { parent }), ...(fork !== undefined && { fork }), ...(shared !== undefined && { shared }) }
 }
 
-/** What a history says of itself when it meets another one. Drawn up anew for each message: a decision never rests on old facts. */
+/**
+ * The facts that two leaders compare to decide which lineage survives a merge. It is rebuilt for each message, so that
+ * no decision rests on stale facts.
+ */
 export interface LineageSummary {
   readonly id: LineageId
-  /** Histories that this one continues, oldest first. */
+  /** The lineages from which this one descends, oldest first. */
   readonly ancestors: readonly LineageId[]
-  /** Histories that it has taken in, oldest first. */
+  /** The lineages that this one has absorbed, oldest first. */
   readonly took: readonly LineageId[]
-  /** Committed commands; each command of a batch counts. */
+  /** Number of committed commands. Each command of a batch counts. */
   readonly commands: number
-  /** Whether the logs of most voters are on disk. */
+  /** Whether a majority of the voters keeps its log on disk. */
   readonly durable: boolean
-  /** What the lineage can hand over. Absent before version 3. */
+  /** What the lineage could carry over if it yielded. Absent before protocol version 3. */
   readonly handover?: Handover
 }
 
 export interface Handover {
-  /** Whether the lineage can contribute its state, and merge that of another one. */
+  /**
+   * Whether the lineage can contribute its state to another lineage, and merge another lineage's state into its own.
+   */
   readonly mergesStates: boolean
-  /** Index from which on its leader could propose all commands again. */
+  /** The oldest log index from which the leader could resubmit all commands. */
   readonly first: Index
   /** For each ancestor, the last index that the lineage is known to share with it. */
   readonly forks: readonly Index[]
 }
 
-/** What tells which entries a history has, without its log. */
+/**
+ * An outline of a lineage's log. It is enough to tell which entries the log contains, without the entries themselves.
+ */
 export interface LogOutline {
-  /** The history after those that it continues, oldest first. */
+  /** The lineage's ancestors, oldest first, followed by the lineage itself. */
   readonly line: readonly Lineage[]
-  /** Where each term began in its log, oldest first. */
+  /** The first entry of each term in the log, oldest first. */
   readonly terms: readonly Cursor[]
 }

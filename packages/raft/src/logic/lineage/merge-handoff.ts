@@ -8,17 +8,20 @@ import type { Index, LineageId } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 import { onRejoinOffer } from './rejoin.ts'
 
-/** Election timeouts for which the leader of an ended history waits until all followers know of the end. */
+/** How long the leader of an ended lineage waits for all followers to learn of the end, in election timeouts. */
 const LEADER_LINGER = 2
 
-/** From now on this member looks for a living history, first of all for `to`. It keeps everything until it has the state of one. */
+/**
+ * Marks this lineage as ended. The member now looks for a live lineage to join, preferably `to`, and keeps its log and
+ * state until it has fetched that lineage's snapshot.
+ */
 export function endLineage(s: State, to: LineageId, last: Index): void {
   s.ended = { to, last, at: s.now, askAt: s.now, aloneSince: undefined, isMoving: false }
   s.mustSendHello = true
   s.out.emit({ type: 'ended', by: to })
 }
 
-/** On a tick: a member of an ended history asks a living one for its state. */
+/** Makes a member of an ended lineage request the state of a live lineage, every half election timeout. */
 export function tickHandoff(s: State): void {
   const { ended } = s
   if (ended === undefined) return
@@ -33,7 +36,10 @@ export function tickHandoff(s: State): void {
   s.out.send(peer.id.peerId, { type: 'state-request' }, 'nothing')
 }
 
-/** The leader goes last, unless somebody does not answer: whoever does not know of the end would wait for it. */
+/**
+ * Whether the leader must stay because a follower has not yet learned that the lineage has ended, and would keep
+ * waiting for a leader.
+ */
 function mustLeaderStay(s: State): boolean {
   if (s.leading === undefined || s.ended === undefined || s.now - s.ended.at >= LEADER_LINGER * s.options.timing.electionTimeout)
     return false
@@ -41,7 +47,10 @@ function mustLeaderStay(s: State): boolean {
   return false
 }
 
-/** A member of an ended history wants to go on with this one; or a follower passes that on. */
+/**
+ * Handles a request for this lineage's state. It comes from a member of another lineage, or from a follower that needs
+ * a snapshot to offer.
+ */
 export function onStateRequest(s: State, peer: Peer): void {
   if (s.lineage === undefined || s.ended !== undefined || s.log.yieldIndex !== undefined) return
   if (!isOfOtherLineage(s, peer)) return ensureSnapshot(s)
@@ -50,14 +59,17 @@ export function onStateRequest(s: State, peer: Peer): void {
   ensureSnapshot(s)
 }
 
-/** Only from a member that knows all that its history had when the other one ended: by this the asker tells what is missing here. */
+/**
+ * Offers this lineage's snapshot to a member of another lineage. Only a member that is current with its leader offers,
+ * because the requester uses the offer's terms to work out which commands this lineage lacks.
+ */
 function offerState(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   const isLed = s.leading !== undefined || (s.leader !== undefined && s.now - s.lastContactAt < s.options.timing.electionTimeout)
   if (!isLed || s.log.termAt(s.commit) !== s.term) return
   s.out.send(peer.id.peerId, { type: 'state-offer', line: s.log.binding.line, terms: s.log.termsUpTo(s.log.lastIndex), snapshot }, 'log')
 }
 
-/** A snapshot has been settled: those who wait for one may have it. */
+/** Offers a newly settled snapshot to the members of other lineages that are waiting for one. */
 export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   const { requesters } = s.merge
   for (const peerId of requesters) {
@@ -67,7 +79,7 @@ export function offerToRequesters(s: State, snapshot: SnapshotMeta): void {
   requesters.clear()
 }
 
-/** Has one taken where there is none yet, however short the log. */
+/** Triggers a snapshot if this member has none yet, however short the log is. A follower asks its leader. */
 export function ensureSnapshot(s: State): void {
   const { leading, merge } = s
   if (s.snapshot !== undefined || s.log.yieldIndex !== undefined || s.now - merge.markedAt < s.options.timing.electionTimeout) return
@@ -81,7 +93,7 @@ export function ensureSnapshot(s: State): void {
   s.lastMark = appendOwn(s, { kind: 'snapshot-mark' })
 }
 
-/** A living history offers its state to a member of an ended or stuck one. */
+/** Handles a live lineage's offer of its state to this member, whose own lineage has ended or lost its majority. */
 export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   const { ended } = s
   const { line, terms, snapshot } = offer
@@ -91,7 +103,7 @@ export function onStateOffer(s: State, peer: Peer, offer: StateOffer): void {
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
 
-/** The state could not be fetched: the next one is asked. */
+/** Schedules another state request after the offered snapshot could not be fetched. */
 export function onSuccessorFailed(s: State): void {
   if (s.recovery.rejoin !== undefined) s.recovery.rejoin.isMoving = false
   if (s.ended === undefined) return

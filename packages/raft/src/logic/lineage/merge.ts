@@ -11,31 +11,41 @@ import { endLineage, ensureSnapshot } from './merge-handoff.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
 import { awaitsUpgrade, summaryOf, outranks, prevails } from './summary.ts'
 
-// Two histories become one. Their leaders exchange claims; the history that prevails commits a `meet` entry, which binds it to take the other
-// one in; only then does the other one commit a `yield`, its last entry. A bound history yields to nobody, so histories cannot yield in a circle.
+// The protocol that merges two lineages. Their leaders exchange summaries. The lineage that prevails commits a `meet`
+// entry, which binds it to absorb the other. Only then does the other commit a `yield` entry, its last. A bound lineage
+// never yields, so lineages cannot yield to each other in a cycle.
 
-/** A message between leaders passes at most a follower of each side, and one more where the leader has just changed. */
+/**
+ * Maximum number of times that a `merge` message is relayed. It normally passes at most one follower on each side, and
+ * one more if the leader has just changed.
+ */
 const MAX_HOPS = 4
-/** Periods after which a history that was not heard is forgotten. */
+/** Number of merge periods without contact after which another lineage is forgotten. */
 const FORGET_PERIODS = 4
-/** A bound history offers to take the other one in for 4 to 12 periods, and is free 3 periods after the last offer, when none counts any more. */
+/**
+ * A bound lineage offers to absorb the other one for a random 4 to 12 periods. It cancels the binding 3 periods later,
+ * when its last offer can no longer be accepted.
+ */
 const MIN_OFFER_PERIODS = 4
 const OFFER_SPREAD_PERIODS = 8
 const RELEASE_PERIODS = 3
-/** Periods for which the state of a lineage that has yielded is expected. */
+/** How long a leader waits for the state of a lineage that has yielded, in merge periods. */
 const STATE_WAIT_PERIODS = 30
 
-/** Half an election timeout: between two messages to a history that says nothing. */
+/** Returns the merge period in ms: the interval between `merge` messages to a lineage that does not respond. */
 function periodOf(s: State): number {
   return s.options.timing.electionTimeout / 2
 }
 
-/** Nothing behind a yield commits. */
+/** Returns the index of the `yield` entry, beyond which nothing may commit, or `Infinity` if there is none. */
 export function yieldIndexOf(s: State): Index {
   return s.log.yieldIndex ?? Infinity
 }
 
-/** On a tick: leaders speak to the other histories they know of; followers tell their leader whom they can reach. */
+/**
+ * Once per period, a leader sends `merge` to each other lineage that it knows, and a follower reports to its leader
+ * which lineages it can reach.
+ */
 export function tickMerge(s: State): void {
   const { merge } = s
   const period = periodOf(s)
@@ -57,7 +67,7 @@ function beginRound({ merge, prng }: State): void {
   merge.round = 1 + Math.floor(prng.float() * (Number.MAX_SAFE_INTEGER - 1))
 }
 
-/** A bonded member of another history has said who it is, or what it can do. */
+/** Sends `merge` at once when the leader learns that a bonded peer belongs to another lineage and supports merging. */
 export function greetLineage(s: State, peerId: PeerId): void {
   const peer = s.peers.get(peerId)
   const other = peer?.introduction?.lineage
@@ -93,7 +103,7 @@ function noteLineage(s: State, other: LineageId, via: PeerId, round: number): vo
   for (const oldest of heard.keys()) if (heard.size > MAX_KNOWN_LINEAGES) heard.delete(oldest)
 }
 
-/** Says to another history what this one is and what it offers. */
+/** Sends this lineage's summary and stance to the leader of another lineage. */
 function sendMerge(s: State, other: LineageId): void {
   const stance = stanceTowards(s, other)
   const via = routeTo(s, other)
@@ -104,7 +114,7 @@ function sendMerge(s: State, other: LineageId): void {
   s.out.send(via, { type: 'merge', to: other, claim: summaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
 }
 
-/** Undefined: nothing can be said now. */
+/** Returns the stance to send to another lineage, or undefined if this member cannot negotiate now. */
 function stanceTowards(s: State, other: LineageId): Stance | undefined {
   if (s.leading === undefined) return undefined
   if (s.ended !== undefined) return s.ended.to === other ? 'yields' : undefined
@@ -115,7 +125,9 @@ function stanceTowards(s: State, other: LineageId): Stance | undefined {
   return binding.bound === other && binding.index <= s.commit && !hasOfferExpired(s) ? 'takes' : 'busy'
 }
 
-/** Only a history that can commit now decides anything, and only where all voters know what its entries mean. */
+/**
+ * Whether this leader may decide on a merge: it must be able to commit, and every voter must understand merge entries.
+ */
 function canMerge(s: State): boolean {
   return (
     s.leading !== undefined &&
@@ -132,7 +144,7 @@ function awaitsStamps(s: State): boolean {
   return s.holdings?.mergesStates === true && !s.holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION)
 }
 
-/** Notes whether the merge with another lineage waits for an upgrade, and returns that. */
+/** Returns whether the merge with another lineage must wait for an upgrade, and reports the first time that it must. */
 function postpones(s: State, own: LineageSummary, other: LineageSummary): boolean {
   const { postponed } = s.merge
   if (!awaitsUpgrade(own, other)) {
@@ -144,7 +156,10 @@ function postpones(s: State, own: LineageSummary, other: LineageSummary): boolea
   return true
 }
 
-/** The member through which the other history was heard last, or any bonded member of it. */
+/**
+ * Returns the peer through which to reach another lineage: preferably the one that relayed its last message, otherwise
+ * a random bonded member of it.
+ */
 function routeTo(s: State, other: LineageId): PeerId | undefined {
   const direct = [...s.peers.values()].filter(({ introduction, version }) => introduction?.lineage === other && version >= MERGE_VERSION)
   const via = s.merge.heard.get(other)?.via
@@ -152,11 +167,11 @@ function routeTo(s: State, other: LineageId): PeerId | undefined {
   return direct[Math.floor(s.prng.float() * direct.length)]?.id.peerId
 }
 
-/** What a leader says to another history, on its way or at its end. */
+/** Handles a `merge` message. A follower relays it, and the leader of the addressed lineage responds. */
 export function onMerge(s: State, peer: Peer, m: MergeMessage): void {
   if (s.lineage === undefined || m.hops > MAX_HOPS) return
   if (m.to !== s.lineage.id) {
-    // This history's leader asks a follower to carry it.
+    // The message comes from this member's own leader, which has no direct bond with the other lineage.
     if (m.claim.id === s.lineage.id && s.leading === undefined) relayMerge(s, routeTo(s, m.to), m)
     return
   }
@@ -176,16 +191,18 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
   if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, summaryOf(s, lineage.id), claim)) return
-  if (stance === 'busy') return // the next period will tell
+  if (stance === 'busy') return // the leader retries in the next period
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
   const own = summaryOf(s, lineage.id)
   if (bound === other) {
-    // Observers of an earlier version propose the commands again, which must not overtake the state. They stop at its first piece.
+    // Observers of protocol version 2 resubmit their commands, which must not be applied before the contributed state.
+    // Those observers halt when they reach its first piece.
     if (own.handover?.mergesStates === true && claim.handover?.mergesStates === true)
       merge.expectsStateUntil = s.now + STATE_WAIT_PERIODS * periodOf(s)
     if (stance === 'yields') appendOwn(s, { kind: 'meet', other })
-    // Both have bound themselves to take the other one in, and the higher id gives that up; or the other one has come to outrank this one.
+    // Cancel the binding if each lineage is bound to the other and this one has the higher id, or if the other lineage
+    // now outranks this one.
     else if (stance === 'takes' ? other < lineage.id : outranks(claim, own)) releaseBinding(s)
     else sendMerge(s, other)
   } else if (bound !== undefined) sendMerge(s, other)
@@ -199,7 +216,7 @@ function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   }
 }
 
-/** Gives up taking another history in: its own id in a `meet` entry says so. */
+/** Cancels the binding by appending a `meet` entry with this lineage's own id. */
 function releaseBinding(s: State): void {
   if (s.lineage !== undefined) appendOwn(s, { kind: 'meet', other: s.lineage.id })
 }
@@ -208,7 +225,10 @@ function hasOfferExpired({ now, merge: { bound } }: State): boolean {
   return bound !== undefined && now - bound.at >= bound.offerMs
 }
 
-/** A history that vanishes, or is itself bound, must not bind this one for ever. */
+/**
+ * Cancels a binding whose offer has expired. The other lineage may have vanished or be bound itself, and must not block
+ * this one forever.
+ */
 function reviewBinding(s: State): void {
   const { merge, log } = s
   const { bound, index } = log.binding
@@ -221,7 +241,7 @@ function reviewBinding(s: State): void {
   releaseBinding(s)
 }
 
-/** Committed: this history is bound to take the other one in, or free again. */
+/** Handles a committed `meet` entry. If it binds this lineage, the leader prepares a snapshot and makes its offer. */
 export function afterMeet(s: State, index: Index, _: MeetData): void {
   const { bound } = s.log.binding
   s.merge.bound = undefined
@@ -230,9 +250,9 @@ export function afterMeet(s: State, index: Index, _: MeetData): void {
   sendMerge(s, bound)
 }
 
-/** Committed: the history has ended. Its members keep everything until they hold the state of another one. */
+/** Handles a committed `yield` entry, which ends this lineage. */
 export function afterYield(s: State, index: Index, { to }: YieldData): void {
-  // A parent that yielded without ever committing it has been recovered instead.
+  // Ignore a `yield` entry inherited from the parent lineage: the parent never committed it, and was recovered instead.
   if (index <= (s.lineage?.fork?.index ?? 0)) return
   endLineage(s, to, index)
   sendMerge(s, to)

@@ -11,10 +11,11 @@ import type { State } from '../state.ts'
 import type { Cursor } from '../types.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-// While a lineage has no leader and no majority, who wants to go on with it takes the most advanced log of the survivors.
-// Entries of term T came from the leader of T, so taking them from whoever has them is as if that leader's frames came late.
+// Log transfer between members while a lineage has no leader. The member that recovers the lineage first copies the
+// most advanced log among the survivors. This is safe because all entries of a term come from that term's leader:
+// fetching them from another member is the same as receiving that leader's appends late.
 
-/** Begins to take over what this survivor has. */
+/** Starts to fetch the entries that a peer has and this member lacks. */
 export function fetchFrom(s: State, peerId: PeerId): void {
   requestEntries(s, peerId, s.log.last)
 }
@@ -33,7 +34,7 @@ export function onFetch(s: State, peer: Peer, { previous }: FetchRequest): void 
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
   if (previous.index < log.base.index || common.term > previous.term) {
-    // The two agree, if at all, on what is no longer in this log.
+    // The last entry that the two logs share, if any, has been pruned from this log, so offer the snapshot instead.
     const snapshot = offerableSnapshot(s, peer)
     if (snapshot !== undefined)
       s.out.send(peerId, { type: 'snapshot-offer', snapshot, ...(peer.version >= MERGE_VERSION && { fetched: true }) })
@@ -62,11 +63,14 @@ export function onFetched(s: State, peer: Peer, m: FetchResponse): void {
     recovery.contradicted.add(peerId)
     return abandonFetch(s)
   }
-  s.mustSendHello = true // Other members decide by the end of this log.
+  s.mustSendHello = true // other members base their recovery decisions on this log's end
   requestEntries(s, peerId, s.log.last)
 }
 
-/** False where the entries contradict what is committed here. */
+/**
+ * Appends fetched entries to the log. Returns false if they do not follow on from the log, or conflict with a committed
+ * entry.
+ */
 function appendFetched(s: State, { previous, entries }: FetchResponse): boolean {
   if (s.log.termAt(previous.index) !== previous.term) return false
   for (const entry of entries) {
@@ -74,7 +78,8 @@ function appendFetched(s: State, { previous, entries }: FetchResponse): boolean 
     if (s.log.termAt(entry.index) === entry.term) continue
     if (entry.index <= s.log.lastIndex) {
       if (entry.index <= s.commit) return false
-      // The leader of this term may be alive, and count on the entries that this member has acknowledged. A later term ends that.
+      // The leader of the current term may still be alive and rely on the entries that this member has acknowledged.
+      // Moving to a higher term before truncating them makes that leader step down.
       if (entry.term < s.term) becomeFollower(s, s.term + 1, undefined)
       truncateLog(s, entry.index)
     }
@@ -84,7 +89,7 @@ function appendFetched(s: State, { previous, entries }: FetchResponse): boolean 
   return true
 }
 
-/** A survivor no longer has the entries: its snapshot instead. */
+/** Handles the snapshot that a peer offers because it has pruned the entries that this member tried to fetch. */
 export function onSurvivorSnapshot(s: State, peer: Peer, snapshot: SnapshotMeta): void {
   if (s.recovery.fetching?.peerId !== peer.id.peerId || s.leader !== undefined) return
   const { peerId } = peer.id

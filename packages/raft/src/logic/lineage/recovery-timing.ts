@@ -2,12 +2,18 @@ import { majorityOf } from '../configuration.ts'
 import { isGoneForGood, missingVoters, reachesQuorum } from '../membership/reachability.ts'
 import type { State } from '../state.ts'
 
-/** Heartbeat intervals before survivors go on who know that nobody can come back: bonds and introductions come one by one. */
+/**
+ * Minimum wait before a recovery, in heartbeat intervals. It applies even if no voter can return, because bonds and
+ * `hello` messages arrive one by one.
+ */
 const MIN_RECOVERY_DELAY = 2
-/** Election timeouts without a living history in sight, after which an ended one goes on by itself. */
+/** How long an ended lineage waits for a live lineage before it recovers by itself, in election timeouts. */
 const ISOLATION_TIMEOUT = 3
 
-/** Whether this history cannot go on as it is: it has lost its majority, or it has ended and nobody is there to take it in. */
+/**
+ * Whether this lineage cannot make progress: it has lost its majority, or it has ended and no live lineage is
+ * reachable.
+ */
 export function needsRecovery(s: State): boolean {
   if (s.lineage === undefined) return false
   if (s.ended === undefined) return s.leader === undefined && !reachesQuorum(s)
@@ -16,28 +22,31 @@ export function needsRecovery(s: State): boolean {
 }
 
 /**
- * Whether survivors of a stuck history may go on as its child: the first of them with `turn` 0, each later one an election timeout after
- * the one before it.
+ * Whether this member has waited long enough to recover the lineage by forking a child. `turn` is its rank among the
+ * survivors, starting at 0; each rank waits one more election timeout.
  */
 export function isRecoveryDue(s: State, turn: number): boolean {
   if (!isLeaderless(s)) return false
   const { electionTimeout, heartbeatInterval, recoveryTimeout, bootstrapDelay } = s.options.timing
-  // A member that has just begun has not met the others yet.
+  // A member that has just started may not have connected to its peers yet.
   if (s.now < Math.min(bootstrapDelay, recoveryTimeout)) return false
   const { since = s.now } = s.recovery
-  // Members that have no log know no voters.
+  // A member without a log does not know the voters, so it has none to wait for.
   const wait = s.log.lastIndex === 0 ? electionTimeout : knowsVoters(s) ? MIN_RECOVERY_DELAY * heartbeatInterval : recoveryTimeout
   return s.now >= Math.max(since + wait, voterWaitDeadline(s)) + turn * electionTimeout
 }
 
-/** A snapshot from before the fork names the voters of the parent, so it does not tell who is missing. */
+/**
+ * Whether the log has a configuration of this lineage. One from before the fork lists the parent's voters, and does not
+ * show which voters are missing.
+ */
 export function knowsVoters({ log, lineage }: State): boolean {
   return log.configurationIndex > (lineage?.fork?.index ?? 0)
 }
 
 /**
- * Until when enough missing voters may return for a majority: those in memory for `recoveryTimeout` of silence, those with a log on disk until the
- * operator says that they will not.
+ * Returns the time until which enough missing voters may return to restore a majority. An in-memory voter is awaited
+ * for `recoveryTimeout` after its last contact. A durable voter is awaited until an operator forces the recovery.
  */
 export function voterWaitDeadline(s: State): number {
   const { configuration } = s.log
@@ -53,7 +62,10 @@ export function voterWaitDeadline(s: State): number {
   return ends.sort((a, b) => b - a)[needed - 1] ?? Number.NEGATIVE_INFINITY
 }
 
-/** Others have gone on without those who are missing already: to wait for them would only keep this member from the others. */
+/**
+ * Whether other survivors have already recovered this lineage. Waiting for the missing voters would then only keep this
+ * member from joining them.
+ */
 function hasLivingChild(s: State): boolean {
   for (const { introduction } of s.peers.values()) {
     if (introduction?.led === true && introduction.origin?.parent === s.lineage?.id) return true
@@ -61,7 +73,7 @@ function hasLivingChild(s: State): boolean {
   return false
 }
 
-/** Every bonded member has introduced itself, and none of this history has a leader. */
+/** Whether every peer has sent its `hello`, and no peer in this lineage has a leader. */
 function isLeaderless(s: State): boolean {
   for (const { introduction } of s.peers.values()) {
     if (introduction === undefined || (introduction.led && introduction.lineage === s.lineage?.id)) return false

@@ -16,10 +16,16 @@ import { tickRejoin } from './rejoin.ts'
 
 const GRANT_TIMEOUT = 2
 
-/** The timeout of a fetch grows to 64 election timeouts. A link that needs longer for one frame cannot carry a recovery. */
+/**
+ * The fetch timeout doubles up to 64 election timeouts. A link that needs longer for one frame is too slow for a
+ * recovery.
+ */
 const MAX_DOUBLINGS = 6
 
-/** On a tick: can this history go on by itself, and is it this node's turn to go on without those who are missing? */
+/**
+ * Advances the recovery of a lineage that has lost its majority. Once the wait is over and it is this member's turn, it
+ * asks the other survivors for consent, collects their entries and forks a child lineage.
+ */
 export function tickRecovery(s: State): void {
   const { recovery } = s
   if (!needsRecovery(s)) return resetRecovery(s)
@@ -40,7 +46,10 @@ export function tickRecovery(s: State): void {
   else if (s.now >= recovery.retryAt && !awaitsContact(s)) askSurvivors(s)
 }
 
-/** A member whose log ends before the fork fetches the rest at once: the voters that it waits for may all have said goodbye. */
+/**
+ * Fetches entries right away if this member's log ends before the fork. Without them it would wait for the parent's
+ * voters, which may all have left.
+ */
 function learnVoters(s: State): void {
   if (knowsVoters(s) || s.log.lastIndex === 0 || s.recovery.fetching !== undefined) return
   for (const [peerId, { introduction }] of s.peers) {
@@ -61,7 +70,9 @@ function resetRecovery(s: State): void {
   recovery.contradicted.clear()
 }
 
-/** The operator says that the missing voters will not return, whatever they have on disk. */
+/**
+ * Forces a recovery: an operator has declared that the missing voters will not return, even those with a log on disk.
+ */
 export function recoverNow(s: State): void {
   if (s.options.preference === 'observer') return forwardForcedRecovery(s)
   if (!needsRecovery(s)) return
@@ -69,7 +80,10 @@ export function recoverNow(s: State): void {
   s.recovery.retryAt = s.now
 }
 
-/** An observer continues no history, and hands on the operator's word to those that can: they decline its question, and remember that. */
+/**
+ * Passes an operator's forced recovery on to the peers, because an observer cannot recover a lineage itself. The peers
+ * decline the request but remember its `forced` flag.
+ */
 function forwardForcedRecovery(s: State): void {
   if (s.leader !== undefined) return
   for (const { id, introduction, version } of s.peers.values()) {
@@ -79,7 +93,7 @@ function forwardForcedRecovery(s: State): void {
   }
 }
 
-/** A bonded member of another history that has a leader. */
+/** Returns a peer that belongs to another lineage and has a leader, if there is one. */
 function peerOfLedLineage(s: State): Peer | undefined {
   for (const peer of s.peers.values()) if (isOfOtherLineage(s, peer) && peer.introduction?.led === true) return peer
   return undefined
@@ -91,12 +105,15 @@ function recoveryRank(s: State): number {
   return turn
 }
 
-/** Of this lineage, and able to lead it. */
+/** Whether a peer belongs to this lineage and could lead it. */
 function isSurvivor(s: State, peer: Peer): boolean {
   return peer.mayVote && !peer.isLeaving && peer.introduction?.lineage === s.lineage?.id
 }
 
-/** Who has a log comes before who has none; then the best preference, then the lowest peer id. */
+/**
+ * Whether a peer gets to recover before this member. A member with a log goes first, then the higher preference, then
+ * the lower peer id.
+ */
 function comesBefore(s: State, peer: Peer): boolean {
   const hasLog = (peer.introduction?.last.index ?? 0) > 0
   if (hasLog !== s.log.lastIndex > 0) return hasLog
@@ -104,7 +121,9 @@ function comesBefore(s: State, peer: Peer): boolean {
   return difference < 0 || (difference === 0 && peer.id.peerId < s.options.me.peerId)
 }
 
-/** Asks everybody who may have entries, observers too. */
+/**
+ * Asks all peers of this lineage for consent to a recovery. Observers are included, because they may have entries too.
+ */
 function askSurvivors(s: State): void {
   const parent = s.lineage?.id
   const asked = [...s.peers.values()].filter((peer) => peer.introduction?.lineage === parent).map((peer) => peer.id.peerId)
@@ -117,7 +136,7 @@ function askSurvivors(s: State): void {
   concludeRecovery(s, false)
 }
 
-/** A survivor of this lineage wants to go on with a child of it. */
+/** Handles a peer's request to recover this lineage by forking a child. */
 export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): void {
   const { peerId } = peer.id
   const { recovery } = s
@@ -128,7 +147,8 @@ export function onRecoveryRequest(s: State, peer: Peer, m: BootstrapRequest): vo
   if (stuck && m.forced === true) recovery.isForced = true
   const stands = s.options.preference !== 'observer' && s.closing === undefined && s.log.lastIndex > 0 && stuck && isRecoveryDue(s, 0)
   const isMine = (stands || recovery.ask !== undefined || recovery.fetching !== undefined) && !comesBefore(s, peer)
-  // Who is ahead knows newer voters: what this node thinks of its majority is out of date.
+  // A requester with a more advanced log may know a newer configuration, so this member's own view of the majority does
+  // not count.
   const isAhead = !isUpToDate(s.log.last, m.last)
   const isLost = s.lineage?.id === m.parent && (stuck || (s.leader === undefined && isAhead))
   const granted = isLost && isFree && !isMine && (isAhead || s.log.lastIndex === 0 || isRecoveryDue(s, 0))
@@ -150,8 +170,9 @@ export function onRecoveryResponse(s: State, peer: Peer, m: BootstrapResponse): 
 }
 
 /**
- * When all have answered: first get what anybody knows to be committed, then whatever a more advanced log has; only
- * then found the child, with who granted it.
+ * Continues a recovery once every peer has responded or the request has timed out (`isLate`). The member first fetches
+ * all entries that any peer knows to be committed, then those of any more advanced log. Only then does it fork the
+ * child lineage with the consenting peers.
  */
 function concludeRecovery(s: State, isLate: boolean): void {
   const { ask, contradicted } = s.recovery
@@ -159,7 +180,7 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const { electionTimeout } = s.options.timing
   const silent = ask.asked.filter((peerId) => s.peers.has(peerId) && !ask.answers.has(peerId))
   if (!isLate && silent.length > 0) return
-  // The answer of a member with a longer log may wait behind a frame of its entries.
+  // On a slow link, the response of a peer with a longer log may be queued behind a frame of its entries.
   const awaited = silent.filter((peerId) => !contradicted.has(peerId) && hasLongerLog(s, s.peers.get(peerId) as Peer))
   if (awaited.length > 0 && s.now - ask.at < electionTimeout * 2 ** MAX_DOUBLINGS) return
   for (const peerId of awaited) contradicted.add(peerId)
@@ -168,7 +189,8 @@ function concludeRecovery(s: State, isLate: boolean): void {
   const answers = present.filter(([, answer]) => answer.granted)
   const ahead = present.filter(([peerId, { last }]) => !contradicted.has(peerId) && !isUpToDate(s.log.last, last))
   const best = ahead.sort(([, a], [, b]) => (isUpToDate(a.last, b.last) ? -1 : 1))[0]
-  // A member that declines sees a leader or a majority, follows another one, or still waits. The majority may be of voters that this one lacks.
+  // A peer declines if it sees a leader or a majority, has granted another request, or is still waiting. Its majority
+  // may consist of voters that this member's log does not list yet, so catch up before retrying.
   if (answers.length < present.length) {
     s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return best === undefined ? undefined : fetchFrom(s, best[0])
@@ -180,12 +202,12 @@ function concludeRecovery(s: State, isLate: boolean): void {
   }
   if (best !== undefined) return fetchFrom(s, best[0])
   if (s.log.lastIndex === 0) {
-    // Those who have something may only be out of reach for now.
+    // Members that do have a log may be only temporarily unreachable, so wait for `memberGrace` first.
     if (s.now - (s.recovery.since ?? s.now) >= s.options.timing.memberGrace) abandonEmptyLineage(s)
     else s.recovery.retryAt = s.now + s.options.timing.electionTimeout
     return
   }
-  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // The grants have expired, so it asks again.
+  if (s.now - ask.at >= GRANT_TIMEOUT * electionTimeout) return // the grants have expired, so the next tick asks again
   const granters = answers.map(([peerId]) => s.peers.get(peerId) as Peer).filter((peer) => isSurvivor(s, peer))
   if (1 + granters.length < s.options.quorum) return void (s.recovery.retryAt = s.now + s.options.timing.electionTimeout)
   const fork = s.log.last
@@ -201,7 +223,10 @@ function has(s: State, cursor: Cursor): boolean {
   return s.log.termAt(cursor.index) === cursor.term
 }
 
-/** Of two who want to found, or to go on: who has a log, then the best preference, then the lowest peer id. The same on every member. */
+/**
+ * Whether peer `a` gets to recover before peer `b`, by the same order as in `comesBefore`. All members agree on this
+ * order.
+ */
 function precedes(a: Peer, b: Peer): boolean {
   const hasLog = (peer: Peer): boolean => (peer.introduction?.last.index ?? 0) > 0
   if (hasLog(a) !== hasLog(b)) return hasLog(a)

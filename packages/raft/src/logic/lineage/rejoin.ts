@@ -11,13 +11,17 @@ import { hasOlderVoter } from './stamps.ts'
 import { initialRecoveryState } from './state.ts'
 import { type Ancestry, ancestryOf, sharedIndex } from './summary.ts'
 
-// A member whose lineage has lost its majority joins the leader of another lineage rather than found a child. It asks for that lineage's
-// state, and decides when the offer tells it the ancestry. It stays a full member of its own lineage until the state has arrived.
+// A member whose lineage has lost its majority prefers joining another lineage that has a leader over forking a child.
+// It requests that lineage's state, and decides once the offer reveals that lineage's ancestry. It remains a full
+// member of its own lineage until the state has arrived.
 
-/** Election timeouts for which a member that could found a child waits for an offer. */
+/** How long a member waits for a state offer before it forks a child lineage instead, in election timeouts. */
 const OFFER_TIMEOUT = 3
 
-/** Asks a living lineage for its state. Returns true while this member must not found a child. Called on ticks while the lineage is stuck. */
+/**
+ * Requests the state of a live lineage, if one is reachable. Returns true while this member must not fork a child.
+ * Called on each tick while the lineage needs recovery.
+ */
 export function tickRejoin(s: State): boolean {
   const living = [...s.peers.values()].filter((peer) => isOfLiveLineage(s, peer))
   if (s.recovery.rejoin?.isMoving === true) return true
@@ -37,7 +41,9 @@ export function tickRejoin(s: State): boolean {
   return s.now < rejoin.awaitsUntil
 }
 
-/** Decides whether this member leaves its stuck lineage for the one that offers its state. */
+/**
+ * Decides whether this member leaves its lineage, which has lost its majority, for the lineage that offers its state.
+ */
 export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: StateOffer): void {
   const { rejoin } = s.recovery
   const other = line.at(-1)?.id
@@ -49,14 +55,18 @@ export function onRejoinOffer(s: State, peer: Peer, { line, terms, snapshot }: S
   rejoin.awaitsUntil = s.now + OFFER_TIMEOUT * s.options.timing.electionTimeout
   const isDescendant = [...target.ancestors, ...target.took].includes(s.lineage.id)
   const isLastChance = s.holdings?.isClosing === true && !s.options.durable
-  // Voters on disk are awaited without limit, but not beside a living lineage: if they return, their lineage merges with it.
+  // Durable voters are normally awaited without limit, but not when a live lineage is reachable. If they return later,
+  // their lineage merges with that one.
   const isOverdue = isLossless && s.now - (s.recovery.since ?? s.now) >= s.options.timing.recoveryTimeout
   if (!isDescendant && !isLastChance && !isOverdue && !isRecoveryDue(s, 0)) return
   rejoin.isMoving = true
   s.out.emit({ type: 'need-successor', by: { line, terms }, snapshot })
 }
 
-/** Whether `target` has everything that this member holds, or will have it once the member has joined. */
+/**
+ * Whether this member can join `target` without losing a command: `target` either has them all, or the member can bring
+ * them along.
+ */
 function losesNothing(s: State, target: Ancestry): boolean {
   const { log, holdings, lineage } = s
   if (holdings === undefined || lineage === undefined) return false
@@ -67,7 +77,10 @@ function losesNothing(s: State, target: Ancestry): boolean {
   return holdings.resubmits || (shared >= log.base.index && log.commandsUpTo(shared) === log.commandsUpTo(log.lastIndex))
 }
 
-/** Whether a child can be founded, by this member or by another survivor. Its leader then negotiates the merge. */
+/**
+ * Whether this member or another survivor could fork a child lineage, whose leader would then negotiate a regular
+ * merge.
+ */
 function canContinueAlone(s: State): boolean {
   if (!reachesEnoughMembers(s)) return false
   return (
@@ -76,8 +89,9 @@ function canContinueAlone(s: State): boolean {
 }
 
 /**
- * Returns the lineage to gather in, if `quorum` members are connected, this lineage has too few of them for a leader, and another one has the
- * longest log. Without a leader nobody offers a state.
+ * Returns the lineage that this member should switch to when `quorum` members are connected, but too few of them are in
+ * this lineage to elect a leader. All members pick the lineage with the longest log. They cannot wait for a state
+ * offer, because only a lineage with a leader makes one.
  */
 function longerLineage(s: State): Lineage | undefined {
   if (s.lineage === undefined || s.options.preference === 'observer') return undefined
@@ -92,13 +106,16 @@ function longerLineage(s: State): Lineage | undefined {
   return longest.lineage.id === s.lineage.id ? undefined : longest.lineage
 }
 
-/** A member that holds anything returns as a new incarnation, and hands that over once its next lineage has a leader. */
+/**
+ * Leaves this lineage for `next`. A member with a term or a log restarts as a new incarnation, and resubmits its
+ * commands once its next lineage has a leader.
+ */
 function abandonLineage(s: State, next: Lineage): true {
   if (s.term === 0 && s.log.lastIndex === 0) {
     s.recovery = initialRecoveryState()
     adoptLineage(s, next)
   } else {
-    s.halted = `its lineage has fewer than ${s.options.quorum} members (quorum), and the other members are in another one`
+    s.halted = `this member's lineage has fewer than ${s.options.quorum} members (quorum), and the other members belong to another lineage`
     s.out.emit({ type: 'breach', reason: s.halted })
   }
   return true

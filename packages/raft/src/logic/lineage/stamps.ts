@@ -8,12 +8,18 @@ import type { State } from '../state.ts'
 import type { LineageId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
-/** Heartbeat intervals within which a peer of version 2 or later has announced its version and whether it has stamps. */
+/**
+ * Time within which a peer of protocol version 2 or later announces its version and whether it has stamps, in heartbeat
+ * intervals.
+ */
 const ANNOUNCEMENT = 2
 
 /**
- * Lets stamps begin, if this member leads and neither it nor any other member has them. The entry replaces all stamps, so that they are a
- * function of the log. A member that lacks stamps which others have fetches them instead.
+ * Makes the leader append the entry from which the state machine keeps stamps, if no member has stamps yet.
+ *
+ * A stamp identifies a write by its client session and number; stamps let the states of two lineages merge. The entry
+ * resets all stamps, so they depend only on the log. If another member already has stamps, a member without them
+ * fetches those instead.
  */
 export function beginStamps(s: State): void {
   const { leading, holdings } = s
@@ -28,12 +34,15 @@ function noPeerHasStamps(s: State, start: number): boolean {
   return s.peers.values().every((peer) => isOfOtherLineage(s, peer) || (hasAnnounced(s, peer) && !peer.hasStamps))
 }
 
-/** Whether the version of a peer is known: it has announced one, or has had the time to. */
+/**
+ * Whether a peer's protocol version is known: the peer has announced it, or has been silent long enough to count as
+ * version 1.
+ */
 export function hasAnnounced({ now, options }: Readonly<State>, peer: Peer): boolean {
   return peer.version > 1 || now - peer.since >= ANNOUNCEMENT * options.timing.heartbeatInterval
 }
 
-/** Whether every voter is bonded and has stamps. Only then does a leader append the pieces of a state. */
+/** Whether every voter is bonded and has stamps. Only then does the leader append pieces of a contributed state. */
 export function everyVoterHasStamps(s: State): boolean {
   return s.log.configuration.voters.every((voter) => {
     if (sameMember(voter, s.options.me)) return s.holdings?.hasStamps === true
@@ -49,7 +58,10 @@ export function hasOlderVoter(s: Readonly<State>, lineage: LineageId): boolean {
     .some((peer) => peer.introduction?.lineage === lineage && peer.mayVote && peer.version < STAMPS_VERSION && hasAnnounced(s, peer))
 }
 
-/** Returns those of `peerIds` that may have the annex of a snapshot, the leader first; undefined while the version of one is not known. */
+/**
+ * Returns those of `peerIds` that may have a snapshot's annex (its merge metadata), the leader first. Returns undefined
+ * while any of their versions is unknown.
+ */
 export function annexSources(s: Readonly<State>, peerIds: readonly PeerId[]): readonly PeerId[] | undefined {
   const peers = peerIds.flatMap((peerId) => s.peers.get(peerId) ?? [])
   const rank = ({ id, hasStamps }: Peer): number => (id.peerId === s.leader ? 0 : hasStamps ? 1 : 2)

@@ -2,29 +2,34 @@ import type { PeerId } from '@mosaik/core'
 import type { BootstrapResponse } from '../messages.ts'
 import type { Cursor, Index, LineageId } from '../types.ts'
 
-/** Where a lineage that has lost its majority stands, on this node. */
+/** This member's progress in recovering a lineage that has lost its majority. */
 export interface RecoveryState {
-  /** Since when no majority of the voters has had a bond. */
+  /** Time since which the lineage has needed recovery. */
   since: number | undefined
   ask: RecoveryAttempt | undefined
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
-  /** From whom entries are fetched. */
+  /** The pending request for a peer's log entries. */
   fetching: { readonly peerId: PeerId; readonly previous: Cursor; readonly at: number } | undefined
-  /** Requests for entries that have timed out. Each doubles the timeout, since a frame may need longer on a narrow link. */
+  /**
+   * Number of fetch requests that have timed out. Each doubles the timeout, since a frame may take longer on a slow
+   * link.
+   */
   lateFetches: number
-  /** Whose log contradicts what somebody knows to be committed. */
+  /**
+   * Peers whose logs the recovery ignores, because they conflict with committed entries or the peer never responded.
+   */
   readonly contradicted: Set<PeerId>
-  /** The operator has said that missing voters will not return. */
+  /** Whether an operator has declared that the missing voters will not return. */
   isForced: boolean
   retryAt: number
-  /** Set while this member is bonded with a living lineage, which it would rather join. */
+  /** Set while this member is bonded with a live lineage, which it prefers to join instead of recovering. */
   rejoin?: Rejoin | undefined
 }
 
 interface Rejoin {
-  /** When that lineage may be asked for its state again. */
+  /** Earliest time for the next state request to the live lineage. */
   askAt: number
-  /** Until when this member waits for an offer instead of founding a child. */
+  /** Time until which this member waits for a state offer instead of forking a child lineage. */
   awaitsUntil: number
   /** Whether the driver is fetching the offered state. */
   isMoving: boolean
@@ -50,36 +55,45 @@ export function initialRecoveryState(): RecoveryState {
   }
 }
 
-/** Other histories that are known at once; beyond it the one that was silent longest is forgotten until it is heard again. */
+/**
+ * Maximum number of other lineages that a member tracks. Beyond it, the one with the oldest contact is dropped until
+ * its next message.
+ */
 export const MAX_KNOWN_LINEAGES = 64
 
-/** What this member knows of other histories just now. None of it is stored, and none of it is kept for longer than a few seconds. */
+/**
+ * This member's current knowledge of other lineages, for merging with them. It is never stored, and expires within
+ * seconds.
+ */
 export interface MergeState {
-  /** Histories that have been heard lately, the newest last. */
+  /** The other lineages from which a message arrived recently, most recent last. */
   readonly heard: Map<LineageId, KnownLineage>
-  /** Names what this leader says in a period; an offer is accepted only as an answer to one of the last two periods. */
+  /** Random id of the current merge period. An offer is accepted only if it echoes this id or `formerRound`. */
   round: number
   formerRound: number
   sentAt: number
-  /** Since when this leader has known that its history is bound, and for how long it offers to take the other one in. */
+  /** When this leader first saw its lineage bound, and how long it keeps offering to absorb the other lineage. */
   bound: { readonly at: number; readonly offerMs: number } | undefined
-  /** Members of ended histories that wait for a snapshot of this one. */
+  /** Members of other lineages that are waiting for a snapshot of this one. */
   readonly requesters: Set<PeerId>
-  /** When a snapshot was last wanted for them. */
+  /** When this member last triggered a snapshot for `requesters`. */
   markedAt: number
-  /** When this follower last asked to lead because it reaches members that the leader does not. */
+  /** When this follower last requested leadership because it reaches members that the leader cannot. */
   bridgedAt: number
   /** Lineages in `heard` with which a merge waits for an upgrade. */
   readonly postponed: Set<LineageId>
-  /** Until when this leader refuses commands that are proposed again, because the state of their lineage is expected. */
+  /**
+   * Time until which this leader refuses resubmitted commands, because it expects their lineage to contribute its whole
+   * state.
+   */
   expectsStateUntil: number
 }
 
 export interface KnownLineage {
-  /** The member that carries messages there: one of the other history, or a follower that is bonded with one. */
+  /** The peer that relays messages to that lineage: one of its members, or a follower that is bonded with one. */
   readonly via: PeerId
   readonly at: number
-  /** The newest round of the other history's leader; 0 before it has said anything. */
+  /** The latest `round` received from that lineage's leader, or 0 if none has arrived. */
   readonly round: number
 }
 
@@ -98,20 +112,22 @@ export function initialMergeState(): MergeState {
   }
 }
 
-/** How far a node without a lineage has come. */
+/** The progress of a member without a lineage towards creating one. */
 export interface BootstrapState {
-  /** When it joined the group, or was no longer an observer. */
+  /** When this member joined the group, or stopped being an observer. */
   startedAt: number
-  /** The own question to the others. */
+  /** This member's pending bootstrap request and the responses so far. */
   ask:
     | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
     | undefined
-  /** Whom this node has promised to follow. */
+  /** The peer whose bootstrap request this member has granted. */
   granted: { readonly peerId: PeerId; readonly at: number } | undefined
   retryAt: number
-  /** Somebody has declined: from now on it does not insist on founding itself. */
+  /**
+   * Whether a peer has declined this member's request. The member then stops competing with lower-ranked requesters.
+   */
   wasDeclined: boolean
-  /** As of the last tick: whether a bootstrap node or a member in the catalog has not answered. */
+  /** Whether, at the last tick, a bootstrap node or a member in the catalog had yet to respond. */
   isContactPending: boolean
 }
 
@@ -119,31 +135,31 @@ export function initialBootstrapState(): BootstrapState {
   return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false }
 }
 
-/** A history that has committed its end, on a member that still has all of it. */
+/** The state of a member whose lineage has committed its `yield` entry, until the member moves to another lineage. */
 export interface EndedLineage {
-  /** The history that takes it in. */
+  /** The lineage that absorbs this one. */
   readonly to: LineageId
-  /** Its last entry. */
+  /** Index of the `yield` entry, the last of this lineage. */
   readonly last: Index
   readonly at: number
-  /** When a living history may be asked for its state (again). */
+  /** Earliest time for the next state request to a live lineage. */
   askAt: number
-  /** Since when no member of a living history has been bonded. */
+  /** Time since which no member of a live lineage has been bonded. */
   aloneSince: number | undefined
-  /** The driver is fetching the state of another history. */
+  /** Whether the driver is fetching the state of another lineage. */
   isMoving: boolean
 }
 
-/** What this member could hand over to another lineage. */
+/** What this member could bring into a merge with another lineage, as reported by the driver. */
 export interface Holdings {
-  /** Whether its machine can merge states. */
+  /** Whether the state machine can merge states. */
   readonly mergesStates: boolean
-  /** Whether its state has stamps. */
+  /** Whether the state has stamps, which merging states requires. */
   readonly hasStamps: boolean
-  /** Whether it proposes the commands of an ended lineage again. */
+  /** Whether the member resubmits the commands of an ended lineage to the next one. */
   readonly resubmits: boolean
-  /** Whether it is about to leave, and hands over what it can before that. */
+  /** Whether the member is about to leave, and is handing over what it can before then. */
   readonly isClosing: boolean
-  /** Index from which on its store has the commands that made its state. */
+  /** The oldest log index from which the store still has all commands. */
   readonly first: Index
 }

@@ -4,10 +4,13 @@ import type { Index, LineageId } from '../types.ts'
 import { everyVoterKnows, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary, Lineage } from './lineage.ts'
 
-/** A leader of version 2 does not say how far back its log reaches. With at most this many commands, it has pruned none. */
+/**
+ * A leader of protocol version 2 does not report how far back its log reaches. With at most this many commands, it
+ * cannot have pruned any.
+ */
 const UNPRUNED_COMMANDS = 4_096
 
-/** The ancestry of a lineage, as far as it decides which commands another one lacks. */
+/** The part of a lineage's ancestry that determines which of its commands another lineage lacks. */
 export interface Ancestry extends Pick<LineageSummary, 'id' | 'ancestors' | 'took'> {
   readonly forks: readonly Index[]
 }
@@ -22,7 +25,7 @@ export function summaryOf(s: State, id: LineageId): LineageSummary {
   return { ...claim, handover: { mergesStates: holdings.hasStamps && everyVoterKnows(s, STAMPS_VERSION), first: holdings.first, forks } }
 }
 
-/** `line`: the lineages in the log of the one named `id`, oldest first. */
+/** Returns the ancestry of lineage `id`. `line` lists the lineages whose entries are in its log, oldest first. */
 export function ancestryOf(id: LineageId, line: readonly Lineage[], took: readonly LineageId[]): Ancestry {
   const ancestors = line.map((each) => each.id).filter((each) => each !== id)
   return { id, ancestors, took, forks: ancestors.map((_, i) => line[i + 1]?.shared ?? 0) }
@@ -45,8 +48,8 @@ export function canHandOver(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * Whether `a` continues and `b` yields, when both could commit: the one that outranks the other; otherwise the one with more commands, then
- * the one with the lower id.
+ * Whether lineage `a` survives a merge and `b` yields. If neither outranks the other, the one with more commands
+ * prevails, then the one with the lower id.
  */
 export function prevails(a: LineageSummary, b: LineageSummary): boolean {
   if (outranks(a, b) || outranks(b, a)) return outranks(a, b)
@@ -54,9 +57,12 @@ export function prevails(a: LineageSummary, b: LineageSummary): boolean {
 }
 
 /**
- * A lineage that cannot hand over everything comes before one that can, if both leaders know this rule. Then an ancestor, or the lineage that
- * took it in, comes before its descendant; a lineage with commands before an empty one; and one on disk before one in memory. Unlike the
- * number of commands, these facts hardly ever change while two lineages merge.
+ * Whether lineage `a` takes precedence over `b` on facts that, unlike the number of commands, rarely change during a
+ * merge. The first rule that separates them decides:
+ * 1. A lineage that cannot hand over all its commands outranks one that can, if both leaders know this rule.
+ * 2. An ancestor, or a lineage that has absorbed the ancestor, outranks its descendant.
+ * 3. A lineage with commands outranks an empty one.
+ * 4. A lineage on disk outranks one in memory.
  */
 export function outranks(a: LineageSummary, b: LineageSummary): boolean {
   if (a.handover !== undefined && b.handover !== undefined && canHandOver(a, b) !== canHandOver(b, a)) return canHandOver(b, a)

@@ -3,17 +3,23 @@ import type { CommandsData, Entry } from '../entry.ts'
 import type { Index, LineageId, Term } from '../types.ts'
 import type { LogOutline, Lineage } from './lineage.ts'
 
-/** What a member has of a history that has ended, and the other one has not. */
+/** The commands of an ended lineage that the surviving lineage lacks. */
 export interface UnmergedCommands {
-  /** Entries with commands, oldest first. */
+  /** The log entries that hold the commands, oldest first. */
   readonly entries: readonly Entry[]
-  /** The same commands as they are proposed to the other history: under names that every member gives them, so that they count once there. */
+  /**
+   * The same commands as proposals for the surviving lineage. Every member gives a batch the same name, so it is
+   * applied only once.
+   */
   readonly proposals: readonly CommandsData[]
-  /** Nothing is missing because it was pruned. */
+  /** Whether the log reaches back far enough, so that no command is missing because of pruning. */
   readonly isComplete: boolean
 }
 
-/** `entries`: all that is left of the log of `own` up to where it ended. `by`: the history that took it in. */
+/**
+ * Returns the commands that lineage `by` lacks. `entries` is the retained log of the ended lineage, and `own` is its
+ * ancestors followed by itself.
+ */
 export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entries: readonly Entry[]): UnmergedCommands {
   const isNative = containmentTestOf(by)
   const names = new BatchNamer(own)
@@ -27,7 +33,7 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
     const { data } = entry
     if (data.kind !== 'commands') continue
     const { session, number, lowWater, payloads } = data
-    // A batch that was sent again is in the log twice, and was applied once.
+    // A retried batch is in the log twice, but was applied only once.
     const isAgain = seen.has(`${session} ${number}`)
     seen.add(`${session} ${number}`)
     const name = hasMergeName(data) ? data : names.of(entry)
@@ -42,10 +48,16 @@ export function unmergedCommandsOf(own: readonly Lineage[], by: LogOutline, entr
   return { entries: left, proposals, isComplete }
 }
 
-/** Names an entry alike on every member, for `containmentTestOf`. */
+/**
+ * The identity of a batch across lineages. It is derived from the batch's log position, so every member computes the
+ * same one.
+ */
 export type BatchName = Pick<CommandsData, 'session' | 'number'>
 
-/** Names an entry of a log after which no entry has changed the state. A lineage whose log has that entry has all of the state. */
+/**
+ * Returns the name of the last entry that changed the state. A lineage whose log contains that entry already has the
+ * whole state.
+ */
 export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[]): BatchName | undefined {
   const last = entries.findLast(({ data }) => data.kind === 'commands' || data.kind === 'piece') ?? entries[0]
   return last && new BatchNamer(line).of(last)
@@ -53,26 +65,32 @@ export function lastWriteOf(line: readonly Lineage[], entries: readonly Entry[])
 
 const NAME = /^[0-9a-f]{64}$/
 
-/** Whether these commands came from another history already, and go by its name. Sessions of members are named otherwise. */
+/**
+ * Whether a batch was already resubmitted in an earlier merge. Its session is then a derived id, which no client
+ * session resembles.
+ */
 export function hasMergeName({ session }: BatchName): boolean {
   return NAME.test(session)
 }
 
-/** Batches of an ended history that a member proposes before the first of them is applied. */
+/** Maximum number of resubmitted batches that a member has in flight. */
 export const MAX_AWAITED = 256
 
-/** Session of the commands that a leader wrote: with the index it names a batch alike on every member, for ever. */
+/**
+ * Returns the session name for the batches of one term. Together with the log index, it identifies a batch on every
+ * member.
+ */
 function nameOf(lineage: LineageId, term: Term): string {
   return deriveId(lineage, `term ${term}`)
 }
 
-/** The history in which a term was: one that continues another begins with the next term. */
+/** Returns the lineage to which a term belongs. A child lineage starts with the term after its fork. */
 function ownerOf(line: readonly Lineage[], term: Term): LineageId {
   const owner = line.findLast(({ fork }) => fork === undefined || fork.term < term)?.id
   return owner ?? line[0]?.parent ?? (line[0] as Lineage).id
 }
 
-/** Names entries of a log that is passed in order. */
+/** Computes the `BatchName` of log entries, which must be passed in log order. */
 class BatchNamer {
   readonly #line: readonly Lineage[]
   #term: Term = -1
@@ -92,19 +110,22 @@ class BatchNamer {
     return { session: this.#session, number: index }
   }
 
-  /** Of the same term: nobody proposes an earlier one after `name`, so the group may forget what came of those. */
+  /**
+   * Returns the low-water mark for a batch: the index of the batch `MAX_AWAITED` places earlier in the same term, or 0.
+   * Nothing older can still be in flight, so the group may discard those outcomes.
+   */
   settledBefore({ number }: BatchName): Index {
     this.#numbers.push(number)
     return this.#numbers.at(-1 - MAX_AWAITED) ?? 0
   }
 }
 
-/** Batches that may be on their way together: of these a later one may be applied first. */
+/** A sliding window of the last `MAX_AWAITED` batches. These may be in flight together, and be applied out of order. */
 class RecentBatches {
   readonly #bySession = new Map<string, { readonly at: number; readonly number: number }[]>()
   #at = 0
 
-  /** The lowest number of this session among them, this one included. */
+  /** Adds a batch to the window, and returns the lowest number of its session there. */
   lowest({ session, number }: BatchName): number {
     const at = this.#at++
     const own = this.#bySession.get(session) ?? []
@@ -117,19 +138,20 @@ class RecentBatches {
   }
 }
 
-/** Terms before the oldest whose beginning is known that are looked at. */
+/** Number of terms before the oldest one in a `LogOutline` that are still recognised. */
 const MAX_EARLIER = 1_024
 
 /**
- * Tells by its name whether a history has a batch in its own log. To be asked of everything that is proposed to it, also of what was on its way
- * to another history that has ended meanwhile.
+ * Returns a function that tells, from a batch's name, whether a lineage's own log already contains the batch. Check
+ * every resubmission with it, including batches that were first resubmitted to another lineage that has ended since.
  */
 export function containmentTestOf({ line, terms }: LogOutline): (name: BatchName) => boolean {
   const natives = new Map<string, readonly [from: Index, to: Index]>()
   const [oldest] = terms
   if (oldest !== undefined && oldest.index > 1) {
     for (let term = Math.max(0, oldest.term - MAX_EARLIER); term < oldest.term; term++) {
-      // Where each of these began is not known, but where the history left the one that it continues: that may have written more.
+      // The start of these old terms is unknown. Limit each to the next fork, because the parent may have written more
+      // entries in that term.
       const fork = line.find((each) => each.fork !== undefined && each.fork.term >= term)?.fork
       natives.set(nameOf(ownerOf(line, term), term), [0, Math.min(oldest.index - 1, fork?.index ?? Infinity)])
     }

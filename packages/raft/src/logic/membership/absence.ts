@@ -6,19 +6,23 @@ import type { State } from '../state.ts'
 import type { MemberId } from '../types.ts'
 import { STAMPS_VERSION } from '../versions.ts'
 
-/** Notes since when each voter has had no bond, by this member's and its peers' knowledge. */
+/**
+ * Updates, for each voter without a bond, since when it has been absent. It combines this member's observations with
+ * its peers' reports.
+ */
 export function noteAbsences(s: State): void {
   forgetFormerVoters(s)
   for (const voter of s.log.configuration.voters) {
     const peer = s.peers.get(voter.peerId)
     if (voter.peerId === s.options.me.peerId || sameMember(peer?.id, voter)) continue
     const absence = absenceOf(s, voter)
-    // A bond that has been silent since then may be the dead one of an earlier incarnation.
+    // A bond with another incarnation proves that the voter is gone, but only if that bond was active after the voter
+    // went missing. Otherwise it may be a dead bond with an earlier incarnation.
     if (peer !== undefined && (peer.since >= absence.notedAt || peer.lastContactAt > absence.notedAt)) prove(s, absence)
     for (const { reports } of s.peers.values()) {
       const report = reports.get(voter.peerId)
       if (report?.incarnation !== voter.incarnation) continue
-      // The shortest silence that a member has witnessed counts.
+      // The most recent contact that any member has witnessed counts.
       absence.since = absence.isWitnessed ? Math.max(absence.since, report.since) : report.since
       if (!absence.isWitnessed) s.mustSendAbsences = true
       absence.isWitnessed = true
@@ -45,7 +49,7 @@ function prove(s: State, absence: Absence): void {
   absence.isForGood = true
 }
 
-/** This member has lost contact with `member`. Returns its absence if it is a voter. */
+/** Records that this member has lost contact with `member`. Returns the absence record if `member` is a voter. */
 export function witnessAbsence(s: State, member: MemberId): Absence | undefined {
   const voter = voterOf(s.log.configuration, member.peerId)
   if (voter?.incarnation !== member.incarnation) return undefined
@@ -55,7 +59,7 @@ export function witnessAbsence(s: State, member: MemberId): Absence | undefined 
   return absence
 }
 
-/** The peer is bonded: it is not absent, whatever others have reported. */
+/** Clears the absence of a member that is now bonded, whatever other members have reported. */
 export function forgetAbsence(s: State, member: MemberId): void {
   if (s.absences.get(member.peerId)?.incarnation !== member.incarnation) return
   s.absences.delete(member.peerId)
@@ -71,7 +75,10 @@ export function sendAbsences(s: State, to: PeerId): void {
   s.out.send(to, { type: 'absences', voters }, 'nothing')
 }
 
-/** Reports stay with the peer, since a newcomer does not know the voters yet. Each replaces the one before it. */
+/**
+ * Stores a peer's absence reports, replacing its earlier ones. They are kept per peer, because a new member may not
+ * know the voters yet.
+ */
 export function onAbsences(s: State, peer: Peer, { voters }: AbsencesMessage): void {
   peer.reports.clear()
   for (const { peerId, incarnation, silence, isForGood } of voters)

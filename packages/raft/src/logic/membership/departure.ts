@@ -12,7 +12,10 @@ import { probeFollowers } from './follower-health.ts'
 import { isOfOtherLineage, reachesEnoughMembers, reachesQuorum } from './reachability.ts'
 import { isShuttingDown, stayingPeers, leaderSuccessors } from './successors.ts'
 
-/** Announces the departure to all members. `force`: the time is up, and the member leaves whatever remains. */
+/**
+ * Announces to all peers that this member is leaving. With `force`, the member leaves at once without waiting for a
+ * handover.
+ */
 export function beginClosing(s: State, force: boolean): void {
   if (s.closing === undefined) {
     s.closing = s.now
@@ -22,7 +25,10 @@ export function beginClosing(s: State, force: boolean): void {
   if (force) depart(s)
 }
 
-/** On a tick: repeats the announcement, since it or the response may be lost. Without a leader it goes to all members. */
+/**
+ * Repeats the departure announcement on each tick, since it or the response may be lost. It goes to the leader, or to
+ * all peers if there is none.
+ */
 export function remindLeader(s: State): void {
   if (s.closing === undefined) return
   for (const peerId of s.peers.keys()) {
@@ -30,7 +36,7 @@ export function remindLeader(s: State): void {
   }
 }
 
-/** After every step: a closing member says goodbye once it has nothing to wait for. The driver limits the wait. */
+/** Completes the departure of a closing member once it has nothing left to wait for. The driver limits the wait. */
 export function advanceDeparture(s: State): void {
   if (s.closing !== undefined && s.halted === undefined && !mustStay(s)) depart(s)
 }
@@ -41,13 +47,17 @@ function mustStay(s: State): boolean {
   if (peersBehind(s).length > 0) return true
   if (!reachesEnoughMembers(s) && s.options.preference !== 'observer') return false
   const leader = s.leader === undefined ? undefined : s.peers.get(s.leader)
-  // Members without a vote wait for the leader, too: a promotion may be in flight, or the leader may be dead. Earlier versions do not respond.
+  // Non-voters also wait for the leader's release: a promotion may be in flight, or the leader may be dead. Leaders
+  // before protocol version 3 never send a release.
   if (leader !== undefined) return leader.version >= STAMPS_VERSION || holdsVote(s, s.options.me)
-  // This member's vote may be needed to elect the leader that finishes the job.
+  // This member's vote may be needed to elect the leader that will remove it.
   return holdsVote(s, s.options.me) && reachesQuorum(s) && (s.options.durable ? leaderSuccessors(s) : stayingPeers(s)).length > 0
 }
 
-/** Staying members that lack entries of this one while no leader is known. They fetch these when they learn that it leaves. */
+/**
+ * Returns the staying peers whose log is behind this member's while there is no leader. They fetch the missing entries
+ * when they learn that this member is leaving.
+ */
 export function peersBehind(s: State): Peer[] {
   if (s.leader !== undefined) return []
   return stayingPeers(s).filter(
@@ -56,7 +66,10 @@ export function peersBehind(s: State): Peer[] {
   )
 }
 
-/** Tells a leaver without a leader how far this member's log reaches, and fetches what only the leaver has. */
+/**
+ * Helps a leaving peer that has no leader: reports this member's last index to it, and fetches any entries that this
+ * member lacks.
+ */
 function helpLeaver(s: State, { id, introduction }: Peer): void {
   if (introduction === undefined || introduction.led || introduction.lineage !== s.lineage?.id) return
   sendHello(s, id.peerId)
@@ -69,14 +82,20 @@ function holdsVote({ log, commit }: State, member: MemberId): boolean {
   return isVoter(log.configuration, member) || (log.configurationIndex > commit && isVoter(log.formerConfiguration, member))
 }
 
-/** Staying members that lack entries of this leader. They would end with its memory, or with a disk that is not used again. */
+/**
+ * Returns the peers that must catch up before this leader leaves. Otherwise its latest entries could be lost with its
+ * memory, or with a disk that is never used again.
+ */
 export function laggingPeers(s: State): Peer[] {
   if (s.leading === undefined) return []
   const disks = [...s.peers.values()].filter((peer) => peer.isLeaving && !peer.isReleased && outlivesLeader(s, peer))
   return [...stayingPeers(s), ...disks].filter(({ progress }) => progress === undefined || progress.match < s.log.lastIndex)
 }
 
-/** Whether a leaver's disk may be the only copy that remains, because this leader is in memory and may be closed with it. */
+/**
+ * Whether a leaving peer's disk may end up as the only copy of the log, because this leader is in memory and may be
+ * closing too.
+ */
 function outlivesLeader(s: State, { introduction, progress }: Peer): boolean {
   return !s.options.durable && introduction?.durable === true && progress !== undefined
 }
@@ -86,7 +105,10 @@ export function leavesVoteBehind(s: State): boolean {
   return !s.isReleased && standingOf(s) === 'voter' && leaderSuccessors(s).length > 0
 }
 
-/** Whether a state in memory ends with this member, because no leader is there and only members of other lineages stay. */
+/**
+ * Whether this member holds the last copy of an in-memory state: it has no leader, and only members of other lineages
+ * stay.
+ */
 export function leavesLastCopy(s: State): boolean {
   if (s.options.durable || s.leader !== undefined || s.log.lastIndex === 0 || stayingPeers(s).length > 0) return false
   return s.peers.values().some((peer) => !peer.isLeaving && isOfOtherLineage(s, peer))
@@ -94,7 +116,7 @@ export function leavesLastCopy(s: State): boolean {
 
 function depart(s: State): void {
   if (s.leading !== undefined) {
-    sendHeartbeats(s) // the last commit index
+    sendHeartbeats(s) // delivers the final commit index
     if (isShuttingDown(s)) for (const peer of s.peers.values()) release(s, peer)
   }
   for (const peerId of s.peers.keys()) s.out.send(peerId, { type: 'departure', isLeaving: false }, 'nothing')
@@ -102,7 +124,10 @@ function depart(s: State): void {
   s.out.emit({ type: 'departed' })
 }
 
-/** The leader tells each leaver that it may go: it holds no vote, or keeps it because no other disk stays. */
+/**
+ * Makes the leader release each leaving peer that may go: the peer no longer has a vote, or it keeps its vote because
+ * the whole group is shutting down.
+ */
 export function releaseLeavers(s: State): void {
   for (const peer of s.peers.values()) {
     if (!peer.isLeaving || peer.isReleased) continue
@@ -122,7 +147,7 @@ export function onDepartureResponse(s: State): void {
   s.isReleased = s.closing !== undefined
 }
 
-/** A member announces that it leaves, or says goodbye. */
+/** Handles a peer's announcement that it is leaving (`isLeaving`), or its final goodbye. */
 export function onDeparture(s: State, peer: Peer, isLeaving: boolean): void {
   if (!isLeaving) return onPeerGone(s, peer.id, true)
   peer.isReleased = false

@@ -3,37 +3,46 @@ import type { Peer } from '../peer.ts'
 import { sendHeartbeats } from '../replication.ts'
 import type { State } from '../state.ts'
 
-// How a leader rates its followers.
+// The leader's checks of whether a follower is responsive and up to date.
 
-/** The bonded peer that is this incarnation of the voter. */
+/** Returns the bonded peer that is this exact incarnation of the voter, if there is one. */
 export function peerOfVoter(s: State, voter: Voter): Peer | undefined {
   const peer = s.peers.get(voter.peerId)
   return sameMember(peer?.id, voter) ? peer : undefined
 }
 
-/** Whether the peer has missed several heartbeats. The limit is below the election timeout, so that a leader of two can still act on it. */
+/**
+ * Whether the peer has missed several heartbeats. The limit is below the election timeout, so that the leader of a
+ * two-voter group can still act before it steps down.
+ */
 export function isSilent(s: State, peer: Peer): boolean {
   const { electionTimeout, heartbeatInterval } = s.options.timing
-  // A new leader has no measurement of its own yet, but the bond has one.
+  // A new leader has had no contact with the peer yet, so it uses the bond's measurement.
   const ofBond = peer.progress?.match === 0 && peer.isProbed ? (s.heard?.get(peer.id.peerId) ?? 0) : 0
   return Math.max(s.now - peer.lastContactAt, ofBond) >= Math.max(0.75 * electionTimeout, 3 * heartbeatInterval)
 }
 
-/** Whether the peer has what was committed one round trip ago, however many entries are in flight. */
+/** Whether the peer has all entries that were committed one round trip ago, however many are in flight now. */
 export function isCaughtUp(s: State, peer: Peer): boolean {
   const { progress } = peer
   if (progress?.state !== 'replicate' || progress.match < (s.leading?.start ?? Infinity) || isSilent(s, peer)) return false
   return progress.match >= s.commit || s.now - progress.currentAt < s.options.timing.electionTimeout / 2
 }
 
-/** Sends heartbeats now. Until a follower responds, no removal relies on it: it may have failed together with the voter to be removed. */
+/**
+ * Sends heartbeats at once, and treats each follower as unconfirmed until it responds. A follower may have failed
+ * together with the voter that is about to be removed.
+ */
 export function probeFollowers(s: State): void {
   if (s.leading === undefined) return
   for (const peer of s.peers.values()) peer.isProbed = true
   sendHeartbeats(s)
 }
 
-/** Whether the voters that have just responded are a majority of all but `removed`. A removal that cannot commit blocks every other change. */
+/**
+ * Whether the responsive voters form a majority of the configuration without `removed`. A removal that cannot commit
+ * would block every later change.
+ */
 export function canCommitWithout(s: State, removed: Voter): boolean {
   const rest = withoutVoter(s.log.configuration, removed.peerId)
   const responsive = rest.voters.filter((voter) => {

@@ -4,7 +4,10 @@ import type { Peer } from '../peer.ts'
 import { hasQuorumOf, type State } from '../state.ts'
 import { MERGE_VERSION } from '../versions.ts'
 
-/** The voters of the newest configuration with whom there is no bond, or who belong to another history now. */
+/**
+ * Returns the voters of the latest configuration that are not bonded, have become observers or now belong to another
+ * lineage.
+ */
 export function missingVoters(s: State): Voter[] {
   const { me } = s.options
   return s.log.configuration.voters.filter((voter) => {
@@ -14,34 +17,45 @@ export function missingVoters(s: State): Voter[] {
   })
 }
 
-/** Whether a voter's store has been opened again by an observer, which has its log but never votes. */
+/** Whether a voter has restarted as an observer. It still has its log, but never votes. */
 function observes({ options, peers }: State, { peerId }: Voter): boolean {
   return (peerId === options.me.peerId ? options.preference : peers.get(peerId)?.introduction?.preference) === 'observer'
 }
 
-/** Of another history: this life of it does not come back to this one. */
+/** Whether a peer belongs to another lineage. That incarnation of the peer never returns to this lineage. */
 export function isOfOtherLineage(s: State, peer: Peer): boolean {
   const other = peer.introduction?.lineage
   return other !== undefined && other !== s.lineage?.id
 }
 
-/** Whether a peer belongs to another lineage that has a leader and can take members in. */
+/**
+ * Whether a peer belongs to a live lineage other than this one: a lineage that has a leader and can accept members
+ * through a merge.
+ */
 export function isOfLiveLineage(s: State, peer: Peer): boolean {
   return isOfOtherLineage(s, peer) && peer.introduction?.led === true && peer.version >= MERGE_VERSION
 }
 
-/** Whether this member has bonds with enough others for a majority of the voters and for `quorum`. It says nothing about a leader. */
+/**
+ * Whether this member is bonded with a majority of the voters and with enough members for the `quorum` option. A leader
+ * need not exist.
+ */
 export function reachesQuorum(s: State): boolean {
   const { configuration } = s.log
   return configuration.voters.length - missingVoters(s).length >= majorityOf(configuration) && reachesEnoughMembers(s)
 }
 
-/** Whether this member has bonds with enough members of its lineage, or of none, for `quorum`. */
+/**
+ * Whether this member is bonded with enough members for the `quorum` option. Members of other lineages do not count.
+ */
 export function reachesEnoughMembers(s: State): boolean {
   return hasQuorumOf(s, (peer) => !isOfOtherLineage(s, peer))
 }
 
-/** This life of the voter has ended for good: it said goodbye, or its peer is somebody else or elsewhere now. */
+/**
+ * Whether this incarnation of the voter can never vote again: it has ended, been replaced, become an observer or joined
+ * another lineage.
+ */
 export function isGoneForGood(s: State, voter: Voter): boolean {
   if (observes(s, voter)) return true
   if (voter.peerId === s.options.me.peerId) return voter.incarnation !== s.options.me.incarnation
@@ -51,7 +65,10 @@ export function isGoneForGood(s: State, voter: Voter): boolean {
   return absence?.incarnation === voter.incarnation && absence.isForGood
 }
 
-/** Returns the peers to ask for a snapshot of this lineage. A member of another one lacks it, and may take long to say so. */
+/**
+ * Returns the peers to ask for a snapshot of this lineage. Members of other lineages are a last resort: they lack the
+ * snapshot, and may be slow to report that.
+ */
 export function snapshotSources(s: State): PeerId[] {
   const own = [...s.peers.values()].filter((peer) => !isOfOtherLineage(s, peer))
   return own.length > 0 ? own.map(({ id }) => id.peerId) : [...s.peers.keys()]

@@ -11,12 +11,12 @@ import { isShuttingDown, leaderSuccessors } from './successors.ts'
 import { fillVacancy } from './vacancy.ts'
 import { byVotingPriority, selectVoters, type VoterCandidate, voterTarget } from './voter-selection.ts'
 
-/** Most voters that an entry can name. */
+/** Maximum number of voters that a configuration entry can list. */
 const MAX_NAMED = 255
 
 /**
- * Whether the voters may be changed now: the leader has committed an entry of its own term (the erratum to th. 4.1),
- * and no change is on its way.
+ * Whether the leader may change the voters now. It must have committed an entry of its own term (the erratum to the
+ * Raft thesis, 4.1), and no other change may be pending.
  */
 export function mayReconfigure({ leading, commit, log }: State): boolean {
   if (leading === undefined || leading.transfer !== undefined) return false
@@ -30,7 +30,11 @@ export function isInTransition(s: State): boolean {
   return false
 }
 
-/** The leader changes the voters by one where that is due. A leader that should not vote hands over first: its successor removes it. `responder` has just responded to a heartbeat. */
+/**
+ * Makes the leader add or remove one voter, if a change is due. A leader that should not be a voter transfers
+ * leadership first, and its successor removes it. `responder` is the peer whose heartbeat response triggered this call,
+ * if any.
+ */
 export function reviewMembership(s: State, responder?: Peer): void {
   if (!mayReconfigure(s) || isSettled(s) || handOverToSuccessor(s)) return
   const next = nextConfiguration(s)
@@ -40,7 +44,10 @@ export function reviewMembership(s: State, responder?: Peer): void {
   advanceCommit(s)
 }
 
-/** Whether the members are exactly the voters that the group should have. It is the usual case, and much cheaper to test than to derive. */
+/**
+ * Whether the current members are exactly the voters that the group should have. This is the usual case, and much
+ * cheaper to check than running `nextConfiguration`.
+ */
 export function isSettled(s: State): boolean {
   const { voters } = s.log.configuration
   if (isInTransition(s) || s.peers.size + 1 !== voters.length || voterTarget(voters.length, s.options.maxVoters) !== voters.length)
@@ -54,15 +61,19 @@ export function areAllVoters(s: State): boolean {
   return isVoter(s.log.configuration, s.options.me)
 }
 
-/** A dead second voter would stop the group, so a lone voter promotes a learner only at the moment when that responds. */
+/**
+ * Whether a promotion must wait. A dead second voter would stop the group, so a sole voter promotes a learner only
+ * right after a response from that learner.
+ */
 function awaitsResponse(s: State, next: Configuration, responder: Peer | undefined): boolean {
   if (s.log.configuration.voters.length > 1 || s.isQuiescent || isInTransition(s)) return false
   return responder === undefined || !isVoter(next, responder.id)
 }
 
 /**
- * The same voters but for one; undefined while all is well. A voter that leaves or does not respond is removed before its replacement is added.
- * A surplus voter is removed afterwards, so for a moment there may be more than `maxVoters`.
+ * Returns the next configuration, which differs by one voter, or undefined if no change is due. A leaving or
+ * unresponsive voter is removed before its replacement is added. A surplus voter is removed after the addition, so the
+ * group may briefly exceed `maxVoters`.
  */
 export function nextConfiguration(s: State): Configuration | undefined {
   const { configuration } = s.log
@@ -78,7 +89,7 @@ export function nextConfiguration(s: State): Configuration | undefined {
   const eligible = eligibleMembers(s, learners)
   const electorate = selectVoters(eligible, s.options.maxVoters)
   const missing = s.closing === undefined ? electorate.find((member) => !member.isVoter) : missingSuccessor(s, learners)
-  // The first leaver is removed before any addition, so that newcomers are considered for its place.
+  // The first leaving voter is removed before any addition. That opens a vacancy, which newcomers may fill.
   const mayAdd = leavers.length === 0 || s.vacancy !== undefined || s.closing !== undefined
   if (missing !== undefined && mayAdd && voters.length < MAX_NAMED) {
     const { peerId, incarnation, durable } = missing
@@ -92,7 +103,7 @@ export function nextConfiguration(s: State): Configuration | undefined {
   return removed === undefined ? undefined : withoutVoter(configuration, removed.peerId)
 }
 
-/** Gone for good, or without a bond for longer than the grace. */
+/** Whether a voter is gone for good, or has had no bond for `memberGrace`. */
 function isGone(s: State, voter: Voter): boolean {
   if (isGoneForGood(s, voter)) return true
   const absence = s.absences.get(voter.peerId)
@@ -105,14 +116,17 @@ function isSuspect(s: State, voter: Voter): boolean {
   return peer === undefined || isSilent(s, peer)
 }
 
-/** When the voter announced that it leaves, or said goodbye. */
+/** Returns when the voter announced its departure or sent its goodbye, or undefined if it is not leaving. */
 function leavingSince(s: State, voter: Voter): number | undefined {
   if (voter.peerId === s.options.me.peerId) return s.closing
   const absence = s.absences.get(voter.peerId)
   return absence?.hasLeft === true ? absence.since : peerOfVoter(s, voter)?.leavingSince
 }
 
-/** Members that are closed together learn of each other one by one. A durable leaver keeps its vote until the others have had time to announce it. */
+/**
+ * Whether a durable voter has only just announced its departure. It keeps its vote for half a heartbeat interval,
+ * because the whole group may be shutting down and the announcements arrive one by one.
+ */
 function mayBeShuttingDown(s: State, voter: Voter): boolean {
   return voter.durable && s.now - (leavingSince(s, voter) as number) < s.options.timing.heartbeatInterval / 2
 }
@@ -127,7 +141,10 @@ function isDurable(peer: Peer): boolean {
 
 type Candidate = VoterCandidate & Voter
 
-/** The voters that stay, and those of `learners` (longest-staying first) that may become one now. */
+/**
+ * Returns the members eligible to vote: the voters that stay, and those `learners` that may be promoted now. `learners`
+ * is sorted by arrival.
+ */
 function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
   const { me, preference, timing } = s.options
   const staying = s.log.configuration.voters.filter((voter) => leavingSince(s, voter) === undefined)
@@ -140,12 +157,14 @@ function eligibleMembers(s: State, learners: readonly Peer[]): Candidate[] {
       delayFactor: isLeader ? electionDelayFactor(preference) : delayFactorOf(s.peers.get(voter.peerId)),
     }
   })
-  // A program that writes once and ends must hold nobody up, so a newcomer waits unless a place is vacant.
+  // A short-lived program must not be able to block the group, so a newcomer waits for `newcomerDelay` unless there is
+  // a vacancy.
   const isNew = (peer: Peer): boolean => peer.isNewcomer(s.now, timing.newcomerDelay)
   const stayed = learners.filter((peer) => !isNew(peer)).map(candidateOf)
   const newcomers = learners.filter(isNew).map(candidateOf)
   const early = fillVacancy(s, stayed, newcomers)
-  // Of two voters either one can stop the other, so a lone voter promotes newcomers only in pairs. A leaver's place is about to be free.
+  // With two voters, either one can block the other, so a sole voter promotes newcomers only in pairs. The seats of
+  // leaving voters count as free.
   const coming = Math.min(newcomers.length, early.length + s.log.configuration.voters.length - voters.length)
   return [...voters, ...stayed, ...(voters.length + stayed.length + coming < 3 ? [] : early)]
 }
@@ -158,7 +177,7 @@ function delayFactorOf(peer: Peer | undefined): number {
   return peer?.introduction === undefined ? Infinity : electionDelayFactor(peer.introduction.preference)
 }
 
-/** The learner that a leaving leader promotes, however new it is, when no voter stays. */
+/** Returns the learner that a leaving leader promotes when no voter stays. `newcomerDelay` does not apply. */
 function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | undefined {
   const successors = leaderSuccessors(s)
   if (successors.some((peer) => isVoterPeer(s, peer))) return undefined
@@ -167,7 +186,9 @@ function missingSuccessor(s: State, learners: readonly Peer[]): Candidate | unde
   return best && candidateOf(best)
 }
 
-/** A leaving leader transfers leadership to a voter that stays and has caught up. Returns whether it has begun to. */
+/**
+ * Makes a leaving leader transfer leadership to a caught-up voter that stays. Returns whether a transfer has started.
+ */
 function handOverToSuccessor(s: State): boolean {
   if (s.closing === undefined) return false
   const ready = leaderSuccessors(s).filter((peer) => isVoterPeer(s, peer) && isCaughtUp(s, peer) && !peer.isProbed)
@@ -176,11 +197,14 @@ function handOverToSuccessor(s: State): boolean {
   return best !== undefined
 }
 
-/** A leader in memory beside those who should decide without it: the first of them that has everything takes over. */
+/**
+ * Transfers leadership to a caught-up voter if this leader should not be a voter itself, such as an in-memory leader
+ * among durable members.
+ */
 function handOverToSelectedVoter(s: State): void {
   const { leading, options } = s
   if (leading === undefined || leading.transfer !== undefined || s.closing !== undefined) return
-  // Meanwhile nothing is appended, so a successor that does not take over is not asked all the time.
+  // A transfer blocks proposals, so the leader waits before it retries a failed one.
   if (leading.offeredAt !== undefined && s.now - leading.offeredAt < options.timing.memberGrace) return
   const electorate = selectVoters(
     eligibleMembers(

@@ -1,7 +1,7 @@
 import { type Configuration, countDurable } from '../configuration.ts'
 import type { State } from '../state.ts'
 
-/** How long a vacated place may be filled without `newcomerDelay`, ms. */
+/** How long after a voter's removal its seat may be filled without waiting for `newcomerDelay`, in ms. */
 const VACANCY_MS = 60_000
 
 /** Opens or closes the vacancy after the log's newest configuration has replaced `before`. */
@@ -23,8 +23,8 @@ export function ageVacancy(s: State, elapsed: number): void {
 }
 
 /**
- * Those of `newcomers`, in order, for which a place is vacant after `stayed` have theirs. The place of a disk stays open to a durable
- * newcomer, and a newcomer in memory never takes it.
+ * Returns those `newcomers` for which a seat is still vacant once the longer-standing learners (`stayed`) have theirs.
+ * The seat of a durable voter is reserved for a durable newcomer.
  */
 export function fillVacancy<T extends { readonly durable: boolean }>(s: State, stayed: readonly T[], newcomers: readonly T[]): T[] {
   if (s.vacancy === undefined) return []

@@ -1,29 +1,33 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Beside this many voters with a disk, members in memory do not vote. */
+/** With at least this many durable members, in-memory members do not vote. */
 const ENOUGH_DISKS = 3
 
-/** What decides on whether a member votes. */
+/** The facts that decide whether a member is chosen as a voter. */
 export interface VoterCandidate {
   readonly peerId: PeerId
-  /** Its log outlives its process. */
+  /** Whether the member's log is on disk. */
   readonly durable: boolean
   readonly isLeader: boolean
   readonly isVoter: boolean
-  /** How many times longer than others it waits before it leads; `Infinity` for one that is unreachable. */
+  /** The member's `electionDelayFactor`, or `Infinity` if it is unreachable. */
   readonly delayFactor: number
 }
 
-/** Number of voters among this many eligible members: an odd number from three on, both of two. */
+/**
+ * Returns how many of the eligible members should vote: all of one or two, otherwise an odd number. The result never
+ * exceeds `maxVoters`.
+ */
 export function voterTarget(eligible: number, maxVoters: number): number {
   const most = Math.min(eligible, maxVoters)
   return most <= 2 || most % 2 === 1 ? most : most - 1
 }
 
 /**
- * The members that should vote, best first. Clients do not decide: a member in memory does not vote beside a single durable one, which it
- * could only hold up, nor beside three or more. Otherwise durable members come first, then the leader, then present voters, so that
- * nobody is replaced without need; then the most willing to lead, then the lowest peer id.
+ * Returns the members that should vote, in the order of `byVotingPriority`.
+ *
+ * In-memory members, which are typically clients, do not vote if there are three or more durable members. Nor does one
+ * that is alone with a single durable member, since it could only block that member.
  */
 export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], maxVoters: number): T[] {
   const durable = eligible.filter((member) => member.durable)
@@ -32,7 +36,10 @@ export function selectVoters<T extends VoterCandidate>(eligible: readonly T[], m
   return entitled.sort(byVotingPriority).slice(0, voterTarget(entitled.length, maxVoters))
 }
 
-/** The one with the better claim to a vote first. */
+/**
+ * Orders members by their priority for a vote: durable members, then the leader, then current voters (so that none is
+ * replaced needlessly), then the higher preference, then the lower peer id.
+ */
 export function byVotingPriority(a: VoterCandidate, b: VoterCandidate): number {
   const first = (holds: (member: VoterCandidate) => boolean): number => Number(holds(b)) - Number(holds(a))
   return (
