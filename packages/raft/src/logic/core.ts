@@ -16,7 +16,7 @@ import { sendAbsences } from './membership/absence.ts'
 import { beginClosing, advanceDeparture, releaseLeavers } from './membership/departure.ts'
 import { isInTransition, reviewMembership } from './membership/reconfiguration.ts'
 import type { CoreOptions } from './options.ts'
-import { EffectCollector } from './outbox.ts'
+import { EffectCollector } from './effect-collector.ts'
 import { onBondDown, onBondUp, onPeerGone, prefer } from './peer-events.ts'
 import { propose } from './proposals.ts'
 import { cancelRead, advanceReads, onRead } from './read-index.ts'
@@ -27,6 +27,10 @@ import { onSnapshotTaken } from './snapshot.ts'
 import { initialReadState, type State } from './state.ts'
 import { onTick } from './tick.ts'
 import { onPeerVersion } from './versions.ts'
+
+// This folder is Raft as described in Ongaro's thesis. Start with `election.ts`, `replication.ts` and `follower.ts`.
+// `membership/` decides who votes, and how members leave. `lineage/` goes beyond Raft: it bootstraps a group without a
+// given configuration, recovers from the loss of a majority, and merges logs that have developed separately.
 
 /**
  * The Raft logic of one group member, as a deterministic state machine without I/O: it takes events and returns

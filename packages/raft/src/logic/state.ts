@@ -7,7 +7,7 @@ import type { EndedLineage, BootstrapState, Holdings, MergeState, RecoveryState 
 import type { Log } from './log.ts'
 import type { VoteVerdict } from './messages.ts'
 import type { CoreOptions } from './options.ts'
-import type { EffectCollector } from './outbox.ts'
+import type { EffectCollector } from './effect-collector.ts'
 import type { Absence, Peer } from './peer.ts'
 import type { SnapshotMeta } from './snapshot-meta.ts'
 import type { Cursor, Index, MemberId, Term } from './types.ts'

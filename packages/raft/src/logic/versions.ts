@@ -3,6 +3,15 @@ import { sameMember } from './configuration.ts'
 import type { Peer, PeerStatus } from './peer.ts'
 import type { State } from './state.ts'
 
+/** The first protocol version that merges lineages without losing the commands of either. */
+export const MERGE_VERSION = 2
+
+/**
+ * The first protocol version that keeps stamps and merges states. It also added absence reports and departure
+ * responses.
+ */
+export const STAMPS_VERSION = 3
+
 export function onPeerVersion(s: State, peerId: PeerId, { version, hasStamps = false }: PeerStatus): void {
   const peer = s.peers.get(peerId)
   if (peer === undefined) return
@@ -33,12 +42,3 @@ export function noVoterLacks(s: State, version: number): boolean {
     return !sameMember(peer?.id, voter) || (peer as Peer).version >= version
   })
 }
-
-/** The first protocol version that merges lineages without losing the commands of either. */
-export const MERGE_VERSION = 2
-
-/**
- * The first protocol version that keeps stamps and merges states. It also added absence reports and departure
- * responses.
- */
-export const STAMPS_VERSION = 3

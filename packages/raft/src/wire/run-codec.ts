@@ -1,13 +1,23 @@
 import type { Caller, CommandsData, EntryData, RunData } from '../logic/entry.ts'
-import { COMMAND_HEADER_BYTES, COMMANDS, encodeEntryData, viewEntryData } from './entry-codec.ts'
+import {
+  COMMAND_HEADER_BYTES,
+  COMMANDS,
+  COUNT_AT,
+  encodeEntryData,
+  LOW_WATER_AT,
+  NAME_AT,
+  NUMBER_AT,
+  PAYLOADS_AT,
+  viewEntryData,
+} from './entry-codec.ts'
 
 /**
  * Maximum size of an entry in a run. A larger one gains nothing from a run, and needs its own check against the size
  * limits.
  */
 const MAX_ENTRY_BYTES = 64 * 1024
-/** The fields of a single command's header that follow the session's name: number, low water, count of commands, and the command's length. */
-const TAIL_BYTES = 8 + 8 + 4 + COMMAND_HEADER_BYTES
+/** In an entry with a single command, the number of bytes between the session name and the command. */
+const TAIL_BYTES = PAYLOADS_AT + COMMAND_HEADER_BYTES
 /** Size of the prefix of each entry in an append: term and length. */
 export const ENTRY_HEADER_BYTES: number = 8 + 4
 /** Maximum size of a batch in a shared buffer. A larger batch gets a buffer of its own. */
@@ -42,10 +52,10 @@ export function viewRun(first: EntryData, frame: DataView, end: number, more: nu
       length <= Math.min(MAX_ENTRY_BYTES, frame.byteLength - at) &&
       layout.continues(frame, start - layout.prefixBytes, prefix, n) &&
       areEqual(frame, start, at, nameBytes) &&
-      countAt(frame, tail) === number + n &&
-      countAt(frame, tail + 8) === lowWater &&
-      frame.getUint32(tail + 16) === 1 &&
-      frame.getUint32(tail + 20) === length - headerBytes
+      countAt(frame, tail + NUMBER_AT) === number + n &&
+      countAt(frame, tail + LOW_WATER_AT) === lowWater &&
+      frame.getUint32(tail + COUNT_AT) === 1 &&
+      frame.getUint32(tail + PAYLOADS_AT) === length - headerBytes
     if (!isNext) break
     bounds.push(at, (prefix = at + length))
   }
@@ -115,7 +125,7 @@ export class CommandSealer {
       this.#session = session
       this.#name = Uint8Array.of(COMMANDS, Buffer.byteLength(session), ...Buffer.from(session))
     }
-    let size = this.#name.length + TAIL_BYTES - COMMAND_HEADER_BYTES
+    let size = this.#name.length + PAYLOADS_AT
     for (const payload of payloads) size += COMMAND_HEADER_BYTES + payload.length
     const isShared = size <= MAX_SHARED_BYTES
     const start = isShared ? this.#reserve(ENTRY_HEADER_BYTES + size) + ENTRY_HEADER_BYTES : 0
@@ -123,10 +133,10 @@ export class CommandSealer {
     const memory = isShared ? this.#memory : new DataView(bytes.buffer)
     bytes.set(this.#name, start)
     let at = start + this.#name.length
-    setCount(memory, at, number)
-    setCount(memory, at + 8, lowWater)
-    memory.setUint32(at + 16, payloads.length)
-    at += 20
+    setCount(memory, at + NUMBER_AT, number)
+    setCount(memory, at + LOW_WATER_AT, lowWater)
+    memory.setUint32(at + COUNT_AT, payloads.length)
+    at += PAYLOADS_AT
     for (const payload of payloads) {
       memory.setUint32(at, payload.length)
       bytes.set(payload, at + COMMAND_HEADER_BYTES)
@@ -163,7 +173,7 @@ export function gatherRuns(batches: readonly SealedCommands[]): (CommandsData | 
       if (!isAdjacent || next.count !== 1 || next.number !== number + to - from || next.lowWater !== lowWater) break
       bounds.push(next.start, next.end)
     }
-    const headerBytes = 2 + memory.getUint8(first.start + 1) + TAIL_BYTES
+    const headerBytes = NAME_AT + memory.getUint8(first.start + 1) + TAIL_BYTES
     gathered.push(to - from === 1 ? first.open() : { kind: 'run', session, number, lowWater, memory, bounds, headerBytes })
   }
   return gathered

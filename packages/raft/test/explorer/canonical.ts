@@ -1,5 +1,5 @@
 import { Log } from '../../src/logic/log.ts'
-import { EffectCollector } from '../../src/logic/outbox.ts'
+import { EffectCollector } from '../../src/logic/effect-collector.ts'
 import { Peer } from '../../src/logic/peer.ts'
 import { Progress } from '../../src/logic/progress.ts'
 import type { State } from '../../src/logic/state.ts'

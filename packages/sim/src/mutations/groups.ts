@@ -215,7 +215,7 @@ export const GROUPS_FAULTS: readonly Fault[] = [
   },
   {
     name: 'hard-state-written-once',
-    file: 'raft/src/logic/outbox.ts',
+    file: 'raft/src/logic/effect-collector.ts',
     find: 'hardState: this.#isHardStateDirty ?',
     replacement: 'hardState: this.#isHardStateDirty && this.#write === 1 ?',
     invariant: 'one-leader-a-term',

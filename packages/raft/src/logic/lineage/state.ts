@@ -2,6 +2,29 @@ import type { PeerId } from '@mosaik/core'
 import type { BootstrapResponse } from '../messages.ts'
 import type { Cursor, Index, LineageId } from '../types.ts'
 
+/** The progress of a member without a lineage towards creating one. */
+export interface BootstrapState {
+  /** When this member joined the group, or stopped being an observer. */
+  startedAt: number
+  /** This member's pending bootstrap request and the responses so far. */
+  ask:
+    | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
+    | undefined
+  /** The peer whose bootstrap request this member has granted. */
+  granted: { readonly peerId: PeerId; readonly at: number } | undefined
+  retryAt: number
+  /**
+   * Whether a peer has declined this member's request. The member then stops competing with lower-ranked requesters.
+   */
+  wasDeclined: boolean
+  /** Whether, at the last tick, a bootstrap node or a member in the catalog had yet to respond. */
+  isContactPending: boolean
+}
+
+export function initialBootstrapState(): BootstrapState {
+  return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false }
+}
+
 /** This member's progress in recovering a lineage that has lost its majority. */
 export interface RecoveryState {
   /** Time since which the lineage has needed recovery. */
@@ -110,29 +133,6 @@ export function initialMergeState(): MergeState {
     postponed: new Set(),
     expectsStateUntil: -Infinity,
   }
-}
-
-/** The progress of a member without a lineage towards creating one. */
-export interface BootstrapState {
-  /** When this member joined the group, or stopped being an observer. */
-  startedAt: number
-  /** This member's pending bootstrap request and the responses so far. */
-  ask:
-    | { readonly lineageToBe: LineageId; readonly at: number; readonly asked: readonly PeerId[]; readonly answers: Map<PeerId, boolean> }
-    | undefined
-  /** The peer whose bootstrap request this member has granted. */
-  granted: { readonly peerId: PeerId; readonly at: number } | undefined
-  retryAt: number
-  /**
-   * Whether a peer has declined this member's request. The member then stops competing with lower-ranked requesters.
-   */
-  wasDeclined: boolean
-  /** Whether, at the last tick, a bootstrap node or a member in the catalog had yet to respond. */
-  isContactPending: boolean
-}
-
-export function initialBootstrapState(): BootstrapState {
-  return { startedAt: 0, ask: undefined, granted: undefined, retryAt: 0, wasDeclined: false, isContactPending: false }
 }
 
 /** The state of a member whose lineage has committed its `yield` entry, until the member moves to another lineage. */
