@@ -13,7 +13,7 @@ export interface DhtConfig {
   readonly interval: number
 }
 
-/** Options, checked once; durations in milliseconds. */
+/** The validated options of discovery, with defaults filled in. Durations are in milliseconds. */
 export interface DiscoveryConfig {
   readonly bootstrap: readonly string[]
   readonly tags: readonly string[]
@@ -25,7 +25,7 @@ export interface DiscoveryConfig {
   readonly dht: DhtConfig | undefined
   readonly rttProbeInterval: number
   readonly maxRtt: number | undefined
-  /** Undefined: nothing is shown. */
+  /** Undefined if the node publishes no label, version or names. */
   readonly about: AboutConfig | undefined
   readonly hidden: boolean
 }
@@ -53,7 +53,7 @@ export const DISCOVERY: OptionNames = optionNames<DiscoveryOptions>('discovery',
   hidden: true,
 })
 
-/** Throws `ERR_INVALID_OPTION` naming the option, what came and what is allowed. */
+/** Validates the options. Throws `ERR_INVALID_OPTION` with the option's name, its value and the allowed values. */
 export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfig {
   const options = check.options('options', given)
   return {
@@ -72,12 +72,12 @@ export function readOptions(given: DiscoveryOptions | undefined): DiscoveryConfi
   }
 }
 
-/** An address, or the id of a peer whose addresses are found by it. */
+/** Validates a dial target: an address, or a peer id whose addresses are looked up. */
 export function checkDialTarget(name: string, value: unknown): string {
   return check.target(name, value)
 }
 
-/** One text or several. */
+/** Validates one tag or a list of tags. */
 export function checkTags(name: string, value: unknown): string[] {
   return check.list(name, value, (item, text) => check.text(item, text as string), { max: MAX_TAGS })
 }

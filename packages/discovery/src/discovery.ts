@@ -31,11 +31,12 @@ import { MAX_ENTRY_ADDRESSES, MAX_TICKETS } from './wire/limits.ts'
 import { decodeStatement, encodeStatement } from './wire/statement.ts'
 
 /**
- * Finds the other nodes of the endpoint's network and lets them find this one. Resolves as soon as it serves and listens;
- * it does not wait for anybody. The endpoint stays the caller's: close it after the discovery.
+ * Starts discovery: this node finds the other nodes of the endpoint's network, and they find it. Resolves as soon as
+ * the node serves the discovery protocols, without waiting for any peer. The caller still owns the endpoint, and closes
+ * it after the discovery.
  *
- * Rejects with `ERR_INVALID_OPTION` naming the option, `ERR_TOO_LARGE` when the initial entry exceeds a limit, or
- * `ERR_ALREADY_EXISTS` when the endpoint has a discovery already.
+ * Rejects with `ERR_INVALID_OPTION` naming the option, `ERR_TOO_LARGE` if the initial entry exceeds a limit, or
+ * `ERR_ALREADY_EXISTS` if the endpoint already has a discovery.
  */
 export async function createDiscovery(endpoint: Endpoint, options?: DiscoveryOptions): Promise<Discovery> {
   const node = new DiscoveryNode(endpoint, readOptions(options))
@@ -133,7 +134,7 @@ class DiscoveryHandle implements Discovery {
       const [bytes, signature, details] = decodeStatement(signed)
       return this.#node.ingress.receive([bytes, signature], details).outcome === 'taken'
     } catch {
-      return false // not a statement at all
+      return false // the bytes are not a statement
     } finally {
       this.#state.publishSnapshot()
     }
@@ -180,7 +181,7 @@ class DiscoveryHandle implements Discovery {
     if (this.isHidden)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        'this node is hidden, so nobody would find what it offers; start it without discovery.hidden',
+        'this node is hidden, so no peer would find its streams or groups; start it without discovery.hidden',
       )
     this.#change('advertise', (own, now) => own.advertise(what, now))
     let isOut = false
@@ -218,7 +219,7 @@ class DiscoveryHandle implements Discovery {
 
 function checkTicket(name: string, ticket: Ticket): void {
   if (typeof ticket === 'object' && ticket !== null && isUniqueId(ticket.class) && isBytes(ticket.data)) return
-  throw new MosaikError('ERR_INVALID_OPTION', `${name} must be made by createTicket(class, data) or come out of an entry`, {
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} must be created by createTicket(class, data) or taken from a peer's entry`, {
     value: ticket,
   })
 }
@@ -228,7 +229,10 @@ function copyOfTicket(name: string, ticket: Ticket): Ticket {
   return createTicket(ticket.class, ticket.data)
 }
 
-/** Undefined for entries of other networks. Throws `ERR_INVALID_OPTION` for what is no entry. */
+/**
+ * Builds the catalog entry for `insert`. Returns undefined for an entry of another network. Throws `ERR_INVALID_OPTION`
+ * for a malformed entry.
+ */
 function unsignedEntry(entry: UnsignedEntry, { networkId, clock }: Endpoint): PeerEntry | undefined {
   if (typeof entry !== 'object' || entry === null)
     throw new MosaikError('ERR_INVALID_OPTION', 'insert takes { peerId, addresses, … }', { value: entry })
@@ -254,5 +258,5 @@ function addressOf(name: string, value: unknown, peerId: PeerId): string {
   const address = check.address(name, value)
   const { peerId: named } = splitAddress(address)
   if (named === undefined || named === peerId) return address
-  throw new MosaikError('ERR_INVALID_OPTION', `${name} is an address of ${named}; the entry is of ${peerId}`, { value })
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} is an address of ${named}, but the entry describes ${peerId}`, { value })
 }

@@ -1,6 +1,6 @@
 /**
- * Nodes of one network find each other: signed entries, a catalog of them, announcements, comparison of catalogs,
- * round-trip times, and ways to meet the first peer.
+ * Peer discovery for the nodes of one network. Each node signs an entry about itself, and all nodes keep a catalog of
+ * these entries through gossip and catalog syncs. The package also finds first peers and measures round-trip times.
  *
  * ```ts
  * import { createEndpoint } from '@mosaik/libp2p'

@@ -2,12 +2,15 @@ import { componentLogger, createTicketCache, deadline, MosaikError, validateTick
 import type { Clock, Endpoint, Expiration, Logger, PeerId, Prng, TicketValidator } from '@mosaik/core'
 import type { Discovery, PeerEntry } from './types.ts'
 
-/** A timer that is longer is set again in between: clocks step, and so do expirations. */
+/** Longest expiry timer, ms. A longer wait is split, because the wall clock can step and timers do not follow it. */
 const LONGEST_TIMER_MS = 60 * 60 * 1000
-/** Syncs that one protocol may have under way. */
+/** Most concurrent catalog syncs that one protocol may start. */
 const MAX_SYNCS = 16
 
-/** One node's discovery, as the protocols above it use it. A class, since those extend it. */
+/**
+ * Gives a protocol such as streams or groups access to one node's discovery. It is a class so that protocols can extend
+ * it.
+ */
 export class PeerContext {
   readonly discovery: Discovery
   readonly endpoint: Endpoint
@@ -18,7 +21,7 @@ export class PeerContext {
   readonly #tickets = createTicketCache()
   readonly #syncs = new Map<PeerId, Promise<boolean>>()
 
-  /** `component`: of the logger, as in `mosaik:streams`. `syncMs`: how long a sync may take. */
+  /** `component` names the logger, as in `mosaik:streams`. `syncMs` is the timeout of a catalog sync. */
   constructor(discovery: Discovery, component: string, syncMs: number) {
     this.discovery = discovery
     this.endpoint = discovery.endpoint
@@ -28,25 +31,31 @@ export class PeerContext {
     this.#syncMs = syncMs
   }
 
-  /** The newest entry of a peer, or of this node. */
+  /** Returns the newest entry of a peer, or of this node. */
   entryOf(peerId: PeerId): PeerEntry | undefined {
     const catalog = this.discovery.catalog.value
     return peerId === this.endpoint.id ? catalog.me : catalog.get(peerId)
   }
 
-  /** Until when the tickets of this entry satisfy every validator. Throws why they do not. */
+  /** Returns the time until which the entry's tickets satisfy every validator. Throws the reason if they do not. */
   ticketsHold(validators: readonly TicketValidator[], { peerId, networkId, tickets }: PeerEntry): Expiration {
     if (validators.length === 0) return 'never'
     return validateTickets(validators, tickets, { peerId, networkId, now: this.clock.now(), logger: this.logger }, this.#tickets)
   }
 
-  /** Runs `task` when a judgement has to be made anew. Returns what cancels it. */
+  /**
+   * Runs `task` when tickets that are valid until `until` must be checked again. Returns a function that cancels the
+   * timer.
+   */
   atExpiry(until: Expiration, task: () => void): () => void {
     if (until === 'never') return () => {}
     return this.clock.after(Math.min(Math.max(until - this.clock.now(), 1), LONGEST_TIMER_MS), task)
   }
 
-  /** Compares catalogs with a peer, once at a time, whoever asks. False when that failed, took too long, or too many are under way. */
+  /**
+   * Syncs catalogs with a peer; concurrent callers share one sync. Resolves to false if it fails or times out, or if
+   * too many syncs are in progress.
+   */
   sync(peerId: PeerId): Promise<boolean> {
     const running = this.#syncs.get(peerId)
     if (running !== undefined) return running

@@ -2,25 +2,25 @@ import type { PeerId } from '@mosaik/core'
 import { catalogChanges } from './logic/catalog/snapshot.ts'
 import type { Catalog, Discovery, PeerEntry } from './types.ts'
 
-/** What a protocol is told of the peers of its node. */
+/** The callbacks through which a `PeerRoster` notifies a protocol of changes among its node's peers. */
 export interface PeerFollower {
-  /** A peer's entry is new, changed (perhaps only renewed) or gone. */
+  /** Called when a peer's entry is added, changed, renewed or removed. */
   onEntry(peerId: PeerId, entry: PeerEntry | undefined, before: PeerEntry | undefined): void
-  /** The same of this node's own. */
+  /** Called when this node's own entry is changed or renewed. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void
-  /** Everything of a catalog has been told. Round-trip times may have changed, too. */
+  /** Called after all changes of one catalog snapshot have been reported. Round-trip times may have changed too. */
   onCatalog?(): void
-  /** There is a connection to this peer that was not there before. */
+  /** Called when a new connection to a peer is established. */
   onConnected(peerId: PeerId): void
 }
 
-/** Follows the catalog and the connections of a node, for all parts of a protocol at once. */
+/** Watches a node's catalog and connections on behalf of all parts of one protocol. */
 export interface PeerRoster {
-  /** Every other node in the catalog, as far as the follower has been told. */
+  /** The entries of all other nodes, as last reported to the follower. */
   readonly entries: Iterable<PeerEntry>
-  /** Rejects when `signal` aborts or discovery closes. */
+  /** Reports changes to the follower as they happen. Rejects when `signal` aborts or discovery closes. */
   follow(signal: AbortSignal): Promise<void>
-  /** Tells the follower at once what has changed since it was last told. */
+  /** Reports pending changes of the catalog to the follower at once. */
   refresh(): void
 }
 
@@ -31,7 +31,7 @@ export function createPeerRoster(discovery: Discovery, follower: PeerFollower): 
 class CatalogRoster implements PeerRoster {
   readonly #discovery: Discovery
   readonly #follower: PeerFollower
-  /** As it was told last. */
+  /** The catalog as last reported to the follower. */
   #catalog: Catalog
   #connected: ReadonlySet<PeerId>
 

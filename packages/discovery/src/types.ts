@@ -1,61 +1,71 @@
 import type { Duration, Endpoint, GroupId, NetworkId, PeerId, StreamId, Tag, Ticket, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 
 export interface DhtOptions {
-  /** Addresses of nodes that serve this table; 64 at most, none for the first one. */
+  /** Addresses of nodes that serve this DHT, at most 64. Empty for its first node. */
   bootstrap: readonly string[]
-  /** Store records for others (default true). */
+  /** Whether this node stores records for other nodes. Default true. */
   serve?: boolean
-  /** How often records are renewed and looked up while this node has peers: default 60 s, at least 1 s. Alone it looks every 5 s. */
+  /**
+   * How often this node renews its record and looks up peers. Default 60 s, at least 1 s. A node without peers looks
+   * them up every 5 s.
+   */
   interval?: Duration
 }
 
-/** What a node tells people of itself. Everybody in the network can read it. */
+/** Human-readable information that a node publishes about itself. Every node in the network can read it. */
 export interface AboutOptions {
-  /** Default: the program and its host, as in `matcher@rack-7`. At most 64 characters. */
+  /** A name for this node, at most 64 characters. Default: the program and its host, as in `matcher@rack-7`. */
   label?: string
-  /** Version of the program. Default: that of its package.json. At most 64 characters. */
+  /** Version of the program, at most 64 characters. Default: the version in its package.json. */
   version?: string
-  /** Show the names of streams, groups and collections beside their ids, 256 at most. Default true. */
+  /** Whether to publish the names of streams, groups and collections with their ids, at most 256. Default true. */
   names?: boolean
 }
 
 export interface DiscoveryOptions {
   /**
-   * Addresses or peer ids of nodes to join through; 64 at most. They are dialled at the start and again for as long as whoever is there
-   * is missing here; one that does not work is logged as a warning, once. `host:port` means TLS and QUIC. A DNS name without a peer id
-   * stands for all nodes at its addresses, and is resolved again every few seconds. This node's own address is skipped.
+   * Addresses or peer ids of nodes through which to join the network, at most 64. Each is dialled at start-up, and
+   * again whenever its node is missing from the catalog. An address that does not work is logged once, as a warning.
+   *
+   * `host:port` means both TLS and QUIC. A DNS name without a peer id stands for all nodes at its addresses, and is
+   * resolved again every few seconds. This node's own address is skipped.
    */
   bootstrap?: string | readonly string[]
-  /** What `addTags` takes, from the start. */
+  /** Initial tags of this node's entry, as in `addTags`. */
   tags?: string | readonly string[]
   /**
-   * How often, at most, this node's entry is renewed and catalogs are compared. Default 15 s; durations are 10 ms to 24 h. Keep
-   * it well below `purgeAfter`, or others take this node for gone between two announcements.
+   * Shortest interval at which this node renews its entry and periodically syncs its catalog. Default 15 s; durations
+   * range from 10 ms to 24 h. Keep it well below `purgeAfter`, or peers remove this node between two announcements.
    */
   announceInterval?: Duration
-  /** The next delay is uniform in interval × [1 − jitter, 1 + jitter]. Default 0.5, between 0 and 1. */
+  /**
+   * Randomizes each announce interval, uniformly within interval × [1 − jitter, 1 + jitter]. From 0 to 1, default 0.5.
+   */
   announceJitter?: number
-  /** Entries older than this are hidden and removed. Default 300 s. */
+  /** Age at which an entry that has not been renewed is removed from the catalog. Default 300 s. */
   purgeAfter?: Duration
   /** How far in the future an entry may be dated. Default 10 s. */
   maxTimeDrift?: Duration
-  /** Events kept for a reader that fell behind. Default 100. */
+  /** Number of events kept for a reader that falls behind. Default 100. */
   eventsBacklog?: number
-  /** Where to meet without knowing an address: nowhere (default), in the public Kademlia table, or in one of your own. */
+  /**
+   * The DHT in which to find peers without knowing an address: none (default), the public Kademlia DHT, or your own.
+   */
   dht?: false | 'public' | DhtOptions
-  /** How often peers are probed whose round-trip time somebody wants to know, ± 50 %. Default 30 s. */
+  /** How often to probe the peers whose round-trip time is needed, ± 50 %. Default 30 s. */
   rttProbeInterval?: Duration
-  /** Hides peers whose smoothed round-trip time is known and above this. Default: nobody is hidden. */
+  /** Hides peers from the catalog whose smoothed round-trip time is known and above this. Default: no limit. */
   maxRtt?: Duration
-  /** What stands in this node's entry for people to read. `false`: nothing. */
+  /** Human-readable information in this node's entry. `false` publishes none. */
   about?: false | AboutOptions
   /**
-   * Look on: this node sees the whole catalog, and nobody has it in theirs. It cannot produce, consume or join groups; `inspect` works. Default false.
+   * Makes this node an invisible observer: it sees the whole catalog, but appears in no other node's. It cannot
+   * produce, consume or join groups; `inspect` works. Default false.
    */
   hidden?: boolean
 }
 
-/** The name of a stream, group or collection, for people. */
+/** The human-readable name of a stream, group or collection. */
 export interface ReadableName {
   /** `stream`, `group`, or the kind of a collection, as in `map`. */
   readonly kind: string
@@ -63,21 +73,25 @@ export interface ReadableName {
 }
 
 /**
- * What a node tells people of itself. Everybody in the network can read it. Texts are those of the node's users: printable, on one line, of
- * limited length, and never markup. What the node withholds is undefined.
+ * Human-readable information that a node publishes about itself. Every node in the network can read it. The node's
+ * users choose the texts; they are printable, on one line, of limited length, and never markup. A field that the node
+ * withholds is undefined.
  */
 export interface About {
-  /** By default the program and its host. */
+  /** The node's name. By default, its program and host. */
   readonly label: string | undefined
-  /** Of the program. */
+  /** Version of the node's program. */
   readonly version: string | undefined
-  /** Of Mosaik. */
+  /** Version of Mosaik that the node runs. */
   readonly mosaik: string | undefined
-  /** Names of the entry's streams and groups, as far as the node gives them. A collection is named under the id of its group. */
+  /**
+   * The names that the node publishes for its streams and groups, by id. A collection is listed under the id of its
+   * group.
+   */
   readonly names: ReadonlyMap<UniqueId, ReadableName>
 }
 
-/** What a node says of itself. Immutable. */
+/** A node's description of itself. Immutable. */
 export interface PeerEntry {
   readonly peerId: PeerId
   readonly networkId: NetworkId
@@ -85,22 +99,28 @@ export interface PeerEntry {
   readonly tags: ReadonlySet<Tag>
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
-  /** What groups show of their key beside their id, 16 hex digits, if any does: two ids with one hint are likely configured differently. */
+  /**
+   * For each group that publishes one, a hint derived from its key, as 16 hex digits. Two group ids with the same hint
+   * are probably one group with different configurations. Missing if no group has a hint.
+   */
   readonly hints?: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
-  /** Missing from nodes of the first release, and from entries inserted by hand. */
+  /** Label, versions and names. Missing for nodes of the first release, and in entries added with `insert`. */
   readonly about?: About
   /**
-   * Since when nobody can reach this node, ms since the epoch by the clock of the peer that noticed. Missing while it can be reached. An
-   * `updated` event tells when this changes.
+   * Since when the node has been unreachable, in ms since the epoch by the clock of the peer that noticed. Missing
+   * while it is reachable. A change emits an `updated` event.
    */
   readonly unreachableSince?: number
-  /** When its node started, ms since the epoch by its own clock. */
+  /** When the node started, in ms since the epoch by its own clock. */
   readonly startedAt: number
-  /** When it was last changed, ms since the epoch by its own clock; strictly growing within a run. */
+  /**
+   * When the entry was last changed or renewed, in ms since the epoch by the node's clock. Strictly increasing within
+   * one run of the node.
+   */
   readonly updatedAt: number
   hasTag(text: string): boolean
-  /** False for entries inserted by hand. */
+  /** False for entries added with `insert`. */
   readonly signed: boolean
 }
 
@@ -113,9 +133,9 @@ export interface UnsignedEntry {
   tickets?: readonly Ticket[]
 }
 
-/** An immutable picture of the network: everyone visible (not stale, not slower than `maxRtt`), self excluded. */
+/** An immutable snapshot of the other nodes in the network. It omits expired entries and peers slower than `maxRtt`. */
 export interface Catalog extends Iterable<PeerEntry> {
-  /** What iteration yields. */
+  /** Number of peers, not counting this node. */
   readonly size: number
   readonly me: PeerEntry
   get(peer: PeerId): PeerEntry | undefined
@@ -128,103 +148,124 @@ export type DiscoveryEvent =
   | { readonly type: 'lagged'; readonly missed: number }
 
 /**
- * What a node offers to others; it stands in its entry while advertised. `name` and `kind` (default `group`) are for people; 64 and 16
- * characters of them are shown.
+ * A stream or group that a node lists in its entry. `name` and `kind` (default `group`) are for display, and are cut to
+ * 64 and 16 characters.
  */
 export type Advertisement =
   | { readonly stream: StreamId; readonly name?: string }
   | { readonly group: GroupId; readonly hint?: string; readonly name?: string; readonly kind?: string }
 
 export interface MeasureOptions extends WaitOptions {
-  /** Do not go on measuring. Default false. */
+  /** Measures only once, without probing the peer in the background afterwards. Default false. */
   once?: boolean
 }
 
 /**
- * A node's part in finding others and being found. What changes this node's entry throws `ERR_INVALID_OPTION` for arguments
- * that are none, `ERR_TOO_LARGE` over a limit of an entry (nothing is changed then) and `ERR_CLOSED` after close; what
- * changes nothing sends nothing.
+ * A node's discovery: it finds other nodes and publishes this node's entry.
+ *
+ * Methods that change the entry throw `ERR_INVALID_OPTION` for invalid arguments, `ERR_TOO_LARGE` if the entry would
+ * exceed a limit (it then stays unchanged), and `ERR_CLOSED` after `close`. A call that changes nothing sends nothing.
  */
 export interface Discovery extends AsyncDisposable {
-  /** The floor below, for whoever composes on top of this one. */
+  /** The underlying endpoint, for layers that are built on discovery. */
   readonly endpoint: Endpoint
   /**
-   * Everyone known, as immutable pictures: one per turn in which anything changed, and one with each new round-trip time,
-   * so that rules which use them are looked at again. Waits reject with `ERR_CLOSED` on close; the last picture stays
-   * readable.
+   * All known peers, as immutable snapshots. There is a new snapshot for each event-loop iteration with a change, and
+   * for each new round-trip time, so that rules that use those are checked again. Waits reject with `ERR_CLOSED` on
+   * close; the last snapshot stays readable.
    */
   readonly catalog: Watch<Catalog>
-  /** As the option `hidden` says. */
+  /** The value of the option `hidden`. */
   readonly isHidden?: boolean
   /**
    * Whether the first dial of a bootstrap address, or the comparison of catalogs that follows it, is still pending. Once one address of a DNS
    * name has answered, the others are awaited for 2 s.
    */
   readonly isBootstrapping?: boolean
-  /** The own entry as it is now. A new object with a later version after each change, the same one otherwise. */
+  /**
+   * This node's current entry. Each change creates a new object with a later version; otherwise the object stays the
+   * same.
+   */
   readonly me: PeerEntry
   /**
-   * Every change of the catalog from this call on, whatever its source: gossip, sync, `feed`, `insert`, `remove`, expiry.
-   * A reader that fell behind gets `lagged` and then the newest `eventsBacklog`. Ends on close; an abort rejects with
-   * `signal.reason`.
+   * Yields every change of the catalog from this call on, whatever its source: gossip, sync, `feed`, `insert`, `remove`
+   * or expiry. A reader that falls behind gets `lagged`, followed by the newest `eventsBacklog` events. Ends on close;
+   * an abort rejects with `signal.reason`.
    */
   events(options?: WaitOptions): AsyncIterable<DiscoveryEvent>
   /**
-   * Connects to these addresses or peer ids and compares catalogs, in the background and best effort. They are remembered (64 at most)
-   * and tried again while this node is alone; a DNS name is resolved again as in `bootstrap`. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   * Connects to these addresses or peer ids and syncs catalogs with them, in the background and on a best-effort basis.
+   * Up to 64 are remembered and dialled again while this node has no peers; a DNS name is resolved periodically, as in
+   * `bootstrap`. Throws `ERR_INVALID_OPTION` or `ERR_CLOSED`.
    */
   dial(...addresses: string[]): void
   /**
-   * Compares catalogs with whoever is at an address (or with a peer, by its id), both ways, and resolves when that is
-   * done. A comparison that begins after the call is shared by all who ask. Rejects with `ERR_UNREACHABLE`,
-   * `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (10 s for the connection and for every answer, 60 s in all), `ERR_PROTOCOL`,
-   * `ERR_CLOCK_SKEW` (the clocks are more than `maxTimeDrift` apart; what both accept has been exchanged),
-   * `ERR_INVALID_OPTION` or `ERR_CLOSED`.
+   * Syncs catalogs in both directions with the node at an address, or with a peer by its id. Resolves after a sync that
+   * started after the call; concurrent callers share it.
+   *
+   * Rejects with `ERR_UNREACHABLE`, `ERR_DIFFERENT_NETWORK`, `ERR_TIMEOUT` (10 s for the connection and for each reply,
+   * 60 s in total), `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED` or `ERR_CLOCK_SKEW`. The last means that the
+   * clocks are more than `maxTimeDrift` apart; the entries that both nodes accept have still been exchanged.
    */
   syncWith(address: string, options?: WaitOptions): Promise<void>
-  /** Tags are ids: text of 64 hex digits is taken as it is, other text is hashed. At most 4 096. */
+  /**
+   * Adds tags to this node's entry, up to 4 096 in total. A tag is an id: text of 64 hex digits is used as it is, and
+   * other text is hashed.
+   */
   addTags(...text: string[]): void
   removeTags(...text: string[]): void
-  /** Public: everyone in the network can read it. At most 256, each 128 KiB; all that an entry says together 512 KiB. */
+  /**
+   * Adds a ticket to this node's entry, where every node in the network can read it. An entry holds at most 256 tickets
+   * of 128 KiB each, and 512 KiB in total.
+   */
   addTicket(ticket: Ticket): void
   removeTicket(id: UniqueId): void
-  /** Takes out every ticket of this class (an id or a name). */
+  /** Removes every ticket of this class, given as an id or a name. */
   removeTickets(cls: string): void
-  /** The only ticket of its class from now on: one change, never a moment without. */
+  /**
+   * Replaces all tickets of the same class with this one. It is a single change, so peers never see the entry without a
+   * ticket.
+   */
   replaceTicket(ticket: Ticket): void
   /**
-   * A signed entry that came another way (`exportMe` of another node). True when it changed the catalog; false for
-   * anything that is not admitted: forged, untimely, of another network, known already, about this node, or after close.
-   * Never throws.
+   * Adds a signed entry that was obtained out of band, from another node's `exportMe`. Returns whether it changed the
+   * catalog. Returns false after `close`, and for an entry that is forged, dated too far from now, of another network,
+   * already known or about this node. Never throws.
    */
   feed(signed: Uint8Array): boolean
-  /** The own entry, signed, as bytes to carry elsewhere. */
+  /** Returns this node's signed entry as bytes, for another node's `feed`. */
   exportMe(): Uint8Array
   /**
-   * An entry by hand: kept here, never passed on, never stale, replaced by a signed one. Does not dial, but the addresses
-   * are known from then on. False for this node itself, other networks, where a signed entry stands, when the catalog is
-   * full, and after close.
+   * Adds an unsigned entry to the local catalog. It is never sent to peers and never expires, but a signed entry
+   * replaces it. The endpoint learns its addresses without dialling them.
+   *
+   * Returns false if the entry describes this node, another network or a peer with a signed entry, if the catalog is
+   * full, and after `close`.
    */
   insert(entry: UnsignedEntry): boolean
-  /** Takes out an entry that was inserted by hand; false when there is none. */
+  /** Removes an entry that was added with `insert`. Returns false if there is none. */
   remove(peer: PeerId): boolean
-  /** Takes out all entries that were inserted by hand. */
+  /** Removes all entries that were added with `insert`. */
   clearUnsigned(): void
   /**
-   * Smoothed, ms; also for peers hidden by `maxRtt`. Undefined while nothing was measured, and after four probe intervals
-   * without an answer.
+   * Returns the smoothed round-trip time to a peer in ms, also if `maxRtt` hides the peer. Undefined before the first
+   * measurement, and after four probe intervals without a reply.
    */
   rtt(peer: PeerId): number | undefined
   /**
-   * Puts a stream or group into this node's entry; the returned function takes it out again. Counted: the last withdrawal removes it. A hint (of
-   * the first) goes with a group.
+   * Lists a stream or group in this node's entry, and returns a function that withdraws it. Advertisements are counted,
+   * so the id stays listed until the last one is withdrawn. A group keeps the hint of its first advertisement.
    */
   advertise(what: Advertisement): () => void
   /**
-   * Measures once now unless a sample is already there; undefined when the peer does not answer within 1 s. One probe in
-   * flight per peer. From then on the peer is probed in the background while it is in the catalog, unless this is for `once`.
+   * Resolves to the round-trip time to a peer in ms, measuring it now unless a sample exists. Resolves to undefined if
+   * the peer does not reply within 1 s. At most one probe per peer is in flight. Unless `once` is set, the peer is then
+   * probed in the background while it is in the catalog.
    */
   measureRtt(peer: PeerId, options?: MeasureOptions): Promise<number | undefined>
-  /** Says goodbye to the network (half a second at most) and ends everything here. The endpoint stays. Idempotent. */
+  /**
+   * Announces this node's departure, which takes at most 0.5 s, and stops discovery. The endpoint stays open.
+   * Idempotent.
+   */
   close(): Promise<void>
 }

@@ -4,7 +4,7 @@ import type { CatalogState } from './catalog/catalog-state.ts'
 import type { StatementIngress } from './catalog/statement-ingress.ts'
 import type { DiscoveryMetrics } from './metrics.ts'
 
-/** What every driver of one node shares. */
+/** The state and services that all parts of one node's discovery share. */
 export interface DiscoveryContext {
   readonly endpoint: Endpoint
   readonly config: DiscoveryConfig
@@ -15,14 +15,17 @@ export interface DiscoveryContext {
   readonly scope: Scope
 }
 
-/** Hands on the present value and every later one, until the watch ends or the signal aborts. Never rejects. */
+/**
+ * Calls `each` with the watch's current value and every later one, until the watch ends or the signal aborts. Never
+ * rejects.
+ */
 export async function forEachValue<T>(watch: Watch<T>, signal: AbortSignal, each: (value: T) => void): Promise<void> {
   while (!signal.aborted) {
     each(watch.value)
     try {
       await watch.changed({ signal })
     } catch {
-      return // the watch was closed by its owner, or we are
+      return // the watch was closed, or the signal aborted
     }
   }
 }

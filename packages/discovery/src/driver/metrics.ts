@@ -1,32 +1,32 @@
 import { shortId } from '@mosaik/core'
 import type { Counter, Gauge, Metrics, NetworkId } from '@mosaik/core'
 
-/** Why a statement was not taken. */
+/** The reason why a statement was not stored. */
 export type StatementRefusal = 'malformed' | 'signature' | 'network' | 'future' | 'stale' | 'full'
 
-/** The metrics of discovery, each with the label `network` (10 digits of its id). */
+/** The metrics of discovery. Each has the label `network`, which holds 10 digits of the network id. */
 export interface DiscoveryMetrics {
   readonly catalogSize: Gauge
-  /** Entries of peers that nobody reaches. */
+  /** Number of peers that are marked as unreachable. */
   readonly unreachable: Gauge
   readonly neighbours: Gauge
   readonly discovered: Counter
   readonly updated: Counter
   readonly departed: Counter
-  /** Comparisons that this node began and that came to their end. */
+  /** Completed catalog syncs that this node started. */
   readonly syncs: Counter
   readonly syncsFailed: Counter
   readonly fetches: Counter
-  /** Announced statements whose details nobody would give; the next comparison brings them. */
+  /** Announced statements whose details could not be fetched. The next catalog sync brings them. */
   readonly unfetched: Counter
-  /** Inbound exchanges turned away because too many were open. */
+  /** Inbound sync streams that were refused because too many were open. */
   readonly inboundRefused: Counter
-  /** Exchanges in which the two clocks turned out to be too far apart. */
+  /** Catalog syncs in which the two nodes' clocks were too far apart. */
   readonly skewed: Counter
-  /** Messages on lost peers: told here, and received. */
+  /** Messages with suspicions that this node has sent; `lossesHeard` counts the received ones. */
   readonly lossesTold: Counter
   readonly lossesHeard: Counter
-  /** Peers reported as lost by neighbours that reported too many. */
+  /** Suspicions that were ignored because a neighbour exceeded the rate limit. */
   readonly lossesIgnored: Counter
   readonly messagesSent: Counter
   readonly bytesSent: Counter

@@ -27,7 +27,7 @@ import { AntiEntropy } from './sync/anti-entropy.ts'
 import { DetailsFetcher } from './sync/details-fetcher.ts'
 import { Syncer } from './sync/syncer.ts'
 
-/** Everything that runs for one node's discovery, wired together and ended together. */
+/** Creates the parts of one node's discovery, wires them together and closes them together. */
 export class DiscoveryNode {
   readonly state: CatalogState
   readonly ingress: StatementIngress
@@ -62,17 +62,19 @@ export class DiscoveryNode {
     const antiEntropy = new AntiEntropy(node, this.#syncer, neighbours)
     this.connector = new Connector(node, neighbours)
     this.pinger = new RttPinger(node)
-    this.#announcer = new Announcer(node) // refuses a second discovery, before anything else joins a topic
+    this.#announcer = new Announcer(node) // first to join a topic: throws if the endpoint already has a discovery
     this.#failureDetector = new PeerFailureDetector(node, neighbours)
     this.#rendezvousClient = new RendezvousClient(node, this.connector)
     this.#wire(fetcher, antiEntropy)
   }
 
-  /** Serves, listens and looks for others from now on. */
+  /** Starts serving the discovery protocols and looking for peers. */
   async start(): Promise<void> {
     const { endpoint, config, log } = this.#node
     if (config.announceInterval * (1 + config.announceJitter) >= config.purgeAfter)
-      log.warn('announceInterval is too long for purgeAfter: peers with the same options remove this node between two announcements')
+      log.warn(
+        'announceInterval is too long for purgeAfter: peers with the same options remove this node between two announcements; lower announceInterval or raise purgeAfter',
+      )
     this.#serve(SYNC_PROTOCOL, (stream) => this.#syncer.accept(stream))
     this.#serve(PING_PROTOCOL, (stream) => this.pinger.accept(stream))
     this.#failureDetector.start((protocol, accept) => this.#serve(protocol, accept))
@@ -84,7 +86,7 @@ export class DiscoveryNode {
     await this.#rendezvousClient.start()
   }
 
-  /** Compares catalogs with whoever is at an address, or with a peer. */
+  /** Connects to an address or peer id, and syncs catalogs with that node. */
   async syncWith(to: string, signal: AbortSignal | undefined): Promise<void> {
     const { endpoint } = this.#node
     const either = signal === undefined ? this.#scope.signal : AbortSignal.any([signal, this.#scope.signal])
@@ -112,7 +114,7 @@ export class DiscoveryNode {
     state.onOwnChange = () => announcer.announceOwn()
     state.onExpired = (entry) => connector.expired(entry.peerId, entry.addresses)
     state.onChange = (change) => {
-      if (change.type !== 'updated') connector.changed() // most changes are renewals, and a plan looks at everyone
+      if (change.type !== 'updated') connector.changed() // most updates are renewals, and choosing neighbours scans the catalog
       if (change.type === 'discovered') {
         pinger.discovered(change.entry.peerId)
         antiEntropy.discovered()
@@ -168,12 +170,15 @@ export class DiscoveryNode {
   }
 }
 
-/** How long a departing node waits until its neighbours have heard it. */
+/** Time that a leaving node waits for its neighbours to confirm the departure, ms. */
 const LEAVE_TIMEOUT_MS = 500
-/** Neighbours that are told one by one; the others hear it by gossip. */
+/** Most neighbours that receive the departure directly. The rest receive it by gossip. */
 const DIRECT_RECIPIENTS = 16
 
-/** Says goodbye: announces the departure, and makes sure that some neighbours really have it before the node goes. */
+/**
+ * Gossips this node's departure, and also sends it directly to some neighbours so that it is delivered before the node
+ * stops.
+ */
 async function announceLeave(node: DiscoveryContext, announcer: Announcer, syncer: Syncer, neighbours: ReadonlySet<PeerId>): Promise<void> {
   const { clock, prng } = node.endpoint
   const statement = node.state.signDeparture()

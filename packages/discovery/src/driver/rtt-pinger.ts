@@ -16,7 +16,7 @@ import { PING_PROTOCOL } from '../wire/protocols.ts'
 import { type DiscoveryContext, refuseStream } from './context.ts'
 
 const INBOUND = { total: 128, perPeer: 2 }
-/** An inbound ping link may last this long. */
+/** Longest lifetime of an inbound ping link, ms. */
 const LINK_MS = 30_000
 const PROBE_MS = 5000
 const MEASURE_MS = 1000
@@ -24,11 +24,11 @@ const CONCURRENCY = 8
 const PROBE_JITTER = 0.5
 const NOTHING = new Uint8Array(0)
 
-/** Answers pings, and measures round-trip times of those peers that somebody wants to know them of. */
+/** Replies to pings, and measures the round-trip times of the peers for which they are needed. */
 export class RttPinger {
   readonly #node: DiscoveryContext
   readonly #gate = createInboundGate(INBOUND)
-  /** Peers whose round-trip time was asked for. */
+  /** Peers whose round-trip time a caller has requested. */
   readonly #interesting = new Set<PeerId>()
   readonly #inFlight = new Map<PeerId, Promise<number | undefined>>()
   readonly #queue = new Set<PeerId>()
@@ -46,7 +46,10 @@ export class RttPinger {
     return this.#node.state.rtts.get(peer, this.#node.endpoint.clock.monotonic())
   }
 
-  /** Measures at once unless a sample is there; from now on this peer is probed in the background. */
+  /**
+   * Returns the peer's round-trip time, measuring it now if there is no sample. Unless `once` is set, the peer is then
+   * probed in the background.
+   */
   async measure(peer: PeerId, { signal, once = false }: MeasureOptions = {}): Promise<number | undefined> {
     signal?.throwIfAborted()
     if (!once) {
@@ -67,12 +70,12 @@ export class RttPinger {
     )
   }
 
-  /** Its round-trip time is measured now and again. */
+  /** Whether the peer's round-trip time is measured periodically. */
   isProbed(peer: PeerId): boolean {
     return this.#node.config.maxRtt !== undefined || this.#interesting.has(peer)
   }
 
-  /** A peer has come into the catalog. */
+  /** Measures a newly discovered peer if `maxRtt` is set. */
   discovered(peer: PeerId): void {
     if (this.#node.config.maxRtt === undefined) return
     this.#queue.add(peer)
@@ -84,7 +87,7 @@ export class RttPinger {
     this.#queue.delete(peer)
   }
 
-  /** Serves one inbound stream: every message is answered with an empty one. */
+  /** Serves one inbound stream by replying to every message with an empty one. */
   accept(stream: ByteStream): void {
     const { clock } = this.#node.endpoint
     const leave = this.#gate.enter(stream.peerId)
@@ -130,7 +133,9 @@ export class RttPinger {
     }
   }
 
-  /** One probe per peer at a time; undefined when it failed. */
+  /**
+   * Probes a peer, or joins the probe in flight. Resolves to the smoothed time, or to undefined if the probe failed.
+   */
   #ping(peer: PeerId): Promise<number | undefined> {
     let probe = this.#inFlight.get(peer)
     if (probe !== undefined) return probe
@@ -145,14 +150,14 @@ export class RttPinger {
       })
       .finally(() => {
         this.#inFlight.delete(peer)
-        this.#node.state.touch(peer) // whoever decides by round-trip times looks again
+        this.#node.state.touch(peer) // a new snapshot makes rules that use round-trip times run again
         this.#drain()
       })
     this.#inFlight.set(peer, probe)
     return probe
   }
 
-  /** The second exchange is the one that counts: the first also pays for opening the stream. */
+  /** Pings twice and times the second ping, because the first includes opening the stream. */
   async #roundTrip(peer: PeerId, signal: AbortSignal): Promise<number> {
     const { clock } = this.#node.endpoint
     const stream = await this.#node.endpoint.open(peer, PING_PROTOCOL, { signal })

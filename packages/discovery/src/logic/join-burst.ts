@@ -1,10 +1,13 @@
-/** Number of peers that make a rush, each discovered less than `quietMs` after the one before. */
+/** Number of peers that make a burst, each discovered less than `quietMs` after the previous one. */
 const BURST_PEERS = 32
 const QUIET_MS = 500
-/** A rush counts as over after this time, so that steady arrivals do not put comparisons off for ever. */
+/** A burst counts as over after this time, ms, so that a steady flow of new peers does not defer syncs forever. */
 const LONGEST_MS = 15_000
 
-/** Detects when many peers are arriving at once. No two catalogs are equal then, so each comparison lists a whole one, and moves what is under way already. */
+/**
+ * Detects that many peers are joining at once. No two catalogs are equal then, so every sync would list a whole catalog
+ * and transfer statements that gossip is already delivering.
+ */
 export class JoinBurst {
   readonly #quietMs: number
   readonly #longestMs: number
@@ -12,13 +15,13 @@ export class JoinBurst {
   #begunAt = 0
   #lastAt = Number.NEGATIVE_INFINITY
 
-  /** A rush ends `quietMs` after its last arrival, and `longestMs` after its first one at the latest. */
+  /** A burst ends `quietMs` after its last arrival, or at the latest `longestMs` after its first. */
   constructor(quietMs: number = QUIET_MS, longestMs: number = LONGEST_MS) {
     this.#quietMs = quietMs
     this.#longestMs = longestMs
   }
 
-  /** A peer was discovered. True: with this one it is a rush. */
+  /** Records a newly discovered peer. Returns true if this peer starts a burst. */
   arrival(now: number): boolean {
     if (now - this.#lastAt >= this.#quietMs) {
       this.#count = 0
@@ -28,7 +31,7 @@ export class JoinBurst {
     return ++this.#count === BURST_PEERS
   }
 
-  /** Time until the rush is over if no other peer arrives, ms; 0 without a rush. */
+  /** Returns the time until the burst ends if no other peer arrives, ms, or 0 if there is no burst. */
   left(now: number): number {
     return this.#count < BURST_PEERS ? 0 : Math.max(0, Math.min(this.#lastAt + this.#quietMs, this.#begunAt + this.#longestMs) - now)
   }

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Results kept for one peer; with one more, its oldest is evicted. */
+/** Most results cached for one peer. One more evicts that peer's oldest. */
 const MAX_PER_PEER = 8
 
 /**

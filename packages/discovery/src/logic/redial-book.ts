@@ -5,70 +5,73 @@ const MAX_PEERS = 64
 const MAX_ADDRESSES = 4
 const MAX_PAST_NEIGHBOURS = 1024
 
-/** Where somebody may be who is missing. */
+/** Addresses at which missing peers may be reached. */
 export interface RedialTargets {
   readonly bootstrap: readonly string[]
-  /** Of those who were met, or named by the user. */
+  /** Addresses of peers that this node was connected to, or that the user named. */
   readonly known: readonly string[]
   readonly heardOf: readonly string[]
 }
 
-/** Addresses by peer id, or by the address while nobody knows who is there. Least recently remembered first. */
+/** Addresses by peer id, or by the address itself while its peer is unknown. The least recently updated come first. */
 type AddressesByPeer = Map<string, readonly string[]>
 
 /**
- * Where to look when nobody is there: bootstrap addresses, kept for ever, and the last known addresses of the peers
- * that were met or lost most recently. It outlives the catalog, so that two halves of a network that have forgotten each
- * other still find together again.
+ * The addresses to redial when peers are missing: the bootstrap addresses, which are kept forever, and the last known
+ * addresses of the most recently reached or expired peers. They outlive the catalog entries, so the halves of a long
+ * partition can still reconnect.
  */
 export class RedialBook {
   readonly #bootstrap: readonly string[]
-  /** Who was met, or named by the user. */
+  /** Peers that this node was connected to, or that the user named. */
   readonly #known: AddressesByPeer = new Map()
-  /** Who was only heard of. Apart, because anybody can make up as many entries as he likes. */
+  /**
+   * Peers known only from their entries. They are kept separately, because an attacker can invent any number of
+   * entries.
+   */
   readonly #heardOf: AddressesByPeer = new Map()
   readonly #pastNeighbours = new Set<PeerId>()
-  /** Who answered at an address that does not say whose it is. */
+  /** The peer that was reached at each bootstrap address, for addresses without a peer id. */
   readonly #owners = new Map<string, PeerId>()
 
   constructor(bootstrap: readonly string[]) {
     this.#bootstrap = bootstrap
   }
 
-  /** Somebody whom the user has named, or who has answered. */
+  /** Remembers addresses that the user has named, or at which a peer was reached. */
   remember(peer: PeerId | undefined, addresses: readonly string[]): void {
     const first = addresses[0]
     if (first !== undefined) write(this.#known, peer ?? splitAddress(first).peerId ?? first, addresses)
   }
 
-  /** This peer has been a neighbour. */
+  /** Records that a peer has been a neighbour, so that it counts as known when its entry expires. */
   neighbourAdded(peer: PeerId): void {
     this.#pastNeighbours.delete(peer)
     this.#pastNeighbours.add(peer)
     if (this.#pastNeighbours.size > MAX_PAST_NEIGHBOURS) this.#pastNeighbours.delete(this.#pastNeighbours.values().next().value as PeerId)
   }
 
-  /** The entry of this peer has expired. */
+  /** Remembers the addresses of a peer whose entry has expired. */
   expired(peer: PeerId, addresses: readonly string[]): void {
     if (addresses.length > 0) write(this.#pastNeighbours.has(peer) || this.#known.has(peer) ? this.#known : this.#heardOf, peer, addresses)
     this.#pastNeighbours.delete(peer)
   }
 
-  /** Somebody answered at this address. */
+  /** Records which peer was reached at an address. */
   answered(address: string, peer: PeerId): void {
     this.#known.delete(address)
     this.remember(peer, [address])
     if (this.#bootstrap.includes(address)) this.#owners.set(address, peer)
   }
 
-  /** Who has departed is not looked for; a bootstrap address still is. */
+  /** Forgets a peer that has left. Its bootstrap address, if any, is still redialled. */
   forget(peer: PeerId): void {
     this.#known.delete(peer)
     this.#heardOf.delete(peer)
     this.#pastNeighbours.delete(peer)
   }
 
-  /** Every address whose owner is unknown or `isMissing`. */
+  /** Returns every address whose peer is unknown or satisfies `isMissing`. */
   lost(isMissing: (peer: PeerId) => boolean): RedialTargets {
     const isLost = (address: string): boolean => {
       const owner = splitAddress(address).peerId ?? this.#owners.get(address)

@@ -1,26 +1,29 @@
 import type { PeerId } from '@mosaik/core'
 
-/** With fewer connections than this a node looks for more neighbours than the next one on the ring. */
+/** A node with fewer connections than this dials extra neighbours besides its successor on the ring. */
 const ENOUGH = 4
-/** With more connections than this it gives those up again. In between it leaves things as they are. */
+/** A node with more connections than this drops its extra neighbours. Between `ENOUGH` and `MANY` nothing changes. */
 const MANY = 5
 const RING = 2 ** 32
 const POSITION_DIGITS = 8
-/** The far neighbour is at least this part of the ring away, either way. */
+/** Least distance of a far neighbour on the ring, in either direction. */
 const NEAR = RING / 16
 
 export interface RingPeer {
   readonly peerId: PeerId
-  /** Its place is given by the first digits. */
+  /** The peer's key, whose first digits give its position on the ring. */
   readonly key: string
 }
 
 /**
- * Whom a node keeps a connection to, so that gossip holds together without everyone being connected to everyone: always
- * the next peer on the ring of keys (which alone connects all nodes), and, while it has few connections, one or two far away at
- * distances that are others for every node (which makes ways short: a small world) and the one after the next. Every
- * connection costs heartbeats for ever, so those that are there anyway, made by others or for streams, count: an idle node has
- * four or five. Peers in `avoid` (not reachable of late) are passed over.
+ * Chooses the peers that a node stays connected to, so that gossip reaches all nodes without a full mesh.
+ *
+ * The node always wants its successor on the ring of peer keys, which alone connects all nodes. While it has few
+ * connections, it also wants its second successor and one or two far peers. Their distances differ for each node, which
+ * keeps paths short (a small-world graph).
+ *
+ * Every connection costs heartbeats, so existing ones count, also those made by peers or for streams. An idle node ends
+ * up with four or five. Peers for which `avoid` is true were recently unreachable and are skipped.
  */
 export function wantedNeighbours(
   selfKey: string,
@@ -36,7 +39,10 @@ export function wantedNeighbours(
     candidates.push(peerId)
     distances.push((positionOf(key) - self + RING) % RING)
   }
-  /** The nearest one that is at least so far away. Not sorted: every node looks after each change of the catalog. */
+  /**
+   * Returns the nearest peer at a distance of `least` or more. A scan is cheaper than sorting after each change of the
+   * catalog.
+   */
   const nearest = (least: number, except?: PeerId): PeerId | undefined => {
     let best = Number.POSITIVE_INFINITY
     let found: PeerId | undefined
@@ -65,7 +71,7 @@ export function wantedNeighbours(
   return [...wanted]
 }
 
-/** Where a key stands on the ring, 0 to 1. */
+/** Returns a key's position on the ring, from 0 to 1. */
 export function ringPosition(key: string): number {
   return positionOf(key) / RING
 }

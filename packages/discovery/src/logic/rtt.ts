@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Gains of RFC 6298, section 2. */
+/** The smoothing factors of RFC 6298, section 2. */
 const ALPHA = 1 / 8
 const BETA = 1 / 4
 
@@ -11,9 +11,9 @@ interface Estimate {
   readonly at: number
 }
 
-/** Smoothed round-trip times (RFC 6298), per peer. A peer that has not answered for `expireAfter` ms is unknown again. */
+/** Smoothed round-trip times (RFC 6298) by peer. An estimate expires `expireAfter` ms after its last sample. */
 export class RttTable {
-  /** The one sampled longest ago first. */
+  /** Estimates by peer, the least recently sampled first. */
   readonly #estimates = new Map<PeerId, Estimate>()
   readonly #expireAfter: number
 
@@ -21,7 +21,7 @@ export class RttTable {
     this.#expireAfter = expireAfter
   }
 
-  /** Answers the smoothed time. `now` is monotonic here and below. */
+  /** Adds a sample and returns the smoothed time. In all methods, `now` is monotonic time. */
   sample(peer: PeerId, rtt: number, now: number): number {
     const before = this.#fresh(peer, now)
     const next =

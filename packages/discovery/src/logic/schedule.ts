@@ -1,20 +1,26 @@
 import type { Prng } from '@mosaik/core'
 
-/** Up to this many peers everyone renews its entry at every announcement; in larger networks the total stays what it is then. */
+/**
+ * Up to this many peers, every node renews its entry in each announce interval. In larger networks nodes renew less
+ * often, which keeps the total rate constant.
+ */
 const PEERS_AT_FULL_RATE = 5
-/** An entry is renewed at least this many times before it would become stale, whatever the size of the network. */
+/** An entry is renewed at least this many times per `purgeAfter`, whatever the size of the network. */
 const RENEWALS_PER_LIFETIME = 2
-/** So many nodes renew their entries at one moment. Were they more, others would notice how long those take to be checked. */
+/**
+ * Number of nodes that renew their entries at the same moment. With more, verifying the signatures would cause a
+ * noticeable pause on every node.
+ */
 const RENEWALS_PER_SLOT = 8
 
-/** Uniform in `ms` × [1 − jitter, 1 + jitter]. */
+/** Returns a random time, uniform in `ms` × [1 − jitter, 1 + jitter]. */
 export function jittered(ms: number, jitter: number, prng: Prng): number {
   return ms * (1 + jitter * (2 * prng.float() - 1))
 }
 
 /**
- * How old this node's entry may become before it is announced afresh, ms: one interval in small networks, longer in
- * large ones, so that what everyone hears does not grow with the square of the network.
+ * Returns the age at which this node renews its entry, ms. It is one interval in small networks and longer in large
+ * ones, so that the traffic does not grow with the square of the number of nodes.
  */
 export function renewAfter(interval: number, purgeAfter: number, peers: number): number {
   const stretched = interval * Math.max(1, peers / PEERS_AT_FULL_RATE)
@@ -22,9 +28,11 @@ export function renewAfter(interval: number, purgeAfter: number, peers: number):
 }
 
 /**
- * The moment at which a node of a large network renews its entry after `updatedAt`, by the wall clock, ms. There all entries are renewed twice in their
- * lifetime, up to 8 at once: what is said at one moment travels together, and wakes an idle process once. Undefined in smaller networks. `place` tells
- * the nodes apart, 0 to 1.
+ * Returns the wall-clock time, ms, at which a node of a large network next renews an entry dated `updatedAt`. Returns
+ * undefined in smaller networks.
+ *
+ * In a large network every entry is renewed twice per `purgeAfter`, in slots of up to 8 nodes. The renewals of one slot
+ * travel together and wake an idle process only once. `position`, from 0 to 1, selects the node's slot.
  */
 export function nextRenewalSlot(
   updatedAt: number,
@@ -37,30 +45,33 @@ export function nextRenewalSlot(
   if (interval > period / 4 || renewAfter(interval, purgeAfter, peers) < period / 2) return undefined
   const groups = Math.ceil(peers / RENEWALS_PER_SLOT)
   const offset = (Math.floor(position * groups) * period) / groups
-  // An entry that has changed just before its turn may skip it.
+  // An entry that changed shortly before its slot skips that slot.
   return Math.ceil((updatedAt + period / 4 - offset) / period) * period + offset
 }
 
-/** In quiet times catalogs are compared at every so many announce intervals. */
+/** While nothing changes, catalogs are synced once per this many announce intervals. */
 const IDLE_SYNC_INTERVALS = 8
 
-/** Which announce intervals catalogs are compared at: the first, second, fourth and eighth after news, then every eighth. */
+/**
+ * Selects the announce intervals with a periodic sync: the first, second, fourth and eighth after a change, then every
+ * eighth.
+ */
 export class SyncBackoff {
   #intervals = 0
 
-  /** Something has changed that not everyone may have heard of. */
+  /** Restarts the backoff after a change that some peers may have missed. */
   news(): void {
     this.#intervals = 0
   }
 
-  /** Another interval is over. True: it is time to compare. */
+  /** Counts one announce interval. Returns whether a sync is due. */
   tick(): boolean {
     this.#intervals++
     return this.#intervals % IDLE_SYNC_INTERVALS === 0 || (this.#intervals & (this.#intervals - 1)) === 0
   }
 }
 
-/** `count` different items at random; all of them when there are not more. */
+/** Returns `count` distinct items at random, or all items if there are fewer. */
 export function sample<T>(items: readonly T[], count: number, prng: Prng): T[] {
   const rest = [...items]
   const chosen: T[] = []

@@ -1,41 +1,50 @@
-/** Told to a peer, it has this long to say that it is there, ms: the way there and back through a large network. */
+/**
+ * Time that a suspected peer has to refute the suspicion, ms. It allows for a gossip round trip through a large
+ * network.
+ */
 export const REFUTATION_MS = 2000
-/** Losses that a node remembers, as many as entries. Above it those go first that came too early, then the oldest. */
+/**
+ * Most suspicions that a node remembers, one per possible entry. Above that, those whose statement is unknown are
+ * evicted first, then the oldest.
+ */
 const MAX_SUSPICIONS = 16_384
-/** Time for which a loss waits for the statement that it names, ms. */
+/** Time for which a suspicion waits for the statement that it names, ms. */
 const EARLY_MS = 10 * 60_000
 
 /**
- * Somebody lost the connection to a peer and could not reach it again. It holds for as long as the peer has said nothing later than this
- * statement, so a peer that is there ends it by renewing its entry.
+ * A report that some node has lost its connection to a peer and could not restore it. On the wire and in metrics it is
+ * called a loss. It holds until the peer signs a newer statement, so a live peer refutes it by renewing its entry.
  */
 export interface Suspicion {
-  /** Of the peer. */
+  /** The suspected peer's key (see `keyOf`). */
   readonly key: string
-  /** First digits of the id of the latest statement that the reporter had of it. */
+  /** First digits of the id of the peer's latest statement that the reporter had. */
   readonly statement: string
-  /** When the connection was lost, ms since the epoch by the clock of who noticed. */
+  /** When the connection was lost, in ms since the epoch by the reporter's clock. */
   readonly since: number
 }
 
-/** A loss as a neighbour reports it. */
+/** A suspicion as a neighbour sends it. */
 export interface ReportedSuspicion extends Suspicion {
-  /** How long the neighbour has known of it, ms. */
+  /** How long the neighbour has known of the suspicion, ms. */
   readonly age: number
 }
 
-/** `news`: to be passed on. `early`: kept until the statement that it names arrives. `void`: the peer has said something later, or it is known. */
+/**
+ * The result of adding a suspicion. `news`: it must be forwarded. `early`: it is kept until the statement that it names
+ * arrives. `void`: it is already known, or outdated by a current one.
+ */
 export type SuspicionOutcome = 'news' | 'early' | 'void'
 
 interface Held extends Suspicion {
-  /** Monotonic. */
+  /** Monotonic time at which the suspicion was received, minus its reported age. */
   readonly receivedAt: number
-  /** Monotonic time at which it is believed, unless the peer objects. */
+  /** Monotonic time at which the suspicion is confirmed, unless the peer refutes it first. */
   readonly dueAt: number
   isConfirmed: boolean
 }
 
-/** What this node has heard of peers that others cannot reach. `latest` gives the id of the latest statement of a peer. */
+/** The suspicions that this node has raised or received. `latest` returns the id of a peer's latest statement. */
 export class Suspicions {
   readonly #latest: (key: string) => string | undefined
   readonly #held = new Map<string, Held>()
@@ -44,7 +53,7 @@ export class Suspicions {
     this.#latest = latest
   }
 
-  /** `grace`: how long the peer may still object, ms. */
+  /** Adds a suspicion. `grace` is the time that the peer has left to refute it, ms. */
   add({ key, statement, since }: Suspicion, now: number, grace: number = REFUTATION_MS, age = 0): SuspicionOutcome {
     const isCurrent = this.#isCurrent({ key, statement })
     const known = this.#held.get(key)
@@ -55,7 +64,10 @@ export class Suspicions {
     return isCurrent ? 'news' : 'early'
   }
 
-  /** A later statement of this peer is there. True: a loss that came early names it, and is to be passed on. */
+  /**
+   * Handles a new statement of a peer. Returns true if an earlier suspicion names that statement and must now be
+   * forwarded; any other suspicion is refuted.
+   */
   arrived(key: string): boolean {
     const held = this.#held.get(key)
     if (held === undefined || this.#isCurrent(held)) return held !== undefined
@@ -71,31 +83,31 @@ export class Suspicions {
     this.#held.delete(key)
   }
 
-  /** Removes losses whose statement has not arrived within `EARLY_MS`. */
+  /** Removes suspicions whose statement has not arrived within `EARLY_MS`. */
   prune(now: number): void {
     for (const held of this.#held.values()) if (now - held.dueAt > EARLY_MS && !this.#isCurrent(held)) this.#held.delete(held.key)
   }
 
-  /** Those that nobody has objected to in time, once each. */
+  /** Confirms and returns the suspicions that were not refuted in time. Each is returned once. */
   due(now: number): Suspicion[] {
     const due = [...this.#held.values()].filter((held) => !held.isConfirmed && held.dueAt <= now && this.#isCurrent(held))
     for (const held of due) held.isConfirmed = true
     return due
   }
 
-  /** The loss of this peer, if nobody has objected to it in time. */
+  /** Returns the suspicion against a peer if it is confirmed and still current. */
   confirmed(key: string): Suspicion | undefined {
     const held = this.#held.get(key)
     return held?.isConfirmed === true && this.#isCurrent(held) ? held : undefined
   }
 
-  /** When the next one may be due; undefined when none is. */
+  /** Returns the time at which the next suspicion is due to be confirmed, or undefined if none is waiting. */
   nextDue(): number | undefined {
     const waiting = [...this.#held.values()].filter((held) => !held.isConfirmed && this.#isCurrent(held))
     return waiting.length === 0 ? undefined : Math.min(...waiting.map(({ dueAt }) => dueAt))
   }
 
-  /** Everything that holds now, for a neighbour; of these keys, or of all. */
+  /** Returns the current suspicions in the form sent to a neighbour: those against `keys`, or all. */
   report(now: number, keys?: Iterable<string>): ReportedSuspicion[] {
     const chosen = keys === undefined ? this.#held.values() : [...keys].flatMap((key) => this.#held.get(key) ?? [])
     return [...chosen]

@@ -3,7 +3,10 @@ import type { CanonicalValue, Ticket, UniqueId } from '@mosaik/core'
 import { aboutOf, MAX_KIND, displayText } from '../logic/catalog/about.ts'
 import type { About, ReadableName } from '../types.ts'
 
-/** Nodes of the first release take no entry with another form, and any ticket. So this stands among the tickets. */
+/**
+ * Class of the ticket that carries `About`. Nodes of the first release refuse entries with new fields, but accept any
+ * ticket.
+ */
 export const ABOUT: UniqueId = uniqueId('mosaik/about')
 
 interface Named {
@@ -11,7 +14,10 @@ interface Named {
   readonly groups: ReadonlySet<UniqueId>
 }
 
-/** `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }`, names in the order of the entry's ids. */
+/**
+ * Encodes `{ label, version, mosaik, streams: [name | null, …], groups: [[kind, name] | null, …] }` as a ticket. Names
+ * are in the order of the entry's ids.
+ */
 export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   const inOrder = (ids: ReadonlySet<UniqueId>, form: (name: ReadableName) => CanonicalValue): CanonicalValue[] => {
     const all = [...ids].sort().map((id) => about.names.get(id))
@@ -28,7 +34,7 @@ export function aboutTicket(about: About, { streams, groups }: Named): Ticket {
   return createTicket(ABOUT, canonical(Object.fromEntries(given) as CanonicalValue))
 }
 
-/** What is malformed or unknown in it is left out: it is only for people. */
+/** Decodes the ticket's data. Malformed or unknown parts are ignored, because the data is only for display. */
 export function readAbout(data: Uint8Array, { streams, groups }: Named): About {
   let value: Readonly<Record<string, unknown>>
   try {

@@ -23,8 +23,9 @@ const HINT_BYTES = 8
 const NO_HINT = '0'.repeat(2 * HINT_BYTES)
 
 /**
- * `[addresses, tags, streams, groups, [[class, data], …]]`; sets of ids are one byte string, ascending; tickets ascend by id. Where
- * a group has a hint there is one more: those of all groups, in their order, 8 zero bytes for none.
+ * Encodes details as `[addresses, tags, streams, groups, [[class, data], …]]`. Each set of ids is one byte string in
+ * ascending order, and tickets are sorted by id. If any group has a hint, a sixth item holds the hints of all groups in
+ * their order, with 8 zero bytes for a group without one.
  */
 export function encodeDetails(details: Details): EncodedDetails {
   const tickets = [...details.tickets, ...aboutIfItFits(details)].sort(byId)
@@ -40,7 +41,7 @@ export function encodeDetails(details: Details): EncodedDetails {
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })
 }
 
-/** Throws `ERR_PROTOCOL` for anything that `encodeDetails` would not have made for this peer. */
+/** Decodes details. Throws `ERR_PROTOCOL` for bytes that `encodeDetails` would not have produced for this peer. */
 export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails {
   if (bytes.length > MAX_DETAILS_BYTES) throw malformedError('details: too large')
   const [addresses, tags, streams, groups, tickets, hints] = asList(decodeCanonical(bytes), 'details', 5, 6)
@@ -60,7 +61,7 @@ export function decodeDetails(bytes: Uint8Array, peerId: PeerId): EncodedDetails
   return Object.freeze({ ...details, id: detailsId(bytes), bytes })
 }
 
-/** Throws `ERR_TOO_LARGE` when an entry of the own making is over a limit. */
+/** Throws `ERR_TOO_LARGE` if this node's own details exceed a limit. */
 export function checkLimits(details: Details): void {
   checkCount('addresses', details.addresses.length, MAX_ENTRY_ADDRESSES)
   checkCount('tags', details.tags.size, MAX_TAGS)
@@ -71,14 +72,17 @@ export function checkLimits(details: Details): void {
   checkCount('bytes', sizeOf(details), MAX_DETAILS_BYTES)
 }
 
-/** What the rest of an entry leaves no room for is left out: it is only for people. */
+/**
+ * Returns the ticket with `about`, or none if the entry has no room for it. It is only for display, so it can be
+ * dropped.
+ */
 function aboutIfItFits(details: Details): Ticket[] {
   if (details.about === undefined || details.tickets.length >= MAX_TICKETS) return []
   const ticket = aboutTicket(details.about, details)
   return sizeOf({ ...details, tickets: [...details.tickets, ticket] }) > MAX_DETAILS_BYTES ? [] : [ticket]
 }
 
-/** At most so many bytes when encoded. */
+/** Returns an upper bound on the encoded size, in bytes. */
 function sizeOf(details: Details): number {
   let size = 64 + (details.tags.size + details.streams.size + details.groups.size) * ID_BYTES
   if (details.hints.size > 0) size += details.groups.size * HINT_BYTES
@@ -92,7 +96,7 @@ function checkCount(what: string, count: number, max: number): void {
     throw new MosaikError('ERR_TOO_LARGE', `this node's entry would have ${count} ${what}; at most ${max} are allowed`, { value: count })
 }
 
-/** The digest that names details in a head. */
+/** Returns the digest by which a head refers to these details. */
 export function detailsId(bytes: Uint8Array): UniqueId {
   return deriveId(DOMAIN, bytes)
 }
@@ -125,7 +129,7 @@ function joinIds(ids: Iterable<UniqueId>): Uint8Array {
   return bytes
 }
 
-/** 16 lower-case hex digits, not all 0. */
+/** Whether the text is a valid group hint: 16 lower-case hex digits, not all 0. */
 export function isHint(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text) && text !== NO_HINT
 }
@@ -144,7 +148,7 @@ function splitHints(bytes: Uint8Array, groups: readonly UniqueId[]): (readonly [
   const hex = Buffer.from(bytes).toString('hex')
   const all = groups.map((group, i) => [group, hex.slice(i * NO_HINT.length, (i + 1) * NO_HINT.length)] as const)
   const hints = all.filter(([, hint]) => hint !== NO_HINT)
-  if (hints.length === 0) throw malformedError('hints: there are none')
+  if (hints.length === 0) throw malformedError('hints: all are zero')
   return hints
 }
 

@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 
-/** What arrives has no type until these have looked at it. Each throws `ERR_PROTOCOL` naming what is wrong. */
+/** Returns the `ERR_PROTOCOL` error that the checks below throw for a malformed field of a message. */
 export function malformedError(what: string): MosaikError {
   return new MosaikError('ERR_PROTOCOL', `malformed ${what}`)
 }
@@ -10,19 +10,19 @@ export function asList(value: unknown, what: string, min: number, max: number = 
   return value
 }
 
-/** Byte strings, at most `max` long; a multiple of `unit`. */
+/** Checks for a byte string whose length is at most `max` and a multiple of `unit`. */
 export function asBytes(value: unknown, what: string, max: number, unit = 1): Uint8Array {
   if (!(value instanceof Uint8Array) || value.length > max || value.length % unit !== 0) throw malformedError(what)
   return value
 }
 
-/** Byte strings of exactly this length. */
+/** Checks for a byte string of exactly this length. */
 export function asFixed(value: unknown, what: string, length: number): Uint8Array {
   if (!(value instanceof Uint8Array) || value.length !== length) throw malformedError(what)
   return value
 }
 
-/** The largest date that exists. */
+/** The largest time that a `Date` can hold, in ms since the epoch. */
 const MAX_TIME = 8_640_000_000_000_000
 
 export function asTime(value: unknown, what: string): number {
@@ -43,7 +43,7 @@ export function fromHex(digits: string): Uint8Array {
   return Uint8Array.from(Buffer.from(digits, 'hex'))
 }
 
-/** Bytes as text of as many characters: to find something by them. */
+/** Converts bytes to a string with one character per byte, for use as a map key. */
 export function toLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
 }

@@ -30,12 +30,12 @@ interface ReadHead {
 }
 
 const heads = new MemoCache<ReadHead>(RECENT)
-/** Those whose signature has been checked: what costs most here. */
+/** Heads whose signature has been verified, which is the most expensive step. */
 const genuine = new WeakSet<Head>()
-/** Short ones. */
+/** Cache of decoded details of up to `MAX_ANNOUNCED_BYTES`. */
 const allDetails = new MemoCache<EncodedDetails>(RECENT)
 
-/** Stands for the network in heads, so that they do not reveal its id. */
+/** Returns the id that stands for the network in heads, so that they do not reveal the network id. */
 export function networkMark(networkId: NetworkId): UniqueId {
   return deriveId(networkId, 'discovery')
 }
@@ -47,7 +47,7 @@ interface HeadParts {
   readonly details: EncodedDetails | undefined
 }
 
-/** Makes and signs what this node says of itself: `[1, network, peer id, startedAt, updatedAt, details digest | null]`. */
+/** Signs this node's statement. Its head is `[1, network, peer id, startedAt, updatedAt, details digest | null]`. */
 export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Uint8Array) => Uint8Array): Statement {
   const { peerId, startedAt, updatedAt, details } = parts
   const bytes = canonical([FORMAT, toBytes(mark), peerId, startedAt, updatedAt, details === undefined ? null : toBytes(details.id)])
@@ -55,12 +55,14 @@ export function signStatement(parts: HeadParts, mark: UniqueId, sign: (bytes: Ui
   return { head: { peerId, startedAt, updatedAt, details: details?.id, id, bytes, signature: sign(toBytes(id)) }, details }
 }
 
-/** A head as it stands in a message, before anything has been checked. */
+/** A head as it appears in a message, not yet decoded or verified. */
 export type WireHead = readonly [bytes: Uint8Array, signature: Uint8Array]
-/** A statement as it stands in a message. The details are null after a departure, and where the other side has them. */
+/**
+ * A statement as it appears in a message. The details are null for a departure, and if the receiver already has them.
+ */
 export type WireStatement = readonly [bytes: Uint8Array, signature: Uint8Array, details: Uint8Array | null]
 
-/** A head of another network: not malformed, but nothing of ours. */
+/** A well-formed head. `foreign` is true if it belongs to another network. */
 export type DecodedHead = { readonly head: Head; readonly foreign: boolean }
 
 /** Reads a head without checking its signature (`verifyHead` does). Throws `ERR_PROTOCOL`. */
@@ -68,7 +70,7 @@ export function decodeHead([bytes, signature]: WireHead, mark: UniqueId): Decode
   const text = toLatin1(bytes) + toLatin1(signature)
   let read = heads.get(text)
   if (read === undefined) {
-    // The head is kept for long, and a view would keep the whole message.
+    // Copy the bytes: the head is kept for a long time, and a view would retain the whole message.
     read = readHead(new Uint8Array(bytes), new Uint8Array(signature))
     heads.add(text, read, read.head.peerId)
   }
@@ -97,7 +99,7 @@ function readHead(bytes: Uint8Array, signature: Uint8Array): ReadHead {
   return { head, network: idFromBytes(asFixed(network, 'network', ID_BYTES)) }
 }
 
-/** True when the peer itself has signed this head. */
+/** Whether the head carries a valid signature of its peer. */
 export function verifyHead(head: Head): boolean {
   if (genuine.has(head)) return true
   if (!verify(head.peerId, toBytes(head.id), head.signature)) return false
@@ -105,17 +107,17 @@ export function verifyHead(head: Head): boolean {
   return true
 }
 
-/** The details that belong to a head. Throws `ERR_PROTOCOL` when these bytes are not the ones it names. */
+/** Decodes the details of a head. Throws `ERR_PROTOCOL` if the bytes do not match the head's digest. */
 export function decodeDetailsOf(head: Head, bytes: Uint8Array): EncodedDetails {
   const name = head.peerId + head.details
   const known = allDetails.get(name)
   if (known !== undefined && compareBytes(known.bytes, bytes) === 0) return known
   const details = decodeDetails(new Uint8Array(bytes), head.peerId)
-  if (details.id !== head.details) throw malformedError('details: not the ones that were signed')
+  if (details.id !== head.details) throw malformedError('details: they do not match the signed digest')
   return bytes.length > MAX_ANNOUNCED_BYTES ? details : allDetails.add(name, details, head.peerId)
 }
 
-/** Whether a head names these bytes. */
+/** Whether these bytes match the head's details digest. */
 export function isOf(head: Head, details: Uint8Array): boolean {
   const known = allDetails.get(head.peerId + head.details)
   return (known !== undefined && compareBytes(known.bytes, details) === 0) || detailsId(details) === head.details
@@ -135,7 +137,7 @@ export function asWireStatement(value: unknown): WireStatement {
   ]
 }
 
-/** A statement as bytes of its own: what `exportMe` answers and `feed` takes. */
+/** Encodes a standalone statement, as `exportMe` returns it and `feed` accepts it. */
 export function encodeStatement(statement: Statement): Uint8Array {
   return canonical([...toWire(statement, true)])
 }
@@ -145,7 +147,7 @@ export function decodeStatement(bytes: Uint8Array): WireStatement {
   return asWireStatement(decodeCanonical(bytes))
 }
 
-/** What is announced: `[head, signature, details | null]`. Receivers that lack the details fetch them. */
+/** Encodes an announcement as `[head, signature, details | null]`. Receivers that lack the details fetch them. */
 export function encodeAnnouncement(head: Head, details?: EncodedDetails): Uint8Array {
   return canonical([...toWire({ head, details }, true)])
 }

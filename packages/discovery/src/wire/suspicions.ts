@@ -5,20 +5,22 @@ import { MAX_SUSPICIONS_PER_MESSAGE } from './limits.ts'
 import { asBytes, asList, asTime, fromHex, toHex } from './primitives.ts'
 
 const KEY_BYTES = KEY_DIGITS / 2
-/** First bytes of the id of a statement. */
+/** Number of bytes of a statement's id that a suspicion carries. */
 const STATEMENT_BYTES = 8
 const STATEMENT_DIGITS = 2 * STATEMENT_BYTES
 const SUSPICION_BYTES = KEY_BYTES + STATEMENT_BYTES + 8 + 4
 const MAX_AGE = 2 ** 32 - 1
-/** Largest message. */
 export const MAX_SUSPICION_MESSAGE_BYTES: number = MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES + 64
 
-/** First digits of the id of a statement, as losses name it. */
+/** Shortens a statement's id to the digits that a suspicion carries. */
 export function abbreviated(statementId: string): string {
   return statementId.slice(0, STATEMENT_DIGITS)
 }
 
-/** `[losses]`, each: key (16 bytes), first 8 bytes of the statement's id, since (u64, ms), age (u32, ms); big-endian. */
+/**
+ * Encodes a list with one byte string. For each suspicion it holds the peer key (16 bytes), the first 8 bytes of the
+ * statement's id, `since` (u64, ms) and `age` (u32, ms), big-endian.
+ */
 export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint8Array {
   const bytes = new Uint8Array(suspicions.length * SUSPICION_BYTES)
   const view = new DataView(bytes.buffer)
@@ -31,7 +33,7 @@ export function encodeSuspicions(suspicions: readonly ReportedSuspicion[]): Uint
   return canonical([bytes])
 }
 
-/** Further items of the list are a later version's. Throws `ERR_PROTOCOL`. */
+/** Decodes a message, ignoring further list items, which later versions may add. Throws `ERR_PROTOCOL`. */
 export function decodeSuspicions(message: Uint8Array): ReportedSuspicion[] {
   const [list] = asList(decodeCanonical(message), 'losses', 1, Number.POSITIVE_INFINITY)
   const bytes = asBytes(list, 'losses', MAX_SUSPICIONS_PER_MESSAGE * SUSPICION_BYTES, SUSPICION_BYTES)

@@ -11,24 +11,24 @@ const ABBREVIATED_BYTES = ABBREVIATED_DIGITS / 2
 const TIME_BYTES = 8
 const ITEM_BYTES = KEY_BYTES + 2 * TIME_BYTES + 2 * ABBREVIATED_BYTES
 const WANTED_BYTES = KEY_BYTES + ABBREVIATED_BYTES
-/** A catalog at its limits, and this node's entry. */
+/** Most statements in a full catalog, including this node's own. */
 const MAX_ITEMS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
 export type SyncMessage =
-  /** Opens a comparison: the own clock and the root of the own catalog. */
+  /** Starts a comparison, with the sender's clock and the root hash of its catalog. */
   | { readonly type: 'compare'; readonly now: number; readonly root: UniqueId }
-  /** The answer: null when the roots are equal. */
+  /** The reply to `compare`. `hashes` is null if the root hashes are equal. */
   | { readonly type: 'buckets'; readonly now: number; readonly hashes: Uint8Array | null }
-  /** What the opener holds in the buckets that differ. */
+  /** Summarizes the initiator's statements in the buckets that differ. */
   | { readonly type: 'summary'; readonly differing: readonly number[]; readonly items: readonly SummaryItem[] }
-  /** A page. The last one (`more` false) says what its sender wants in return. */
+  /** A page of statements. The last page (`more` is false) lists the statements that its sender wants in return. */
   | {
       readonly type: 'statements'
       readonly more: boolean
       readonly wanted: readonly WantedStatement[]
       readonly statements: readonly WireStatement[]
     }
-  /** Opens a fetch of single peers' statements. */
+  /** Requests the statements of specific peers. */
   | { readonly type: 'fetch'; readonly wanted: readonly WantedStatement[] }
 
 export function encodeSync(message: SyncMessage): Uint8Array {
@@ -84,7 +84,7 @@ export function decodeSync(bytes: Uint8Array): SyncMessage {
   }
 }
 
-/** One bit per bucket, the first one in the highest bit of the first byte. */
+/** Encodes one bit per bucket. Bucket 0 is the highest bit of the first byte. */
 function joinBuckets(differing: readonly number[]): Uint8Array {
   const bits = new Uint8Array(BUCKETS / 8)
   for (const bucket of differing) bits[bucket >> 3] = (bits[bucket >> 3] as number) | (0x80 >> (bucket & 7))
@@ -99,7 +99,10 @@ function splitBuckets(value: unknown): number[] {
   return differing
 }
 
-/** Each item: key (16 bytes), startedAt, updatedAt (8 bytes each, big-endian), statement id and details digest (first 8 bytes each). */
+/**
+ * Encodes each item as key (16 bytes), startedAt and updatedAt (8 bytes each, big-endian), then the first 8 bytes of
+ * the statement id and of the details digest.
+ */
 function joinItems(items: readonly SummaryItem[]): Uint8Array {
   const bytes = new Uint8Array(items.length * ITEM_BYTES)
   const view = new DataView(bytes.buffer)
@@ -131,7 +134,10 @@ function splitItems(value: unknown): SummaryItem[] {
   return items
 }
 
-/** Each: key (16 bytes), first 8 bytes of the digest of the details that are here already. */
+/**
+ * Encodes each request as key (16 bytes) and the first 8 bytes of the digest of the details that the sender already
+ * has.
+ */
 function joinWanted(wanted: readonly WantedStatement[]): Uint8Array {
   return fromHex(wanted.map(({ key, details }) => key + details).join(''))
 }

@@ -7,19 +7,22 @@ import { announceTopic } from '../../wire/protocols.ts'
 import { decodeAnnouncement, encodeAnnouncement, isOf, type WireStatement } from '../../wire/statement.ts'
 import { forEachValue, type DiscoveryContext } from '../context.ts'
 
-/** Whatever the jitter, this node's entry is not announced more often than this by the clock alone. */
+/** Shortest time between two periodic ticks, whatever the jitter, ms. */
 const MIN_TICK_MS = 5
-/** Changes of this node's entry are announced at once, but not more often than this: who toggles a tag in a loop does not fill all gossip. */
+/**
+ * Shortest time between two announcements of this node's entry, ms. It keeps a program that toggles a tag in a loop
+ * from flooding the gossip topic.
+ */
 const GAP_MS = 100
 
 /**
- * Speaks and listens on the network's gossip topic: small signed heads. Short details go along when they are new; longer
- * ones, and those that somebody missed, are fetched.
+ * Publishes and receives announcements on the network's gossip topic. An announcement is the small signed head of a
+ * statement. Short details are included when they are new; receivers fetch long details, and details that they missed.
  */
 export class Announcer {
-  /** Called with a genuine head whose details are missing here. */
+  /** Called with a verified head whose details this node lacks. */
   onUnfetched: (head: Head, from: PeerId) => void = () => {}
-  /** Called when there is a neighbour again, or for the first time. */
+  /** Called when this node gains a neighbour after having had none. */
   onFirstNeighbour: () => void = () => {}
   onNeighbour: (peer: PeerId) => void = () => {}
   onNeighbours: (neighbours: ReadonlySet<PeerId>) => void = () => {}
@@ -28,11 +31,11 @@ export class Announcer {
   readonly #node: DiscoveryContext
   readonly #topic: GossipTopic
   #known: ReadonlySet<PeerId> = new Set()
-  /** Monotonic time of the latest announcement of this node's entry, the one that is due included. */
+  /** Monotonic time of the latest announcement of this node's entry. It lies in the future while one is scheduled. */
   #ownAt = Number.NEGATIVE_INFINITY
   readonly #position: number
   #cancelRenewal = (): void => {}
-  /** Details that have gone along: renewals do without. */
+  /** Digest of the details that were last announced. Renewals with the same details omit them. */
   #announcedDetails: string | undefined
 
   constructor(node: DiscoveryContext) {
@@ -54,7 +57,9 @@ export class Announcer {
     scope.spawn((signal) => this.#tick(signal))
   }
 
-  /** The own entry has changed. What it says when its turn comes is what is announced. */
+  /**
+   * Announces this node's changed entry. If the rate limit delays the announcement, it carries the entry as it is then.
+   */
   announceOwn(): void {
     const { config, endpoint, state, scope } = this.#node
     if (config.hidden) return
@@ -93,7 +98,7 @@ export class Announcer {
         this.onUnfetched(head as Head, from)
         return 'accept'
       case 'taken':
-      case 'same': // learned another way already; others may not have it yet
+      case 'same': // this node already has the statement, but other peers may not
         return details === null || isOf(head as Head, details) ? 'accept' : this.#rejectDetails()
       case 'invalid':
         return 'reject'
@@ -103,7 +108,10 @@ export class Announcer {
     }
   }
 
-  /** Nothing here looked at them. Passed on, they would be held against this node by whoever does. */
+  /**
+   * Rejects an announcement whose details do not match its head. If this node forwarded it, peers that check the
+   * details would penalize this node.
+   */
   #rejectDetails(): GossipVerdict {
     this.#node.metrics.refused('malformed').add()
     return 'reject'
@@ -113,7 +121,8 @@ export class Announcer {
     const before = this.#known
     this.#known = neighbours
     this.#node.metrics.neighbours.set(neighbours.size)
-    // What was said while nobody listened is lost, and gossip takes the same words only once.
+    // Announcements made without neighbours reached nobody, and gossip drops a repeated message. So announce a new
+    // version.
     if (before.size === 0 && neighbours.size > 0) {
       this.#announcedDetails = undefined
       this.#renew()
@@ -133,7 +142,7 @@ export class Announcer {
     }
   }
 
-  /** Renews this node's entry if it is time, or waits for the moment at which everybody does. */
+  /** Renews this node's entry if that is due. In a large network, sets a timer for the node's renewal slot. */
   #renewInTime(): void {
     this.#cancelRenewal()
     const { config, endpoint, state } = this.#node
@@ -142,9 +151,9 @@ export class Announcer {
     const { updatedAt } = state.own.version
     const now = endpoint.clock.now()
     const slot = nextRenewalSlot(updatedAt, interval, purgeAfter, livePeers, this.#position)
-    // Without a turn: due before the next tick would come too late.
+    // Without a slot, renew one interval early, because the next tick would be too late.
     const wait = (slot ?? updatedAt + renewAfter(interval, purgeAfter, livePeers) - interval) - now
-    // Negative after the clock was set back: then it is due, too.
+    // An entry dated in the future means that the clock was set back, so it is renewed as well.
     if (wait <= 0 || now < updatedAt) this.#renew()
     else if (slot !== undefined && wait <= 2 * interval) this.#cancelRenewal = endpoint.clock.after(wait, () => this.#renewInTime())
   }
@@ -162,6 +171,6 @@ function join(endpoint: Endpoint, receive: (data: Uint8Array, from: PeerId) => G
     return endpoint.gossip.join(announceTopic(endpoint.networkId), receive)
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_ALREADY_EXISTS')) throw cause
-    throw new MosaikError('ERR_ALREADY_EXISTS', 'this endpoint has a discovery already: use that one, or close it first', { cause })
+    throw new MosaikError('ERR_ALREADY_EXISTS', 'this endpoint has a discovery already; use that one, or close it first', { cause })
   }
 }

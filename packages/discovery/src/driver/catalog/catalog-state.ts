@@ -22,12 +22,12 @@ import { MAX_ENTRY_ADDRESSES, MAX_CATALOG_BYTES, MAX_TOMBSTONES, MAX_CATALOG_PEE
 import { forgetStatements, networkMark, signStatement } from '../../wire/statement.ts'
 import type { DiscoveryMetrics } from '../metrics.ts'
 
-/** A round-trip time is unknown again after this many probe intervals without an answer. */
+/** A round-trip time expires after this many probe intervals without a reply. */
 const RTT_LIFETIMES = 4
 
 /**
- * Owns what is known: the store, this node's entry and the round-trip times. Everything that changes them passes here and
- * becomes events at once, and one new picture of the catalog per turn.
+ * Owns the store of statements, this node's entry and the round-trip times. Every change to them passes through this
+ * class, which emits an event at once and publishes one new catalog snapshot per event-loop iteration.
  */
 export class CatalogState {
   readonly store: Store
@@ -35,9 +35,9 @@ export class CatalogState {
   readonly rtts: RttTable
   readonly mark: UniqueId
   readonly events: Broadcast<StoreChange>
-  /** Called at the end of a turn in which this node's entry changed. */
+  /** Called at the end of an event-loop iteration in which this node's entry changed. */
   onOwnChange: () => void = () => {}
-  /** Called when a peer's entry expired: it may still be out there. */
+  /** Called when a peer's entry has expired. The peer may still be running. */
   onExpired: (entry: PeerEntry) => void = () => {}
   onChange: (change: StoreChange) => void = () => {}
   readonly #endpoint: Endpoint
@@ -83,7 +83,7 @@ export class CatalogState {
     this.statement()
   }
 
-  /** The catalog as of now: what is due is done before anyone looks. */
+  /** The current catalog. Reading it first removes expired entries and publishes pending changes. */
   get catalog(): WatchSource<Catalog> {
     if (!this.#closed) {
       this.expire()
@@ -92,7 +92,10 @@ export class CatalogState {
     return this.#catalog
   }
 
-  /** The own entry, signed; signs it when it has changed since. After the last word it is that. */
+  /**
+   * Returns this node's signed statement, and signs a new one if the entry has changed. Once the node has left, returns
+   * its departure.
+   */
   statement(): Statement {
     if (this.#hasLeft && this.#signed !== undefined) return this.#signed
     const { own } = this
@@ -107,23 +110,25 @@ export class CatalogState {
     return this.#signed as Statement
   }
 
-  /** The last word: this node has departed. */
+  /** Signs this node's last statement, which says that it has left the network. */
   signDeparture(): Statement {
     this.#hasLeft = true
     this.own.renew(this.#endpoint.clock.now())
     return this.#sign(undefined)
   }
 
-  /** Runs a change of this node's entry that answers whether anything changed; if so, it is shown and announced. */
+  /**
+   * Applies `change` to this node's entry. If it returns true, the new entry is published in the catalog and announced.
+   */
   changeOwn(change: (own: OwnEntry, now: number) => boolean): void {
     if (this.#hasLeft || !change(this.own, this.#endpoint.clock.now())) return
     this.#ownChanged = true
     this.#schedule()
   }
 
-  /** Puts a change of the store before everyone. */
+  /** Publishes a change of the store as an event, in the metrics and in the next snapshot. */
   commit(change: StoreChange | undefined): void {
-    if (change === undefined) return this.#armPurge() // The departure of an unknown peer expires, too.
+    if (change === undefined) return this.#armPurge() // an unknown peer's departure emits no event, but must expire too
     const peerId = change.type === 'departed' ? change.peerId : change.entry.peerId
     if (change.type === 'departed') {
       this.rtts.forget(peerId)
@@ -137,27 +142,30 @@ export class CatalogState {
     this.onChange(change)
   }
 
-  /** Since when nobody reaches a peer; undefined: it can be reached. True when that is news. */
+  /**
+   * Records since when a peer has been unreachable, or with undefined that it is reachable. Returns whether that
+   * changed its entry.
+   */
   markUnreachable(peerId: PeerId, since: number | undefined): boolean {
     const change = this.store.markUnreachable(peerId, since)
     this.commit(change)
     return change !== undefined
   }
 
-  /** Something about this peer is to be shown anew. */
+  /** Makes the next catalog snapshot read this peer's entry again. */
   touch(peerId: PeerId): void {
     this.#changed.add(peerId)
     this.#schedule()
   }
 
-  /** True for everyone in the catalog as shown. */
+  /** Whether the peer appears in the catalog: it has an entry, and `maxRtt` does not hide it. */
   isVisible(peerId: PeerId): boolean {
     const { maxRtt } = this.#config
     const rtt = maxRtt === undefined ? undefined : this.rtts.get(peerId, this.#endpoint.clock.monotonic())
     return this.store.entryOf(peerId) !== undefined && (rtt === undefined || rtt <= (maxRtt as number))
   }
 
-  /** Removes what is stale by now. A timer does it too; but a clock that is set moves no timer. */
+  /** Removes expired entries now. A timer also does that, but timers do not follow a step of the wall clock. */
   expire(): void {
     if (this.store.isPurgeDue(this.#endpoint.clock.now())) this.#purge()
   }
@@ -172,7 +180,7 @@ export class CatalogState {
 
   #purge(): void {
     for (const entry of this.store.purge(this.#endpoint.clock.now())) {
-      this.#log.info('%s has not been heard of for %d ms and is removed', entry.peerId, this.#config.purgeAfter)
+      this.#log.info('%s has not renewed its entry for %d ms and is removed from the catalog', entry.peerId, this.#config.purgeAfter)
       this.onExpired(entry)
       this.commit({ type: 'departed', peerId: entry.peerId })
     }
@@ -184,7 +192,7 @@ export class CatalogState {
     const signed = signStatement({ peerId, ...this.own.version, details }, this.mark, (bytes) => this.#endpoint.sign(bytes))
     this.own.publish()
     this.#signed = signed
-    if (!this.#config.hidden) this.store.putOwn(signed) // from there others get it
+    if (!this.#config.hidden) this.store.putOwn(signed) // peers sync from the store
     return signed
   }
 
@@ -203,7 +211,7 @@ export class CatalogState {
     this.onOwnChange()
   }
 
-  /** Makes the new picture, if there is anything new. */
+  /** Publishes a new catalog snapshot if anything has changed. */
   publishSnapshot(): void {
     const me = this.own.entry
     if (this.#changed.size === 0 && me === this.#snapshot.me) return
@@ -215,7 +223,7 @@ export class CatalogState {
     this.#catalog.set(this.#snapshot)
   }
 
-  /** One timer, for the earliest moment at which anything may expire. */
+  /** Keeps one timer set for the earliest time at which a statement can expire. */
   #armPurge(): void {
     const at = this.store.nextExpiry
     if (this.#closed || at === this.#timer?.at || (this.#timer !== undefined && this.#timer.at < at)) return

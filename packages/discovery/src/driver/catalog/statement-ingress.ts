@@ -5,35 +5,49 @@ import { decodeDetailsOf, type DecodedHead, decodeHead, verifyHead, type WireHea
 import type { DiscoveryMetrics, StatementRefusal } from '../metrics.ts'
 import type { CatalogState } from './catalog-state.ts'
 
-/** Two nodes that use one key would otherwise overtake each other without end. */
+/**
+ * Shortest time between two attempts to supersede another entry signed with this node's key, ms. Without it, two nodes
+ * that share a key would outbid each other in a tight loop.
+ */
 const RECLAIM_MS = 1000
 const MAX_WARNED = 1024
 
 /**
- * What became of a statement: it was taken; it was known; it is overtaken; it is genuine and newer, but its details are
- * missing; it does not hold here (another network, dated too far off, no room); it is nothing that an honest peer sends.
+ * The result of receiving a statement:
+ *
+ * - `taken`: it was stored;
+ * - `same`, `older`: the store has this statement, or a newer one;
+ * - `unfetched`: it is verified and newer, but its details are missing;
+ * - `refused`: it is of another network or dated too far from now, or the store is full;
+ * - `invalid`: it is malformed or forged, so an honest peer would not send it.
  */
 export type IngressOutcome = 'taken' | 'same' | 'older' | 'unfetched' | 'refused' | 'invalid'
 
 export interface IngressResult {
   readonly outcome: IngressOutcome
-  /** Undefined when it could not be read. Verified when the outcome is taken or unfetched. */
+  /** Undefined if the head could not be decoded. Its signature is verified if the outcome is `taken` or `unfetched`. */
   readonly head: Head | undefined
 }
 
-/** The one gateway for statements: gossip, sync and `feed` all come in here. Nothing unsigned or untimely gets past it. */
+/**
+ * Checks the signature and date of every incoming statement before it is stored, whether it comes from gossip, a sync
+ * or `feed`.
+ */
 export class StatementIngress {
-  /** Called with every head that was taken, and whether it is more than a renewal. */
+  /** Called with the head of every stored statement. `isNews` is false for a mere renewal. */
   onAccepted: (head: Head, isNews: boolean) => void = () => {}
   readonly #endpoint: Endpoint
   readonly #state: CatalogState
   readonly #rules: AdmissionRules
   readonly #metrics: DiscoveryMetrics
   readonly #log: Logger
-  /** Peers whose untimely entries have been reported. */
+  /** Peers whose wrong clock has already been logged. */
   readonly #warned = new Set<PeerId>()
   #reclaimedAt = Number.NEGATIVE_INFINITY
-  /** The latest date at which another run of this key was seen, while it is later than the own one. */
+  /**
+   * Date of the newest entry that another run has signed with this node's key. Undefined once this node's own entry is
+   * newer.
+   */
   #contested: number | undefined
 
   constructor(endpoint: Endpoint, state: CatalogState, rules: AdmissionRules, metrics: DiscoveryMetrics, log: Logger) {
@@ -54,17 +68,25 @@ export class StatementIngress {
     return { outcome: this.#check(decoded, details), head: decoded.head }
   }
 
-  /** The clock of `peer` is `ms` ahead of the one here, more than is allowed. Reported once. */
+  /**
+   * Counts that the clock of `peer` is too far off: `ms` ahead of this node's, or behind if negative. Warns once per
+   * peer.
+   */
   reportSkew(peer: PeerId, ms: number): void {
     this.#metrics.skewed.add()
     if (!this.#warnOnce(peer)) return
-    this.#log.warn('the clock of %s is %d ms %s the clock here; check both', peer, Math.abs(Math.round(ms)), ms > 0 ? 'ahead of' : 'behind')
+    this.#log.warn(
+      'the clock of %s is %d ms %s the clock of this node; check both clocks',
+      peer,
+      Math.abs(Math.round(ms)),
+      ms > 0 ? 'ahead of' : 'behind',
+    )
   }
 
-  /** Renews the attempt to overtake another run of this node's key. */
+  /** Tries again to give this node's entry a later date than the entry that another run signed with the same key. */
   reclaim(): void {
     const { clock } = this.#endpoint
-    if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined // no admissible date overtakes it
+    if (isFuture({ updatedAt: this.#contested ?? 0 }, clock.now(), this.#rules)) this.#contested = undefined // peers would refuse any later date
     if (this.#contested === undefined || clock.monotonic() - this.#reclaimedAt < RECLAIM_MS) return
     this.#reclaimedAt = clock.monotonic()
     const contested = this.#contested
@@ -88,7 +110,7 @@ export class StatementIngress {
       case 'full':
         return this.#refuse('full')
       case 'stale':
-        // Departures are kept, and passed on, for longer than entries: an old one shows no wrong clock.
+        // Departures are kept and forwarded for longer than entries, so an old one does not indicate a wrong clock.
         if (head.details !== undefined) this.#reportUntimely(head)
         return this.#refuse(verdict)
       case 'future':
@@ -121,7 +143,8 @@ export class StatementIngress {
     }
     const change = this.#state.store.put({ head, details })
     if (change === false) return this.#refuse('full')
-    // A renewal has the addresses that the endpoint knows already. After a restart of the peer the endpoint may have forgotten them.
+    // The endpoint already knows the addresses in a renewal. After the peer has restarted, the endpoint may have
+    // forgotten them.
     const isRenewal = details === known && head.startedAt === before?.head.startedAt
     if (details !== undefined && !isRenewal && details.addresses.length > 0) this.#endpoint.learn(head.peerId, details.addresses)
     this.#state.commit(change)
@@ -129,7 +152,10 @@ export class StatementIngress {
     return 'taken'
   }
 
-  /** What others show of this node is never taken; but when it is later than what this node says now, this node must speak up. */
+  /**
+   * Handles a statement about this node itself, which is never stored. If it is newer than this node's current entry,
+   * the node announces a still newer one.
+   */
   #own(head: Head): IngressOutcome {
     const own = this.#state.statement().head
     const order = compareStatementVersions(head, own)
@@ -138,7 +164,7 @@ export class StatementIngress {
     if (!verifyHead(head)) return this.#invalid('signature')
     if (this.#contested === undefined) {
       this.#log.warn(
-        'a peer has an entry of this node that is %d ms newer than its own: the clock was set back, or another node uses the same key',
+        'a peer has an entry of this node that is %d ms newer than the current one: the clock was set back, or another node uses the same key',
         head.updatedAt - own.updatedAt,
       )
     }
@@ -147,12 +173,12 @@ export class StatementIngress {
     return 'older'
   }
 
-  /** Once per peer, and only for what that peer has really signed. */
+  /** Warns of an entry that is dated too far from now: once per peer, and only if the peer really signed it. */
   #reportUntimely(head: Head): void {
     if (this.#warned.has(head.peerId) || !verifyHead(head) || !this.#warnOnce(head.peerId)) return
     const ahead = head.updatedAt - this.#endpoint.clock.now()
     this.#log.warn(
-      'refused the entry of %s, dated %d ms %s the clock here; check both clocks (allowed: %d ms ahead, %d ms behind)',
+      'refused the entry of %s, dated %d ms %s the clock of this node; check both clocks (allowed: %d ms ahead, %d ms behind)',
       head.peerId,
       Math.abs(Math.round(ahead)),
       ahead > 0 ? 'ahead of' : 'behind',
@@ -167,7 +193,10 @@ export class StatementIngress {
     return true
   }
 
-  /** A known head under another signature must not be passed on as if it had been checked. */
+  /**
+   * Whether the signature equals the stored one. A known head with a different signature must be verified before it is
+   * forwarded.
+   */
   #hasKnownSignature({ peerId, signature }: Head): boolean {
     const known = this.#state.store.get(peerId)?.statement.head.signature
     return known !== undefined && compareBytes(known, signature) === 0

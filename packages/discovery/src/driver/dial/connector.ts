@@ -18,36 +18,44 @@ import { forEachValue, type DiscoveryContext } from '../context.ts'
 import { DialQueue } from './dial-queue.ts'
 import { isPeerSetName, DnsNameDialer } from './dns-name-dialer.ts'
 
-/** Addresses taken from one find. */
+/** Most addresses dialled from one rendezvous result. */
 const MAX_HINTS = 8
-/** A lonely node tries again after 1 s, then less often, but always within 10 s. */
+/** An isolated node redials after 1 s at the earliest, then less often, but at least every 10 s. */
 const REDIAL_BACKOFF = { initial: 1500, factor: 1.5, max: 7500, jitter: 0.33 }
-/** Peers tried in one lonely round, of those met before and of the others each, besides all bootstrap addresses. */
+/**
+ * Each redial round tries all bootstrap addresses, this many addresses of former contacts, and this many other peers.
+ */
 const KNOWN_PER_ROUND = 4
-/** Changes of the catalog and of connections are gathered before neighbours are chosen anew. */
+/** Delay that batches changes of the catalog and of connections before neighbours are chosen again, ms. */
 const PLAN_MS = 200
-/** A peer that could not be reached is passed over for this long, doubling up to a minute. */
+/**
+ * Time for which an unreachable peer is not chosen as a neighbour, ms. It doubles with each failure, up to a minute.
+ */
 const AVOID_MS = 5000
 const MAX_AVOID_MS = 60_000
 const MAX_AVOIDED = 256
-/** DNS names that are resolved again and again. A further name is dialled like the address of one peer. */
+/** Most DNS names that are resolved periodically. A further name is dialled like the address of a single peer. */
 const MAX_NAMES = 128
 /**
- * Neighbours that could not be reached: so many, then one per second. An entry may list anybody's addresses, and with
- * many such entries a hostile member could otherwise have everyone dial a victim without end.
+ * Rate limit on failed dials of neighbours: a burst of 16, then one per second. An entry can list any address, so
+ * without the limit a hostile peer could publish many entries and make all nodes dial a victim endlessly.
  */
 const FAILURES = { burst: 16, everyMs: 1000 }
 /**
- * While many peers arrive, each less than `quietMs` after the last, the ring changes faster than neighbours can be dialled. A node with
- * `connections` then dials no neighbour, and a node with fewer dials only the next one on the ring, for `longestMs` at most.
+ * While many peers join, each less than `quietMs` after the last, the ring changes faster than neighbours can be
+ * dialled. For at most `longestMs`, a node with `connections` connections then dials no neighbour, and a node with
+ * fewer dials only its successor on the ring.
  */
 const GROWTH = { quietMs: 2000, longestMs: 60_000, connections: 2 }
 
-/** Keeps this node connected: dials what it is told, the neighbours it should have, and what it lost when it is lonely. */
+/**
+ * Keeps this node connected. It dials the addresses that the user gives, the node's ring neighbours and, while the node
+ * is isolated, the peers that it has lost.
+ */
 export class Connector {
-  /** Called with a peer that this node has dialled. Resolves when catalogs have been compared, or that has failed. */
+  /** Called after a successful dial. Resolves when the catalog sync with that peer has finished or failed. */
   onDialled: (peer: PeerId) => Promise<void> = () => Promise.resolve()
-  /** Called with a peer that this node has dialled in vain. */
+  /** Called with a peer whose dial has failed. */
   onUndialable: (peer: PeerId) => void = () => {}
   readonly #node: DiscoveryContext
   readonly #neighbours: () => ReadonlySet<PeerId>
@@ -58,17 +66,17 @@ export class Connector {
   readonly #failures = createAllowance(FAILURES.burst, FAILURES.everyMs)
   readonly #growth = new JoinBurst(GROWTH.quietMs, GROWTH.longestMs)
   readonly #isolated: WatchSource<boolean> = createWatch(true)
-  /** Connected peers that nothing here needed when last looked at. */
+  /** Connected peers that were unused at the last call of `releaseIdle`. */
   #idle: ReadonlySet<PeerId> = new Set()
-  /** Bootstrap addresses whose first dial and comparison of catalogs are pending. */
+  /** Bootstrap addresses whose first dial, or the sync that follows it, is pending. */
   readonly #firstDials = new Set<string>()
   readonly #names = new Map<string, DnsNameDialer>()
   #planned = false
-  /** Whom this node wanted as neighbours, and of whom it chose: everybody is looked at for that. */
+  /** The last choice of neighbours with its inputs. It is cached because choosing scans the whole catalog. */
   #lastWanted:
     | { readonly membershipVersion: number; readonly connected: ReadonlySet<PeerId>; readonly wanted: readonly PeerId[] }
     | undefined
-  /** Cancels the timer for the next time at which neighbours are chosen anew. */
+  /** Cancels the timer that chooses neighbours again. */
   #retry: () => void = () => {}
 
   constructor(node: DiscoveryContext, neighbours: () => ReadonlySet<PeerId>) {
@@ -105,7 +113,7 @@ export class Connector {
     }
   }
 
-  /** Tries once now, and again with everything else that is remembered while the node is lonely. */
+  /** Dials an address now, and remembers it for the redial rounds of an isolated node. */
   dial(address: string): void {
     if (this.#isOwn(address)) return
     if (this.#isName(address) && this.#names.size < MAX_NAMES) return this.#followName(address)
@@ -138,7 +146,7 @@ export class Connector {
     this.#node.scope.spawn((signal) => dialer.run(signal))
   }
 
-  /** Somebody who may be in the network, found by other means. A hint: tried, not remembered. */
+  /** Dials addresses that the rendezvous has found. They are only hints, so they are not remembered. */
   dialFound(addresses: readonly string[]): void {
     const { endpoint } = this.#node
     const usable = addresses.filter(isAddress).slice(0, MAX_HINTS)
@@ -151,46 +159,48 @@ export class Connector {
     }
   }
 
-  /** Whether the catalog has this peer at one of these addresses: others have met it, or it has been here. */
+  /**
+   * Whether the catalog already lists the peer at one of these addresses, which means that it has joined the network.
+   */
   #isListed(peer: PeerId, addresses: readonly string[]): boolean {
     const listed = this.#node.state.store.get(peer)?.entry?.addresses ?? []
     return addresses.some((address) => listed.includes(address))
   }
 
-  /** Somebody who has answered. */
+  /** Remembers the addresses at which a peer was reached, for redialling. */
   remember(peer: PeerId, addresses: readonly string[]): void {
     this.#book.remember(peer, addresses)
   }
 
-  /** Somebody who has become a neighbour. */
+  /** Records that a peer has become a gossip neighbour. */
   neighbourAdded(peer: PeerId): void {
     this.#book.neighbourAdded(peer)
   }
 
-  /** A peer has entered the catalog. */
+  /** Records that a peer has entered the catalog. */
   discovered(): void {
     this.#growth.arrival(this.#node.endpoint.clock.monotonic())
   }
 
-  /** Somebody whose entry has expired, and who may still be out there. */
+  /** Remembers the addresses of a peer whose entry has expired, because the peer may still be running. */
   expired(peer: PeerId, addresses: readonly string[]): void {
     this.#book.expired(peer, addresses)
   }
 
-  /** Somebody who said goodbye. */
+  /** Forgets a peer that has announced its departure. */
   forget(peer: PeerId): void {
     this.#book.forget(peer)
     this.#failed.delete(peer)
   }
 
-  /** Looks for a lost peer or two, so that two halves of a network meet again even when neither is lonely. */
+  /** Dials one or two lost peers, so that the halves of a partitioned network reconnect even if no node is isolated. */
   probe(): void {
     const { prng } = this.#node.endpoint
     const { bootstrap, known, heardOf } = this.#lost()
     for (const address of [...sample([...bootstrap, ...known], 1, prng), ...sample(heardOf, 1, prng)]) this.#dialQueue.dial(address)
   }
 
-  /** The catalog, the neighbours or the connections have changed. */
+  /** Schedules a new choice of neighbours, after the catalog, the neighbours or the connections have changed. */
   changed(): void {
     this.#isolated.set(this.#neighbours().size === 0 || this.#node.state.store.livePeers === 0)
     if (this.#planned) return
@@ -205,8 +215,9 @@ export class Connector {
   }
 
   /**
-   * Gives up connections that are neither to neighbours that this node wants nor in use: they were made for one question, or
-   * to whoever was a neighbour in a smaller network. Twice seen idle, and only while this node has the neighbours it wants.
+   * Releases connections that are unused and do not lead to a wanted neighbour, such as those made for a single request
+   * or while the network was smaller. A connection is released only if it was idle in two consecutive calls, and only
+   * while all wanted neighbours are connected.
    */
   releaseIdle(isNeeded: (peer: PeerId) => boolean): void {
     const { endpoint, state } = this.#node
@@ -243,7 +254,9 @@ export class Connector {
     this.#planAgain(now, growingMs > 0 ? Math.min(retryAt, now + growingMs) : retryAt)
   }
 
-  /** At `next`, or when the first of those who are passed over may be tried again. */
+  /**
+   * Schedules the next choice of neighbours for `next`, or earlier if an avoided peer may be dialled again before then.
+   */
   #planAgain(now: number, next: number): void {
     for (const [peer, { until }] of this.#failed) {
       if (this.#node.state.store.get(peer)?.entry === undefined) this.#failed.delete(peer)
@@ -268,14 +281,16 @@ export class Connector {
     }
   }
 
-  /** Everyone in the catalog. */
+  /** Yields the other peers that have a signed entry in the catalog. */
   *#peers(): Generator<RingPeer> {
     const { endpoint, state } = this.#node
     for (const { key, entry } of state.store.held())
       if (entry !== undefined && entry.peerId !== endpoint.id) yield { key, peerId: entry.peerId }
   }
 
-  /** Where somebody may be who is missing: from the catalog, and for a lonely node also from its neighbours. */
+  /**
+   * Returns the addresses of peers that are missing from the catalog or, if this node is isolated, from its neighbours.
+   */
   #lost(): RedialTargets {
     return this.#book.lost((peer) => this.#isMissing(peer))
   }

@@ -5,17 +5,20 @@ import type { DiscoveryContext } from '../context.ts'
 const CONCURRENCY = 8
 const MAX_WAITING = 256
 
-/** Dials addresses and peers, a few at a time, each once however often it is asked for meanwhile. */
+/**
+ * Dials addresses and peers with limited concurrency. Requests for a target that is already queued or being dialled are
+ * merged.
+ */
 export class DialQueue {
-  /** `to` was an address of `peer`, or its id. */
+  /** Called after a successful dial. `to` is the dialled address or peer id. */
   onReached: (to: string, peer: PeerId) => void = () => {}
   onUnreachable: (to: string) => void = () => {}
   readonly #node: DiscoveryContext
   readonly #waiting = new Set<string>()
   readonly #dialling = new Set<string>()
-  /** Bootstrap addresses that were reported not to work. */
+  /** Bootstrap addresses whose failure has been logged. */
   readonly #reported = new Set<string>()
-  /** Bootstrap addresses that have worked. */
+  /** Bootstrap addresses that have been reached at least once. */
   readonly #proven = new Set<string>()
 
   constructor(node: DiscoveryContext) {
@@ -25,7 +28,7 @@ export class DialQueue {
   /** `to` is an address or a peer id. */
   dial(to: string): void {
     if (this.#dialling.has(to)) return
-    if (this.#waiting.size >= MAX_WAITING) return this.#node.log.debug('%s is not dialled: %d others wait', to, MAX_WAITING)
+    if (this.#waiting.size >= MAX_WAITING) return this.#node.log.debug('not dialling %s: %d dials are already queued', to, MAX_WAITING)
     this.#waiting.add(to)
     this.#drain()
   }
@@ -64,7 +67,10 @@ export class DialQueue {
     if (this.#reported.delete(to)) log.info('%s answers now', to)
   }
 
-  /** Warns once of a bootstrap address that may be a mistake. One that has worked is right: its node has stopped, which nodes may do. */
+  /**
+   * Logs a failed dial. A bootstrap address that has never worked may be a mistake, so it gets one warning. If it has
+   * worked before, its node has merely stopped, which is logged as information.
+   */
   reportFailure(to: string, error: unknown): void {
     const { config, log } = this.#node
     const message = error instanceof Error ? error.message : error
@@ -75,6 +81,11 @@ export class DialQueue {
     else if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK'))
       log.warn('the node at the bootstrap address %s is in another network: %s', to, message)
     else if (this.#proven.has(to)) log.info('the node at the bootstrap address %s is gone, and will be dialled again: %s', to, message)
-    else log.warn('the bootstrap address %s cannot be reached; check it, and that its node runs. It will be tried again. %s', to, message)
+    else
+      log.warn(
+        'the bootstrap address %s cannot be reached; check the address, and that its node is running. It will be dialled again. %s',
+        to,
+        message,
+      )
   }
 }

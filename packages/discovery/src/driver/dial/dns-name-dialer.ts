@@ -6,7 +6,7 @@ import type { DiscoveryContext } from '../context.ts'
 /** Pause between two lookups, ms. It doubles from `first` up to `alone` while this node is alone, otherwise up to `connected`. */
 const PAUSE_MS = { first: 250, alone: 2500, connected: 15_000 }
 const JITTER = 0.2
-/** Dials in progress for one name. Further addresses wait for a later lookup. */
+/** Most concurrent dials for one name. Further addresses wait for a later lookup. */
 const MAX_DIALS = 16
 /** Time for which the other addresses of the first lookup are awaited once one has answered, ms. DNS may list nodes that have stopped. */
 const STRAGGLER_MS = 2000
@@ -26,11 +26,11 @@ export interface DnsNameDialerHooks {
   isMissing(peer: PeerId): boolean
   /** Resolves when catalogs have been compared with the peer, or that has failed. */
   onReached(peer: PeerId): Promise<void>
-  /** Called when no address of the name leads to a peer, and that is unlikely to pass. */
+  /** Called when no address of the name leads to a peer, and the failure is unlikely to be temporary. */
   onUnreachable(error: unknown): void
 }
 
-/** Resolves one DNS name again and again, and dials those of its addresses at which this node knows no peer. */
+/** Resolves one DNS name periodically, and dials those of its addresses at which this node knows no peer. */
 export class DnsNameDialer {
   readonly #node: DiscoveryContext
   readonly #name: string
@@ -40,7 +40,7 @@ export class DnsNameDialer {
   readonly #firstDials = new Set<string>()
   /** The peer that last answered at each address of the latest lookup. */
   readonly #owners = new Map<string, PeerId>()
-  /** Comparisons of catalogs in progress. */
+  /** Number of catalog syncs in progress. */
   #syncs = 0
   #hasAnswered = false
   /** Monotonic time of the first failure since the name last listed only this node. */
@@ -67,7 +67,7 @@ export class DnsNameDialer {
       const isConclusive = await this.#lookUp(signal)
       this.#hasLookedUp ||= isConclusive || clock.monotonic() - startedAt >= RESOLVER_RETRY_MS
       this.#checkBootstrapped()
-      // A long pause is taken in steps, so that a node that has lost its peers looks again soon.
+      // Sleep in short steps, so that a node that loses its peers resolves the name again soon.
       for (let rest = pause; rest > 0; rest -= PAUSE_MS.alone) {
         await sleep(clock, jittered(Math.min(rest, PAUSE_MS.alone), JITTER, prng), { signal })
         if (this.#hooks.isAlone()) break
@@ -75,14 +75,14 @@ export class DnsNameDialer {
     }
   }
 
-  /** Resolves the name now, unless an earlier call still does. */
+  /** Resolves the name now, unless an earlier `refresh` is still in progress. */
   refresh(): void {
     if (this.#isRefreshing) return
     this.#isRefreshing = true
     this.#node.scope.spawn((signal) => this.#lookUp(signal).finally(() => (this.#isRefreshing = false)))
   }
 
-  /** Starts the dials and does not wait for them. Returns false if the resolver failed. */
+  /** Resolves the name and starts the dials without waiting for them. Returns false if the resolver timed out. */
   async #lookUp(signal: AbortSignal): Promise<boolean> {
     const { endpoint, log } = this.#node
     try {

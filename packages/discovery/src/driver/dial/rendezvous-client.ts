@@ -4,14 +4,17 @@ import { jittered } from '../../logic/schedule.ts'
 import type { Connector } from './connector.ts'
 import type { DiscoveryContext } from '../context.ts'
 
-/** Pause between rounds while there is nobody, ms. */
+/** Pause between DHT rounds while this node has no peers, or after publishing has failed, ms. */
 const ISOLATED_MS = 5000
 const JITTER = 1 / 3
-/** One round of publishing or of looking may take this long. */
+/** Timeout of one DHT publication or lookup, ms. */
 const ROUND_MS = 30_000
 const MAX_FOUND = 20
 
-/** Meets first peers without knowing any: on the local network, and in a distributed table under a key of the network's. */
+/**
+ * Finds first peers without a bootstrap address: on the local network, and in a DHT under a key derived from the
+ * network id.
+ */
 export class RendezvousClient {
   readonly #node: DiscoveryContext
   readonly #connector: Connector
@@ -23,7 +26,7 @@ export class RendezvousClient {
     this.#key = deriveId(node.endpoint.networkId, 'rendezvous')
   }
 
-  /** Rejects with `ERR_INVALID_OPTION` where the table's bootstrap is malformed. */
+  /** Starts the search. Rejects with `ERR_INVALID_OPTION` if a bootstrap address of the DHT is malformed. */
   async start(): Promise<void> {
     const { endpoint, config, scope } = this.#node
     const { rendezvous } = endpoint
@@ -38,21 +41,21 @@ export class RendezvousClient {
 
   async #publish(dht: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
     for (;;) {
-      const done = await this.#round('publishing in the table', signal, (inner) => dht.provide(this.#key, { signal: inner }))
+      const done = await this.#round('publishing in the DHT', signal, (inner) => dht.provide(this.#key, { signal: inner }))
       await this.#pause(done ? interval : ISOLATED_MS, signal)
     }
   }
 
   async #lookUp(dht: RendezvousSession, interval: number, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#round('looking into the table', signal, async (inner) => {
+      await this.#round('looking up peers in the DHT', signal, async (inner) => {
         let count = 0
         for await (const addresses of dht.find(this.#key, { signal: inner })) {
           this.#found(addresses)
           if (++count >= MAX_FOUND) break
         }
       })
-      // Long pauses are taken in short steps: a node that becomes lonely looks again soon.
+      // Sleep in short steps, so that a node that becomes isolated looks up peers again soon.
       for (let rest = interval; rest > 0; rest -= ISOLATED_MS) {
         await this.#pause(Math.min(ISOLATED_MS, rest), signal)
         if (this.#connector.isIsolated) break

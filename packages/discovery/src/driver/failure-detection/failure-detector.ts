@@ -6,27 +6,34 @@ import { abbreviated } from '../../wire/suspicions.ts'
 import type { DiscoveryContext } from '../context.ts'
 import { SuspicionGossip } from './suspicion-gossip.ts'
 
-/** A peer whose connection broke has this long to be reached again, or to come back by itself, before others are told. */
+/** Time for a broken connection to be restored, by either side, before this node gossips a suspicion, ms. */
 const RECONNECT_MS = 1000
-/** Rounds of that, while the peer's statements still arrive. */
+/** Most attempts to reconnect. A further attempt is made only while new statements of the peer still arrive. */
 const MAX_ROUNDS = 3
-/** Peers waited for at a time. Their other neighbours tell of further ones. */
+/**
+ * Most peers that this node tries to reconnect to at a time. Further peers are left to their other neighbours to
+ * report.
+ */
 const MAX_AWAITED = 64
 /**
- * Peers that could not be dialled and are reported for that: so many, then one in 30 s. A node that can dial nobody would otherwise have everyone
- * renew its entry.
+ * Rate limit on suspicions raised for a failed dial: a burst of 8, then one per 30 s. Without it, a node that cannot
+ * dial at all would make every peer renew its entry.
  */
 const UNDIALABLE = { burst: 8, everyMs: 30_000 }
-/** A node that is new in the network believes its neighbours about losses that it could not hear of itself. */
+/**
+ * For this time after joining, ms, a node trusts the age that neighbours give for a suspicion, since it was not there
+ * to receive the original.
+ */
 const NEWCOMER_MS = 10_000
-/** Pause between objections of this node, of which each is a renewal. */
+/** Shortest time between two refutations by this node, ms. Each refutation renews its entry. */
 const REFUTE_PAUSE_MS = 300
-/** After an objection others may still tell of what it has answered, ms. */
+/** Time after a refutation during which copies of the refuted suspicion may still arrive, ms. */
 const ECHO_MS = 2000
 
 /**
- * Notices peers that crashed or were cut off. Whoever loses a connection and cannot restore it tells everyone, also the peer. All give it time
- * to object by a later statement of its own; otherwise it is shown as unreachable.
+ * Detects peers that have crashed or are cut off. A node that loses a connection and cannot restore it gossips a
+ * suspicion, which also reaches the suspect if it is alive. The suspect refutes it by signing a newer statement. If it
+ * does not do so in time, every node marks it as unreachable.
  */
 export class PeerFailureDetector {
   readonly #node: DiscoveryContext
@@ -37,13 +44,13 @@ export class PeerFailureDetector {
   readonly #awaited = new Set<PeerId>()
   readonly #undialable = createAllowance(UNDIALABLE.burst, UNDIALABLE.everyMs)
   #known: ReadonlySet<PeerId> = new Set()
-  /** When this node got its first neighbour, monotonic. */
+  /** Monotonic time at which this node got its first neighbour. */
   #joinedAt: number | undefined
   #refutedAt = Number.NEGATIVE_INFINITY
   #isRefuting = false
   #cancelNext: () => void = () => {}
   #cancelAlone: (() => void) | undefined
-  /** This node has lost all others, and shows them so. */
+  /** Whether this node has lost all neighbours and has therefore marked every peer as unreachable. */
   #isCutOff = false
 
   constructor(node: DiscoveryContext, neighbours: () => ReadonlySet<PeerId>) {
@@ -55,7 +62,7 @@ export class PeerFailureDetector {
     this.#gossip.onReceived = (suspicions) => this.#receive(suspicions)
   }
 
-  /** Serves the protocol, and listens for connections that break. */
+  /** Serves the loss protocol, which carries suspicions, and watches for broken connections. */
   start(serve: (protocol: string, accept: Parameters<DiscoveryContext['endpoint']['handle']>[1]) => void): void {
     const { endpoint, scope } = this.#node
     serve(LOSS_PROTOCOL, (stream) => this.#gossip.accept(stream))
@@ -68,13 +75,16 @@ export class PeerFailureDetector {
     if (stop !== undefined) scope.add(stop)
   }
 
-  /** A peer has become a neighbour: it learns who is lost, and by that, too, that others take itself for lost. */
+  /**
+   * Marks a new neighbour as reachable and sends it the current suspicions, which may include one against the neighbour
+   * itself.
+   */
   neighbourAdded(peer: PeerId): void {
     this.sendSuspicionsTo(peer)
     this.#node.state.markUnreachable(peer, undefined)
   }
 
-  /** Tells a peer of every loss that holds. */
+  /** Sends a peer the current suspicions, except those against other peers to which this node is connected. */
   sendSuspicionsTo(peer: PeerId): void {
     const all = this.#suspicions.report(this.#now()).map(({ key }) => key)
     this.#gossip.sendTo(
@@ -96,7 +106,10 @@ export class PeerFailureDetector {
       if (entry !== undefined && this.#suspicions.confirmed(key) === undefined) this.#node.state.markUnreachable(entry.peerId, undefined)
   }
 
-  /** A statement was taken. */
+  /**
+   * Handles a newly stored statement. It refutes an older suspicion, or activates one that arrived before the
+   * statement.
+   */
   arrived({ peerId }: Head): void {
     const key = this.#node.state.store.get(peerId)?.key ?? keyOf(peerId)
     if (!this.#suspicions.arrived(key)) return
@@ -114,19 +127,22 @@ export class PeerFailureDetector {
     this.#gossip.prune()
   }
 
-  /** A peer that this node wanted to be connected to could not be dialled. Its neighbours may have been lost together with it. */
+  /**
+   * Suspects a peer that this node could not dial. Its own neighbours may have failed together with it, leaving nobody
+   * else to report it.
+   */
   undialable(peer: PeerId): void {
     const { endpoint, state } = this.#node
     const key = keyOf(peer)
     const now = this.#now()
-    // Nodes of the first release could not object.
+    // `#latest` is undefined for nodes of the first release, which cannot refute a suspicion.
     if (this.#neighbours().size === 0 || this.#latest(key) === undefined || this.#suspicions.has(key) || this.#undialable.nextAt() > now)
       return
     this.#undialable.spend(now)
     this.#report(peer, state.store.get(peer)?.entry?.updatedAt ?? endpoint.clock.now())
   }
 
-  /** The connection to a peer broke. */
+  /** Tries to restore a broken connection, and suspects the peer if that fails. */
   async #tryReconnect(peer: PeerId, since: number, signal: AbortSignal): Promise<void> {
     if (this.#awaited.has(peer) || this.#awaited.size >= MAX_AWAITED) return
     this.#awaited.add(peer)
@@ -160,10 +176,10 @@ export class PeerFailureDetector {
     const held = state.store.get(peer)
     if (held?.entry === undefined) return
     const statement = this.#latest(key)
-    // A node of the first release cannot object: what this one has seen itself is all that counts.
+    // A node of the first release cannot refute a suspicion, so this node marks it locally and does not gossip.
     if (statement === undefined) return void state.markUnreachable(peer, since)
     log.debug('the connection to %s is lost, and it cannot be dialled', peer)
-    // Of the many that may have been connected to it the first one tells.
+    // Many nodes may have lost this peer. Only one that has not yet received the suspicion gossips it.
     if (this.#suspicions.add({ key, statement: abbreviated(statement), since }, this.#now()) === 'news') this.#gossip.broadcast([key])
     else if (this.#suspicions.confirmed(key) !== undefined) this.#mark(key, since)
     this.#arm()
@@ -182,10 +198,10 @@ export class PeerFailureDetector {
     return news
   }
 
-  /** Others take this node for lost: what it says next shows them that it is there. */
+  /** Refutes a suspicion against this node by renewing its entry. */
   #refute(statement: string): void {
     const { endpoint, state, log, scope } = this.#node
-    // It may have said something later that nobody has heard, as after a pause.
+    // A newer statement is not enough, since no peer may have received it, for example after this process was paused.
     const isAnswered = !state.statement().head.id.startsWith(statement) && this.#now() - this.#refutedAt < ECHO_MS
     if (this.#isRefuting || isAnswered) return
     this.#isRefuting = true
@@ -193,7 +209,7 @@ export class PeerFailureDetector {
       await sleep(endpoint.clock, Math.max(0, this.#refutedAt + REFUTE_PAUSE_MS - this.#now()), { signal })
       this.#isRefuting = false
       this.#refutedAt = this.#now()
-      log.info('a peer has lost the connection to this node, and others ask whether it is there: renewing its entry')
+      log.info('a peer suspects that this node is unreachable; renewing the entry of this node to refute that')
       state.changeOwn((own, now) => {
         own.renew(now)
         return true
@@ -217,21 +233,21 @@ export class PeerFailureDetector {
     const { endpoint, state, log } = this.#node
     const entry = state.store.byKey(key)?.entry
     if (entry === undefined || entry.unreachableSince !== undefined) return
-    // Whatever the reporter's clock says: not before the peer spoke last, and not in the future.
+    // The reporter's clock may be wrong, so clamp the time between the peer's last statement and now.
     const now = endpoint.clock.now()
     const at = Math.floor(Math.min(Math.max(since, entry.updatedAt), now))
     state.markUnreachable(entry.peerId, at)
     if (!this.#isCutOff) log.info('%s has been unreachable for %d s', entry.peerId, Math.round((now - at) / 1000))
   }
 
-  /** Without any neighbour this node has to say for itself that nobody can be reached, when that lasts. */
+  /** Marks all peers as unreachable if this node stays without neighbours, since it cannot receive suspicions then. */
   #detectIsolation(): void {
     if (this.#joinedAt === undefined || this.#cancelAlone !== undefined) return
     const { clock } = this.#node.endpoint
     const since = clock.now()
     this.#cancelAlone = clock.after(RECONNECT_MS + REFUTATION_MS, () => {
       this.#isCutOff = true
-      this.#node.log.info('this node is cut off: it reaches none of the %d others', this.#node.state.store.livePeers)
+      this.#node.log.info('this node is cut off: it reaches none of its %d peers', this.#node.state.store.livePeers)
       for (const { key } of [...this.#node.state.store.held()]) if (key !== this.#selfKey) this.#mark(key, since)
     })
   }
@@ -241,7 +257,10 @@ export class PeerFailureDetector {
     return peerId !== undefined && this.#node.endpoint.connections.value.has(peerId)
   }
 
-  /** Nothing for nodes of the first release: they could not object. */
+  /**
+   * Returns the id of a peer's latest statement. Undefined for nodes of the first release, which cannot refute a
+   * suspicion.
+   */
   #latest(key: string): string | undefined {
     const statement = this.#node.state.store.byKey(key)?.statement
     return statement?.details?.about === undefined ? undefined : statement.head.id

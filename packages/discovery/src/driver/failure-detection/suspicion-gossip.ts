@@ -19,27 +19,32 @@ import { decodeSuspicions, encodeSuspicions, MAX_SUSPICION_MESSAGE_BYTES } from 
 import { type DiscoveryContext, refuseStream } from '../context.ts'
 
 const INBOUND = { total: 128, perPeer: 4 }
-/** What happens at one moment is told in one message. */
+/** Delay that batches the suspicions for one peer into one message, ms. */
 const GATHER_MS = 10
 const SEND_TIMEOUT_MS = 5000
-/** Losses taken from one neighbour: so many at once, then 20 a second. Each may make a node renew its entry, which everybody hears. */
+/**
+ * Rate limit on suspicions from one neighbour: one full message at once, then 20 per second. Each suspicion can make a
+ * node renew its entry, which is gossiped to all nodes.
+ */
 const RATE_LIMIT = { burst: MAX_SUSPICIONS_PER_MESSAGE, everyMs: 50 }
 
-/** Tells everyone of news by gossip, and single peers of all losses that hold over links; hears of both. */
+/**
+ * Sends and receives suspicions. New ones are gossiped to all nodes; the full list is sent to single peers over a link.
+ */
 export class SuspicionGossip {
-  /** Returns the keys of those that are news, so that others should hear of them. */
+  /** Called with received suspicions. Returns the peer keys of the new ones, which are then forwarded. */
   onReceived: (suspicions: readonly ReportedSuspicion[]) => readonly string[] = () => []
   readonly #node: DiscoveryContext
   readonly #report: (keys: readonly string[]) => readonly ReportedSuspicion[]
-  /** Keys of losses that a neighbour is still to be told. A message is under way to each that is listed. */
+  /** For each peer with a send in progress, the keys of the suspicions that it has yet to be sent. */
   readonly #unsent = new Map<PeerId, Set<string>>()
-  /** Neighbours that do not speak the protocol: of the first release. */
+  /** Neighbours that do not support the loss protocol, because they run the first release. */
   readonly #unsupported = new Set<PeerId>()
   readonly #allowances = new Map<PeerId, Allowance>()
   readonly #gate = createInboundGate(INBOUND)
   readonly #topic: GossipTopic
 
-  /** `report` gives those of these losses that still hold. */
+  /** `report` returns the suspicions against the given peer keys that are still current. */
   constructor(node: DiscoveryContext, report: (keys: readonly string[]) => readonly ReportedSuspicion[]) {
     this.#node = node
     this.#report = report
@@ -47,7 +52,7 @@ export class SuspicionGossip {
     node.scope.add(() => this.#topic.leave())
   }
 
-  /** Tells everyone. */
+  /** Gossips the suspicions against these peer keys to all nodes. */
   broadcast(keys: readonly string[]): void {
     const suspicions = this.#report(keys)
     if (suspicions.length === 0) return
@@ -73,7 +78,7 @@ export class SuspicionGossip {
     if (!started) this.#unsent.delete(peer)
   }
 
-  /** No longer a neighbour. */
+  /** Drops the state of a peer that is no longer a neighbour. */
   forget(peer: PeerId): void {
     this.#unsupported.delete(peer)
     this.#allowances.delete(peer)
@@ -85,7 +90,7 @@ export class SuspicionGossip {
     for (const peer of [...this.#unsupported, ...this.#allowances.keys()]) if (!connected.has(peer)) this.forget(peer)
   }
 
-  /** Serves one inbound stream: one message, which is answered with the end of the link. */
+  /** Serves one inbound stream: reads one message, and acknowledges it by closing the link. */
   accept(stream: ByteStream): void {
     const { clock } = this.#node.endpoint
     const leave = this.#gate.enter(stream.peerId)
@@ -104,15 +109,15 @@ export class SuspicionGossip {
 
   #receiveGossip(data: Uint8Array, from: PeerId): GossipVerdict {
     try {
-      // What is known already has gone through this node before.
+      // A known suspicion has already been forwarded by this node.
       return this.#receive(data, from).length > 0 ? 'accept' : 'ignore'
     } catch (error) {
-      this.#node.log.debug('refused losses from %s: %s', from, error instanceof Error ? error.message : error)
+      this.#node.log.debug('refused suspicions from %s: %s', from, error instanceof Error ? error.message : error)
       return 'reject'
     }
   }
 
-  /** Throws `ERR_PROTOCOL`. */
+  /** Decodes and rate-limits a message, and returns the peer keys of its new suspicions. Throws `ERR_PROTOCOL`. */
   #receive(message: Uint8Array, from: PeerId): readonly string[] {
     this.#node.metrics.lossesHeard.add()
     return this.onReceived(this.#allowed(decodeSuspicions(message), from))
@@ -142,7 +147,10 @@ export class SuspicionGossip {
     }
   }
 
-  /** False when it was not told. Other neighbours tell it then, or the next one that it meets. */
+  /**
+   * Sends one message. Returns false if that failed; the peer then gets the suspicions from its other or future
+   * neighbours.
+   */
   async #send(peer: PeerId, suspicions: readonly ReportedSuspicion[], signal: AbortSignal): Promise<boolean> {
     const { endpoint, log, metrics } = this.#node
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${SEND_TIMEOUT_MS} ms`)
@@ -155,7 +163,7 @@ export class SuspicionGossip {
       return code === CloseReasons.Success.code
     } catch (error) {
       signal.throwIfAborted()
-      log.debug('telling %s of %d losses: %s', peer, suspicions.length, error instanceof Error ? error.message : error)
+      log.debug('could not send %s %d suspicions: %s', peer, suspicions.length, error instanceof Error ? error.message : error)
       return false
     }
   }

@@ -5,40 +5,53 @@ import { SyncBackoff, sample } from '../../logic/schedule.ts'
 import type { DiscoveryContext } from '../context.ts'
 import type { Syncer } from './syncer.ts'
 
-/** Comparisons with new neighbours per announce interval; equal catalogs make them cheap, many neighbours do not make them many. */
+/** Most syncs with new neighbours per announce interval, so that gaining many neighbours does not cause many syncs. */
 const MAX_NEIGHBOUR_SYNCS = 8
-/** A new neighbour is compared with after a moment: often whoever dialled does it at once. */
+/** Delay before syncing with a new neighbour, ms. The node that dialled has often started a sync by then. */
 const NEIGHBOUR_DELAY_MS = 100
-/** News from a comparison is passed on to this many neighbours, after a moment in which more may come. */
+/**
+ * After a sync has brought new statements, this node syncs with this many other neighbours. `SPREAD_MS` batches such
+ * syncs.
+ */
 const SPREAD = 2
 const SPREAD_MS = 100
 const MAX_RECENT = 1024
-/** Time for which a comparison is remembered, ms. Only `greet` asks, within twice `NEIGHBOUR_DELAY_MS`. */
+/**
+ * Time for which a finished sync is remembered, ms. Only `syncWithNewNeighbour` checks that, within twice
+ * `NEIGHBOUR_DELAY_MS`.
+ */
 const RECENT_MS = 1000
-/** Comparisons that wait for the end of a rush. Further ones are left out: those that wait bring the same. */
+/**
+ * Most syncs that are deferred until a join burst ends. Further ones are dropped, since they would bring the same
+ * statements.
+ */
 const MAX_DEFERRED = 8
 const JOIN_BACKOFF = { initial: 500, factor: 2, max: 60_000, jitter: 0.25 }
 const JOIN_ROUNDS = 5
-/** What is announced at the same moment has time to arrive before catalogs are compared, so that they are equal. */
+/**
+ * Delay between a tick and its sync, ms. Announcements made at the same moment arrive meanwhile, so the catalogs are
+ * equal.
+ */
 const SETTLE_MS = 500
 
 /**
- * Decides with whom catalogs are compared: new neighbours, one neighbour at random now and then (after news at every
- * announce interval), and two more after a comparison brought news of others. Never everyone: what everyone must know travels by announcements.
- * In a rush they are put off, and then made one after the other.
+ * Decides when and with which peers this node syncs its catalog: with new neighbours, periodically with a random
+ * neighbour (more often after a change), and with two more neighbours after a sync has brought new statements. It never
+ * syncs with all peers, since announcements reach them all. During a join burst, syncs are deferred and then run one at
+ * a time.
  */
 export class AntiEntropy {
   readonly #node: DiscoveryContext
   readonly #syncer: Syncer
   readonly #neighbours: () => ReadonlySet<PeerId>
-  /** When catalogs were last compared with a peer, by either side; monotonic. */
+  /** Monotonic time of the last sync with each peer, whichever side started it. */
   readonly #compared = new Map<PeerId, number>()
   readonly #syncBackoff = new SyncBackoff()
   readonly #burst = new JoinBurst()
-  /** Undefined unless there is a rush, or comparisons that it has put off. */
+  /** Peers whose sync is deferred. Undefined unless a join burst is in progress or its deferred syncs are running. */
   #deferred: Set<PeerId> | undefined
   #neighbourSyncs = 0
-  /** Which settling-in is the latest one. */
+  /** Counts the calls of `syncAfterJoining`, so that a later call stops the syncs of an earlier one. */
   #round = 0
   #spreading = false
 
@@ -48,7 +61,9 @@ export class AntiEntropy {
     this.#neighbours = neighbours
   }
 
-  /** Somebody came, left or said something new; a renewal is no news. */
+  /**
+   * Makes periodic syncs frequent again, because a peer has joined, left or changed its entry. Renewals do not count.
+   */
   news(): void {
     this.#syncBackoff.news()
   }
@@ -60,7 +75,10 @@ export class AntiEntropy {
     scope.spawn((signal) => this.#syncAfterBurst(deferred, signal))
   }
 
-  /** This node has dialled a peer. A stranger may lead to a network of which nothing is known here. */
+  /**
+   * Syncs with a peer that this node has dialled. An unknown peer is never deferred, because it may lead to an unknown
+   * part of the network.
+   */
   async dialled(peer: PeerId): Promise<void> {
     const { state } = this.#node
     if (this.#deferred !== undefined && state.store.entryOf(peer) !== undefined) this.#compareWith(peer)
@@ -76,8 +94,8 @@ export class AntiEntropy {
   }
 
   /**
-   * This node was alone and is not any more. Others may be arriving at the same moment, and gossip between them is only
-   * being set up: some comparisons in the next seconds, at growing intervals, bring what was announced too early to be heard.
+   * Runs a few syncs at growing intervals after this node has gained its first neighbour. Other nodes may be joining at
+   * the same moment, and their announcements can be lost while gossip is still being set up.
    */
   syncAfterJoining(): void {
     const round = ++this.#round
@@ -93,7 +111,7 @@ export class AntiEntropy {
     })
   }
 
-  /** One of the two sides is enough. */
+  /** Syncs with a new neighbour. Only the node with the lower id starts the sync, since it works in both directions. */
   syncWithNewNeighbour(peer: PeerId): void {
     const { endpoint } = this.#node
     if (endpoint.id > peer || this.#neighbourSyncs >= MAX_NEIGHBOUR_SYNCS) return
@@ -104,7 +122,7 @@ export class AntiEntropy {
     })
   }
 
-  /** Catalogs have been compared with `peer`; that brought news of so many others. */
+  /** Records a finished sync with `peer`. `news` is the number of new statements about other peers that it brought. */
   compared(peer: PeerId, news: number): void {
     this.#compared.delete(peer)
     this.#compared.set(peer, this.#node.endpoint.clock.monotonic())
@@ -131,7 +149,10 @@ export class AntiEntropy {
     else if (this.#deferred.size < MAX_DEFERRED) this.#deferred.add(peer)
   }
 
-  /** At least one comparison: gossip loses words while its connections are being made. */
+  /**
+   * Runs the deferred syncs once the burst is over. At least one runs, because gossip loses messages while its
+   * connections are being set up.
+   */
   async #syncAfterBurst(deferred: Set<PeerId>, signal: AbortSignal): Promise<void> {
     const { connections } = this.#node.endpoint
     await this.#waitForQuiet(signal)

@@ -7,10 +7,10 @@ import type { DiscoveryContext } from '../context.ts'
 import type { Syncer } from './syncer.ts'
 
 const CONCURRENCY = 8
-/** What is announced in a burst is fetched together. */
+/** Delay that batches announcements into one fetch, ms. */
 const GATHER_MS = 10
 
-/** Fetches the details of what was announced. */
+/** Fetches the details of statements whose announcement carried only the head. */
 export class DetailsFetcher {
   readonly #node: DiscoveryContext
   readonly #syncer: Syncer
@@ -23,10 +23,10 @@ export class DetailsFetcher {
     node.scope.add(() => this.#timer?.cancel())
   }
 
-  /** A genuine head whose details are missing here. */
+  /** Queues a fetch for a verified head whose details this node lacks. */
   want(head: Head, from: PeerId): void {
     const { endpoint, metrics } = this.#node
-    // Nobody is dialled for this: what is announced must not decide where everyone connects to.
+    // Fetch only from connected peers, so that an announcement cannot make all nodes dial an address of its choice.
     const sources = endpoint.connections.value.has(head.peerId) ? [from, head.peerId] : [from]
     const now = endpoint.clock.monotonic()
     if (this.#queue.add(head, sources, now)) this.#wakeAt(now + GATHER_MS)

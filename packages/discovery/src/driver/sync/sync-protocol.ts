@@ -9,17 +9,17 @@ import type { SyncStream } from './sync-stream.ts'
 
 const MAX_STATEMENTS = MAX_CATALOG_PEERS + MAX_TOMBSTONES + 1
 
-/** What an exchange needs from the node around it. */
+/** Callbacks through which the sync protocol notifies the rest of discovery. */
 export interface SyncHooks {
-  /** A genuine head whose details did not come with it. */
+  /** Called with a verified head that arrived without its details. */
   readonly onUnfetched: (head: Head, from: PeerId) => void
-  /** A departure that a peer has told this node alone. */
+  /** Called with a departure that a peer has sent directly to this node. */
   readonly onDirectDeparture: (head: Head) => void
-  /** A peer compares its catalog with the one here. */
+  /** Called when a peer starts to compare its catalog with this node's. */
   readonly onComparing: (peer: PeerId) => void
 }
 
-/** The two sides of every exchange of the sync protocol, step by step; who runs them minds limits and deadlines. */
+/** The message sequences of the sync protocol, for both sides. The caller enforces concurrency limits and deadlines. */
 export class SyncProtocol {
   readonly #node: DiscoveryContext
   readonly #hooks: SyncHooks
@@ -29,7 +29,10 @@ export class SyncProtocol {
     this.#hooks = hooks
   }
 
-  /** Compares catalogs and moves what differs, both ways. Answers how many statements of third peers were news here. */
+  /**
+   * Compares catalogs and exchanges the statements that differ, in both directions. Returns the number of new
+   * statements about peers other than `peer`.
+   */
   async compare(stream: SyncStream, peer: PeerId): Promise<number> {
     const { endpoint, state, config } = this.#node
     state.statement()
@@ -53,19 +56,22 @@ export class SyncProtocol {
     return tally.news
   }
 
-  /** Asks for single statements. */
+  /** Requests the statements of specific peers. */
   async fetch(stream: SyncStream, peer: PeerId, wanted: readonly WantedStatement[]): Promise<void> {
     await stream.send({ type: 'fetch', wanted })
     await stream.receivePages(this.#takeFrom(peer, { news: 0 }), MAX_FETCH)
   }
 
-  /** Tells one statement, and waits until it has been taken. */
+  /** Sends one statement and waits for the acknowledgement. */
   async push(stream: SyncStream, statement: Statement): Promise<void> {
     await stream.sendPages([{ statement, withDetails: true }])
     await stream.receivePages(() => {}, 0)
   }
 
-  /** The answering side of all three. After a comparison it answers how many statements of third peers were news here. */
+  /**
+   * Serves a `compare`, `fetch` or `push`. After a `compare`, returns the number of new statements about peers other
+   * than `peer`.
+   */
   async answer(stream: SyncStream, peer: PeerId): Promise<number | undefined> {
     const tally = { news: 0 }
     const first = await stream.receive('compare', 'fetch', 'statements')
@@ -125,15 +131,15 @@ export class SyncProtocol {
     const mine = this.#node.endpoint.id
     throw new MosaikError(
       'ERR_CLOCK_SKEW',
-      `the clock of ${peer} is ${ms} ms ${direction} the clock of ${mine}; entries that far apart are refused: correct one of them`,
+      `the clock of ${peer} is ${ms} ms ${direction} the clock of ${mine}; entries dated that far off are refused, so correct one of the clocks`,
       { value: skew },
     )
   }
 }
 
 /**
- * How far the other clock is ahead, ms, given what it showed at some moment between `sentAt` and `receivedAt` by this one.
- * Zero while the delay alone could explain the difference.
+ * Returns how far the peer's clock is ahead, ms. `theirs` is a reading of that clock, taken between the local times
+ * `sentAt` and `receivedAt`. Returns 0 if network delay alone can explain the difference.
  */
 export function clockSkew(theirs: number, sentAt: number, receivedAt: number): number {
   if (theirs > receivedAt) return theirs - receivedAt

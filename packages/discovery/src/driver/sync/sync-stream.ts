@@ -15,12 +15,12 @@ import { toWire, type WireStatement } from '../../wire/statement.ts'
 import { decodeSync, encodeSync, type SyncMessage } from '../../wire/sync.ts'
 import type { DiscoveryMetrics } from '../metrics.ts'
 
-/** How long the other side may take for its next message. */
+/** Time to wait for the peer's next message, ms. */
 const IDLE_TIMEOUT_MS = 10_000
 
 type Page = Extract<SyncMessage, { type: 'statements' }>
 
-/** One exchange of the sync protocol over one link, in typed messages. */
+/** Sends and receives the typed messages of one sync exchange over one link. */
 export class SyncStream {
   readonly link: Link
   readonly #clock: Clock
@@ -45,7 +45,7 @@ export class SyncStream {
     })
   }
 
-  /** The next message, which must be of one of these types. */
+  /** Returns the next message. Throws `ERR_PROTOCOL` unless it has one of these types. */
   async receive<T extends SyncMessage['type']>(...types: readonly T[]): Promise<Extract<SyncMessage, { type: T }>> {
     const cancel = this.#clock.after(IDLE_TIMEOUT_MS, () =>
       this.link.abort({ ...CloseReasons.Timeout, detail: `no message within ${IDLE_TIMEOUT_MS} ms` }),
@@ -62,14 +62,14 @@ export class SyncStream {
     }
   }
 
-  /** The other side has the last word: waits until it has ended the link, but not for long. */
+  /** Waits for the peer to close the link, and aborts the link after `IDLE_TIMEOUT_MS`. */
   async finished(): Promise<void> {
     const cancel = this.#clock.after(IDLE_TIMEOUT_MS, () => this.link.abort(CloseReasons.Timeout))
     await this.link.closed
     cancel()
   }
 
-  /** Sends statements in pages; the last one says what is wanted in return. */
+  /** Sends statements in pages. The last page lists the statements that this node wants in return. */
   async sendPages(parcels: readonly OutgoingStatement[], wanted: readonly WantedStatement[] = []): Promise<void> {
     let statements: WireStatement[] = []
     let size = 0
@@ -87,7 +87,10 @@ export class SyncStream {
     await this.send({ type: 'statements', more: false, wanted, statements })
   }
 
-  /** Receives pages until the last one, whose wishes it answers. `first` is a page that has come already. */
+  /**
+   * Receives all pages, and returns the statements that the last page requests. `first` is a page that was already
+   * received.
+   */
   async receivePages(
     take: (statements: readonly WireStatement[]) => void,
     maxStatements: number,
@@ -98,7 +101,7 @@ export class SyncStream {
     for (;;) {
       count += page.statements.length
       if (count > maxStatements || (page.more && page.statements.length === 0))
-        throw new MosaikError('ERR_PROTOCOL', 'more pages than there can be')
+        throw new MosaikError('ERR_PROTOCOL', 'too many statements, or an empty page that is not the last')
       take(page.statements)
       if (!page.more) return page.wanted
       page = await this.receive('statements')
@@ -106,7 +109,7 @@ export class SyncStream {
   }
 }
 
-/** What to tell the other side about an exchange that failed here. */
+/** Returns the close reason to send the peer when an exchange has failed on this node. */
 export function reasonFor(error: unknown): CloseReason {
   if (MosaikError.is(error, 'ERR_PROTOCOL')) return { ...CloseReasons.ProtocolViolation, detail: error.message }
   if (MosaikError.is(error, 'ERR_TIMEOUT')) return { ...CloseReasons.Timeout, detail: error.message }
@@ -114,7 +117,7 @@ export function reasonFor(error: unknown): CloseReason {
   return CloseReasons.Cancelled
 }
 
-/** An exchange that failed, as an error that names the peer and says what happened. */
+/** Turns the failure of an exchange into an error that names the peer and the cause. */
 export function explain(error: unknown, what: string, peer: string): Error {
   const reason = MosaikError.is(error, 'ERR_CLOSED') ? (error.value as CloseReason | undefined) : undefined
   if (reason === undefined || typeof reason.code !== 'number') {

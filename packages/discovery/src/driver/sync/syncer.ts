@@ -16,10 +16,10 @@ import { type DiscoveryContext, refuseStream } from '../context.ts'
 import { SyncProtocol, type SyncHooks } from './sync-protocol.ts'
 import { SyncStream, explain, reasonFor } from './sync-stream.ts'
 
-/** A whole exchange, however much there is to say. */
+/** Deadline of a whole exchange, however many statements it moves, ms. */
 const EXCHANGE_MS = 60_000
 const INBOUND = { total: 128, perPeer: 8 }
-/** Attempts at a peer that has no room at the moment, and the pause between them, ms. */
+/** Most attempts to sync with a peer that refuses with `TooManyRequests`. They are at least `PAUSE_MS` apart. */
 const ATTEMPTS = 4
 const PAUSE_MS = 300
 
@@ -28,9 +28,14 @@ interface Run {
   readonly done: Promise<void>
 }
 
-/** Opens and serves exchanges of the sync protocol: one comparison per peer at a time, each with a deadline. */
+/**
+ * Opens and serves exchanges of the sync protocol, each with a deadline. At most one outbound catalog sync per peer
+ * runs at a time.
+ */
 export class Syncer {
-  /** Called after a comparison, begun by either side, with the number of third peers it brought news of. */
+  /**
+   * Called after a sync that either side started, with the number of new statements about other peers that it brought.
+   */
   onCompared: (peer: PeerId, news: number) => void = () => {}
   readonly #node: DiscoveryContext
   readonly #protocol: SyncProtocol
@@ -43,7 +48,7 @@ export class Syncer {
     this.#protocol = new SyncProtocol(node, hooks)
   }
 
-  /** A comparison that begins after this call; callers who ask meanwhile share it. */
+  /** Resolves after a sync that started after this call. Callers that wait at the same time share that sync. */
   async sync(peer: PeerId, signal: AbortSignal = this.#node.scope.signal): Promise<void> {
     const asked = ++this.#asked
     for (;;) {
@@ -57,7 +62,7 @@ export class Syncer {
     }
   }
 
-  /** The same for whoever does not depend on it: a failure is only logged. */
+  /** Like `sync`, but only logs a failure. */
   async trySync(peer: PeerId): Promise<void> {
     try {
       await this.sync(peer)
@@ -76,10 +81,10 @@ export class Syncer {
   }
 
   async push(peer: PeerId, statement: Statement, signal: AbortSignal): Promise<void> {
-    await this.#runOutbound('telling', peer, (sync) => this.#protocol.push(sync, statement), signal)
+    await this.#runOutbound('sending a statement to', peer, (sync) => this.#protocol.push(sync, statement), signal)
   }
 
-  /** Serves one inbound stream, in a task of its own. */
+  /** Serves one inbound stream in a background task. */
   accept(stream: ByteStream): void {
     const leave = this.#gate.enter(stream.peerId)
     if (leave === undefined) {
@@ -99,7 +104,7 @@ export class Syncer {
 
   #start(peer: PeerId): Run {
     const done = this.#attempt(peer).finally(() => this.#running.delete(peer))
-    done.catch(() => {}) // whoever waits gets it too
+    done.catch(() => {}) // callers that await `done` still get the error
     const run = { started: ++this.#asked, done }
     this.#running.set(peer, run)
     return run
@@ -158,7 +163,7 @@ export class Syncer {
     }
   }
 
-  /** Runs one side of an exchange; whatever ends it early ends the link with the reason. */
+  /** Runs one side of an exchange within its deadline. Any failure closes the link with the matching reason. */
   async #within<T>(stream: ByteStream, what: string, signal: AbortSignal, work: (sync: SyncStream) => Promise<T>): Promise<T> {
     const { clock } = this.#node.endpoint
     if (signal.aborted) {

@@ -1,17 +1,17 @@
 import { compareStatementVersions, type StatementVersion } from './statement.ts'
 
-/** How far from the own clock a statement may be dated, ms. */
+/** How far ahead of the local clock (`maxTimeDrift`) and behind it (`purgeAfter`) a statement may be dated, ms. */
 export interface AdmissionRules {
   readonly maxTimeDrift: number
   readonly purgeAfter: number
 }
 
 /**
- * What becomes of a statement:
+ * The result of checking a statement's version:
  *
- * - `new`, `newer`: taken;
- * - `same`, `older`: known already, or overtaken (by a departure too: nothing resurrects what has departed);
- * - `future`, `stale`: dated too far ahead of the own clock, or behind it.
+ * - `new`, `newer`: the statement is stored;
+ * - `same`, `older`: the store has it, or a newer one (also a departure, which old entries cannot undo);
+ * - `future`, `stale`: it is dated too far ahead of the local clock, or too far behind.
  */
 export type AdmissionResult = 'new' | 'newer' | 'same' | 'older' | 'future' | 'stale'
 
@@ -20,7 +20,7 @@ export function isFuture({ updatedAt }: Pick<StatementVersion, 'updatedAt'>, now
   return updatedAt > now + rules.maxTimeDrift
 }
 
-/** The one rule for statements from every source: gossip, sync and `feed`. */
+/** Decides whether a statement replaces the known one. The same rule applies to gossip, syncs and `feed`. */
 export function admit(
   candidate: StatementVersion,
   known: StatementVersion | undefined,

@@ -11,7 +11,10 @@ interface EntryParts {
   readonly signed: boolean
 }
 
-/** The immutable object that users see. Plain data and one function, so that `{ ...entry, rtt }` is a whole entry too. */
+/**
+ * Creates the immutable entry that users see. It has only own properties, so `{ ...entry, rtt }` is a complete entry
+ * too.
+ */
 export function createEntry(parts: EntryParts, details: Details): PeerEntry {
   const { addresses, tags, streams, groups, hints, tickets, about } = details
   return Object.freeze({
@@ -31,17 +34,17 @@ export function createEntry(parts: EntryParts, details: Details): PeerEntry {
   })
 }
 
-/** By the head that says them: nodes of one process show the same ones. */
+/** Cache of entries by head, so that the nodes of one process share the objects. */
 const entries = new WeakMap<Head, PeerEntry>()
 
-/** What a peer has signed, as users see it. */
+/** Returns the entry that users see for a signed statement. */
 export function signedEntry(head: Head, networkId: NetworkId, details: Details): PeerEntry {
   let entry = entries.get(head)
   if (entry === undefined) entries.set(head, (entry = createEntry({ ...head, networkId, signed: true }, details)))
   return entry
 }
 
-/** Details whose parts are frozen and free of duplicates. */
+/** Builds frozen details, with duplicate addresses and ids removed. */
 export function freezeDetails(parts: {
   readonly addresses: Iterable<string>
   readonly tags: Iterable<UniqueId>

@@ -5,7 +5,7 @@ import { MAX_KIND, rename, displayText } from './about.ts'
 import { createEntry, freezeDetails } from './entry.ts'
 import type { Details } from './statement.ts'
 
-/** Versions that nobody has seen yet may run ahead of the clock by this much; then changes share one. */
+/** How far unpublished versions may be dated ahead of the clock, ms. Beyond that, further changes share one version. */
 const MAX_LEAD_MS = 1000
 
 export interface OwnIdentity {
@@ -14,11 +14,11 @@ export interface OwnIdentity {
 }
 
 export interface OwnRules {
-  /** How far ahead of their clock others take an entry, ms. */
+  /** How far ahead of their own clock peers accept an entry, ms. */
   readonly maxTimeDrift: number
-  /** Throws where an entry would be over a limit. */
+  /** Throws if the details exceed a limit. */
   readonly checkLimits: (details: Details) => void
-  /** Whether names of streams and groups stand in the entry. Default true. */
+  /** Whether the entry includes the names of streams and groups. Default true. */
   readonly names?: boolean
 }
 
@@ -29,19 +29,19 @@ export interface OwnInitialState {
 }
 
 /**
- * What this node says of itself. Every effective change makes a new entry with a later version; what changes nothing
- * answers false and makes none. `checkLimits` throws where a change would exceed a limit, and then nothing changes.
+ * This node's own entry. Each effective change creates a new entry with a later version; a method that changes nothing
+ * returns false. A change that would exceed a limit throws and leaves the entry as it was.
  */
 export class OwnEntry {
   readonly #identity: OwnIdentity
   readonly #rules: OwnRules
   #startedAt: number
-  /** How often each stream and group is advertised. */
+  /** Number of active advertisements for each stream; `#groups` is the same for groups. */
   readonly #streams = new Map<StreamId, number>()
   readonly #groups = new Map<GroupId, number>()
   #details: Details
   #updatedAt: number
-  /** True once the present version has left this object to be signed. */
+  /** Whether the current version has been signed. */
   #published = false
   #entry: PeerEntry | undefined
 
@@ -68,7 +68,7 @@ export class OwnEntry {
     return { startedAt: this.#startedAt, updatedAt: this.#updatedAt }
   }
 
-  /** From now on the present version is taken: the next change gets a later one. */
+  /** Marks the current version as signed, so that the next change gets a later one. */
   publish(): void {
     this.#published = true
   }
@@ -96,13 +96,13 @@ export class OwnEntry {
     return this.#change({ tickets: [...this.#details.tickets, own] }, now)
   }
 
-  /** Takes out the tickets that match. */
+  /** Removes the tickets that match. */
   removeTickets(matches: (ticket: Ticket) => boolean, now: number): boolean {
     const tickets = this.#details.tickets.filter((ticket) => !matches(ticket))
     return tickets.length !== this.#details.tickets.length && this.#change({ tickets }, now)
   }
 
-  /** The only ticket of its class from now on. */
+  /** Replaces all tickets of the same class with this one. */
   replaceTicket(ticket: Ticket, now: number): boolean {
     const own = createTicket(ticket.class, ticket.data)
     const others = this.#details.tickets.filter((one) => one.class !== own.class)
@@ -131,12 +131,15 @@ export class OwnEntry {
     return counts.delete(id) && this.#changeAdvertised(what, false, now)
   }
 
-  /** The same again, dated now: says that this node is still there. */
+  /** Gives the unchanged entry the current date, which shows peers that this node is alive. */
   renew(now: number): void {
     this.#bump(now)
   }
 
-  /** A version after `updatedAt`, as far as `limit` (the latest date that others take) allows. True when it is now the later one. */
+  /**
+   * Tries to date the entry after `updatedAt`, but not after `limit`, the latest date that peers accept. Returns
+   * whether it is now later than `updatedAt`.
+   */
   overtake(updatedAt: number, now: number, limit: number): boolean {
     if (this.#updatedAt > updatedAt) return true
     this.#bump(Math.max(now, Math.min(updatedAt + 1, limit)))
@@ -172,7 +175,7 @@ export class OwnEntry {
 
   #nextVersion(now: number): number {
     if (this.#updatedAt > now + this.#rules.maxTimeDrift + MAX_LEAD_MS) {
-      // The clock was ahead and has been set right: nobody has taken what was said meanwhile. A new run begins.
+      // The clock was ahead and has been corrected. Peers refused the entries dated meanwhile, so start a new run.
       this.#startedAt = now
       return now
     }

@@ -1,4 +1,4 @@
-/** Buckets, and groups of buckets: a change copies one of each. */
+/** Number of groups, and of buckets in each group. A change copies one group and one bucket. */
 const WIDTH = 16
 
 type Bucket<K, V> = ReadonlyMap<K, V>
@@ -7,8 +7,8 @@ type Group<K, V> = readonly (Bucket<K, V> | undefined)[]
 const NO_GROUP: Group<never, never> = new Array<undefined>(WIDTH).fill(undefined)
 
 /**
- * An immutable map from peer ids: a new version costs what has changed, not what is in it. Iterates in an order of
- * its own, the same for the same keys.
+ * An immutable map keyed by peer id. A new version shares the unchanged buckets with the old one, so its cost depends
+ * on the changes and not on the size. Iteration follows the buckets, not the order of insertion.
  */
 export class PersistentMap<K extends string, V> {
   readonly size: number
@@ -28,7 +28,7 @@ export class PersistentMap<K extends string, V> {
     return this.#groups[groupOf(place)]?.[bucketOf(place)]?.get(key)
   }
 
-  /** This map with these changes; undefined removes. */
+  /** Returns a new map with these changes. An undefined value removes the key. */
   with(changes: Iterable<readonly [K, V | undefined]>): PersistentMap<K, V> {
     const groups = [...this.#groups]
     const copied = new Map<number, Map<K, V>>()
@@ -51,7 +51,7 @@ export class PersistentMap<K extends string, V> {
     return new PersistentMap(groups, size)
   }
 
-  /** Tells where this map and an earlier version of it differ: the key, the value here, and the value there. */
+  /** Calls `tell` for each key whose value differs from that in `before`, an earlier version of this map. */
   since(before: PersistentMap<K, V>, tell: (key: K, value: V | undefined, former: V | undefined) => void): void {
     for (let g = 0; g < WIDTH; g++) {
       const group = this.#groups[g] as Group<K, V>
@@ -78,7 +78,9 @@ function compare<K, V>(
   for (const [key, former] of there ?? []) if (here?.has(key) !== true) tell(key, undefined, former)
 }
 
-/** Peer ids are hashes of a kind in base58: their last characters spread well enough. */
+/**
+ * Hashes a key to its bucket. Peer ids are random-looking base58, so their last characters are distributed well enough.
+ */
 function placeOf(key: string): number {
   const { length } = key
   return (key.charCodeAt(length - 1) * 59 + key.charCodeAt(length - 2) * 7 + key.charCodeAt(length - 3)) & (WIDTH * WIDTH - 1)

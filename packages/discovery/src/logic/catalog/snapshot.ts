@@ -3,14 +3,14 @@ import type { PeerId } from '@mosaik/core'
 import type { Catalog, PeerEntry } from '../../types.ts'
 import { PersistentMap } from './persistent-map.ts'
 
-/** One peer's entry as it was in one catalog and is in the next; undefined: not in it. */
+/** A peer's entry in two successive catalogs. It is undefined in a catalog that lacks the peer. */
 export interface CatalogChange {
   readonly peerId: PeerId
   readonly entry: PeerEntry | undefined
   readonly before: PeerEntry | undefined
 }
 
-/** One immutable picture of the catalog; the next one shares what has not changed. */
+/** An immutable snapshot of the catalog. The next snapshot shares the unchanged entries. */
 export class Snapshot implements Catalog {
   readonly me: PeerEntry
   readonly #entries: PersistentMap<PeerId, PeerEntry>
@@ -24,12 +24,12 @@ export class Snapshot implements Catalog {
     return new Snapshot(me, PersistentMap.empty())
   }
 
-  /** The next picture; a peer without an entry is not in it. */
+  /** Returns the next snapshot. A change with an undefined entry removes the peer. */
   next(me: PeerEntry, changes: Iterable<readonly [PeerId, PeerEntry | undefined]>): Snapshot {
     return new Snapshot(me, this.#entries.with(changes))
   }
 
-  /** How this picture differs from an earlier one. */
+  /** Returns the changes since an earlier snapshot. */
   since(before: Snapshot): CatalogChange[] {
     const changes: CatalogChange[] = []
     this.#entries.since(before.#entries, (peerId, entry, former) => changes.push({ peerId, entry, before: former }))
@@ -56,8 +56,8 @@ export class Snapshot implements Catalog {
 showAs(Snapshot, (catalog) => ({ me: catalog.me, peers: [...catalog] }))
 
 /**
- * Whose entries differ between two pictures of a catalog. For values of `discovery.catalog` this costs what has changed, not what is in them, so that following a
- * large network is cheap.
+ * Returns the entries that differ between two catalogs. For values of `discovery.catalog` the cost depends on the
+ * number of changes, not of peers, so following a large network is cheap.
  */
 export function catalogChanges(before: Catalog, after: Catalog): readonly CatalogChange[] {
   if (before instanceof Snapshot && after instanceof Snapshot) return after.since(before)

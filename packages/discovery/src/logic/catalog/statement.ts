@@ -3,51 +3,58 @@ import type { GroupId, PeerId, StreamId, Tag, Ticket, UniqueId } from '@mosaik/c
 import type { About } from '../../types.ts'
 import { MemoCache } from '../memo-cache.ts'
 
-/** What a peer says of itself besides its version. Immutable; shared by every version that says the same. */
+/**
+ * The content of a peer's entry, without its version. It is immutable, and shared by all versions with the same
+ * content.
+ */
 export interface Details {
   readonly addresses: readonly string[]
   readonly tags: ReadonlySet<Tag>
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
-  /** Of `groups` those that show one: 16 hex digits. */
+  /** The hint of each group that has one, as 16 hex digits. */
   readonly hints: ReadonlyMap<GroupId, string>
   readonly tickets: readonly Ticket[]
   readonly about?: About
 }
 
-/** Details as they came, with the digest that a head names them by. */
+/** Details with their encoded bytes, and the digest by which a head refers to them. */
 export interface EncodedDetails extends Details {
   readonly id: UniqueId
   readonly bytes: Uint8Array
 }
 
-/** Which of two statements of one peer is the later one. */
+/** The fields that order the statements of one peer. */
 export interface StatementVersion {
   readonly startedAt: number
   readonly updatedAt: number
-  /** Digest of the head's bytes: orders what two clones of one key say at the same moment, so that everyone settles on one. */
+  /**
+   * Digest of the head's bytes. It breaks the tie if two nodes with the same key sign at the same moment, so all peers
+   * keep the same statement.
+   */
   readonly id: string
 }
 
-/** The signed part of a statement, small enough to be announced. Without details the peer has departed. */
+/** The signed part of a statement, small enough to be gossiped. A head without details means that the peer has left. */
 export interface Head extends StatementVersion {
   readonly id: UniqueId
   readonly peerId: PeerId
   readonly details: UniqueId | undefined
-  /** The bytes as signed. They are kept and passed on, never encoded again. */
+  /** The signed bytes. They are stored and forwarded as they are, never encoded again. */
   readonly bytes: Uint8Array
   readonly signature: Uint8Array
 }
 
-/** What a peer has signed about itself: an entry, or its departure. */
+/** A signed message of a peer about itself: its entry, or its departure. */
 export interface Statement {
   readonly head: Head
-  /** Undefined exactly when `head.details` is. */
+  /** Undefined for a departure, like `head.details`. */
   readonly details: EncodedDetails | undefined
 }
 
 /**
- * Total order of what one peer says: the later `updatedAt` wins, between runs as within one. Negative when `a` is older.
+ * Orders the statements of one peer. The later `updatedAt` wins, also across restarts. Returns a negative number if `a`
+ * is older.
  */
 export function compareStatementVersions(a: StatementVersion, b: StatementVersion): number {
   if (a.updatedAt !== b.updatedAt) return a.updatedAt - b.updatedAt
@@ -55,12 +62,15 @@ export function compareStatementVersions(a: StatementVersion, b: StatementVersio
   return a.id === b.id ? 0 : a.id < b.id ? -1 : 1
 }
 
-/** Hex digits of a key: 16 bytes. */
+/** Length of a peer key in hex digits (16 bytes). */
 export const KEY_DIGITS = 32
-/** Hashes are slow, and every message asks for one. */
+/** Cache for `keyOf`: hashing is slow, and every message needs a key. */
 const keys = new MemoCache<string>(4096)
 
-/** Where a peer stands in digests and on the ring: the first 16 bytes, in hex, of the hash of its id's text. */
+/**
+ * Returns a peer's key, which places it in catalog digests and on the ring: the first 16 bytes of the hash of its id's
+ * text, in hex.
+ */
 export function keyOf(peerId: PeerId): string {
   return keys.get(peerId) ?? keys.add(peerId, uniqueId(peerId).slice(0, KEY_DIGITS), peerId)
 }

@@ -6,15 +6,15 @@ import { signedEntry } from './entry.ts'
 import { type Head, keyOf, type Statement } from './statement.ts'
 
 export interface StoreRules extends AdmissionRules {
-  /** Live entries of others, signed and inserted together. */
+  /** Most live entries of other peers, counting both signed and manually inserted ones. */
   readonly maxPeers: number
-  /** Departures remembered. */
+  /** Most departures that are remembered. */
   readonly maxDeparted: number
-  /** Details of all signed entries together. */
+  /** Largest total size of the details of all signed entries, in bytes. */
   readonly maxBytes: number
 }
 
-/** A change of the catalog, as `events()` tells it. */
+/** A change of the catalog, as `events()` reports it. */
 export type StoreChange = Exclude<DiscoveryEvent, { type: 'lagged' }>
 
 export interface Held {
@@ -24,18 +24,18 @@ export interface Held {
   readonly entry: PeerEntry | undefined
 }
 
-/** A verdict, or: `own` says something about this node, `full` would exceed a limit. */
+/** An `AdmissionResult`, or `own` for a statement about this node, or `full` for one that would exceed a limit. */
 export type StoreAdmission = AdmissionResult | 'own' | 'full'
 
 /**
- * Who is in the network: for every peer the latest thing it said (its entry or its departure), and entries inserted
- * by hand. Synchronous, without a clock; every change answers what it changed.
+ * Stores the latest statement of every peer (its entry or its departure) and the manually inserted entries. It is
+ * synchronous and has no clock. Each modifying method returns the resulting change of the catalog.
  */
 export class Store {
   readonly digest: CatalogDigest = createDigest()
-  /** No entry of others becomes stale before this moment. */
+  /** No statement of another peer expires before this time, ms since the epoch. */
   nextExpiry: number = Number.POSITIVE_INFINITY
-  /** Grows whenever a signed entry comes or goes. */
+  /** Incremented whenever a peer with a signed entry is added or removed. */
   membershipVersion = 0
   /** Called when the last statement of a peer has been removed. */
   onDropped: (peerId: PeerId) => void = () => {}
@@ -44,13 +44,16 @@ export class Store {
   readonly #rules: StoreRules
   readonly #held = new Map<PeerId, Held>()
   readonly #byKey = new Map<string, Held>()
-  /** Who has departed, the oldest news first. */
+  /** Peers that have left, in the order in which their departures were stored. */
   readonly #departed = new Set<PeerId>()
   readonly #unsigned = new Map<PeerId, PeerEntry>()
   readonly #unreachable = new Set<PeerId>()
-  /** For statements that a step of the clock has left in the future: the time at which that was noticed. They age from then on, while they lie in the future. */
+  /**
+   * For each statement that lies in the future because the clock was set back: the time at which that was noticed.
+   * While it lies in the future, the statement ages from that time.
+   */
   readonly #redated = new WeakMap<Head, number>()
-  /** No statement of others ages from a later time than this. */
+  /** Upper bound on the dates from which the statements of other peers age. */
   #latestDate = Number.NEGATIVE_INFINITY
   #bytes = 0
 
@@ -60,17 +63,17 @@ export class Store {
     this.#rules = rules
   }
 
-  /** Signed entries of others. */
+  /** Number of other peers with a signed entry. */
   get livePeers(): number {
     return this.#held.size - this.#departed.size - (this.#held.has(this.#self) ? 1 : 0)
   }
 
-  /** Entries that are marked so. */
+  /** Number of peers that are marked as unreachable. */
   get unreachablePeers(): number {
     return this.#unreachable.size
   }
 
-  /** The latest statement of a peer, of this node too. */
+  /** Returns the latest statement of a peer, or of this node. */
   get(peerId: PeerId): Held | undefined {
     return this.#held.get(peerId)
   }
@@ -79,12 +82,12 @@ export class Store {
     return this.#byKey.get(key)
   }
 
-  /** The entry that stands for a peer: signed before unsigned. */
+  /** Returns a peer's signed entry or, if there is none, its manually inserted one. */
   entryOf(peerId: PeerId): PeerEntry | undefined {
     return this.#held.get(peerId)?.entry ?? this.#unsigned.get(peerId)
   }
 
-  /** Everyone's statements, departures and the own one included. */
+  /** Returns all stored statements, including departures and this node's own. */
   held(): Iterable<Held> {
     return this.#held.values()
   }
@@ -96,7 +99,7 @@ export class Store {
     return verdict === 'new' && !this.#hasRoomFor(head) ? 'full' : verdict
   }
 
-  /** Takes a statement that was judged new or newer. False: it would exceed the limit on bytes. */
+  /** Stores a statement that `check` found `new` or `newer`. Returns false if it would exceed `maxBytes`. */
   put(statement: Statement): StoreChange | undefined | false {
     const { head, details } = statement
     const before = this.#held.get(head.peerId)
@@ -116,7 +119,10 @@ export class Store {
     return { type: wasVisible ? 'updated' : 'discovered', entry: this.#held.get(head.peerId)?.entry as PeerEntry }
   }
 
-  /** Notes since when nobody reaches a peer, or that it can be reached. Its next statement says the latter, too. */
+  /**
+   * Records since when a peer has been unreachable, or with undefined that it is reachable. The peer's next statement
+   * also clears the mark.
+   */
   markUnreachable(peerId: PeerId, since: number | undefined): StoreChange | undefined {
     const held = this.#held.get(peerId)
     if (held?.entry === undefined || peerId === this.#self || held.entry.unreachableSince === since) return undefined
@@ -130,7 +136,7 @@ export class Store {
     return { type: 'updated', entry }
   }
 
-  /** What this node says of itself now. It stands in the digest, never in changes. */
+  /** Stores this node's current statement. It enters the digest, but is never reported as a change. */
   putOwn(statement: Statement): void {
     this.#set(statement, this.#held.get(this.#self))
   }
@@ -140,7 +146,10 @@ export class Store {
     return now > this.nextExpiry || isFuture({ updatedAt: this.#latestDate }, now, this.#rules)
   }
 
-  /** Drops what is older than `purgeAfter`, and departures that nothing admissible could contradict any more. Answers the entries. */
+  /**
+   * Removes entries older than `purgeAfter`, and departures so old that every entry before them would be refused as
+   * stale. Returns the removed entries.
+   */
   purge(now: number): PeerEntry[] {
     const stale: PeerEntry[] = []
     this.nextExpiry = Number.POSITIVE_INFINITY
@@ -162,7 +171,9 @@ export class Store {
     return stale
   }
 
-  /** An entry by hand. False for self, where a signed entry stands, and over the limit. */
+  /**
+   * Inserts an unsigned entry. Returns false if the peer is this node or has a signed entry, or if the store is full.
+   */
   insert(entry: PeerEntry): StoreChange | false {
     const { peerId } = entry
     if (peerId === this.#self || this.#held.get(peerId)?.entry !== undefined) return false
@@ -172,7 +183,7 @@ export class Store {
     return { type: known ? 'updated' : 'discovered', entry }
   }
 
-  /** Takes an inserted entry out again. */
+  /** Removes a manually inserted entry. */
   remove(peerId: PeerId): StoreChange | undefined {
     return this.#unsigned.delete(peerId) ? { type: 'departed', peerId } : undefined
   }
@@ -183,7 +194,7 @@ export class Store {
     return changes
   }
 
-  /** A stranger's departure never pushes out one that somebody relies on. */
+  /** Whether an unknown peer's statement fits. An unknown peer's departure never evicts that of a known peer. */
   #hasRoomFor(head: Head): boolean {
     if (head.details === undefined) return this.#departed.size < this.#rules.maxDeparted
     return this.#unsigned.has(head.peerId) || this.livePeers + this.#unsigned.size < this.#rules.maxPeers
@@ -214,7 +225,10 @@ export class Store {
     this.onDropped(peerId)
   }
 
-  /** The last moment at which a statement counts; departures outlive everything that they refuse. */
+  /**
+   * Returns the last time at which a statement is kept. A departure is kept until all entries that it supersedes are
+   * stale.
+   */
   #lastMoment(head: Head): number {
     return this.#dateOf(head) + this.#rules.purgeAfter + (head.details === undefined ? this.#rules.maxTimeDrift : 0)
   }

@@ -2,23 +2,25 @@ import { type AdmissionRules, admit, isFuture } from '../catalog/admission.ts'
 import { compareStatementVersions, type Statement } from '../catalog/statement.ts'
 import type { Held, Store } from '../catalog/store.ts'
 
-/** Hex digits of the abbreviated digests in a summary. */
+/** Length of the abbreviated digests in a summary, in hex digits. */
 export const ABBREVIATED_DIGITS = 16
-/** Stands for the details of someone who has departed, or of whom nothing is known. */
+/** The details digest that stands for a peer that has left or is unknown. */
 const NO_DETAILS = '0'.repeat(ABBREVIATED_DIGITS)
 
-/** One statement, in brief: enough to decide who has the newer one and whether its details must travel. */
+/**
+ * A summary of one statement. It suffices to decide which side has the newer one, and whether the details must be sent.
+ */
 export interface SummaryItem {
   readonly key: string
   readonly startedAt: number
   readonly updatedAt: number
   /** First digits of the statement's id. */
   readonly id: string
-  /** First digits of the digest of its details. */
+  /** First digits of the digest of the statement's details. */
   readonly details: string
 }
 
-/** Someone whose statement is asked for, and the details that are here already. */
+/** A request for a peer's statement, with the digest of the details that the requester already has. */
 export interface WantedStatement {
   readonly key: string
   readonly details: string
@@ -40,12 +42,15 @@ function summarize(held: Held): SummaryItem {
   return { key: held.key, startedAt, updatedAt, id: id.slice(0, ABBREVIATED_DIGITS), details: detailsOf(held) }
 }
 
-/** Everything in these buckets, in brief. */
+/** Summarizes every statement in these buckets. */
 export function summaryOf(store: Store, buckets: Iterable<number>): SummaryItem[] {
   return [...heldIn(store, buckets)].map(summarize)
 }
 
-/** What the other side lacks and what it has that is newer, given its summary of these buckets. */
+/**
+ * Compares these buckets with the peer's summary of them. Returns the statements to send to the peer and those to
+ * request.
+ */
 export function deltaOf(
   store: Store,
   buckets: Iterable<number>,
@@ -61,7 +66,7 @@ export function deltaOf(
     unseen.delete(held.key)
     const mine = summarize(held)
     const order = other === undefined ? 1 : compareStatementVersions(mine, other)
-    // A statement that is misdated by this node's clock is still sent, since the other node judges it by its own.
+    // A statement that is misdated by this node's clock is still sent, since the peer checks it against its own clock.
     if (order > 0) send.push({ statement: held.statement, withDetails: other?.details !== mine.details })
     if (other === undefined || !isAdmissible(other, now, rules)) continue
     const replacesMisdated = other.startedAt !== mine.startedAt && isFuture(mine, now, rules)
@@ -71,7 +76,7 @@ export function deltaOf(
   return { send, want }
 }
 
-/** What can be answered to someone who asks for these. */
+/** Returns those of the requested statements that the store has. Details that the requester already has are omitted. */
 export function statementsFor(store: Store, wanted: Iterable<WantedStatement>): OutgoingStatement[] {
   const parcels: OutgoingStatement[] = []
   for (const { key, details } of wanted) {

@@ -2,26 +2,29 @@ import { deriveId, toBytes, uniqueId } from '@mosaik/core'
 import type { UniqueId } from '@mosaik/core'
 import { MemoCache } from '../memo-cache.ts'
 
-/** Keys are spread over this many buckets by their first byte. */
+/** Number of buckets. The first byte of a peer's key selects its bucket. */
 export const BUCKETS = 256
-/** Bytes of one bucket's hash. */
+/** Size of one bucket's hash, in bytes. */
 export const BUCKET_HASH_BYTES = 8
 const ROOT_DOMAIN = uniqueId('mosaik/discovery/catalog/1')
 const BUCKET_DOMAIN = uniqueId('mosaik/discovery/bucket/1')
 const hashes = new MemoCache<Uint8Array>(1024)
 
 /**
- * What a catalog holds, in two sizes: one root hash (equal catalogs need no more), and a hash per bucket that says
- * where two catalogs differ. Hashes are made when asked for, and only for buckets that changed.
+ * A two-level hash of a catalog. The root hash shows whether two catalogs are equal, and the bucket hashes show where
+ * they differ. Hashes are computed on demand, and only for buckets that have changed.
  */
 export interface CatalogDigest {
-  /** The statement `id` now stands under `key`. */
+  /** Records `id` as the current statement of the peer with this key. */
   set(key: string, id: UniqueId): void
   delete(key: string): void
-  /** `BUCKETS` hashes of `BUCKET_HASH_BYTES` each; zeros for an empty bucket. Not to be changed. */
+  /**
+   * Returns `BUCKETS` hashes of `BUCKET_HASH_BYTES` each, with zeros for an empty bucket. The caller must not modify
+   * them.
+   */
   hashes(): Uint8Array
   root(): UniqueId
-  /** Keys in a bucket. */
+  /** Returns the peer keys in a bucket. */
   keysIn(bucket: number): Iterable<string>
 }
 
@@ -78,7 +81,7 @@ export function bucketOf(key: string): number {
   return Number.parseInt(key.slice(0, 2), 16)
 }
 
-/** The buckets in which two lists of hashes differ. */
+/** Returns the buckets in which two lists of hashes differ. */
 export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
   const differing: number[] = []
   for (let bucket = 0; bucket < BUCKETS; bucket++) {
@@ -92,7 +95,7 @@ export function differingBuckets(a: Uint8Array, b: Uint8Array): number[] {
   return differing
 }
 
-/** The first bytes of the hash of all statement ids, in ascending order of their keys. */
+/** Returns the first bytes of the hash of a bucket's statement ids, taken in ascending order of their peer keys. */
 function hashBucket(bucket: ReadonlyMap<string, UniqueId>): Uint8Array {
   if (bucket.size === 0) return new Uint8Array(BUCKET_HASH_BYTES)
   const keys = [...bucket.keys()].sort()

@@ -4,23 +4,26 @@ import { compareStatementVersions, type Head, keyOf } from '../catalog/statement
 const MAX_WANTS = 4096
 const MAX_SOURCES = 3
 const MAX_ATTEMPTS = 5
-/** Pause after an attempt that did not bring it, ms; doubles. Whoever handed it over is often still fetching it, too. */
+/**
+ * Pause after the first failed attempt, ms; it doubles each time. The peer that forwarded an announcement is often
+ * still fetching the details itself.
+ */
 const FIRST_PAUSE = 60
 
 interface Want {
   /** The latest head that was announced. */
   head: Head
-  /** Whom to ask, in turn. */
+  /** The peers to ask, in rotation. */
   readonly sources: PeerId[]
   attempts: number
-  /** Monotonic time before which it is not asked for again. */
+  /** Monotonic time of the next attempt. */
   due: number
 }
 
 /**
- * Announced statements whose details are still to be fetched, by their peers' keys. Each is asked for in turn at those
- * who handed the announcement over and at its author; one fetch per source at a time, a few at once. What did not come
- * after some attempts comes with the next comparison of catalogs.
+ * Announced statements whose details have yet to be fetched, by peer key. Attempts rotate between the peers that
+ * forwarded the announcement and its author. Each source gets one fetch at a time, and a few fetches run concurrently.
+ * After `MAX_ATTEMPTS` a statement is left to the next catalog sync.
  */
 export class FetchQueue {
   readonly #wants = new Map<string, Want>()
@@ -33,7 +36,7 @@ export class FetchQueue {
     this.#batch = batch
   }
 
-  /** A verified head whose details are missing here, which these peers may have. False: too many are waiting. */
+  /** Queues a verified head whose details `sources` may have. Returns false if the queue is full. */
   add(head: Head, sources: readonly PeerId[], now: number): boolean {
     const key = keyOf(head.peerId)
     const want = this.#wants.get(key)
@@ -47,7 +50,7 @@ export class FetchQueue {
     return true
   }
 
-  /** The next fetch to make now: from whom, and whose statements. */
+  /** Starts the next fetch that is due, and returns the peer to ask and the peer keys to request. */
   take(now: number): { readonly source: PeerId; readonly keys: readonly string[] } | undefined {
     if (this.#busy.size >= this.#concurrency) return undefined
     const inFlight = this.#inFlight()
@@ -65,7 +68,10 @@ export class FetchQueue {
     return { source, keys }
   }
 
-  /** That fetch has ended; what it did not bring is asked for again later, or given up. Answers how many were given up. */
+  /**
+   * Ends the fetch from `source`. Statements that are still missing are retried later or abandoned. Returns the number
+   * abandoned.
+   */
   settle(source: PeerId, now: number): number {
     let givenUp = 0
     for (const key of this.#busy.get(source) ?? []) {
@@ -79,7 +85,7 @@ export class FetchQueue {
     return givenUp
   }
 
-  /** A statement has been taken, from wherever it came. */
+  /** Removes a request that a newly stored statement satisfies, wherever that statement came from. */
   arrived(head: Head): void {
     if (this.#wants.size === 0) return
     const key = keyOf(head.peerId)
@@ -87,7 +93,7 @@ export class FetchQueue {
     if (want !== undefined && compareStatementVersions(head, want.head) >= 0) this.#wants.delete(key)
   }
 
-  /** When something that waits for a later attempt is due; undefined when nothing does. */
+  /** Returns the time of the next attempt, or undefined if no request is waiting. */
   nextDue(): number | undefined {
     const inFlight = this.#inFlight()
     let next: number | undefined
