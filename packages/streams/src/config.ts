@@ -15,7 +15,9 @@ import type {
 import { resolveWhere, type EncodedCriteria } from './wire/criteria.ts'
 import { MAX_CREDIT_ITEMS } from './wire/protocol.ts'
 
-/** Whom an end accepts at the other end: every rule and every validator. */
+/**
+ * The requirements that a producer or consumer places on its peers. A peer must satisfy every rule and every validator.
+ */
 export interface PeerRules {
   readonly require: readonly ((peer: PeerView) => boolean)[]
   readonly tickets: readonly TicketValidator[]
@@ -39,7 +41,7 @@ export interface ConsumerSettings {
   retry(prng: Prng): RetrySchedule
 }
 
-/** What a definition carries beside its name. */
+/** The codec and defaults of a stream definition. */
 export interface StreamDefinitionParts {
   readonly codec: Codec<unknown>
   readonly defaults: StreamDefaults<unknown>
@@ -47,7 +49,7 @@ export interface StreamDefinitionParts {
 
 export function resolveDefinition<T>(type: Datum<T> | undefined, defaults: StreamDefaults<T>): StreamDefinitionParts {
   const parts: StreamDefinitionParts = { codec: datumCodec(type) as Codec<unknown>, defaults: defaults as StreamDefaults<unknown> }
-  // What cannot hold for any call is refused where it was written.
+  // Validate the defaults now, so that an invalid one throws in `defineStream` and not at first use.
   producerSettings(parts.defaults, {})
   consumerSettings(parts.defaults, {}, {})
   return parts
@@ -106,7 +108,7 @@ export function resolveCondition(name: string, condition: PeerCondition | undefi
   }
 }
 
-/** Of every option the last one that was given. */
+/** Merges layers of options. For each option, the last defined value wins. */
 function layered<O extends object>(...layers: readonly Loose<O>[]): O {
   const given = layers.flatMap((layer) => Object.entries(layer).filter(([, value]) => value !== undefined))
   return Object.fromEntries(given) as O
@@ -115,7 +117,7 @@ type Loose<O> = { readonly [K in keyof O]?: O[K] | undefined }
 
 type RuleOptions = { readonly require?: (peer: PeerView) => boolean; readonly requireTicket?: Validators }
 
-/** They add up: every rule of the definition and of the call holds. */
+/** Collects the rules of the definition and of the call. A peer must satisfy all of them. */
 function rules(...sources: readonly RuleOptions[]): PeerRules {
   for (const source of sources) check.guard(source, 'requireTicket')
   return {

@@ -4,17 +4,25 @@ import { resolveDefinition } from './config.ts'
 import type { StreamDefinitionParts } from './config.ts'
 import type { StreamDef, StreamDefaults } from './types.ts'
 
-/** Shared by all copies of this package in a process. */
+/**
+ * Key under which a definition stores its parts. It is a registered symbol, so all copies of this package in a process
+ * share it.
+ */
 const PARTS: unique symbol = Symbol.for('mosaik.stream') as never
 
 /**
- * Names a stream and gives its type. The same name is the same stream everywhere, so state it once and import it on both sides.
+ * Defines a stream by its name and type. The name identifies the stream on all nodes, so define it once and import it
+ * on both sides.
  *
- * `type` is a Standard Schema (zod, valibot, arktype …), checked on both sides, or a codec of one's own; without it data
- * are CBOR, unchecked. `defaults` travel with the definition: keys beside the sections hold for both sides, a section for
- * the side that has the option. `require` and `requireTicket` of definition and call add up; of everything else the call's wins.
+ * `type` is a Standard Schema (zod, valibot, arktype …), which is checked on both sides, or a custom codec. Without it,
+ * data are encoded as CBOR and not checked.
  *
- * The id is `uniqueId(name)`, with a version `deriveId(uniqueId(name), 'v' + version)`. Throws `ERR_INVALID_OPTION`.
+ * Top-level options in `defaults` apply to both sides, and its `producer` and `consumer` sections to one side. The
+ * `require` and `requireTicket` of the definition and of the call both apply; for other options, the call overrides the
+ * definition.
+ *
+ * The id is `uniqueId(name)` or, with a version, `deriveId(uniqueId(name), 'v' + version)`. Throws
+ * `ERR_INVALID_OPTION`.
  */
 export function defineStream<T, Input = never>(
   name: string,
@@ -30,7 +38,7 @@ export function defineStream<T, Input = never>(
   return Object.freeze(definition)
 }
 
-/** What `defineStream` was given. Throws `ERR_INVALID_OPTION` for anything else. */
+/** Returns the codec and defaults of a definition. Throws `ERR_INVALID_OPTION` unless `defineStream` created it. */
 export function streamPartsOf(definition: StreamDef<unknown>): StreamDefinitionParts {
   const parts = (definition as { [PARTS]?: StreamDefinitionParts } | null | undefined)?.[PARTS]
   if (parts === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'not a stream definition; create one with defineStream(name)')

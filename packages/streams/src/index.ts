@@ -1,6 +1,7 @@
 /**
- * Typed streams from producers to consumers that find each other. A producer offers a stream by name; every consumer of
- * that name in the network subscribes to it, as rules and tickets of both sides allow, and to every other producer of it.
+ * Typed streams between producers and consumers that find each other through discovery. A producer offers a stream by
+ * name. Each consumer of that name subscribes to all its producers in the network, as far as the rules and tickets of
+ * both sides allow.
  *
  * ```ts
  * import { createStreams, defineStream } from '@mosaik/streams'

@@ -18,8 +18,8 @@ import type { Subscribe } from './wire/messages.ts'
 import { STREAMS_PROTOCOL } from './wire/protocol.ts'
 
 /**
- * The streams of a node, on top of its discovery. Serves the streams protocol from now on until it is closed, or
- * discovery is. Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` when the node has streams already.
+ * Creates a node's streams on top of its discovery, and serves the streams protocol until either is closed. Throws
+ * `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has streams.
  */
 export function createStreams(discovery: Discovery, options: StreamsOptions = {}): Streams {
   return new NodeStreams(discovery, options)
@@ -30,7 +30,7 @@ class NodeStreams implements Streams, PeerFollower {
   readonly #backoff: BackoffOptions
   readonly #producers = new Map<StreamId, StreamProducer>()
   readonly #consumers = new Set<StreamConsumer>()
-  /** Producers that are on their way out: no longer offered, still delivering. */
+  /** Producers that are closing: they are no longer advertised, but still deliver queued items. */
   readonly #leaving = new Map<StreamProducer, Promise<void>>()
   readonly #acceptor: SubscriptionAcceptor
   readonly #subscriptions: SubscriptionPool
@@ -49,7 +49,7 @@ class NodeStreams implements Streams, PeerFollower {
     this.#roster.follow(this.#following.signal).catch((error: unknown) => {
       if (!this.#closing.hasBegun && !MosaikError.is(error, 'ERR_CLOSED'))
         this.#context.logger.error('following the catalog failed: %o', error)
-      void this.close() // without discovery there is nobody to stream with
+      void this.close() // streams cannot work without discovery
     })
   }
 
@@ -94,7 +94,7 @@ class NodeStreams implements Streams, PeerFollower {
     if (this.#context.discovery.isHidden === true)
       throw new MosaikError(
         'ERR_INVALID_OPTION',
-        'this node is hidden, and producers serve nobody unknown; start it without discovery.hidden',
+        'this node is hidden, and producers serve only nodes in their catalog; start it without discovery.hidden',
       )
     const parts = streamPartsOf(definition)
     const settings = consumerSettings(parts.defaults, options as ConsumerOptions<unknown>, this.#backoff)
@@ -132,7 +132,7 @@ class NodeStreams implements Streams, PeerFollower {
     for (const consumer of this.#consumers) consumer.onEntry(peerId, entry)
   }
 
-  /** Whoever has refused this node may decide otherwise now. */
+  /** Retries refused subscriptions when this node's entry changes, since the producers may now accept it. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     this.onEntry(entry.peerId, entry)
     if (!sameContent(before, entry)) for (const consumer of this.#consumers) consumer.onOwnEntryChanged()
@@ -147,7 +147,10 @@ class NodeStreams implements Streams, PeerFollower {
     for (const consumer of this.#consumers) consumer.onConnected(peerId)
   }
 
-  /** The producer that keeps what is to be resumed, also one on its way out; otherwise the one that offers the stream. */
+  /**
+   * Returns the producer for a request: a closing one if it holds the subscription to resume, otherwise the stream's
+   * current one.
+   */
   #producerOf({ stream, resume }: Subscribe): StreamProducer | undefined {
     if (resume !== undefined) for (const producer of this.#leaving.keys()) if (producer.keeps(resume.id)) return producer
     return this.#producers.get(stream)
@@ -155,13 +158,13 @@ class NodeStreams implements Streams, PeerFollower {
 
   async #close(): Promise<void> {
     this.#following.abort(new MosaikError('ERR_CLOSED', 'the streams of this node are closed'))
-    // Consumers first: what this node consumes from itself need not be delivered.
+    // Close consumers first, so that local producers need not drain their queues for them.
     const consumers = [...this.#consumers].map((consumer) => consumer.close(CloseReasons.GracefulShutdown))
     for (const producer of this.#producers.values()) void producer.close()
-    // A node that closes within a timeout closes its discovery without waiting for this.
+    // A node whose close times out closes its discovery without waiting for streams. Stop draining then.
     this.#context.discovery.catalog.until(() => false).catch(() => this.#leaving.forEach((_, producer) => producer.cutOff()))
     await Promise.all([...consumers, ...this.#leaving.values()])
-    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // until now consumer nodes may come back for what was sent
+    this.#context.endpoint.unhandle(STREAMS_PROTOCOL) // last, so that consumer nodes can resume while queues drain
   }
 
   #warnUnknown(names: OptionNames, given: object): void {

@@ -3,13 +3,16 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { Countable } from '../logic/condition.ts'
 import type { ChannelDescription, ChannelInfo, PeerView } from '../types.ts'
 
-/** What a channel needs to know of its node. */
+/** The services of the node that a channel uses. */
 export interface ChannelContext {
   readonly clock: Clock
   viewOf(entry: PeerEntry): PeerView
 }
 
-/** One subscription as one end sees it: a generation that starts connecting, may connect, and terminates once. */
+/**
+ * The state and statistics of one subscription, as a producer or consumer sees it. A channel starts as `connecting`,
+ * may become `connected`, and terminates once. A later subscription gets a new channel.
+ */
 export class Channel implements Countable {
   readonly peerId: PeerId
   readonly info: ChannelDescription
@@ -19,7 +22,7 @@ export class Channel implements Countable {
   bytes = 0
   dropped = 0
   connectedAt: number | undefined
-  /** Items that wait here for the peer or from it. */
+  /** Returns the number of items queued on this node, for the peer or from it. */
   queued: () => number = () => 0
   #state: ChannelInfo['state'] = 'connecting'
   readonly #context: ChannelContext
@@ -58,12 +61,12 @@ export class Channel implements Countable {
     this.connectedAt = this.#context.clock.monotonic()
   }
 
-  /** The connection was lost, and the subscription waits for another one. */
+  /** Returns to `connecting` while the subscription waits for a lost connection to be restored. */
   suspend(): void {
     if (this.#state === 'connected') this.#state = 'connecting'
   }
 
-  /** `reason` may still be on its way; the state changes now. */
+  /** Terminates the channel at once, even if `reason` is not yet known. */
   terminate(reason: CloseReason | Promise<CloseReason>): void {
     this.#state = 'terminated'
     this.#closed.resolve(reason)

@@ -16,7 +16,7 @@ import { CONDITION_WAIT } from '../option-names.ts'
 import type { PeerCondition, When } from '../types.ts'
 
 export interface ConnectedPeersOptions {
-  /** `producer of x`, for messages. */
+  /** The owner's name in messages, as in `producer of ticks`. */
   readonly what: string
   readonly onlineWhen: Condition
   readonly clock: Clock
@@ -25,8 +25,8 @@ export interface ConnectedPeersOptions {
 }
 
 /**
- * Who is connected to an end, and what holds because of it. Nothing runs here: whoever changes a channel says so, and
- * waits are decided at that moment.
+ * Evaluates conditions such as `onlineWhen` over the peers that are connected to a producer or consumer. It runs no
+ * task: the owner calls `update` when a channel changes, and pending waits are checked then.
  */
 export class ConnectedPeers {
   readonly when: When
@@ -72,7 +72,7 @@ export class ConnectedPeers {
     return new ConditionWatch(this.#changes, this.#test(condition))
   }
 
-  /** A channel came, went, or its peer changed. */
+  /** Checks all conditions again, after a channel was added or removed or its peer's entry changed. */
   update(): void {
     const online = !this.#leaving && this.#isMet(this.#options.onlineWhen)
     if (online !== this.#online.value) this.#onlineSince = online ? this.#options.clock.monotonic() : undefined
@@ -80,16 +80,16 @@ export class ConnectedPeers {
     this.#changes.set(this.#changes.value + 1)
   }
 
-  /** Offline from now on, whatever is still connected. */
+  /** Goes offline for good, even if peers are still connected. */
   leave(): void {
     this.#leaving = true
     this.update()
   }
 
-  /** Its channels are gone, which is told first; then waits are rejected. */
+  /** Resolves the waits that going offline satisfies, then rejects the rest with `ERR_CLOSED`. */
   close(): void {
     this.leave()
-    const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed while its state was waited for`)
+    const reason = new MosaikError('ERR_CLOSED', `the ${this.#options.what} was closed while a caller waited for its state`)
     this.#online.close(reason)
     this.#changes.close(reason)
   }
@@ -119,7 +119,10 @@ export class ConnectedPeers {
   }
 }
 
-/** A condition as a watch. It keeps nothing: it looks when asked, and follows its source only while someone waits. */
+/**
+ * Presents a condition as a watch. It evaluates the condition on each read, and listens to its source only while a
+ * caller waits.
+ */
 class ConditionWatch implements Watch<boolean> {
   readonly #source: Watch<number>
   readonly #test: () => boolean

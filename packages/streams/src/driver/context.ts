@@ -10,15 +10,18 @@ import { StreamMetrics } from './metrics.ts'
 import { Redialer } from './redialer.ts'
 import { TicketRefusals } from './ticket-refusals.ts'
 
-/** What rules and tickets say of a peer: fine until then (ms since the epoch), or refused with this. */
+/**
+ * The result of checking a peer against rules and tickets: allowed until a time (ms since the epoch), or refused with a
+ * reason.
+ */
 export type AdmissionDecision =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
-/** A consumer node waits for its answer meanwhile. */
+/** Timeout of a catalog sync, ms. A consumer node may be waiting for the reply to its handshake meanwhile. */
 const SYNC_MS = 10_000
 
-/** One node's discovery as streams use it. */
+/** The state and services that all producers and consumers of one node share. */
 export class StreamsContext extends PeerContext implements ChannelContext {
   readonly metrics: StreamMetrics
   readonly ticketRefusals: TicketRefusals
@@ -39,12 +42,15 @@ export class StreamsContext extends PeerContext implements ChannelContext {
     return { ...entry, rtt: this.rttOf(entry.peerId) }
   }
 
-  /** Does this peer satisfy every rule and every validator now? A rule that throws says no. Tells of tickets that it refuses. */
+  /**
+   * Checks a peer against every rule and ticket validator. A rule that throws refuses the peer. Refused tickets are
+   * logged and counted.
+   */
   checkPeer(rules: PeerRules, entry: PeerEntry): AdmissionDecision {
     return this.#decide(rules, entry, (error) => this.ticketRefusals.report(rules, entry, error))
   }
 
-  /** The same for a question that decides nothing yet. */
+  /** Like `checkPeer`, but does not log or count refused tickets. */
   allows(rules: PeerRules, entry: PeerEntry): boolean {
     return this.#decide(rules, entry, () => {}).allowed
   }
@@ -56,7 +62,7 @@ export class StreamsContext extends PeerContext implements ChannelContext {
         try {
           if (rule(view) !== true) return refused('its entry does not satisfy `require`')
         } catch (error) {
-          this.logger.warn('a require rule threw for %s, which is refused: %o', entry.peerId, error)
+          this.logger.warn('a require rule threw for %s, so that peer is refused: %o', entry.peerId, error)
           return refused('`require` failed')
         }
       }
@@ -69,16 +75,24 @@ export class StreamsContext extends PeerContext implements ChannelContext {
     }
   }
 
-  /** Warns when something is waited for in vain; `what` says what, or undefined: nothing any more. Returns what ends that. */
+  /**
+   * Logs the warning that `what` returns if a wait lasts too long, unless it returns undefined. Returns a function that
+   * cancels the warning.
+   */
   warnIfLate(what: () => string | undefined): () => void {
     const { clock, logger } = this.endpoint
     return warnWhenLate({ clock, logger, isAlone: () => this.discovery.catalog.value.size === 0, what })
   }
 
-  /** Sees to it that the round trip has been measured (at most 1 s) and is measured again from time to time, if any rule might ask for it. */
+  /**
+   * If there is a `require` rule, measures the round-trip time to the peer (waiting at most 1 s) and starts probing it
+   * periodically.
+   */
   async measured(rules: PeerRules, peerId: PeerId): Promise<void> {
     if (rules.require.length === 0 || peerId === this.endpoint.id) return
-    await this.discovery.measureRtt(peerId).catch((error: unknown) => this.logger.debug('no round trip to %s: %o', peerId, error))
+    await this.discovery
+      .measureRtt(peerId)
+      .catch((error: unknown) => this.logger.debug('could not measure the round-trip time to %s: %o', peerId, error))
   }
 }
 

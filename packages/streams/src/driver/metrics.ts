@@ -10,9 +10,9 @@ import {
   type StreamId,
 } from '@mosaik/core'
 
-/** Series of one producer. */
+/** The metric series of one producer. */
 export interface ProducerMetrics {
-  /** It is gone, and so are its series. */
+  /** Removes the producer's series. */
   close(): void
   readonly consumers: Gauge
   readonly accepted: Counter
@@ -22,22 +22,22 @@ export interface ProducerMetrics {
   readonly dropped: Counter
 }
 
-/** Series of all consumers of one stream. */
+/** The metric series of all consumers of one stream. */
 export interface ConsumerMetrics {
-  /** It is gone; its series are when no other end of the stream is open. */
+  /** Releases the consumer's series. They are removed once no other producer or consumer of the stream is open. */
   close(): void
   readonly active: Gauge
   readonly producers: Gauge
-  /** What the application took. */
+  /** Counters of the items that the application has read. */
   readonly items: readonly Counter[]
   readonly bytes: readonly Counter[]
   readonly invalid: Counter
-  /** What arrived. */
+  /** Counters of the items that have arrived. */
   readonly allItems: readonly Counter[]
   readonly allBytes: readonly Counter[]
 }
 
-/** The names are those of the README's table. */
+/** Creates the metrics of a node's streams. */
 export class StreamMetrics {
   readonly producers: Gauge
   readonly accepted: Counter
@@ -53,7 +53,7 @@ export class StreamMetrics {
     this.rejected = metrics.counter('mosaik.streams.connections.rejected', { network })
   }
 
-  /** Peers whose tickets were refused for this reason. */
+  /** Returns the counter of peers whose tickets were refused for this reason. */
   ticketsRefused(reason: string): Counter {
     return this.#metrics.counter('mosaik.streams.tickets.refused', { network: this.#network, reason })
   }
@@ -94,8 +94,8 @@ export class StreamMetrics {
 }
 
 /**
- * Counts items and their bytes, and tells the counters when the turn is over or somebody looks: calls for each would cost
- * as much as the item.
+ * Sums items and their bytes, and updates the counters once per event-loop iteration or when the metrics are read.
+ * Updating them for each item would cost as much as handling the item.
  */
 export class BatchedCounter {
   readonly #node: Pick<Endpoint, 'clock' | 'metrics'>

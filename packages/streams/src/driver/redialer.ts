@@ -3,11 +3,12 @@ import type { Endpoint, PeerId } from '@mosaik/core'
 
 /** Pauses between attempts to reach a peer whose connection was lost, ms. */
 export const REDIAL_PAUSES = { initial: 50, factor: 2, max: 1000, jitter: 0.5 }
-/** Peers dialled at once; another one is dialled after its next pause. */
+/** Most concurrent dials. A further peer is dialled after its next pause. */
 const MAX_DIALS = 8
 
 /**
- * Dials peers whose connections were lost. They dial, too; but when this node has moved, or is behind a NAT, only it knows a way.
+ * Redials consumer nodes whose connection was lost. They redial too, but if this node has changed its address or is
+ * behind a NAT, only its own dial can succeed.
  */
 export class Redialer {
   readonly #endpoint: Endpoint
@@ -17,7 +18,7 @@ export class Redialer {
     this.#endpoint = endpoint
   }
 
-  /** Dials this peer whenever there is no connection to it, until what it returns is called. */
+  /** Dials the peer whenever there is no connection to it, until the returned function is called. */
   start(peer: PeerId): () => void {
     const { clock, connections, prng } = this.#endpoint
     const over = new AbortController()

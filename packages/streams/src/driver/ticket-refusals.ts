@@ -4,18 +4,22 @@ import type { PeerRules } from '../config.ts'
 import { sameContent } from '../logic/entry-equality.ts'
 import type { StreamMetrics } from './metrics.ts'
 
-/** Names that get a series of their own; validators are the application's, and may make up names without end. */
+/**
+ * Most reasons that get their own metric series. The application's validators could otherwise create any number of
+ * them.
+ */
 const MAX_NAMES = 64
 
-/** What was told of one peer, for as long as its entry says the same. */
+/** The refusals already reported for one peer. They are valid while the content of its entry stays the same. */
 interface Reported {
   readonly entry: PeerEntry
   readonly names: WeakMap<PeerRules, string>
 }
 
 /**
- * Makes refused tickets visible: the reason in words in the log, its name in a counter. Each is told once for each end
- * and content of the peer's entry, however often it is judged; an expiry later is told as well.
+ * Reports refused tickets: logs the message, and counts the reason in a metric. A refusal is reported once per producer
+ * or consumer and per content of the peer's entry, however often it is checked. A new reason, such as a later expiry,
+ * is reported too.
  */
 export class TicketRefusals {
   readonly #logger: Logger
@@ -37,7 +41,7 @@ export class TicketRefusals {
     this.#logger.info('tickets of %s were refused (%s): %s', entry.peerId, name, error instanceof Error ? error.message : String(error))
   }
 
-  /** The peer has left. */
+  /** Drops the state of a peer that has left. */
   forget(peerId: PeerId): void {
     this.#reported.delete(peerId)
   }
@@ -58,8 +62,9 @@ export class TicketRefusals {
 const NAME = /^[a-z][a-z0-9-]{0,39}$/
 
 /**
- * A short name for why tickets were refused, fit for a label: the `value.reason` that the validator gave its error (as
- * `jwtValidator` does: `expired`, `bad-signature` …), `missing` when the peer has no ticket of the class, else `invalid`.
+ * Returns a short reason for a refusal, suitable as a metric label. It is the `value.reason` of the validator's error
+ * (`jwtValidator` sets `expired`, `bad-signature` …), `missing` if the peer has no ticket of the class, and otherwise
+ * `invalid`.
  */
 function refusalName(error: unknown): string {
   const cause = error instanceof Error ? error.cause : undefined

@@ -3,11 +3,14 @@ import type { Producer, Received } from '../types.ts'
 
 export interface SendingStream {
   readonly stream: WritableStream<unknown>
-  /** The producer was closed: nothing more can be written. */
+  /** Puts the stream into the error state, after the producer was closed. */
   readonly fail: () => void
 }
 
-/** A producer as a Web stream. A write is a send, so it is as slow as the consumers are. `onBroken`: this stream is of no more use. */
+/**
+ * Wraps a producer in a `WritableStream`. Each write is a `send`, so the consumers set the pace. `onBroken` is called
+ * when the stream fails or is aborted.
+ */
 export function sendingStream(producer: Pick<Producer<unknown>, 'send' | 'close'>, onBroken: () => void): SendingStream {
   let controller!: WritableStreamDefaultController
   let finished = false
@@ -41,7 +44,7 @@ export function sendingStream(producer: Pick<Producer<unknown>, 'send' | 'close'
   return { stream, fail }
 }
 
-/** Where a reading stream gets its data. */
+/** The part of a consumer that `receivingStream` reads from. */
 export interface DatumSource {
   tryReceive(): Received<unknown>
   /** Resolves when there may be a datum. Rejects with `ERR_CLOSED`, or the signal's reason. */
@@ -50,11 +53,14 @@ export interface DatumSource {
 
 export interface ReceivingStream {
   readonly stream: ReadableStream<unknown>
-  /** The consumer was closed: there is nothing more to read. */
+  /** Ends the stream, after the consumer was closed. */
   readonly end: () => void
 }
 
-/** A consumer as a Web stream. It takes a datum only when its reader asks for one. `onCancelled`: this stream is of no more use. */
+/**
+ * Wraps a consumer in a `ReadableStream` that takes a datum only when its reader asks for one. `onCancelled` is called
+ * when the stream is cancelled.
+ */
 export function receivingStream(source: DatumSource, onCancelled: () => void): ReceivingStream {
   const cancelled = new AbortController()
   let controller!: ReadableStreamDefaultController<unknown>
@@ -73,7 +79,7 @@ export function receivingStream(source: DatumSource, onCancelled: () => void): R
           const received = source.tryReceive()
           if (received.ok) return controller.enqueue(received.datum)
           if (received.reason === 'closed') return end()
-          await source.ready(cancelled.signal).catch(() => {}) // closed or cancelled: both show above
+          await source.ready(cancelled.signal).catch(() => {}) // the next pass handles closing and cancelling
         }
       },
       cancel: () => {

@@ -3,11 +3,12 @@ import type { SlabAllocator } from '@mosaik/core'
 import { RingBuffer } from './ring-buffer.ts'
 
 /**
- * A subscription's items at its producer, in order: first those that were sent and are kept until the consumer node has confirmed
- * them, then those that wait to be sent. Subscriptions share an item, unless it would keep alive a block of the encoder that is mostly filled with other items.
+ * The items of one subscription at its producer, in order: first the sent items that the consumer node has not yet
+ * confirmed, then the unsent ones. Subscriptions share an item's bytes, unless that would retain an encoder buffer that
+ * mostly holds other items.
  */
 export class Backlog {
-  /** Items and their numbers. */
+  /** The items, each with its sequence number. */
   readonly #ring = new RingBuffer<Uint8Array>()
   readonly #slabs: SlabAllocator | undefined
   #keeps: boolean
@@ -15,7 +16,10 @@ export class Backlog {
   #sent = 0
   #sentBytes = 0
 
-  /** `keeps`: items stay after they were sent. `getsAll`: it receives every item of its producer, which has adopted them already. */
+  /**
+   * `keeps`: whether sent items are retained until they are confirmed. `getsAll`: whether the subscription receives
+   * every item, in which case the producer has already stored them in a slab.
+   */
   constructor(keeps: boolean, getsAll: boolean = false) {
     this.#slabs = getsAll ? undefined : createSlabAllocator()
     this.#keeps = keeps
@@ -25,60 +29,60 @@ export class Backlog {
     return this.#keeps
   }
 
-  /** All items. */
+  /** Number of items, sent and unsent. */
   get size(): number {
     return this.#ring.size
   }
 
-  /** Payloads of all items, in bytes. */
+  /** Total payload of all items, in bytes. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Items that wait to be sent. */
+  /** Number of unsent items. */
   get waiting(): number {
     return this.#ring.size - this.#sent
   }
 
-  /** Items that were sent and are kept. */
+  /** Number of items that were sent and are not yet confirmed. */
   get sent(): number {
     return this.#sent
   }
 
-  /** Payloads of these, in bytes. */
+  /** Total payload of the sent, unconfirmed items, in bytes. */
   get sentBytes(): number {
     return this.#sentBytes
   }
 
-  /** Adds an item that waits. */
+  /** Adds an unsent item. */
   push(bytes: Uint8Array, number: number): void {
     this.#ring.push(this.#slabs?.adopt(bytes) ?? bytes, number)
     this.#bytes += bytes.length
   }
 
-  /** Adds an item that was sent without waiting; nothing else may wait. */
+  /** Adds an item that was sent at once. There must be no unsent items. */
   pushSent(bytes: Uint8Array, number: number): void {
     if (!this.#keeps) return
     this.push(bytes, number)
     this.#count(bytes)
   }
 
-  /** The next item to send; there must be one. */
+  /** Returns the next unsent item, which must exist. */
   next(): Uint8Array {
     return this.#ring.at(this.#sent)
   }
 
-  /** The number of the oldest item; there must be one. */
+  /** Returns the sequence number of the oldest item, which must exist. */
   firstNumber(): number {
     return this.#ring.firstNumber()
   }
 
-  /** The number of that item. */
+  /** Returns the sequence number of the next unsent item. */
   nextNumber(): number {
     return this.#ring.numberAt(this.#sent)
   }
 
-  /** The next item, which is sent now. */
+  /** Marks the next unsent item as sent, and returns it. */
   shift(): Uint8Array {
     if (!this.#keeps) return this.#drop()
     const bytes = this.next()
@@ -86,7 +90,7 @@ export class Backlog {
     return bytes
   }
 
-  /** The consumer node has every item below this number. */
+  /** Releases the sent items below this sequence number, which the consumer node has confirmed. */
   confirm(number: number): void {
     while (this.#sent > 0 && this.#ring.firstNumber() < number) {
       this.#sentBytes -= this.#drop().length
@@ -94,13 +98,13 @@ export class Backlog {
     }
   }
 
-  /** What was sent and is not confirmed waits again. */
+  /** Marks all unconfirmed items as unsent again. */
   rewind(): void {
     this.#sent = 0
     this.#sentBytes = 0
   }
 
-  /** Lets go of what was sent, now and from now on. */
+  /** Releases all sent items, and stops retaining sent items from now on. */
   stopKeeping(): void {
     this.confirm(Number.POSITIVE_INFINITY)
     this.#keeps = false

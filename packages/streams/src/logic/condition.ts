@@ -8,13 +8,16 @@ export interface Condition {
   readonly where: ((peer: PeerView) => boolean) | undefined
 }
 
-/** What conditions look at. */
+/** The properties of a channel that conditions use. */
 export interface Countable {
   readonly connected: boolean
   readonly peer: PeerView
 }
 
-/** Is it met by these channels? A peer whose predicate throws does not count; `onThrow` hears of it. */
+/**
+ * Whether these channels satisfy the condition. A peer for which the predicate throws does not count, and the error
+ * goes to `onThrow`.
+ */
 export function isMet(condition: Condition, channels: Iterable<Countable>, onThrow: (error: unknown) => void): boolean {
   let missing = condition.minimumOf
   if (missing <= 0) return true
@@ -24,7 +27,7 @@ export function isMet(condition: Condition, channels: Iterable<Countable>, onThr
   return false
 }
 
-/** What is waited for, and how far it is. */
+/** Describes how many peers are connected and how many the condition needs, for messages. */
 export function describeProgress(condition: Condition, channels: Iterable<Countable>): string {
   let found = 0
   for (const { connected, peer } of channels) if (connected && counts(condition, peer, () => {})) found++

@@ -1,12 +1,12 @@
-/** Room, or leave to send: so many items and so many encoded bytes. */
+/** An amount of queue space or credit, in items and in encoded bytes. */
 export interface Capacity {
   readonly items: number
   readonly bytes: number
 }
 
 /**
- * What a producer may still send: granted by the consumer node and spent item by item. The same account is kept at both
- * ends; at the granting end it decides when granting more is worth a message.
+ * The credit that a producer has left. The consumer node grants it, and each item spends some. Both ends keep the same
+ * account; the consumer node uses it to decide when a new grant is worth a message.
  */
 export class CreditWindow {
   #items = 0
@@ -34,12 +34,12 @@ export class CreditWindow {
     this.#bytes -= size
   }
 
-  /** Nothing to grant while more than three quarters of this are outstanding: the producer is not held up. */
+  /** Whether the producer still has more than three quarters of `whole` as credit, so that no grant is needed yet. */
   isAmple(whole: Capacity): boolean {
     return this.#items * 4 > whole.items * 3 && this.#bytes * 4 > whole.bytes * 3
   }
 
-  /** What is missing so that `room` is granted in all; undefined for nothing. Credit given is never taken back. */
+  /** Returns the grant that raises the credit to `room`, or undefined if none is needed. Credit is never taken back. */
   missing(room: Capacity): Capacity | undefined {
     const items = Math.max(0, room.items - this.#items)
     const bytes = Math.max(0, room.bytes - this.#bytes)
@@ -47,7 +47,10 @@ export class CreditWindow {
   }
 }
 
-/** The room that counts for a producer with several readers behind one subscription: the fastest one's, or the slowest one's when it waits for everyone. */
+/**
+ * Returns the capacity of a subscription that several consumers share: the smallest of theirs if the producer waits for
+ * all, otherwise the largest.
+ */
 export function commonCapacity(rooms: readonly Capacity[], waits: boolean): Capacity {
   const pick = waits ? Math.min : Math.max
   if (rooms.length === 0) return { items: 0, bytes: 0 }

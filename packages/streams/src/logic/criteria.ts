@@ -1,25 +1,28 @@
 import { isBytes, MosaikError } from '@mosaik/core'
 
-/** Limits of what a consumer may ask a producer to evaluate for every datum. */
+/** Limits on a consumer's criteria, which the producer must evaluate for every datum. */
 export const MAX_FIELDS = 64
 export const MAX_CHOICES = 256
 export const MAX_DEPTH = 8
 export const MAX_CRITERIA_VALUES = 1024
 
-/** Does this datum match? Never throws. */
+/** Returns whether a datum matches. Never throws. */
 export type Matcher = (datum: unknown) => boolean
 type Test = (value: unknown) => boolean
 
 const OPERATORS: ReadonlySet<string> = new Set(['gt', 'gte', 'lt', 'lte', 'in'])
 
 /**
- * Compiles criteria into a function. Every named field must satisfy its rule; a field that is absent satisfies none.
- * An object made of nothing but `gt`, `gte`, `lt`, `lte`, `in` is bounds and choices, everything else is the value to
- * equal, by value. Numbers and bigints compare by what they amount to, text by UTF-16 units; other kinds have no order.
- * Throws `ERR_PROTOCOL` for what is malformed or above the limits.
+ * Compiles criteria into a matcher. Every named field must satisfy its rule, and a missing field satisfies none.
+ *
+ * A rule that has only the keys `gt`, `gte`, `lt`, `lte` and `in` gives bounds and choices. Any other rule is a value
+ * that the field must deeply equal. Numbers and bigints are compared numerically and text by UTF-16 code units; other
+ * types have no order.
+ *
+ * Throws `ERR_PROTOCOL` for criteria that are malformed or exceed the limits.
  */
 export function compileCriteria(criteria: unknown): Matcher {
-  if (!isRecord(criteria)) throw refuse('criteria are an object of fields and rules')
+  if (!isRecord(criteria)) throw refuse('they must be an object of fields and rules')
   const fields = Object.entries(criteria)
   if (fields.length > MAX_FIELDS) throw refuse(`${fields.length} fields, at most ${MAX_FIELDS} are allowed`)
   const budget = { nodes: MAX_CRITERIA_VALUES }
@@ -33,7 +36,7 @@ export function compileCriteria(criteria: unknown): Matcher {
   }
 }
 
-/** Own data and the getters of the application's classes; a getter that throws has no value. */
+/** Reads a field, which may be a getter of an application's class. A getter that throws counts as undefined. */
 function read(datum: object, field: string): unknown {
   try {
     return (datum as Record<string, unknown>)[field]
@@ -80,7 +83,7 @@ function compileBound(operator: string, bound: Ordered): Test {
   }
 }
 
-/** Equality by value, of what an application has with what came over the wire. */
+/** Compares an application's value `a` with a decoded value `b`, deeply. */
 function same(a: unknown, b: unknown): boolean {
   if (isNumeric(a) && isNumeric(b)) return sameAmount(a, b)
   if (a === b) return true
@@ -92,14 +95,17 @@ function same(a: unknown, b: unknown): boolean {
   return Object.keys(a).length === keys.length && keys.every((key) => Object.hasOwn(a, key) && same(read(a, key), b[key]))
 }
 
-/** `1` and `1n` amount to the same; so do `0` and `-0`, and NaN and NaN. */
+/** Compares numerically: `1` equals `1n`, `0` equals `-0`, and NaN equals NaN. */
 function sameAmount(a: number | bigint, b: number | bigint): boolean {
   if (typeof a === typeof b) return a === b || (Number.isNaN(a) && Number.isNaN(b))
   const [number, big] = typeof a === 'bigint' ? [b, a] : [a, b]
   return Number.isInteger(number) && BigInt(number) === big
 }
 
-/** Spends the budget of nodes and refuses what is nested too deeply, or is of no kind that can be compared. */
+/**
+ * Counts a value against the budget. Throws if the budget is used up, or if the value is nested too deeply or cannot be
+ * compared.
+ */
 function measure(value: unknown, budget: { nodes: number }, depth: number): void {
   budget.nodes -= 1
   if (budget.nodes < 0) throw refuse(`more than ${MAX_CRITERIA_VALUES} values`)

@@ -1,6 +1,8 @@
 import type { PeerEntry } from '@mosaik/discovery'
 
-/** Does this entry say the same as that one? A newer date alone is no news; a new run of the node is. */
+/**
+ * Whether two entries have the same content. A renewal does not count as a difference, but a restart of the node does.
+ */
 export function sameContent(a: PeerEntry, b: PeerEntry): boolean {
   if (a === b) return true
   return (

@@ -1,22 +1,22 @@
-/** How long a connection must have lasted for the past to be forgotten. */
+/** A connection that has lasted this long resets the backoff, ms. */
 export const STABLE_CONNECTION_MS = 5_000
 
-/** What a consumer remembers of its attempts at one producer. */
+/** The backoff state of one consumer's attempts to connect to one producer. */
 export class RetrySchedule {
   readonly #delays: () => Iterator<number>
   readonly #giveUpAfter: number
   #current: Iterator<number> | undefined
   #since = 0
 
-  /** `delays` starts a fresh series; `giveUpAfter` in ms. */
+  /** `delays` creates a new sequence of delays. `giveUpAfter` is in ms. */
   constructor(delays: () => Iterator<number>, giveUpAfter: number) {
     this.#delays = delays
     this.#giveUpAfter = giveUpAfter
   }
 
   /**
-   * An attempt failed, or a connection ended that was made at `connectedAt`. How long to wait, or undefined: give up,
-   * where `mayGiveUp`.
+   * Records a failed attempt, or the end of a connection made at `connectedAt`. Returns the delay before the next
+   * attempt, or undefined to give up, which happens only if `mayGiveUp`.
    */
   failed(now: number, connectedAt: number | undefined, mayGiveUp = true): number | undefined {
     if (connectedAt !== undefined && now - connectedAt >= STABLE_CONNECTION_MS) this.reset()
@@ -29,7 +29,7 @@ export class RetrySchedule {
     return next.done === true ? undefined : next.value
   }
 
-  /** Something changed that may change the outcome. */
+  /** Restarts the backoff, after a change that may let the next attempt succeed. */
   reset(): void {
     this.#current = undefined
   }

@@ -1,6 +1,6 @@
 /**
- * A queue of items with a number beside each, first in, first out. It grows by doubling and lets go of what it held
- * when it runs empty after having been large. No object is made per item.
+ * A FIFO queue that stores a number with each item, without allocating an object per item. It grows by doubling, and a
+ * large buffer shrinks when it becomes empty.
  */
 export class RingBuffer<T> {
   #items: (T | undefined)[] = new Array<T | undefined>(SMALLEST)
@@ -20,22 +20,22 @@ export class RingBuffer<T> {
     this.#size += 1
   }
 
-  /** The oldest item. The ring must not be empty. */
+  /** Returns the oldest item. The buffer must not be empty. */
   first(): T {
     return this.#items[this.#head] as T
   }
 
-  /** The item behind `index` older ones, which must exist. */
+  /** Returns the item at `index`, counted from the oldest. It must exist. */
   at(index: number): T {
     return this.#items[(this.#head + index) & (this.#items.length - 1)] as T
   }
 
-  /** The number beside that item. */
+  /** Returns the number stored with the item at `index`. */
   numberAt(index: number): number {
     return this.#numbers[(this.#head + index) & (this.#items.length - 1)] as number
   }
 
-  /** The number beside the oldest item. */
+  /** Returns the number stored with the oldest item. */
   firstNumber(): number {
     return this.#numbers[this.#head] as number
   }
@@ -71,5 +71,5 @@ export class RingBuffer<T> {
 }
 
 const SMALLEST = 16
-/** Rings up to this capacity are kept when they run empty: a busy queue empties all the time. */
+/** A buffer up to this capacity does not shrink when it becomes empty, which a busy queue does all the time. */
 const LARGE = 4096

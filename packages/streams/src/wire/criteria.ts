@@ -2,15 +2,15 @@ import { canonical, type CanonicalValue, decodeCanonical, MosaikError } from '@m
 import { compileCriteria, type Matcher, MAX_DEPTH } from '../logic/criteria.ts'
 import { MAX_CRITERIA_BYTES } from './protocol.ts'
 
-/** Criteria ready to be sent. Two with the same `key` ask for the same. */
+/** Criteria in their wire form. Equal criteria have the same `key`. */
 export interface EncodedCriteria {
   readonly bytes: Uint8Array
   readonly key: string
 }
 
 /**
- * Checks what the application asks for. No criteria and empty ones are the same. Throws `ERR_INVALID_OPTION`, also for a value that is
- * undefined: a condition that was meant to hold would silently match everything.
+ * Validates and encodes a consumer's `where`. Returns undefined if it is missing or empty. Throws `ERR_INVALID_OPTION`,
+ * also for an undefined value in it, which would otherwise silently match everything.
  */
 export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   if (where === undefined) return undefined
@@ -29,7 +29,10 @@ export function resolveWhere(where: unknown): EncodedCriteria | undefined {
   }
 }
 
-/** The test that a consumer asks for; undefined for everything. Throws `ERR_PROTOCOL` for criteria that are malformed or too large. */
+/**
+ * Decodes a consumer's criteria into a matcher. Returns undefined if there are none. Throws `ERR_PROTOCOL` if they are
+ * malformed or too large.
+ */
 export function readWhere(bytes: Uint8Array): Matcher | undefined {
   if (bytes.length === 0) return undefined
   if (bytes.length > MAX_CRITERIA_BYTES)
@@ -37,7 +40,7 @@ export function readWhere(bytes: Uint8Array): Matcher | undefined {
   return compileCriteria(decodeCanonical(bytes, { depth: MAX_DEPTH + 4 }))
 }
 
-/** Path of the first value in criteria that is undefined. */
+/** Returns the path of the first undefined value in the criteria. */
 function pathOfUndefined(value: unknown, path: string, depth: number = 0): string | undefined {
   if (value === undefined) return path
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || depth > MAX_DEPTH) return undefined

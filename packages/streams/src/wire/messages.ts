@@ -3,40 +3,41 @@ import type { StreamId, UniqueId } from '@mosaik/core'
 import type { Lagging } from '../types.ts'
 import { MAX_CREDIT_ITEMS, MAX_CRITERIA_BYTES, WINDOW_BYTES } from './protocol.ts'
 
-/** What a consumer node asks for; its first message. */
+/** The consumer node's first message, which requests a subscription. */
 export interface Subscribe {
-  /** Proof of the network, bound to both peers. */
+  /** Proof that the sender knows the network id, bound to both peer ids. */
   readonly proof: UniqueId
   readonly stream: StreamId
-  /** `updatedAt` of the consumer's own entry, so that the producer knows when it judges an old one. */
+  /** `updatedAt` of the consumer's own entry. It lets the producer notice that its copy of the entry is outdated. */
   readonly version: number
-  /** The first credit. */
+  /** The initial credit. */
   readonly credit: Credit
-  /** Canonical criteria; empty for everything. */
+  /** The criteria in canonical CBOR. Empty to receive all items. */
   readonly criteria: Uint8Array
-  /** The consumer node comes back to a subscription whose connection was lost. */
+  /** Present if the consumer node resumes a subscription whose connection was lost. */
   readonly resume?: Resume
 }
 
-/** A kept subscription, and how far it got. */
+/** The subscription to resume, and the position to resume from. */
 export interface Resume {
-  /** As the producer has named it. */
+  /** The id that the producer gave the subscription. */
   readonly id: UniqueId
-  /** Items that the consumer node has received on it. */
+  /** Number of items that the consumer node has received on the subscription. */
   readonly received: number
 }
 
-/** How much more a producer may send. */
+/** A grant of additional items and bytes that the producer may send. */
 export interface Credit {
   readonly items: number
   readonly bytes: number
-  /** Items that the consumer node has received. Only on a subscription that the producer keeps. */
+  /** Number of items that the consumer node has received. Present only on a resumable subscription. */
   readonly received?: number
 }
 
 /**
- * A credit of nothing, right after the start of a producer that waits: this consumer node can come back when the connection is lost.
- * The first release takes it for a credit; no consumer of that release sends it.
+ * A zero credit, which a consumer node sends right after the `start` of a `wait` producer to say that it can resume
+ * after a lost connection. Producers of the first release treat it as an ordinary credit, and consumers of that release
+ * never send it.
  */
 export const CAN_RESUME: Credit = Object.freeze({ items: 0, bytes: 0 })
 
@@ -91,7 +92,7 @@ function readSubscribe(bytes: Uint8Array): Subscribe {
   }
 }
 
-/** The producer's first message: subscribed, and what it does when the consumer lags. */
+/** Encodes the producer's first message, which accepts the subscription and gives the lagging policy. */
 export function encodeStart(lagging: Lagging): Uint8Array {
   return Uint8Array.of(Kind.Start, POLICIES.indexOf(lagging))
 }
@@ -118,13 +119,13 @@ export function encodeCredit(credit: Credit): Uint8Array {
 export function decodeCredit(bytes: Uint8Array): Credit {
   const confirms = bytes.length === CONFIRMING_CREDIT_BYTES
   if ((!confirms && bytes.length !== CREDIT_BYTES) || bytes[0] !== Kind.Credit)
-    throw protocolViolation('after its subscribe a consumer sends nothing but credit')
+    throw protocolViolation('a consumer may send only credit after its subscribe')
   const view = viewOf(bytes)
   const credit = readCredit(view, 1)
   return confirms ? { ...credit, received: readCount(view, CREDIT_BYTES) } : credit
 }
 
-/** Above what a number holds exactly, that. */
+/** Reads a u64, clamped to `Number.MAX_SAFE_INTEGER`. */
 function readCount(view: DataView, at: number): number {
   const count = view.getBigUint64(at)
   return count > Number.MAX_SAFE_INTEGER ? Number.MAX_SAFE_INTEGER : Number(count)
@@ -138,9 +139,9 @@ function readCredit(view: DataView, at: number): Credit {
 }
 
 /*
- * After the start every message is the payload of one item, bare, so that a datum costs no envelope. An empty message
- * announces that the next one is a notice: how many items were dropped here, or 0 for an item of no bytes. In its place a producer
- * that waits may name the subscription, once, after `CAN_RESUME`.
+ * After `start`, each message is the bare payload of one item, so items need no envelope. An empty message is an
+ * escape: the next message is a notice with the number of dropped items, where 0 stands for an empty item. Once, after
+ * `CAN_RESUME`, a `wait` producer may send the subscription's id in place of the notice.
  */
 export const ESCAPE: Uint8Array = new Uint8Array(0)
 const NOTICE_BYTES = 8
@@ -151,20 +152,20 @@ export function encodeNotice(dropped: number): Uint8Array {
   return bytes
 }
 
-/** How many items were dropped; 0 stands for an empty item. Throws `ERR_PROTOCOL`. */
+/** Returns the number of dropped items; 0 stands for an empty item. Throws `ERR_PROTOCOL`. */
 export function decodeNotice(bytes: Uint8Array): number {
   if (bytes.length !== NOTICE_BYTES) throw protocolViolation(`a notice of ${bytes.length} bytes`)
   const dropped = viewOf(bytes).getBigUint64(0)
-  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice of more drops than there can be')
+  if (dropped > Number.MAX_SAFE_INTEGER) throw protocolViolation('a notice with an impossible number of dropped items')
   return Number(dropped)
 }
 
-/** The id under which the producer keeps this subscription. */
+/** Encodes the id with which the subscription can be resumed. */
 export function encodeKept(id: UniqueId): Uint8Array {
   return toBytes(id)
 }
 
-/** The id, when this is no notice but names the subscription. */
+/** Returns the subscription's id if the escaped message carries one, and undefined for a notice. */
 export function decodeKept(bytes: Uint8Array): UniqueId | undefined {
   return bytes.length === ID ? idFromBytes(bytes) : undefined
 }

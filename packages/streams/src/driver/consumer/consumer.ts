@@ -38,10 +38,10 @@ export interface ConsumerParts {
 const REMEDY = "read faster, raise bufferSize, or give the producer lagging: 'wait'"
 /** Least time between two warnings about invalid items, ms. */
 const INVALID_WARNING_MS = 60_000
-/** Characters of the reason in such a warning. The reason may quote the peer's data. */
+/** Longest reason in a warning about invalid items, in characters. The reason may quote the peer's data. */
 const MAX_REASON = 500
 
-/** The consumer a user holds, and what the node's roster tells it. */
+/** Implements `Consumer`. It keeps one `Upstream` per producer, and merges their items into one queue. */
 export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   readonly id: StreamDef<unknown>['id']
   readonly when: When
@@ -62,13 +62,13 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
   #dropped = 0
   #invalid = 0
   #invalidWarnedAt = Number.NEGATIVE_INFINITY
-  /** From so many missed items on the next warning is due. */
+  /** Number of missed items at which the next warning is logged. */
   #nextWarning = 1
   readonly #faults = new Set<number>()
   #readable: ReceivingStream | undefined
-  /** Until the first producer is there. */
+  /** Cancels the warning that no producer has been found. Called when the first one connects. */
   readonly #cancelLateWarning: () => void
-  /** Why a producer has refused this consumer, the last time. */
+  /** The latest refusal by a producer, as text for the warning that no producer has been found. */
   #refusal = ''
   readonly #closing = createClosing()
 
@@ -100,7 +100,7 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.when = this.#connectedPeers.when
     this.#cancelLateWarning = context.warnIfLate(
       () =>
-        `the consumer of ${this.#name} has found no producer for 10 s${this.#refusal}; producers need the same name and version in defineStream, and another node, or includeLocal here`,
+        `the consumer of ${this.#name} has found no producer for 10 s${this.#refusal}; a producer needs the same name and version in defineStream, and must run on another node unless the consumer sets includeLocal`,
     )
   }
 
@@ -237,11 +237,11 @@ export class StreamConsumer implements Consumer<unknown>, UpstreamHost {
     this.#refusal = `, and ${peerId} has refused it (${detail ?? name})`
     const isSlow = code === StreamCloseReasons.TooSlow.code
     if ((!isSlow && code !== CloseReasons.ProtocolViolation.code) || this.#faults.has(code)) return
-    this.#faults.add(code) // the same again is only counted
+    this.#faults.add(code) // each kind of fault is logged only once
     const { logger } = this.context
     if (isSlow)
       logger.warn(
-        'the consumer of %s was cut off by %s and misses items until it is back: it reads too slowly; %s',
+        'the consumer of %s was cut off by %s and misses items until it reconnects: it reads too slowly; %s',
         this.#name,
         peerId,
         REMEDY,

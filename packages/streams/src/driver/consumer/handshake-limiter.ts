@@ -2,16 +2,21 @@ import { MosaikError } from '@mosaik/core'
 import type { Clock, PeerId } from '@mosaik/core'
 import { HANDSHAKE_TIMEOUT_MS, PENDING_HANDSHAKES } from '../../wire/protocol.ts'
 
-/** Half of what a producer's node admits, because it may still be checking subscribes that this node has abandoned. */
+/**
+ * Most concurrent handshakes with one peer. It is half of the peer's limit, because the peer may still be checking
+ * handshakes that this node has abandoned.
+ */
 const MAX_HANDSHAKES = PENDING_HANDSHAKES.perPeer / 2
 
 interface PeerHandshakes {
   running: number
-  /** Each starts one handshake. There is at most one for each subscription. */
+  /** Callbacks that each start one waiting handshake. There is at most one per subscription. */
   readonly waiting: Set<() => void>
 }
 
-/** Keeps this node's concurrent subscribes to each peer below the number at which that peer refuses them. */
+/**
+ * Keeps the number of this node's concurrent handshakes with each peer below the limit at which the peer refuses them.
+ */
 export class HandshakeLimiter {
   readonly #clock: Clock
   readonly #peers = new Map<PeerId, PeerHandshakes>()

@@ -1,21 +1,24 @@
 import { RingBuffer } from '../../logic/ring-buffer.ts'
 import type { Upstream } from './upstream.ts'
 
-/** Someone who waits for an item. */
+/** A pending read. */
 interface Waiter {
-  /** The iteration that it is a step of. */
+  /** The async iterator that made this read, if any. */
   readonly iteration?: object
-  /** There is one: take it, or leave it. */
+  /** Called when an item is available. The waiter may take it or leave it in the queue. */
   onItem(): void
   onClose(reason?: Error): void
 }
 
-/** What an iteration that is over answers. */
+/** The result that a finished iterator returns. */
 export const END: IteratorResult<unknown, undefined> = Object.freeze({ done: true, value: undefined })
 
-/** What has arrived for a consumer and its application has not taken, of all producers in the order of arrival. Bounded by the lanes. */
+/**
+ * A consumer's received items that the application has not yet read, from all producers in order of arrival. Each
+ * `Upstream` limits its own share.
+ */
 export class ItemQueue {
-  /** Values, and their encoded sizes. */
+  /** The decoded items, each with its encoded size. */
   readonly #values = new RingBuffer<unknown>()
   readonly #upstreams = new RingBuffer<Upstream>()
   readonly #waiters = new Set<Waiter>()
@@ -30,7 +33,7 @@ export class ItemQueue {
     return this.#values.size
   }
 
-  /** Whoever asks now gets an item now. */
+  /** Whether a read would get an item at once. */
   get isServable(): boolean {
     return this.#values.size > 0 && this.#waiters.size === 0
   }
@@ -46,7 +49,7 @@ export class ItemQueue {
     if (this.#waiters.size > 0) this.#serve()
   }
 
-  /** The oldest item; there must be one. */
+  /** Removes and returns the oldest item. The queue must not be empty. */
   take(): unknown {
     const bytes = this.#values.firstNumber()
     const upstream = this.#upstreams.shift()
@@ -56,7 +59,7 @@ export class ItemQueue {
     return value
   }
 
-  /** The next item, unless that is cut short; then nothing was taken. */
+  /** Resolves to the next item. If the wait is aborted, no item is removed. */
   next(signal: AbortSignal | undefined): Promise<unknown> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
@@ -64,7 +67,10 @@ export class ItemQueue {
     return this.#wait(() => this.take(), signal)
   }
 
-  /** The next item for an iteration, or the end: of the queue, or of the iteration by `leave`. A signal would cost a listener for each wait. */
+  /**
+   * Resolves to an iterator's next item, or to `END` once the queue is closed or `leave` is called. It takes no signal,
+   * which would cost a listener per wait.
+   */
   step(iteration: object): Promise<IteratorResult<unknown, undefined>> {
     if (this.#closed !== undefined) return Promise.resolve(END)
     if (this.isServable) return Promise.resolve({ done: false, value: this.take() })
@@ -73,7 +79,7 @@ export class ItemQueue {
     })
   }
 
-  /** Ends the steps of an iteration that wait, so that they swallow no item. */
+  /** Ends the pending reads of an iterator, so that they do not consume an item. */
   leave(iteration: object): void {
     for (const waiter of this.#waiters) {
       if (waiter.iteration !== iteration) continue
@@ -82,7 +88,7 @@ export class ItemQueue {
     }
   }
 
-  /** Resolves when there is an item, which stays where it is. */
+  /** Resolves when an item is available, without removing it. */
   ready(signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     if (this.#closed !== undefined) return Promise.reject(this.#closed)

@@ -2,12 +2,13 @@ import { webFaces } from '@mosaik/core'
 import type { ByteSink, ByteStream, Clock, PeerId, WebFaces } from '@mosaik/core'
 import { STREAMS_PROTOCOL } from '../../wire/protocol.ts'
 
-/** Bytes on the way at which `send` answers false. */
+/** Number of undelivered bytes at which `send` returns false. */
 const HIGH_WATER_BYTES = 256 * 1024
 
 /**
- * Both ends of a byte stream from this node to itself. Bytes arrive in a later turn, like everyone's: a producer and
- * a consumer that feed each other cannot keep the event loop to themselves.
+ * Creates both ends of an in-process byte stream from this node to itself. Bytes arrive in a later event-loop
+ * iteration, as they do from the network, so a producer and a consumer that feed each other cannot starve the event
+ * loop.
  */
 export function localPair(self: PeerId, clock: Clock): { readonly dialer: ByteStream; readonly acceptor: ByteStream } {
   const dialer = new LocalStream(self, 'outbound', clock)
@@ -25,12 +26,12 @@ class LocalStream implements ByteStream {
   readonly #clock: Clock
   readonly #web: WebFaces
   #sink: ByteSink | undefined
-  /** On the way to this end. */
+  /** Chunks that have yet to be delivered to this end. */
   #chunks: Uint8Array[] = []
   #bytes = 0
   #scheduled = false
   #paused = false
-  /** The other end has said that no more will come. */
+  /** Whether the other end has finished sending. */
   #endAnnounced = false
   #endSeen = false
   #ended = false
@@ -116,7 +117,7 @@ class LocalStream implements ByteStream {
     this.other.#drain()
   }
 
-  /** The other end has read. */
+  /** Unblocks this end's sender once the other end has read enough. */
   #drain(): void {
     if (!this.#blocked || this.#closed || this.other.#bytes > HIGH_WATER_BYTES / 2) return
     this.#blocked = false

@@ -6,21 +6,21 @@ import { HandshakeLimiter } from './handshake-limiter.ts'
 import { localPair } from './local-pair.ts'
 import { type Subscriber, Subscription } from './subscription.ts'
 
-/** The subscriptions of a node, one for each producer, stream and criteria. */
+/** A node's outgoing subscriptions. Consumers with the same producer, stream and criteria share one. */
 export class SubscriptionPool {
   readonly #context: StreamsContext
   readonly #acceptLocal: (stream: ByteStream) => void
   readonly #handshakes: HandshakeLimiter
   readonly #live = new Map<string, Subscription>()
 
-  /** `acceptLocal` takes the producer's end of a stream from this node to itself. */
+  /** `acceptLocal` receives the producer's end of a byte stream from this node to itself. */
   constructor(context: StreamsContext, acceptLocal: (stream: ByteStream) => void) {
     this.#context = context
     this.#acceptLocal = acceptLocal
     this.#handshakes = new HandshakeLimiter(context.clock)
   }
 
-  /** Joins the subscription there is, or begins one. */
+  /** Adds the subscriber to the matching subscription, and starts one if none exists. */
   join(subscriber: Subscriber, producer: PeerId, stream: StreamId, where: EncodedCriteria | undefined): Subscription {
     const key = `${producer} ${stream} ${where?.key ?? ''}`
     const live = this.#live.get(key)

@@ -20,21 +20,30 @@ import type { StreamsContext } from '../context.ts'
 import { REDIAL_PAUSES } from '../redialer.ts'
 import type { HandshakeLimiter } from './handshake-limiter.ts'
 
-/** One of the consumers behind a subscription. */
+/** One of the local consumers that share a subscription. */
 export interface Subscriber {
-  /** What its queue still takes of this producer. */
+  /** Free space in the consumer's queue for this producer's items. */
   readonly room: Capacity
-  /** The same when it is empty. */
+  /** Number of this producer's items that the consumer's queue holds at most. */
   readonly bufferSize: number
-  /** From now on it gets every item; after `onSuspended` those that it has missed first. */
+  /** Called when items start to flow. After `onSuspended`, the items held back by the producer arrive first. */
   onStart(): void
-  /** The connection was lost, and the producer keeps what comes. `onStart` or `onEnded` follows. */
+  /** Called when the connection is lost while the producer keeps the subscription. `onStart` or `onEnded` follows. */
   onSuspended(): void
-  /** An item; the bytes are valid during the call, and must not be changed. The member decides what to do when it has no room. */
+  /**
+   * Called with each item. The bytes are valid only during the call, and must not be modified. The subscriber decides
+   * what to do if it has no room.
+   */
   onItem(bytes: Uint8Array, lagging: Lagging): void
-  /** Items that the producer dropped here; under `disconnect` those since it cut this subscription off. */
+  /**
+   * Called with the number of items that the producer has dropped. Under `disconnect`, they are the items since it
+   * ended the previous subscription.
+   */
   onDropped(count: number, lagging: Lagging): void
-  /** It is over. `lost`: nobody said so. Called once, not after the member has left. */
+  /**
+   * Called once when the subscription ends, unless the subscriber has left. `lost` means that the connection failed and
+   * neither side chose to end it.
+   */
   onEnded(reason: CloseReason, lost: boolean): void
 }
 
@@ -49,45 +58,44 @@ export interface SubscriptionOptions {
   readonly onEnded: () => void
 }
 
-/** How a connection ended, or an attempt to make one. */
+/** The outcome of a connection, or of an attempt to connect. */
 interface Ending {
   readonly reason: CloseReason
-  /** Nobody said so. */
+  /** Whether the connection failed without either side choosing to end it. */
   readonly lost: boolean
 }
 
 const EMPTY: Uint8Array = new Uint8Array(0)
 
 /**
- * The consumer node's end of one subscription, shared by every consumer that asks for the same. It is one generation:
- * it starts once, ends once, and what comes late for an earlier one has nobody to reach. In between it comes back to a producer that
- * keeps it.
+ * The consumer node's end of one subscription, shared by all local consumers that request the same items. It starts
+ * once and ends once, so late messages of an earlier subscription cannot reach a new one. In between, it resumes after
+ * a lost connection if the producer has kept it.
  */
 export class Subscription {
   readonly #options: SubscriptionOptions
-  /** Replaced, never changed. */
+  /** The array is replaced on each change, so that a running loop over it is not affected. */
   #subscribers: readonly Subscriber[] = []
-  /** The room that counts when all queues are empty. */
+  /** The subscribers' combined capacity when all their queues are empty. */
   #whole: Capacity = { items: 0, bytes: 0 }
   #window = new CreditWindow()
-  /** Undefined while there is none. */
+  /** The link to the producer. Undefined while disconnected. */
   #link: Link | undefined
   readonly #opening = new AbortController()
   #lagging: Lagging | undefined
-  /** The producer has said `start` on this link. */
+  /** Whether the producer has sent `start` on the current link. */
   #started = false
-  /** By what the producer keeps this subscription, if it does. */
+  /** The id with which to resume this subscription. Undefined unless the producer keeps it after a lost connection. */
   #id: UniqueId | undefined
-  /** Items that have arrived. */
   #received = 0
-  /** Ends the pause before the next attempt to come back. */
+  /** Ends the pause before the next attempt to resume. */
   #wake: () => void = () => {}
-  /** Lets the next subscribe to this producer start. */
+  /** Releases this subscription's slot in the `HandshakeLimiter`. */
   #endHandshake: () => void = () => {}
   #over = false
-  /** The last message was empty: the next one is a notice. */
+  /** Whether the last message was empty, which makes the next one a notice. */
   #escaped = false
-  /** Somebody has taken something that has not been granted again. */
+  /** Whether a subscriber has freed space that has not yet been granted to the producer as credit. */
   #owing = false
   #granting = false
 
@@ -95,7 +103,7 @@ export class Subscription {
     this.#options = options
   }
 
-  /** Items that have arrived, in all. */
+  /** Number of items received on this subscription, over all its connections. */
   get received(): number {
     return this.#received
   }
@@ -112,7 +120,10 @@ export class Subscription {
     }
   }
 
-  /** A member that needs this no longer. The last one ends it, for the producer too. Answers the reason that holds in the end. */
+  /**
+   * Removes a subscriber. When the last one leaves, the subscription is closed at the producer too. Resolves to the
+   * final close reason.
+   */
   async leave(subscriber: Subscriber, reason: CloseReason): Promise<CloseReason> {
     this.#setSubscribers(this.#subscribers.filter((other) => other !== subscriber))
     if (this.#subscribers.length > 0 || this.#over) {
@@ -129,12 +140,15 @@ export class Subscription {
     return link.closed
   }
 
-  /** There is a connection to the producer that was not there before. */
+  /** Retries at once, because a new connection to the producer has been established. */
   reachable(): void {
     this.#wake()
   }
 
-  /** Connects, and again after a loss as long as the producer may keep it. The members that are there decide the first credit. */
+  /**
+   * Connects to the producer, and reconnects after a lost connection for as long as the producer may keep the
+   * subscription. The current subscribers determine the initial credit.
+   */
   async run(): Promise<void> {
     const { clock, prng } = this.#options.context
     let loss: Ending | undefined
@@ -157,7 +171,7 @@ export class Subscription {
     }
   }
 
-  /** One connection, from opening it to its end. */
+  /** Opens one link to the producer and runs it until it ends. */
   async #runConnection(): Promise<Ending> {
     const { context, producer, handshakes, open } = this.#options
     const { clock, metrics } = context.endpoint
@@ -168,7 +182,8 @@ export class Subscription {
         stream.abort()
         throw this.#opening.signal.reason
       }
-      // What is under way is bounded by the credit for items, so the link's own need never hold up the producer.
+      // Item credit already limits the data in flight, so the link's window is made large enough never to block the
+      // producer.
       const limits = { maxMessageBytes: MAX_DATUM_BYTES, windowBytes: WINDOW_BYTES, firstMessageMs: HANDSHAKE_TIMEOUT_MS }
       const link = createLink(stream, { clock, metrics, ...limits })
       this.#link = link
@@ -198,7 +213,10 @@ export class Subscription {
     })
   }
 
-  /** A member has taken items, or members have changed. What there is room for is granted when this turn is over. */
+  /**
+   * Schedules a grant of credit for the end of this event-loop iteration, after items were read or the subscribers
+   * changed.
+   */
   roomChanged(): void {
     this.#owing = true
     this.#considerGrant()
@@ -207,7 +225,7 @@ export class Subscription {
   #subscribe(producer: PeerId): Uint8Array {
     const { context, stream, where } = this.#options
     const { endpoint, discovery } = context
-    // Whatever the producer's policy turns out to be, nobody gets more than it has room for.
+    // The producer's lagging policy is not known yet, so grant only what the fullest queue can take.
     const credit = commonCapacity(
       this.#subscribers.map(({ room }) => room),
       true,
@@ -247,7 +265,7 @@ export class Subscription {
     this.#lagging = lagging
     this.#setSubscribers(this.#subscribers)
     const { context, producer } = this.#options
-    // Nothing is lost on the way within a node.
+    // An in-process link is never lost, so it needs no resumption.
     if (lagging === 'wait' && this.#id === undefined && producer !== context.endpoint.id) this.#link?.send(encodeCredit(CAN_RESUME))
     for (const subscriber of this.#subscribers) subscriber.onStart()
     this.roomChanged()
@@ -255,7 +273,7 @@ export class Subscription {
 
   #onKept(id: UniqueId): void {
     if (this.#lagging !== 'wait' || this.#id !== undefined)
-      throw protocolViolation('a subscription is named once, by a producer that waits')
+      throw protocolViolation('a subscription id was sent twice, or by a producer whose policy is not wait')
     this.#id = id
   }
 
@@ -301,7 +319,7 @@ export class Subscription {
   }
 }
 
-/** What an attempt that reached nobody is called. */
+/** Returns the close reason for a failed attempt to connect. */
 function failure(error: unknown): CloseReason {
   const detail = error instanceof Error ? error.message : String(error)
   if (MosaikError.is(error, 'ERR_DIFFERENT_NETWORK')) return { ...CloseReasons.DifferentNetwork, detail }

@@ -12,38 +12,45 @@ import type { StreamsContext } from '../context.ts'
 import type { Subscriber, Subscription } from './subscription.ts'
 import type { SubscriptionPool } from './subscription-pool.ts'
 
-/** The consumer that lanes lead to. */
+/** The consumer that owns an `Upstream`. */
 export interface UpstreamHost {
   readonly context: StreamsContext
   readonly stream: StreamId
   readonly settings: ConsumerSettings
   readonly subscriptions: SubscriptionPool
-  /** Rules and codecs are the application's: they may have closed it. */
+  /** Whether the consumer is closed. Rules and codecs are application code, which can close it during any call. */
   readonly isClosed: boolean
-  /** Decodes and queues an item. Throws what is wrong with it. */
+  /** Decodes and queues an item. Throws if the item is invalid. */
   deliver(bytes: Uint8Array, upstream: Upstream): void
-  /** An item could not be decoded, or does not fit the schema. */
+  /** Called when an item cannot be decoded, or does not fit the schema. */
   onInvalid(error: unknown, peerId: PeerId): void
-  /** Items of this producer were missed. */
+  /** Called when items of this producer were missed. */
   onDropped(count: number, peerId: PeerId): void
-  /** A channel ended, and not because either side was closed. */
+  /** Called when a channel has ended without this consumer having stopped it. */
   onFault(reason: CloseReason, peerId: PeerId): void
-  /** A channel was made, connected, or ended. `connected` is the difference in how many are. */
+  /**
+   * Called when a channel is created, connects or ends. `connected` is the change in the number of connected channels.
+   */
   onChannel(connected: -1 | 0 | 1): void
-  /** Nothing keeps this lane any more. */
+  /** Removes an upstream whose producer has left the catalog and whose items have all been read. */
   forget(upstream: Upstream): void
 }
 
 /**
- * - `idle`: there is no reason to subscribe, or a rule forbids it
- * - `measuring`: the round trip, before a rule is asked for the first time
- * - `joined`: behind a subscription that is connecting or connected
- * - `waiting`: for the next attempt
- * - `dormant`: given up until there is a sign of life
+ * The state of an upstream:
+ *
+ * - `idle`: the peer does not offer the stream, or a rule forbids subscribing
+ * - `measuring`: the round-trip time is being measured, before the rules are first checked
+ * - `joined`: it uses a subscription that is connecting or connected
+ * - `waiting`: it waits for the next attempt
+ * - `dormant`: it has given up until something changes (see `BackoffOptions.giveUpAfter`)
  */
 type Phase = 'idle' | 'measuring' | 'joined' | 'waiting' | 'dormant'
 
-/** One consumer's way to one producer: whether it wants it, its place behind a subscription, and what it remembers of failures. */
+/**
+ * One consumer's relation to one producer. It checks the producer against the consumer's rules, joins a subscription,
+ * and retries after failures.
+ */
 export class Upstream implements Subscriber {
   readonly peerId: PeerId
   readonly bufferSize: number
@@ -57,15 +64,18 @@ export class Upstream implements Subscriber {
   #queuedBytes = 0
   #measured = false
   #seenRtt: number | undefined
-  /** One sync after a 401, until it was connected or something changed. */
+  /** Whether a catalog sync was tried after `UnknownPeer` (401). Cleared on connecting, or when an entry changes. */
   #synced = false
-  /** The last end was not the other side's decision. */
+  /** Whether the last channel ended through a lost connection, and not by the producer's decision. */
   #lost = false
-  /** The last end was `TooSlow`. */
+  /** Whether the last channel ended with `TooSlow`. */
   #slow = false
-  /** An end since the last notice was. */
+  /** Whether any channel has ended with `TooSlow` since the last notice of dropped items. */
   #wasCutOff = false
-  /** The subscription that it left for being slow, and the items that had arrived there before the one it had no room for. */
+  /**
+   * The subscription that this consumer left for being too slow, and the number of items received on it before the
+   * first one that did not fit.
+   */
   #left: { readonly subscription: Subscription; readonly received: number } | undefined
   #cancelRetry: () => void = () => {}
   #cancelExpiry: () => void = () => {}
@@ -81,7 +91,7 @@ export class Upstream implements Subscriber {
     return { items: Math.max(0, this.bufferSize - this.#queued), bytes: Math.max(0, WINDOW_BYTES - this.#queuedBytes) }
   }
 
-  /** The producer's newest entry; undefined when it has left the catalog. */
+  /** Handles the producer's newest entry, or undefined if the producer has left the catalog. */
   update(entry: PeerEntry | undefined): void {
     const before = this.#entry
     this.#entry = entry
@@ -94,28 +104,28 @@ export class Upstream implements Subscriber {
     this.#consider(before === undefined || !sameContent(before, entry))
   }
 
-  /** The own entry says something new: who refused it may accept it. */
+  /** Retries after this node's own entry has changed, since a producer that refused this node may now accept it. */
   ownEntryChanged(): void {
     this.#consider(true)
   }
 
-  /** The round trip may be another one. */
+  /** Checks the rules again if the round-trip time to the producer has changed. */
   reviewRtt(): void {
     if (this.#host.settings.rules.require.length === 0 || this.#entry === undefined) return
     if (this.#host.context.rttOf(this.peerId) !== this.#seenRtt) this.#consider(false)
   }
 
-  /** There is a connection to the producer that was not there before. */
+  /** Retries after a lost connection, now that a new connection to the producer has been established. */
   connected(): void {
     this.#subscription?.reachable()
     if (!this.#lost) return
-    this.#retry.reset() // a refusal that follows must not wait for the long delays of the outage
+    this.#retry.reset() // a later refusal must not inherit the long delays of the outage
     if (this.#phase !== 'waiting' && this.#phase !== 'dormant') return
     this.#consider(false)
     if (this.#phase === 'waiting' || this.#phase === 'dormant') this.#connect()
   }
 
-  /** The application has taken an item of so many bytes. */
+  /** Frees the space of an item that the application has read. */
   taken(bytes: number): void {
     this.#queued -= 1
     this.#queuedBytes -= bytes
@@ -123,7 +133,10 @@ export class Upstream implements Subscriber {
     else if (this.#queued === 0) this.#drained()
   }
 
-  /** Everything was taken, and nothing more comes. A consumer given up for being slow has caught up: that is a sign of life. */
+  /**
+   * Called when all items are read and there is no subscription. A consumer that gave up for being too slow has now
+   * caught up, so it reconnects.
+   */
   #drained(): void {
     if (this.#phase === 'dormant' && this.#slow) {
       this.#retry.reset()
@@ -132,7 +145,7 @@ export class Upstream implements Subscriber {
   }
 
   onStart(): void {
-    if (this.#host.isClosed) return // by a predicate of its neighbour
+    if (this.#host.isClosed) return // another subscriber's callback may have closed the consumer
     this.#synced = false
     this.#lost = false
     this.channel?.connect()
@@ -145,7 +158,7 @@ export class Upstream implements Subscriber {
   }
 
   onItem(bytes: Uint8Array, lagging: Lagging): void {
-    if (this.#subscription === undefined) return // left while its neighbours were being served
+    if (this.#subscription === undefined) return // it left while another subscriber was handling this item
     const isFull = this.#queued >= this.bufferSize || this.#queuedBytes >= WINDOW_BYTES
     if (isFull && lagging === 'drop') return this.onDropped(1, lagging)
     if (isFull && lagging === 'disconnect') return this.#leaveTooSlow(this.#subscription)
@@ -157,18 +170,19 @@ export class Upstream implements Subscriber {
     }
   }
 
-  /** An item was decoded and is about to be queued. */
+  /** Counts a decoded item that is about to be queued. */
   count(bytes: number): void {
     this.#queued += 1
     this.#queuedBytes += bytes
     const channel = this.channel
-    if (channel === undefined) return // closed by the decoder, which is the application's
+    if (channel === undefined) return // the application's codec may have closed the consumer
     channel.datums += 1
     channel.bytes += bytes
   }
 
   onDropped(count: number, lagging: Lagging): void {
-    // Between two channels a consumer misses what it was too slow for; its neighbours on this node were not.
+    // Under `disconnect`, the notice concerns only consumers that were cut off, not others that share the new
+    // subscription.
     if (lagging === 'disconnect' && !this.#wasCutOff) return
     this.#wasCutOff = false
     if (lagging !== 'disconnect' && this.channel !== undefined) this.channel.dropped += count
@@ -180,7 +194,7 @@ export class Upstream implements Subscriber {
     this.#afterEnd(reason, reason)
   }
 
-  /** Ends what there is; nothing follows by itself. Resolves when the other side has hung up. */
+  /** Ends the channel, if any, without scheduling a retry. Resolves when the producer has closed its side. */
   async stop(reason: CloseReason): Promise<void> {
     this.#cancelRetry()
     this.#cancelExpiry()
@@ -197,12 +211,16 @@ export class Upstream implements Subscriber {
     await held
   }
 
-  /** Decides anew what to do. `news`: something may have changed the mind of whoever refused. */
+  /**
+   * Checks the producer against the rules, and connects or stops accordingly. `news` means that an entry has changed,
+   * so a refusal may no longer apply.
+   */
   #consider(news: boolean): void {
     const entry = this.#entry
     const { context, settings, stream } = this.#host
     if (entry === undefined) return
-    // While joined, what was sent still comes from whom it may come; the producer says when it is over.
+    // A closing producer withdraws the stream before its last items arrive, so stay joined until it ends the
+    // subscription.
     if (!entry.streams.has(stream) && this.#phase !== 'joined') return void this.stop(StreamCloseReasons.StreamNotFound)
     this.#seenRtt = context.rttOf(this.peerId)
     if (this.#phase === 'measuring') return
@@ -232,7 +250,7 @@ export class Upstream implements Subscriber {
     this.#cancelRetry()
     this.#phase = 'joined'
     this.#newChannel()
-    if (this.#host.isClosed) return // predicates are the application's too
+    if (this.#host.isClosed) return // the application's predicates may have closed the consumer
     const { subscriptions, stream, settings } = this.#host
     const subscription = subscriptions.join(this, this.peerId, stream, settings.where)
     if (this.#host.isClosed) void subscription.leave(this, CloseReasons.Cancelled)
@@ -249,14 +267,14 @@ export class Upstream implements Subscriber {
     this.#host.onChannel(0)
   }
 
-  /** This consumer's place behind the subscription ends, others may stay. */
+  /** Removes this consumer from the subscription because its queue is full. Other subscribers stay. */
   #leaveTooSlow(subscription: Subscription): void {
     const reason = { ...StreamCloseReasons.TooSlow, detail: 'the queue of this consumer was full' }
     this.#left = { subscription, received: subscription.received - 1 }
     this.#afterEnd(reason, subscription.leave(this, reason))
   }
 
-  /** What follows an end: one sync where that may help, another attempt later, or nothing. */
+  /** Cleans up after a channel has ended, and plans a retry if the producer still offers the stream. */
   #afterEnd(reason: CloseReason, held: CloseReason | Promise<CloseReason>): void {
     const { context } = this.#host
     const channel = this.channel
@@ -269,7 +287,7 @@ export class Upstream implements Subscriber {
     channel?.terminate(held)
     this.#host.onFault(reason, this.peerId)
     context.logger.debug('channel to %s ended: %s %s', this.peerId, reason.name, reason.detail ?? '')
-    // A connection proves nothing when nothing could pass, because the queue here was still full.
+    // A channel that delivered nothing because the local queue was still full does not count as a stable connection.
     const proven = this.#slow && channel?.datums === 0 ? undefined : channel?.connectedAt
     if (this.#entry?.streams.has(this.#host.stream) === true) this.#planNext(reason, proven)
     else this.#cancelExpiry()
@@ -279,12 +297,16 @@ export class Upstream implements Subscriber {
 
   #planNext(reason: CloseReason, connectedAt: number | undefined): void {
     const { context } = this.#host
-    // Nothing tells when a full producer has a place again.
+    // A full producer does not announce free capacity, so the consumer never gives up on it.
     const mayGiveUp = !this.#hasCaughtUp && reason.code !== StreamCloseReasons.NoCapacity.code
     const delay = this.#retry.failed(context.clock.monotonic(), connectedAt, mayGiveUp)
     if (delay === undefined) {
       this.#phase = 'dormant'
-      context.logger.info('gave up on producer %s (%s); waiting for a sign of life', this.peerId, reason.name)
+      context.logger.info(
+        'gave up on producer %s (%s); will retry when an entry changes, a lost connection returns or a full queue is read',
+        this.peerId,
+        reason.name,
+      )
       return
     }
     this.#phase = 'waiting'
@@ -294,7 +316,10 @@ export class Upstream implements Subscriber {
     this.#connectIn(delay)
   }
 
-  /** It was too slow and everything is read: the sign that such a consumer would wait for has come already. */
+  /**
+   * Whether the consumer was too slow but has since read everything. It must not give up then, since no further read
+   * would wake it.
+   */
   get #hasCaughtUp(): boolean {
     return this.#slow && this.#queued === 0
   }

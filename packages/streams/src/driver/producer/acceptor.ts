@@ -17,7 +17,7 @@ import { MAX_SUBSCRIBE_BYTES, PENDING_HANDSHAKES, StreamCloseReasons } from '../
 import type { StreamsContext } from '../context.ts'
 import { type StreamProducer, subscriptionKey } from './producer.ts'
 
-/** Thrown inside an admission to end it with a reason. */
+/** Thrown during admission to refuse the subscription with a close reason. */
 class Refusal extends Error {
   readonly reason: CloseReason
   readonly producer: StreamProducer | undefined
@@ -29,7 +29,7 @@ class Refusal extends Error {
   }
 }
 
-/** Judges who wants to subscribe, each on its own and within limits, and hands those who may to their producer. */
+/** Checks incoming subscribe requests, concurrently up to a limit, and hands the accepted ones to their producer. */
 export class SubscriptionAcceptor {
   readonly #context: StreamsContext
   readonly #producerOf: (subscribe: Subscribe) => StreamProducer | undefined
@@ -40,14 +40,14 @@ export class SubscriptionAcceptor {
     this.#producerOf = producerOf
   }
 
-  /** Takes an inbound stream. Never throws; whatever happens ends in a subscription or a close frame. */
+  /** Accepts an inbound stream. Never throws: the stream becomes a subscription, or is closed with a reason. */
   accept(stream: ByteStream): void {
     const { clock, endpoint } = this.#context
     const link = createLink(stream, { clock, maxMessageBytes: MAX_SUBSCRIBE_BYTES, metrics: endpoint.metrics })
     const leave = this.#pending.enter(link.peerId)
     if (leave === undefined) {
       this.#context.metrics.rejected.add()
-      void link.close({ ...CloseReasons.TooManyRequests, detail: 'too many subscriptions are being judged' })
+      void link.close({ ...CloseReasons.TooManyRequests, detail: 'too many subscriptions are being checked' })
       return
     }
     void this.#admit(link)
@@ -66,7 +66,7 @@ export class SubscriptionAcceptor {
     const { rules } = producer.settings
     await this.#context.measured(rules, link.peerId)
     if (this.#isOutdated(link.peerId, subscribe, rules)) await this.#context.sync(link.peerId)
-    // From here on nothing waits: what was judged is what is registered, and later changes find it there.
+    // There is no `await` below, so the entry cannot change between the check and the registration.
     if (link.ended !== undefined) return
     const entry = this.#known(link.peerId)
     const decision = this.#context.checkPeer(rules, entry)
@@ -80,14 +80,14 @@ export class SubscriptionAcceptor {
     this.#context.metrics.accepted.add()
   }
 
-  /** The caller as the catalog knows it. */
+  /** Returns the caller's entry, or refuses a caller that is not in the catalog. */
   #known(peerId: PeerId): PeerEntry {
     const entry = this.#context.entryOf(peerId)
     if (entry === undefined) throw new Refusal(CloseReasons.UnknownPeer, 'the caller is not in the catalog, not even after a sync with it')
     return entry
   }
 
-  /** The producer of that stream, when it has a place. */
+  /** Returns the producer of the requested stream, or refuses the caller if there is none or it is full. */
   #offered(link: Link, subscribe: Subscribe): StreamProducer {
     const producer = this.#producerOf(subscribe)
     if (producer === undefined) throw new Refusal(StreamCloseReasons.StreamNotFound)
@@ -97,7 +97,7 @@ export class SubscriptionAcceptor {
     throw new Refusal(CloseReasons.TooManyRequests, 'too many subscriptions of one peer to one stream', producer)
   }
 
-  /** Would the caller be refused by an entry that is older than what it has? */
+  /** Whether the rules refuse the caller's entry while the caller reports having a newer one. */
   #isOutdated(peerId: PeerId, { version }: Subscribe, rules: PeerRules): boolean {
     const entry = this.#known(peerId)
     return peerId !== this.#context.endpoint.id && entry.updatedAt < version && !this.#context.allows(rules, entry)
@@ -116,6 +116,6 @@ export class SubscriptionAcceptor {
 
 function reasonOf(error: unknown): CloseReason {
   if (error instanceof Refusal) return error.reason
-  if (MosaikError.is(error, 'ERR_CLOSED')) return CloseReasons.Cancelled // the link ended while it was being judged
+  if (MosaikError.is(error, 'ERR_CLOSED')) return CloseReasons.Cancelled // the link closed during the checks
   return { ...CloseReasons.ProtocolViolation, detail: error instanceof Error ? error.message : String(error) }
 }

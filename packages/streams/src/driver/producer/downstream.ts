@@ -23,17 +23,17 @@ import { type ProducerMetrics, BatchedCounter } from '../metrics.ts'
 import type { HasRoom } from './fanout.ts'
 import { GracePeriod } from './grace-period.ts'
 
-/** Whoever fills outlets. */
+/** The producer that owns a `Downstream`. */
 export interface DownstreamHost {
-  /** A waiting send may be taken now: there is room, or the grace is spent. */
+  /** Called when a waiting send may proceed, because the queue has room or the grace period is over. */
   onRoom(): void
-  /** Its connection was lost; it waits for its consumer node. */
+  /** Called when the connection is lost and the subscription waits to be resumed. */
   onSuspended(): void
-  /** It is over; `unsent` items were still queued. Called once. */
+  /** Called once when the subscription ends. `unsent` is the number of items that were still queued. */
   onEnded(downstream: Downstream, reason: CloseReason, unsent: number): void
 }
 
-/** Items that wait for a consumer node that is away, besides `WINDOW_BYTES`; then sends wait. */
+/** Most items queued for a suspended subscription. At this count, or at `WINDOW_BYTES`, sends wait. */
 const SUSPENDED_ITEMS = 65_536
 
 export interface DownstreamOptions {
@@ -42,7 +42,7 @@ export interface DownstreamOptions {
   readonly metrics: ProducerMetrics
   readonly link: Link
   readonly entry: PeerEntry
-  /** Which subscription of its peer this is: one of the same key takes its place. */
+  /** Identifies the peer and its criteria. A new subscription with the same key replaces this one. */
   readonly key: string
   readonly matches: Matcher | undefined
   readonly credit: Capacity
@@ -53,11 +53,11 @@ export interface DownstreamOptions {
 }
 
 /**
- * The producer's end of one subscription: a queue of encoded items that leaves as fast as the consumer gives credit
- * and the link takes it. Every matching item has a number; where numbers are missing the consumer is told how many.
+ * The producer's end of one subscription: a queue of encoded items, sent as fast as the consumer's credit and the link
+ * allow. Every matching item gets a sequence number, and the consumer is notified of the size of each gap.
  *
- * Where the producer waits for its consumers, it outlives its link: it keeps what the consumer node has not confirmed, and for
- * `KEEP_MS` after a loss the node can resume it.
+ * Under `lagging: 'wait'` the subscription outlives its link. It keeps the items that the consumer node has not
+ * confirmed, and that node can resume it for `KEEP_MS` after a lost connection.
  */
 export class Downstream implements HasRoom, Countable {
   readonly channel: Channel
@@ -66,9 +66,9 @@ export class Downstream implements HasRoom, Countable {
   /** Whether the consumer is on the producer's node. */
   readonly isLocal: boolean
   readonly grace: GracePeriod
-  /** Cancels the expiry timer of its tickets. */
+  /** Cancels the timer that checks the consumer's tickets again when they expire. */
   cancelExpiry: () => void = () => {}
-  /** The round trip that `require` has seen. */
+  /** The round-trip time with which `require` was last checked. */
   seenRtt: number | undefined
   readonly #host: DownstreamHost
   readonly #metrics: ProducerMetrics
@@ -78,15 +78,18 @@ export class Downstream implements HasRoom, Countable {
   readonly #lagging: Lagging
   readonly #bufferSize: number
   readonly #backlog: Backlog
-  /** Undefined while its consumer node is away. */
+  /** The link to the consumer node. Undefined while the subscription is suspended. */
   #link: Link | undefined
   #window = new CreditWindow()
-  /** What the consumer node can resume it by, once it has said that it can. */
+  /**
+   * The id with which the consumer node can resume the subscription. Undefined until that node has said that it can
+   * resume.
+   */
   #id: UniqueId | undefined
   #stopWaiting: () => void = () => {}
-  /** The number of the next item that matches. */
+  /** Sequence number of the next matching item. */
   #next = 0
-  /** The number of the next item that the consumer expects. */
+  /** Sequence number that the consumer expects next. */
   #expected = 0
   #linkReady = true
   #over = false
@@ -121,13 +124,16 @@ export class Downstream implements HasRoom, Countable {
     this.#pump()
   }
 
-  /** While its consumer node is away there is more: a process that was killed does not come back, and must not hold up the others. */
+  /**
+   * Whether the queue can take an item. It may grow while suspended, because a killed consumer never returns and must
+   * not block the others.
+   */
   get hasRoom(): boolean {
     const { waiting, bytes } = this.#backlog
     return waiting < this.#bufferSize || (this.#link === undefined && waiting < SUSPENDED_ITEMS && bytes < WINDOW_BYTES)
   }
 
-  /** Not while its consumer node is away: the process may have been killed, and then another consumer should get what is sent. */
+  /** False while suspended: the consumer may have been killed, so it must not count towards `onlineWhen`. */
   get connected(): boolean {
     return !this.#over && this.#link !== undefined
   }
@@ -140,7 +146,9 @@ export class Downstream implements HasRoom, Countable {
     return this.#over
   }
 
-  /** Passes an item on, at once or through the queue; its bytes must not change. False: there is no room. */
+  /**
+   * Sends an item at once or queues it. The bytes must not be modified afterwards. Returns false if there is no room.
+   */
   push(bytes: Uint8Array): boolean {
     if (this.#backlog.waiting === 0 && this.#linkReady && this.#window.allows(bytes.length)) {
       this.#backlog.pushSent(bytes, this.#next)
@@ -150,12 +158,12 @@ export class Downstream implements HasRoom, Countable {
     return true
   }
 
-  /** Its consumer node can resume it by this. */
+  /** Whether this subscription can be resumed with this id. */
   isKeptAs(id: UniqueId): boolean {
     return !this.#over && id === this.#id
   }
 
-  /** Its consumer node is back on another link. False: this is not the subscription that it means. */
+  /** Resumes the subscription on a new link. Returns false if the id or the count of received items does not match. */
   resume(link: Link, { id, received }: Resume, credit: Credit): boolean {
     const oldest = this.#backlog.size > 0 ? this.#backlog.firstNumber() : this.#next
     if (!this.isKeptAs(id) || received < oldest || received > this.#expected) return false
@@ -167,31 +175,36 @@ export class Downstream implements HasRoom, Countable {
     this.#backlog.rewind()
     this.#expected = received
     this.#window = new CreditWindow()
-    this.#logger.info('%s is back; %d items wait for it', this.channel.peerId, this.#backlog.waiting)
+    this.#logger.info('%s has resumed its subscription; %d items are queued for it', this.channel.peerId, this.#backlog.waiting)
     this.#attach(link, credit)
     this.#pump()
     return true
   }
 
-  /** Ends it if its consumer node is away. */
   endIfSuspended(reason: CloseReason): void {
     if (this.#link === undefined) this.#end(reason)
   }
 
-  /** A matching item that this consumer does not get. It will be told. */
+  /** Skips a matching item. The consumer is later notified of the gap. */
   miss(): void {
     this.#next += 1
     this.channel.dropped += 1
     this.#metrics.dropped.add()
   }
 
-  /** Resolves when nothing waits here any more, or it is over. While its consumer node is away, what is not confirmed waits, too. */
+  /**
+   * Resolves when the queue is empty or the subscription has ended. While it is suspended, unconfirmed items count as
+   * queued.
+   */
   async drained(): Promise<void> {
     if (this.#over || (this.#link === undefined ? this.#backlog.size : this.#backlog.waiting) === 0) return
     await new Promise<void>((resolve) => this.#drainWaits.push(resolve))
   }
 
-  /** Ends the subscription; what the link has been given is sent first. Resolves when the other side has hung up. */
+  /**
+   * Ends the subscription, after the items already written to the link. Resolves when the consumer node has closed its
+   * side.
+   */
   async end(reason: CloseReason, timeoutMs?: number): Promise<void> {
     const link = this.#link
     if (link === undefined) return this.#end(reason)
@@ -215,20 +228,25 @@ export class Downstream implements HasRoom, Countable {
       this.#pump()
     })
     void link.closed.then((reason) => {
-      if (link !== this.#link) return // its consumer node has resumed on another one
+      if (link !== this.#link) return // the subscription was resumed on another link
       if (this.#id !== undefined && reason.code === CloseReasons.UnexpectedClose.code) this.#wait(reason)
       else this.#end(reason)
     })
   }
 
-  /** The connection was lost: its consumer node has some time to come back, and is looked for. */
+  /** Suspends the subscription after a lost connection: keeps it for `KEEP_MS`, and redials the consumer node. */
   #wait(reason: CloseReason): void {
     if (this.#over) return
     const { channel } = this
     this.#link = undefined
     this.#linkReady = false
     channel.suspend()
-    this.#logger.info('lost %s (%s); its subscription is kept for %d s', channel.peerId, reason.detail ?? reason.name, KEEP_MS / 1000)
+    this.#logger.info(
+      'lost the connection to %s (%s); its subscription is kept for %d s',
+      channel.peerId,
+      reason.detail ?? reason.name,
+      KEEP_MS / 1000,
+    )
     const stopRedialing = this.#context.redialer.start(channel.peerId)
     const cancelEnd = this.#context.clock.after(KEEP_MS, () => this.#end(reason))
     this.#stopWaiting = () => {
@@ -238,7 +256,9 @@ export class Downstream implements HasRoom, Countable {
     this.#host.onSuspended()
   }
 
-  /** `closed`: the reason that holds in the end, where the other side has a say. */
+  /**
+   * Releases the subscription's resources. `closed` is the final close reason, which may come from the consumer node.
+   */
   #end(reason: CloseReason, closed: CloseReason | Promise<CloseReason> = reason): void {
     if (this.#over) return
     this.#over = true
@@ -260,12 +280,12 @@ export class Downstream implements HasRoom, Countable {
       this.#backlog.confirm(received)
     } else if (this.#backlog.keeps && this.#id === undefined) {
       if (items === 0 && bytes === 0) this.#keep()
-      else this.#backlog.stopKeeping() // a node of the first release
+      else this.#backlog.stopKeeping() // the consumer node runs the first release, which cannot resume
     }
     this.#grant(credit)
   }
 
-  /** The consumer node can come back. */
+  /** Makes the subscription resumable, and sends its id to the consumer node. */
   #keep(): void {
     this.#id = idFromBytes(this.#context.prng.bytes(32))
     this.#send(ESCAPE)
@@ -276,8 +296,9 @@ export class Downstream implements HasRoom, Countable {
     const { sent, sentBytes } = this.#backlog
     this.#window.grant(credit)
     const { items, bytes } = this.#window
-    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation('more credit than anyone may give')
-    // An honest node may owe one confirmation, while it does not know yet that it is to confirm.
+    if (items > MAX_CREDIT_ITEMS || bytes > WINDOW_BYTES) throw protocolViolation('the credit exceeds the limit')
+    // The factor 2 allows for one unconfirmed grant, which an honest node may send before it has received the
+    // subscription's id.
     if (items + sent > 2 * MAX_CREDIT_ITEMS || bytes + sentBytes > 2 * WINDOW_BYTES) throw protocolViolation('credit without confirmation')
   }
 
@@ -321,5 +342,5 @@ export class Downstream implements HasRoom, Countable {
   }
 }
 
-/** A newer subscription of the same peer for the same items takes the place of this one. */
+/** Close reason of a subscription that a newer one of the same peer, with the same criteria, replaces. */
 export const SUPERSEDED: CloseReason = { ...CloseReasons.Cancelled, detail: 'the peer has subscribed again' }

@@ -4,12 +4,12 @@ import { MAX_DATUM_BYTES, StreamCloseReasons } from '../../wire/protocol.ts'
 import type { Downstream } from './downstream.ts'
 import { MissedItems } from './missed-items.ts'
 
-/** A consumer that alone holds up a waiting `send` for so long is cut off under `disconnect`. */
+/** Under `disconnect`, consumers that block a waiting `send` for this long are cut off, ms. */
 export const STALL_MS = 10_000
 
-/** Sends that may wait for consumers or for room; one more is refused. */
+/** Most sends that may wait for consumers or for room. A further one is rejected. */
 export const MAX_WAITING = 65_536
-/** And their encoded bytes, unless there is only one. */
+/** Most encoded bytes in waiting sends. A single send may exceed it. */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024
 
 export interface FanoutOptions {
@@ -18,11 +18,11 @@ export interface FanoutOptions {
   readonly lagging: Lagging
   readonly clock: Clock
   readonly isOnline: () => boolean
-  /** Gets what matched nobody. Must not throw. */
+  /** Called with each datum that matched no consumer. Must not throw. */
   readonly undelivered: (datum: unknown) => void
 }
 
-/** A `send` that could not be taken yet. */
+/** A `send` that is waiting for consumers or for room. */
 interface Waiting {
   readonly datum: unknown
   readonly bytes: Uint8Array
@@ -30,13 +30,13 @@ interface Waiting {
   readonly reject: (reason: unknown) => void
 }
 
-/** What `send` returns for a datum that was taken at once. */
+/** The promise that `send` returns for a datum that was accepted at once. */
 export const TAKEN: Promise<void> = Promise.resolve()
 const OK: Sent<never> = Object.freeze({ ok: true })
 
 /**
- * From one `send` to many outlets. A datum is encoded once; then either every outlet it concerns is decided in the same
- * step, or the send waits, and those after it wait behind it.
+ * Distributes each sent datum to a producer's subscriptions. A datum is encoded once. Then it is either handed to all
+ * matching subscriptions in one step, or its send waits, and later sends queue behind it.
  */
 export class Fanout {
   datums = 0
@@ -44,9 +44,9 @@ export class Fanout {
   dropped = 0
   readonly missedItems: MissedItems = new MissedItems()
   readonly #options: FanoutOptions
-  /** Replaced, never changed: whoever goes through it is not disturbed. */
+  /** The array is replaced on each change, so that a running loop over it is not affected. */
   #downstreams: readonly Downstream[] = []
-  /** Some of them do not want everything. */
+  /** Whether any subscription has criteria. */
   #selective = false
   readonly #waiting = new Set<Waiting>()
   readonly #slabs = createSlabAllocator()
@@ -67,7 +67,10 @@ export class Fanout {
     this.#setDownstreams([...this.#downstreams, downstream])
   }
 
-  /** `missed`: items that its consumer was too slow for. It will be told when it is back, with those that it misses until then. */
+  /**
+   * Removes a subscription. If it was cut off for being slow, `missed` is its number of unsent items; the count
+   * continues, and the consumer receives it on reconnecting.
+   */
   remove(downstream: Downstream, missed?: number): void {
     if (missed !== undefined)
       this.missedItems.begin(downstream.key, { peerId: downstream.channel.peerId, matches: downstream.matches, missed })
@@ -79,7 +82,7 @@ export class Fanout {
     if (this.#closed) return Promise.reject(this.#refusal(datum))
     try {
       const bytes = this.#encode(datum)
-      // The codec is the application's: it may have closed the producer, or cut this short.
+      // The application's codec may have closed the producer or aborted the signal.
       if (this.#closed) throw this.#refusal(datum)
       signal?.throwIfAborted()
       if (this.#waiting.size === 0 && this.#options.isOnline() && this.#take(datum, bytes, true)) return TAKEN
@@ -97,7 +100,7 @@ export class Fanout {
     return this.#waiting.size === 0 && this.#take(datum, bytes, false) ? OK : { ok: false, reason: 'full', datum }
   }
 
-  /** Takes what waits, as far as it goes: something changed that sends wait for. */
+  /** Completes as many waiting sends as possible. Called when the consumers or their free space have changed. */
   settle(): void {
     if (this.#settling || this.#closed) return
     this.#settling = true
@@ -115,13 +118,13 @@ export class Fanout {
     return this.#waiting.size > 0
   }
 
-  /** What sends wait for. */
+  /** Describes what the waiting sends are blocked on, for messages. */
   describeBlocker(): string {
     const { what, isOnline } = this.#options
-    return `the ${what} ${isOnline() ? 'has consumers without room' : 'has too few consumers'}`
+    return `the ${what} ${isOnline() ? 'has consumers whose queues are full' : 'has too few consumers'}`
   }
 
-  /** Rejects what waits and takes nothing more. */
+  /** Rejects the waiting sends and all later ones. */
   close(): void {
     if (this.#closed) return
     this.#closed = true
@@ -131,7 +134,10 @@ export class Fanout {
     this.#waitingBytes = 0
   }
 
-  /** False: it has to wait. Otherwise it is in every queue where it belongs, and whoever had no room lags. */
+  /**
+   * Hands a datum to all matching subscriptions, applying the lagging policy to those without room. Returns false if
+   * the send must wait.
+   */
   #take(datum: unknown, bytes: Uint8Array, canWait: boolean): boolean {
     const downstreams = this.#downstreams
     const matching = this.#selective ? downstreams.filter((downstream) => downstream.matches?.(datum) ?? true) : downstreams
@@ -142,16 +148,19 @@ export class Fanout {
       this.#options.undelivered(datum)
       return true
     }
-    // Under `wait` every outlet keeps the item until it is confirmed, so it is adopted once for all of them.
+    // Under `wait` every subscription keeps the item until it is confirmed, so store it in a slab once for all of them.
     const item = this.#options.lagging === 'wait' ? this.#slabs.adopt(bytes) : bytes
     for (const downstream of matching) if (!downstream.push(item)) this.#lag(downstream)
-    this.missedItems.count(datum) // also for those that have just been cut off
+    this.missedItems.count(datum) // includes consumers that the loop above has just cut off
     this.datums += 1
     this.bytes += bytes.length
     return true
   }
 
-  /** Whether a send waits for consumers without room although another has room. Under `drop` any remote consumer sets the pace. */
+  /**
+   * Whether a send should wait out the grace period of a full consumer although another has room. Under `drop` it never
+   * waits if a remote consumer has room.
+   */
   #waitsInGrace(matching: readonly Downstream[]): boolean {
     let waits = false
     for (const downstream of matching) {
@@ -202,7 +211,10 @@ export class Fanout {
     if (this.#waiting.delete(waiting)) this.#waitingBytes -= waiting.bytes.length
   }
 
-  /** Runs while a send waits for room: under `disconnect`, who keeps everyone waiting does not do so for ever. */
+  /**
+   * Runs the `STALL_MS` timer while a send waits for room under `disconnect`, so that stalled consumers cannot block
+   * the producer forever.
+   */
   #watchStall(): void {
     const blocked = this.#options.lagging === 'disconnect' && this.#waiting.size > 0 && this.#options.isOnline()
     if (!blocked) return this.#stopStall()
@@ -243,14 +255,14 @@ export class Fanout {
   }
 }
 
-/** Where a datum may go. */
+/** A subscription, as far as `mayTake` needs to know it. */
 export interface HasRoom {
   readonly hasRoom: boolean
 }
 
 /**
- * May a datum be taken now, when these are the consumers it matches? Under `wait` all of them need room, otherwise one
- * is enough and the others lag. A datum that matches nobody may always be taken.
+ * Whether a datum that matches these consumers can be accepted now. Under `wait` all of them need room; otherwise one
+ * is enough, and the others lag. A datum that matches no consumer is always accepted.
  */
 export function mayTake(lagging: Lagging, matching: readonly HasRoom[]): boolean {
   const needsAll = lagging === 'wait'

@@ -1,13 +1,13 @@
 import type { Clock } from '@mosaik/core'
 
-/** Time that sends wait for one consumer while others have room, ms, in addition to two round trips. */
+/** Longest time that sends wait for one full consumer while others have room, ms. Two round-trip times are added. */
 export const GRACE_MS = 500
-/** A consumer that has received this many items or bytes gets the full time again. */
+/** A consumer gets its full grace period again after receiving this many items or bytes. */
 const RENEWAL = { datums: 1_024, bytes: 1024 * 1024 }
 
 export interface GracePeriodOptions {
   readonly clock: Clock
-  /** Live counts of what was sent to the consumer. */
+  /** Live counts of the items and bytes sent to the consumer. */
   readonly sent: { readonly datums: number; readonly bytes: number }
   /** Monotonic time before which no send waits for the consumer. */
   readonly from: number
@@ -16,8 +16,9 @@ export interface GracePeriodOptions {
 }
 
 /**
- * Limits how long sends wait for a consumer with a full queue. In a burst the nearest consumer gets room first, and the others are one round
- * trip behind without being slow. Only waiting counts, since a producer that keeps its event loop busy receives no credit.
+ * Limits how long sends wait for a consumer with a full queue. In a burst the nearest consumer gets room first, and the
+ * others are one round trip behind without being slow. Only time spent waiting counts, since a producer that keeps its
+ * event loop busy cannot receive credit.
  */
 export class GracePeriod {
   readonly #options: GracePeriodOptions
@@ -29,7 +30,7 @@ export class GracePeriod {
     this.#options = options
   }
 
-  /** Starts or continues to wait. Returns false if no time is left. */
+  /** Starts or continues the wait. Returns false if the grace period is used up. */
   wait(): boolean {
     if (this.#waiting !== undefined) return true
     const { clock, sent, from, rtt, onSpent } = this.#options
@@ -49,7 +50,7 @@ export class GracePeriod {
     return true
   }
 
-  /** The consumer has room again, or is gone. */
+  /** Stops the wait, because the consumer has room again or has left. */
   stop(): void {
     if (this.#waiting === undefined) return
     this.#waiting.cancel()

@@ -13,9 +13,9 @@ import { ConnectedPeers } from '../connected-peers.ts'
 import type { Subscribe } from '../../wire/messages.ts'
 import { MAX_SUBSCRIPTIONS_PER_PEER, StreamCloseReasons } from '../../wire/protocol.ts'
 
-/** How long a close lets queues run empty before it hangs up. */
+/** Time that `close` waits for the queues to drain, ms. */
 export const DRAIN_MS = 2_000
-/** And how long it then waits for each consumer to hang up too. */
+/** Time that `close` then waits for each consumer to close its side, ms. */
 const HANG_UP_MS = 1_500
 
 export interface ProducerParts {
@@ -23,14 +23,14 @@ export interface ProducerParts {
   readonly definition: StreamDef<unknown>
   readonly parts: StreamDefinitionParts
   readonly settings: ProducerSettings
-  /** It is no longer offered; `done` when everything was delivered. */
+  /** Called when `close` starts. `done` resolves when the remaining items have been delivered. */
   readonly onClose: (done: Promise<void>) => void
 }
 
-/** A new run of a consumer node knows nothing of what the one before had received. */
+/** Close reason of a suspended subscription whose consumer node has restarted, and so cannot resume it. */
 const RESTARTED: CloseReason = { ...CloseReasons.UnexpectedClose, detail: 'the consumer node has restarted' }
 
-/** A candidate that has passed rules and tickets. */
+/** A subscribe request that has passed the rules and ticket checks. */
 export interface Admitted {
   readonly link: Link
   readonly entry: PeerEntry
@@ -39,7 +39,7 @@ export interface Admitted {
   readonly until: number | 'never'
 }
 
-/** The producer a user holds, and what the node's acceptor and roster tell it. */
+/** Implements `Producer`. It also admits subscriptions, and checks them again when a consumer's entry changes. */
 export class StreamProducer implements Producer<unknown> {
   readonly id: StreamDef<unknown>['id']
   readonly when: When
@@ -53,9 +53,12 @@ export class StreamProducer implements Producer<unknown> {
   readonly #withdraw: () => void
   #writable: WritableStream<unknown> | undefined
   readonly #closing = createClosing()
-  /** Set while a send has waited for consumers. */
+  /**
+   * Cancels the warning that a send has waited too long for consumers. Undefined unless that warning is scheduled or
+   * was logged.
+   */
   #cancelLateWarning: (() => void) | undefined
-  /** Somebody has been told that a consumer has another definition. */
+  /** Whether the warning that a consumer has a different definition was logged. */
   #hasWarnedOfTypes = false
   #errorWritable: (() => void) | undefined
 
@@ -85,7 +88,7 @@ export class StreamProducer implements Producer<unknown> {
       channels: () => this.#fanout.downstreams,
     })
     this.when = this.#connectedPeers.when
-    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // may throw: the entry has limits
+    this.#withdraw = context.discovery.advertise({ stream: this.id, name: definition.name }) // throws if the entry is full
     context.metrics.producers.add(1)
   }
 
@@ -154,12 +157,15 @@ export class StreamProducer implements Producer<unknown> {
     for (const downstream of this.#fanout.downstreams) void downstream.end(CloseReasons.GracefulShutdown, HANG_UP_MS)
   }
 
-  /** Does it keep a subscription by this name? Also while it closes. */
+  /** Whether a subscription with this id can be resumed, which is also possible while the producer closes. */
   keeps(id: UniqueId): boolean {
     return this.#fanout.downstreams.some((downstream) => downstream.isKeptAs(id))
   }
 
-  /** Is there a place for this subscription? One that it takes over does not count. */
+  /**
+   * Checks whether there is capacity for a subscription. An existing one with the same key is not counted, since it
+   * would be replaced.
+   */
   hasCapacity(peerId: PeerId, key: string): 'yes' | 'no' | 'too many of this peer' {
     const others = this.#fanout.downstreams.filter((downstream) => downstream.key !== key)
     if (others.length >= this.settings.maxConsumers) return 'no'
@@ -169,8 +175,8 @@ export class StreamProducer implements Producer<unknown> {
   }
 
   /**
-   * Registers a subscription: it gets every datum from now on; or resumes one, which gets every datum that its consumer node has not
-   * received. False: it cannot be resumed.
+   * Adds a new subscription, which receives every datum from now on, or resumes one, which receives every datum that
+   * its consumer node lacks. Returns false if the subscription cannot be resumed.
    */
   admit({ link, entry, subscribe, matches, until }: Admitted): boolean {
     const key = subscriptionKey(entry.peerId, subscribe)
@@ -207,7 +213,7 @@ export class StreamProducer implements Producer<unknown> {
     return true
   }
 
-  /** A rule or ticket refuses a peer that asks for this subscription: one that waits for it has no more reason to. */
+  /** Ends the peer's suspended subscription, after a rule or ticket check has refused the peer's new request for it. */
   dismiss(peerId: PeerId, subscribe: Subscribe, reason: CloseReason): void {
     const key = subscriptionKey(peerId, subscribe)
     for (const downstream of this.#fanout.downstreams) if (downstream.key === key) downstream.endIfSuspended(reason)
@@ -217,7 +223,10 @@ export class StreamProducer implements Producer<unknown> {
     this.#metrics.rejected.add()
   }
 
-  /** A consumer's entry or round trip may have changed: does it still satisfy the rules? */
+  /**
+   * Checks a peer's subscriptions against the rules after its entry has changed, and ends them if it has left the
+   * catalog.
+   */
   review(peerId: PeerId, entry: PeerEntry | undefined): void {
     if (entry === undefined) this.#fanout.missedItems.forget(peerId)
     let changed = false
@@ -235,7 +244,7 @@ export class StreamProducer implements Producer<unknown> {
     if (changed) this.#changed()
   }
 
-  /** Round trips may have been measured: reviews those whose rules could see a difference. */
+  /** Checks the rules again for the consumers whose round-trip time has changed. */
   reviewRtts(): void {
     if (this.settings.rules.require.length === 0) return
     for (const downstream of this.#fanout.downstreams) {
@@ -288,10 +297,10 @@ export class StreamProducer implements Producer<unknown> {
     this.#fanout.settle()
   }
 
-  /** What keeps sends from being taken, if any waits. */
+  /** Returns the warning for a send that has waited too long, or undefined if no send is waiting. */
   #describeStall(): string | undefined {
     if (!this.#fanout.isWaiting) return undefined
-    return `${this.#fanout.describeBlocker()}, and a send has waited for 10 s; consumers need the same name and version in defineStream, and another node, or includeLocal on this one`
+    return `${this.#fanout.describeBlocker()}, and a send has waited for 10 s; a consumer needs the same name and version in defineStream, and must run on another node unless it sets includeLocal`
   }
 
   #stopLateWarning(): void {
@@ -332,7 +341,10 @@ export class StreamProducer implements Producer<unknown> {
 
 showAs(StreamProducer, ({ id, isOnline, stats, consumers }) => ({ id, isOnline, stats, consumers }))
 
-/** A peer has one subscription for each stream and criteria. */
+/**
+ * Returns the key that identifies a subscription at its producer. A peer has at most one subscription per set of
+ * criteria.
+ */
 export function subscriptionKey(peerId: PeerId, { criteria }: Subscribe): string {
   return `${peerId} ${Buffer.from(criteria).toString('base64')}`
 }
