@@ -4,9 +4,9 @@ import { everyInterface, runProgram } from '@mosaik/cli'
 import type { Output, Run } from '@mosaik/cli'
 import type { Network } from '@mosaik/node'
 import { commandLine } from './options.ts'
-import type { BootstrapOptions } from './options.ts'
+import type { BootstrapProgramOptions } from './options.ts'
 
-async function main({ options, signal, output, connect }: Run<BootstrapOptions>): Promise<void> {
+async function main({ options, signal, output, connect }: Run<BootstrapProgramOptions>): Promise<void> {
   const relays = options.relay && options.relays.length === 0
   const { network, metricsUrl } = await connect({
     listen: options.listen.length > 0 ? options.listen : everyInterface(0),
@@ -46,4 +46,4 @@ async function reportPeers({ discovery }: Network, output: Output, signal: Abort
   }
 }
 
-await runProgram<BootstrapOptions>({ ...commandLine, main })
+await runProgram<BootstrapProgramOptions>({ ...commandLine, main })

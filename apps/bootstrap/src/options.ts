@@ -2,7 +2,7 @@ import { Option, parseProgram } from '@mosaik/cli'
 import type { CommandLine, ConnectionOptions } from '@mosaik/cli'
 
 /** What the command line and the environment ask for. */
-export interface BootstrapOptions extends ConnectionOptions {
+export interface BootstrapProgramOptions extends ConnectionOptions {
   /** Serve as a circuit relay for nodes that cannot be dialled. Who is itself dialled through `relays` does not. */
   readonly relay: boolean
 }
@@ -23,6 +23,6 @@ export function parseOptions(
   argv: readonly string[],
   env: Parameters<typeof parseProgram>[2],
   configure?: Parameters<typeof parseProgram>[3],
-): BootstrapOptions {
-  return parseProgram(commandLine, argv, env, configure).options as ConnectionOptions as BootstrapOptions
+): BootstrapProgramOptions {
+  return parseProgram(commandLine, argv, env, configure).options as ConnectionOptions as BootstrapProgramOptions
 }

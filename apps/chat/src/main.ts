@@ -2,12 +2,12 @@
 /** The program: enters a room, says what is typed, shows what others say, and leaves. */
 import { type Run, runProgram } from '@mosaik/cli'
 import { type ChatOptions, commandLine } from './options.ts'
-import { enterRoom, type Room } from './room.ts'
-import { openScreen, type Screen } from './screen.ts'
+import { type ChatRoom, enterRoom } from './room.ts'
+import { type ChatScreen, openScreen } from './screen.ts'
 import { piecesOf } from './text.ts'
 import { invitation, Viewer } from './viewer.ts'
 
-const LAST_WORDS_MS = 2_000
+const FLUSH_TIMEOUT_MS = 2_000
 
 async function main({ options, signal, output, connect }: Run<ChatOptions>): Promise<void> {
   const isForPeople = !output.isJson && !options.quiet
@@ -17,18 +17,18 @@ async function main({ options, signal, output, connect }: Run<ChatOptions>): Pro
   const { network } = await connect(options.mdns ? {} : { mdns: false })
   const viewer = new Viewer(network.local.id, screen.isTerminal, print, output)
   for (const line of invitation(network.local.addresses)) print(line)
-  const room = enterRoom(network, options.room, options.name, (event) => viewer.tell(event, room.people))
+  const room = enterRoom(network, options.room, options.name, (event) => viewer.notify(event, room.people))
   try {
     const hasQuit = await Promise.race([converse(screen, room, viewer, signal), aborted(signal), room.failed])
-    const patience = hasQuit === true ? AbortSignal.any([signal, AbortSignal.timeout(LAST_WORDS_MS)]) : signal
-    await Promise.race([room.settled(), aborted(patience), room.failed])
+    const flushSignal = hasQuit === true ? AbortSignal.any([signal, AbortSignal.timeout(FLUSH_TIMEOUT_MS)]) : signal
+    await Promise.race([room.settled(), aborted(flushSignal), room.failed])
   } finally {
     await room.leave()
   }
 }
 
 /** Until `/quit` (true), or the end of the input. Who is asked to end leaves what has been read and not yet said. */
-async function converse({ lines }: Screen, room: Room, viewer: Viewer, signal: AbortSignal): Promise<boolean> {
+async function converse({ lines }: ChatScreen, room: ChatRoom, viewer: Viewer, signal: AbortSignal): Promise<boolean> {
   while (!signal.aborted) {
     const { value, done } = await lines.next()
     if (done === true) return false

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option, printable } from '@mosaik/cli'
 import type { CommandLine } from '@mosaik/cli'
-import { MAX_NAME, shortened } from './text.ts'
+import { MAX_NAME_LENGTH, shortened } from './text.ts'
 
 export interface ChatOptions {
   readonly room: string
@@ -26,7 +26,7 @@ export const commandLine: CommandLine = {
   description: 'Group chat without a server. A line that is typed is a message; /who lists who is here, /quit leaves, /help says so.',
   flags: [
     new Option('--room <room>', 'what to talk about: only who knows it takes part').argParser(text(MAX_ROOM)).makeOptionMandatory(),
-    new Option('--name <name>', 'what others call you').argParser(text(MAX_NAME)).makeOptionMandatory(),
+    new Option('--name <name>', 'what others call you').argParser(text(MAX_NAME_LENGTH)).makeOptionMandatory(),
     new Option('--no-mdns', 'do not look for others on the local network'),
   ],
   defaults: { networkId: 'mosaik-chat', zeroConfig: 'lan' },

@@ -1,6 +1,6 @@
 import type { Clock } from '@mosaik/core'
 import type { PeerId } from '@mosaik/node'
-import { KEPT_MESSAGES, type Message, type Messages } from './definitions.ts'
+import { type ChatMessage, KEPT_MESSAGES, type Messages } from './definitions.ts'
 import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
@@ -8,39 +8,39 @@ const IN_FLIGHT = 32
 const REMOVED_AT_A_TIME = 512
 
 /** What this node says, and what it does for the history of all. */
-export class Talk {
+export class MessageSender {
   readonly #messages: Messages
   readonly #author: { readonly from: PeerId; readonly name: string }
   readonly #clock: Clock
-  readonly #life: number
-  readonly #underWay = new Set<Promise<void>>()
+  readonly #incarnation: number
+  readonly #inFlight = new Set<Promise<void>>()
   #said = 0
 
   /** @param life tells this run of the peer from its others */
-  constructor(messages: Messages, author: { readonly from: PeerId; readonly name: string }, clock: Clock, life: number) {
+  constructor(messages: Messages, author: { readonly from: PeerId; readonly name: string }, clock: Clock, incarnation: number) {
     this.#messages = messages
     this.#author = author
     this.#clock = clock
-    this.#life = life
+    this.#incarnation = incarnation
   }
 
   /** Says it after what was said before. Resolves at once, or when not too much is under way any more; `failed` hears why it has not arrived. */
   async say(text: string, failed: (error: Error) => void): Promise<void> {
-    const id = `${this.#author.from}/${this.#life}/${this.#said++}`
+    const id = `${this.#author.from}/${this.#incarnation}/${this.#said++}`
     const sending = this.#messages.pushBack({ id, ...this.#author, text, at: this.#clock.now() }).then(() => {}, failed)
-    const tracked = sending.finally(() => this.#underWay.delete(tracked))
-    this.#underWay.add(tracked)
-    if (this.#underWay.size >= IN_FLIGHT) await Promise.race(this.#underWay)
+    const tracked = sending.finally(() => this.#inFlight.delete(tracked))
+    this.#inFlight.add(tracked)
+    if (this.#inFlight.size >= IN_FLIGHT) await Promise.race(this.#inFlight)
   }
 
   /** Whether it was said here, in this life. */
-  wasSaidHere({ id }: Message): boolean {
-    return id.startsWith(`${this.#author.from}/${this.#life}/`)
+  wasSaidHere({ id }: ChatMessage): boolean {
+    return id.startsWith(`${this.#author.from}/${this.#incarnation}/`)
   }
 
   /** Resolves when nothing is under way. */
   async settled(): Promise<void> {
-    await Promise.all(this.#underWay)
+    await Promise.all(this.#inFlight)
   }
 
   /** Keeps the history bounded, however fast others write. Only one member does: who leads. */

@@ -15,8 +15,8 @@ export async function stayListed(people: People, me: PeerId, name: string, clock
 }
 
 /** Takes those off the list who have gone without a word. Only one member does: who leads, and therefore hears of all. */
-export class Caretaker {
-  readonly #absences = new Absences()
+export class PresencePruner {
+  readonly #absences = new AbsenceTracker()
   readonly #people: People
   readonly #me: PeerId
   readonly #clock: Clock
@@ -46,7 +46,7 @@ export async function mayFail(write: Promise<unknown>): Promise<boolean> {
 }
 
 /** Who of the listed has not been there, and for how long. */
-export class Absences {
+export class AbsenceTracker {
   readonly #since = new Map<string, number>()
 
   /** Those who have been away for `graceMs` or more, without a break that was looked at. `now` never steps back. */

@@ -1,8 +1,8 @@
 import { sleep } from '@mosaik/core'
 import type { Network, PeerId } from '@mosaik/node'
-import { definitionsOf, isMessage, KEPT_MESSAGES, listed, type Message, type Messages, type People } from './definitions.ts'
-import { Talk } from './outbox.ts'
-import { Caretaker, mayFail, stayListed } from './presence.ts'
+import { type ChatMessage, definitionsOf, isMessage, KEPT_MESSAGES, listPeople, type Messages, type People } from './definitions.ts'
+import { MessageSender } from './outbox.ts'
+import { mayFail, PresencePruner, stayListed } from './presence.ts'
 
 const LOOK_EVERY_MS = 500
 const LEAVE_WITHIN_MS = 800
@@ -10,14 +10,14 @@ const LEAVE_WITHIN_MS = 800
 export type RoomEvent =
   | { readonly type: 'joined' | 'left'; readonly peer: PeerId; readonly name: string }
   /** `isHistory`: it was there before this node came. */
-  | { readonly type: 'message'; readonly message: Message; readonly isHistory: boolean }
+  | { readonly type: 'message'; readonly message: ChatMessage; readonly isHistory: boolean }
   /** Its text may not have arrived. */
   | { readonly type: 'undelivered'; readonly text: string; readonly error: Error }
   /** The history has been told, and this node is on the list. */
   | { readonly type: 'ready' }
 
 /** A place in a room. */
-export interface Room {
+export interface ChatRoom {
   /** Who is there now, this node too: name by peer. */
   readonly people: ReadonlyMap<PeerId, string>
   /** Says it after what was said before; waits only while too much is under way. */
@@ -31,15 +31,15 @@ export interface Room {
 }
 
 /** Enters at once; `tell` hears what happens from then on. */
-export function enterRoom(network: Network, room: string, name: string, tell: (event: RoomEvent) => void): Room {
+export function enterRoom(network: Network, room: string, name: string, notify: (event: RoomEvent) => void): ChatRoom {
   const definitions = definitionsOf(room)
   const people = network.collections.writer(definitions.people)
   const messages = network.collections.writer(definitions.messages)
   const { clock } = network.discovery.endpoint
   const me = network.local.id
-  const talk = new Talk(messages, { from: me, name }, clock, network.discovery.me.startedAt)
-  const caretaker = new Caretaker(people, me, clock)
-  const news = new News(people, messages, me, (message) => talk.wasSaidHere(message), tell)
+  const sender = new MessageSender(messages, { from: me, name }, clock, network.discovery.me.startedAt)
+  const pruner = new PresencePruner(people, me, clock)
+  const notifier = new RoomNotifier(people, messages, me, (message) => sender.wasSaidHere(message), notify)
   const left = new AbortController()
   const { signal } = left
 
@@ -53,18 +53,18 @@ export function enterRoom(network: Network, room: string, name: string, tell: (e
   const begin = async (): Promise<void> => {
     await Promise.all([messages.when.online({ signal }), people.when.online({ signal })])
     while (!people.has(me)) await people.when.updated({ signal })
-    news.begin()
+    notifier.begin()
   }
   const watch = async (changes: AsyncIterable<unknown>): Promise<void> => {
-    for await (const _ of changes) news.look()
+    for await (const _ of changes) notifier.look()
   }
   const work = [
     stayListed(people, me, name, clock, signal),
     watch(people.changes({ signal })),
     watch(messages.changes({ signal })),
-    again(() => news.look()),
-    again(() => caretaker.look(signal)),
-    again(() => talk.trim()),
+    again(() => notifier.look()),
+    again(() => pruner.look(signal)),
+    again(() => sender.trim()),
     begin(),
   ]
   const failed = new Promise<never>((_, reject) => {
@@ -84,23 +84,23 @@ export function enterRoom(network: Network, room: string, name: string, tell: (e
   }
   return {
     get people() {
-      return listed(people)
+      return listPeople(people)
     },
-    say: (text) => talk.say(text, (error) => tell({ type: 'undelivered', text, error })),
-    settled: () => talk.settled(),
+    say: (text) => sender.say(text, (error) => notify({ type: 'undelivered', text, error })),
+    settled: () => sender.settled(),
     failed,
     leave: () => (leaving ??= goodbye()),
   }
 }
 
 /** Tells each thing that happens once, whatever the collections go through. */
-class News {
+class RoomNotifier {
   readonly #people: People
   readonly #messages: Messages
   readonly #me: PeerId
-  readonly #wasSaidHere: (message: Message) => boolean
-  readonly #tell: (event: RoomEvent) => void
-  readonly #seen = new Seen(2 * KEPT_MESSAGES)
+  readonly #wasSaidHere: (message: ChatMessage) => boolean
+  readonly #notify: (event: RoomEvent) => void
+  readonly #seen = new SeenMessages(2 * KEPT_MESSAGES)
   #known: ReadonlyMap<PeerId, string> = new Map()
   #hasBegun = false
 
@@ -108,46 +108,46 @@ class News {
     people: People,
     messages: Messages,
     me: PeerId,
-    wasSaidHere: (message: Message) => boolean,
-    tell: (event: RoomEvent) => void,
+    wasSaidHere: (message: ChatMessage) => boolean,
+    notify: (event: RoomEvent) => void,
   ) {
     this.#people = people
     this.#messages = messages
     this.#me = me
     this.#wasSaidHere = wasSaidHere
-    this.#tell = tell
+    this.#notify = notify
   }
 
   begin(): void {
-    this.#tellPeople()
-    this.#tellMessages()
+    this.#notifyPeople()
+    this.#notifyMessages()
     this.#hasBegun = true
-    this.#tell({ type: 'ready' })
+    this.#notify({ type: 'ready' })
   }
 
   look(): void {
     if (!this.#hasBegun) return
     // What is read while a history is left for another is neither of them.
-    if (this.#people.isOnline && this.#people.has(this.#me)) this.#tellPeople()
-    this.#tellMessages()
+    if (this.#people.isOnline && this.#people.has(this.#me)) this.#notifyPeople()
+    this.#notifyMessages()
   }
 
-  #tellPeople(): void {
-    const [before, now] = [this.#known, listed(this.#people)]
+  #notifyPeople(): void {
+    const [before, now] = [this.#known, listPeople(this.#people)]
     this.#known = now
-    for (const [peer, name] of before) if (now.get(peer) !== name) this.#tell({ type: 'left', peer, name })
-    for (const [peer, name] of now) if (before.get(peer) !== name) this.#tell({ type: 'joined', peer, name })
+    for (const [peer, name] of before) if (now.get(peer) !== name) this.#notify({ type: 'left', peer, name })
+    for (const [peer, name] of now) if (before.get(peer) !== name) this.#notify({ type: 'joined', peer, name })
   }
 
-  #tellMessages(): void {
+  #notifyMessages(): void {
     for (const message of this.#seen.fresh(this.#messages)) {
-      this.#tell({ type: 'message', message, isHistory: !this.#hasBegun && !this.#wasSaidHere(message) })
+      this.#notify({ type: 'message', message, isHistory: !this.#hasBegun && !this.#wasSaidHere(message) })
     }
   }
 }
 
 /** Tells which messages are new, however often it is shown the same history. Remembers that, and the last `limit` messages in any case. */
-export class Seen {
+export class SeenMessages {
   readonly #ids = new Set<string>()
   readonly #limit: number
 
@@ -155,8 +155,8 @@ export class Seen {
     this.#limit = limit
   }
 
-  fresh(history: Iterable<Message>): readonly Message[] {
-    const fresh: Message[] = []
+  fresh(history: Iterable<ChatMessage>): readonly ChatMessage[] {
+    const fresh: ChatMessage[] = []
     let shown = 0
     for (const message of history) {
       if (!isMessage(message)) continue

@@ -2,7 +2,7 @@ import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:rea
 import { printable } from '@mosaik/cli'
 
 /** Where lines are typed, and others come in between. */
-export interface Screen extends Disposable {
+export interface ChatScreen extends Disposable {
   /** Ends with the input, which a terminal that is gone does too, or when the screen is closed. */
   readonly lines: Pick<AsyncIterator<string, undefined>, 'next'>
   /** Whether what is typed is seen where it is typed. */
@@ -11,13 +11,13 @@ export interface Screen extends Disposable {
   print(line: string): void
 }
 
-export type Streams = Pick<NodeJS.Process, 'stdin' | 'stdout'>
+export type Stdio = Pick<NodeJS.Process, 'stdin' | 'stdout'>
 
 /**
  * @param write prints lines where there is no terminal
  * @param isForPeople what programs read has no prompt, on a terminal either
  */
-export function openScreen(write: (line: string) => void, isForPeople: boolean, { stdin, stdout }: Streams = process): Screen {
+export function openScreen(write: (line: string) => void, isForPeople: boolean, { stdin, stdout }: Stdio = process): ChatScreen {
   const isTerminal = isForPeople && stdin.isTTY === true && stdout.isTTY === true
   const input = createInterface({ input: stdin, ...(isTerminal && { output: stdout, prompt: '> ' }), terminal: isTerminal })
   let isOpen = true

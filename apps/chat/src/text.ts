@@ -1,8 +1,8 @@
 import { printable } from '@mosaik/cli'
 
 /** In UTF-16 units. */
-export const MAX_TEXT = 2_000
-export const MAX_NAME = 40
+export const MAX_MESSAGE_LENGTH = 2_000
+export const MAX_NAME_LENGTH = 40
 
 /** The beginning of a text of somebody else: at most `limit` units. */
 export function shortened(text: string, limit: number): string {
@@ -14,8 +14,8 @@ export function shortened(text: string, limit: number): string {
 export function piecesOf(line: string): readonly string[] {
   const pieces: string[] = []
   for (let rest = line.trim().toWellFormed(); rest !== '';) {
-    const isSplit = rest.length > MAX_TEXT && /[\ud800-\udbff]/.test(rest.charAt(MAX_TEXT - 1))
-    const end = isSplit ? MAX_TEXT - 1 : MAX_TEXT
+    const isSplit = rest.length > MAX_MESSAGE_LENGTH && /[\ud800-\udbff]/.test(rest.charAt(MAX_MESSAGE_LENGTH - 1))
+    const end = isSplit ? MAX_MESSAGE_LENGTH - 1 : MAX_MESSAGE_LENGTH
     pieces.push(rest.slice(0, end))
     rest = rest.slice(end)
   }
@@ -30,5 +30,5 @@ export function labelOf(peer: string, name: string, others: Iterable<readonly [p
 }
 
 function shownName(name: string): string {
-  return printable(shortened(name, MAX_NAME))
+  return printable(shortened(name, MAX_NAME_LENGTH))
 }

@@ -1,8 +1,8 @@
 import type { Output } from '@mosaik/cli'
 import type { PeerId } from '@mosaik/node'
-import type { Message } from './definitions.ts'
+import type { ChatMessage } from './definitions.ts'
 import type { RoomEvent } from './room.ts'
-import { labelOf, MAX_TEXT, shortened } from './text.ts'
+import { labelOf, MAX_MESSAGE_LENGTH, shortened } from './text.ts'
 
 const SHOWN_OF_HISTORY = 50
 
@@ -14,7 +14,7 @@ export class Viewer {
   readonly #seesWhatItTypes: boolean
   readonly #print: (line: string) => void
   readonly #output: Output
-  #history: Message[] = []
+  #history: ChatMessage[] = []
   #isReady = false
 
   constructor(me: PeerId, seesWhatItTypes: boolean, print: (line: string) => void, output: Output) {
@@ -24,7 +24,7 @@ export class Viewer {
     this.#output = output
   }
 
-  tell(event: RoomEvent, people: People): void {
+  notify(event: RoomEvent, people: People): void {
     switch (event.type) {
       case 'joined':
       case 'left':
@@ -37,7 +37,9 @@ export class Viewer {
         return this.#message(event.message, event.isHistory, people)
       case 'undelivered':
         this.#output.event('undelivered', { text: event.text, message: event.error.message })
-        return this.#print(`! not delivered: ${shortened(event.text, MAX_TEXT)} (${shortened(event.error.message, MAX_TEXT)})`)
+        return this.#print(
+          `! not delivered: ${shortened(event.text, MAX_MESSAGE_LENGTH)} (${shortened(event.error.message, MAX_MESSAGE_LENGTH)})`,
+        )
       case 'ready':
         this.#isReady = true
         this.#output.event('ready')
@@ -54,7 +56,7 @@ export class Viewer {
     this.#print('* /who lists who is here, /quit leaves; any other line is a message')
   }
 
-  #message(message: Message, isHistory: boolean, people: People): void {
+  #message(message: ChatMessage, isHistory: boolean, people: People): void {
     const { id, from, name, text, at } = message
     this.#output.event('message', { id, peer: from, name, text, saidAt: at, history: isHistory })
     if (!isHistory && from === this.#me && this.#seesWhatItTypes) return
@@ -75,10 +77,10 @@ export class Viewer {
   }
 }
 
-function line({ from, name, text, at }: Message, people: People): string {
+function line({ from, name, text, at }: ChatMessage, people: People): string {
   const said = new Date(at)
   const time = Number.isNaN(said.getTime()) ? '--:--' : said.toTimeString().slice(0, 5)
-  return `${time} ${labelOf(from, name, people)}: ${shortened(text, MAX_TEXT)}`
+  return `${time} ${labelOf(from, name, people)}: ${shortened(text, MAX_MESSAGE_LENGTH)}`
 }
 
 /** What cannot be dialled from another machine. A relay's own address is at the beginning of those through it. */

@@ -1,12 +1,12 @@
 import { CommanderError, parseProgram } from '@mosaik/cli'
 import { describe, expect, it } from 'vitest'
-import { Absences } from '../src/presence.ts'
-import type { Message } from '../src/definitions.ts'
-import { Seen } from '../src/room.ts'
+import { AbsenceTracker } from '../src/presence.ts'
+import type { ChatMessage } from '../src/definitions.ts'
+import { SeenMessages } from '../src/room.ts'
 import { commandLine } from '../src/options.ts'
-import { labelOf, MAX_TEXT, piecesOf, shortened } from '../src/text.ts'
+import { labelOf, MAX_MESSAGE_LENGTH, piecesOf, shortened } from '../src/text.ts'
 
-const message = (id: number): Message => ({ id: String(id), from: 'p' as Message['from'], name: 'n', text: 't', at: id })
+const message = (id: number): ChatMessage => ({ id: String(id), from: 'p' as ChatMessage['from'], name: 'n', text: 't', at: id })
 
 it('shows the beginning of what is too long', () => {
   expect(shortened('x'.repeat(10_000), 5)).toBe('xxxx…')
@@ -15,10 +15,10 @@ it('shows the beginning of what is too long', () => {
 
 describe('a long line', () => {
   it('becomes messages, and no character is lost or split', () => {
-    const text = `x${'😀'.repeat(3 * MAX_TEXT)}`
+    const text = `x${'😀'.repeat(3 * MAX_MESSAGE_LENGTH)}`
     const pieces = piecesOf(`  ${text} `)
     expect(pieces.join('')).toBe(text)
-    expect(pieces.every((piece) => piece.length <= MAX_TEXT && piece.isWellFormed())).toBe(true)
+    expect(pieces.every((piece) => piece.length <= MAX_MESSAGE_LENGTH && piece.isWellFormed())).toBe(true)
   })
 
   it('is nothing when it is empty', () => {
@@ -46,7 +46,7 @@ it('tells those apart who have one name', () => {
 })
 
 it('counts an absence from when it began, and anew after a return', () => {
-  const absences = new Absences()
+  const absences = new AbsenceTracker()
   const gone = (there: readonly string[], now: number): readonly string[] =>
     absences.gone(['a', 'b'], (peer) => there.includes(peer), now, 3_000)
   expect(gone(['a'], 0)).toEqual([])
@@ -59,7 +59,7 @@ it('counts an absence from when it began, and anew after a return', () => {
 
 describe('the history', () => {
   it('tells each message once', () => {
-    const seen = new Seen(4)
+    const seen = new SeenMessages(4)
     expect(seen.fresh([message(1), message(2), message(2)])).toEqual([message(1), message(2)])
     expect(seen.fresh([message(2), message(3)])).toEqual([message(3)])
     expect(seen.fresh([null, 7, { id: 'x' }] as never)).toEqual([])
@@ -67,7 +67,7 @@ describe('the history', () => {
   })
 
   it('tells each message once, too, when it is longer than what is remembered', () => {
-    const seen = new Seen(2)
+    const seen = new SeenMessages(2)
     const history = [1, 2, 3, 4, 5].map(message)
     expect(seen.fresh(history)).toEqual(history)
     expect(seen.fresh(history)).toEqual([])

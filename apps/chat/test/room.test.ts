@@ -2,10 +2,10 @@ import type { Network, PeerId } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it, vi } from 'vitest'
 import { definitionsOf } from '../src/definitions.ts'
-import { Talk } from '../src/outbox.ts'
-import { enterRoom, type Room, type RoomEvent } from '../src/room.ts'
+import { MessageSender } from '../src/outbox.ts'
+import { type ChatRoom, enterRoom, type RoomEvent } from '../src/room.ts'
 
-interface Person extends Room {
+interface Person extends ChatRoom {
   readonly network: Network
   readonly told: RoomEvent[]
   /** Names on the list, in order. */
@@ -108,7 +108,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
 
 it('forgets who crashes, though the history cannot be trimmed', () =>
   play(1, async (world, enter) => {
-    using _ = vi.spyOn(Talk.prototype, 'trim').mockReturnValue(new Promise(() => {}))
+    using _ = vi.spyOn(MessageSender.prototype, 'trim').mockReturnValue(new Promise(() => {}))
     const people = [await enter('ann'), await enter('bob'), await enter('eve')]
     await world.run('10s')
     world.crash(people[2]!.network)

@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
 import { openScreen } from '../src/screen.ts'
-import type { Streams } from '../src/screen.ts'
+import type { Stdio } from '../src/screen.ts'
 
 /** A terminal; `hangUp` is what Node tells when it is gone. */
 function terminal() {
@@ -17,7 +17,7 @@ function terminal() {
     isGone = true
     stdin.emit('error', gone)
   }
-  return { streams: { stdin, stdout } as unknown as Streams, stdin, stdout, hangUp }
+  return { streams: { stdin, stdout } as unknown as Stdio, stdin, stdout, hangUp }
 }
 
 it('gives the lines that are typed, to the end of the input', async () => {

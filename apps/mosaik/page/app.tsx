@@ -1,20 +1,20 @@
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Picture } from '../src/ui/types.ts'
-import { Details } from './details/details.tsx'
+import type { PageState } from '../src/ui/types.ts'
+import { DetailsPanel } from './details/details.tsx'
 import { Headline } from './headline.tsx'
 import { Lists } from './lists.tsx'
 import { useLive } from './live.ts'
-import { Lock } from './lock.tsx'
+import { LoginForm } from './lock.tsx'
 import { NetworkMap } from './map/map.tsx'
 import type { Focus } from './map/map.tsx'
 import { Now } from './now.tsx'
-import { titleOf } from './parts.tsx'
+import { displayName } from './parts.tsx'
 import { HOME, useSelection } from './route.ts'
 import type { Selection } from './route.ts'
 
 export function App(): VNode {
-  const { value: picture, contact } = useLive<Picture>('api/overview', 'picture')
+  const { value: page, contact } = useLive<PageState>('api/overview', 'picture')
   const selection = useSelection()
   const [search, setSearch] = useState('')
   const field = useRef<HTMLInputElement>(null)
@@ -33,17 +33,16 @@ export function App(): VNode {
     return () => removeEventListener('keydown', onKey)
   }, [])
   useEffect(() => {
-    if (picture !== undefined)
-      document.title = `${picture.notices.length > 0 ? `(${picture.notices.length}) ` : ''}${picture.network} · mosaik`
-  }, [picture])
+    if (page !== undefined) document.title = `${page.notices.length > 0 ? `(${page.notices.length}) ` : ''}${page.network} · mosaik`
+  }, [page])
   const wanted = search.trim().toLowerCase()
-  if (contact === 'locked') return <Lock />
-  if (picture === undefined) return <p class="waiting">{contact === 'lost' ? 'mosaik ui does not answer. Is it running?' : ''}</p>
-  const chosen = picture.groups.find(({ id }) => id === selection?.id)
-  const leaders = leadersOf(chosen === undefined ? picture.groups : [chosen])
+  if (contact === 'locked') return <LoginForm />
+  if (page === undefined) return <p class="waiting">{contact === 'lost' ? 'mosaik ui does not answer. Is it running?' : ''}</p>
+  const chosen = page.groups.find(({ id }) => id === selection?.id)
+  const leaders = leadersOf(chosen === undefined ? page.groups : [chosen])
   return (
     <div class={`page ${selection === undefined ? '' : 'with-details'}`}>
-      <Headline picture={picture}>
+      <Headline page={page}>
         <input
           ref={field}
           type="search"
@@ -61,31 +60,32 @@ export function App(): VNode {
       </Headline>
       <main>
         <section class="card" id="map">
-          <NetworkMap nodes={picture.nodes} streams={picture.streams} leaders={leaders} focus={focusOn(selection, picture, wanted)} />
+          <NetworkMap nodes={page.nodes} streams={page.streams} leaders={leaders} focus={focusOn(selection, page, wanted)} />
           {leaders.size > 0 && (
             <p class="legend">
-              <span>★</span> leads {chosen === undefined ? 'a group' : titleOf(chosen)}
+              <span>★</span> leads {chosen === undefined ? 'a group' : displayName(chosen)}
             </p>
           )}
         </section>
-        <Lists picture={picture} selection={selection} search={wanted} />
+        <Lists page={page} selection={selection} search={wanted} />
       </main>
-      <aside>{selection === undefined ? <Now picture={picture} /> : <Details picture={picture} selection={selection} />}</aside>
+      <aside>{selection === undefined ? <Now page={page} /> : <DetailsPanel page={page} selection={selection} />}</aside>
     </div>
   )
 }
 
 /** The names of the groups that each node leads. A forked group has several leaders. */
-function leadersOf(groups: Picture['groups']): ReadonlyMap<string, readonly string[]> {
+function leadersOf(groups: PageState['groups']): ReadonlyMap<string, readonly string[]> {
   const leaders = new Map<string, readonly string[]>()
   for (const group of groups) {
-    for (const peer of new Set([group.leader ?? [], group.rivals].flat())) leaders.set(peer, [...(leaders.get(peer) ?? []), titleOf(group)])
+    for (const peer of new Set([group.leader ?? [], group.rivals].flat()))
+      leaders.set(peer, [...(leaders.get(peer) ?? []), displayName(group)])
   }
   return leaders
 }
 
 /** What the map brings out: what is chosen, or what is searched for. */
-function focusOn(selection: Selection | undefined, { nodes, groups, streams, collections }: Picture, search: string): Focus | undefined {
+function focusOn(selection: Selection | undefined, { nodes, groups, streams, collections }: PageState, search: string): Focus | undefined {
   const [none, never] = [[], () => false]
   if (selection === undefined) {
     const found = nodes.filter(({ name }) => name.toLowerCase().includes(search))

@@ -1,11 +1,11 @@
 import type { ComponentChildren, VNode } from 'preact'
-import type { Picture } from '../src/ui/types.ts'
-import { HOME, linkTo } from './route.ts'
+import type { PageState } from '../src/ui/types.ts'
+import { HOME, hrefOf } from './route.ts'
 import type { Tone } from './parts.tsx'
 
 /** The whole network in one line. */
-export function Headline({ picture, children }: { readonly picture: Picture; readonly children: ComponentChildren }): VNode {
-  const { network, nodes, groups, warnings, omitted, canWrite } = picture
+export function Headline({ page, children }: { readonly page: PageState; readonly children: ComponentChildren }): VNode {
+  const { network, nodes, groups, warnings, omitted, canWrite } = page
   const up = nodes.filter(({ status }) => status !== 'unreachable').length
   const inNeed = groups.filter(({ health }) => health === 'at-risk' || health === 'stopped')
   const [first] = inNeed
@@ -28,7 +28,7 @@ export function Headline({ picture, children }: { readonly picture: Picture; rea
           text="nodes up"
         />
         <Figure
-          href={first === undefined ? HOME : linkTo('group', first.id)}
+          href={first === undefined ? HOME : hrefOf('group', first.id)}
           tone={first === undefined ? 'good' : isStopped ? 'bad' : 'warn'}
           value={inNeed.length}
           text={inNeed.length === 1 ? 'group at risk' : 'groups at risk'}

@@ -1,7 +1,7 @@
 /** Values come as JSON in which `{"$bigint": "7"}` and its like stand for what JSON does not have. */
 
 /** For reading, on one line: text as it is, everything else much as a program would write it. What was cut is no JSON, and stays as it came. */
-export function plain(json: string): string {
+export function inlineText(json: string): string {
   const value = parsed(json)
   return value === undefined ? json : typeof value === 'string' ? value : written(value)
 }

@@ -1,9 +1,9 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { linkTo } from './route.ts'
-import type { Kind, Selection } from './route.ts'
+import { hrefOf } from './route.ts'
+import type { Selection, SelectionKind } from './route.ts'
 
-export interface Column<T> {
+export interface ListColumn<T> {
   readonly title: string
   /** Stands on the right. */
   readonly isNumber?: boolean
@@ -14,24 +14,24 @@ export interface Column<T> {
 
 export interface ListProps<T> {
   readonly title: string
-  readonly kind: Kind
+  readonly kind: SelectionKind
   readonly rows: readonly T[]
   /** The first one is the name, which leads to the details. */
-  readonly columns: readonly Column<T>[]
+  readonly columns: readonly ListColumn<T>[]
   readonly idOf: (row: T) => string
   readonly selection: Selection | undefined
   /** What is said when there is nothing. */
   readonly empty: string
 }
 
-const FIRST = 8
-const MOST = 200
+const INITIAL_ROWS = 8
+const MAX_ROWS = 200
 
 /** A table whose rows can be chosen. Long ones begin short. */
 export function List<T>({ title, kind, rows, columns, idOf, selection, empty }: ListProps<T>): VNode {
   const [isWhole, setWhole] = useState(false)
-  const shown = rows.slice(0, isWhole ? MOST : rows.length === FIRST + 1 ? FIRST + 1 : FIRST)
-  const classOf = ({ isNumber, isExtra }: Column<T>): string => `${isNumber ? 'number' : ''} ${isExtra ? 'extra' : ''}`
+  const shown = rows.slice(0, isWhole ? MAX_ROWS : rows.length === INITIAL_ROWS + 1 ? INITIAL_ROWS + 1 : INITIAL_ROWS)
+  const classOf = ({ isNumber, isExtra }: ListColumn<T>): string => `${isNumber ? 'number' : ''} ${isExtra ? 'extra' : ''}`
   return (
     <section class="card" id={`${kind}s`}>
       <h2>
@@ -61,7 +61,7 @@ export function List<T>({ title, kind, rows, columns, idOf, selection, empty }: 
                       {i > 0 ? (
                         column.cell(row)
                       ) : (
-                        <a class="row" href={linkTo(kind, id)} aria-current={isChosen}>
+                        <a class="row" href={hrefOf(kind, id)} aria-current={isChosen}>
                           {column.cell(row)}
                         </a>
                       )}
@@ -75,7 +75,7 @@ export function List<T>({ title, kind, rows, columns, idOf, selection, empty }: 
       )}
       {rows.length > shown.length && !isWhole && (
         <button class="more" onClick={() => setWhole(true)}>
-          Show {rows.length > MOST ? `${MOST} of ${rows.length}` : `all ${rows.length}`}
+          Show {rows.length > MAX_ROWS ? `${MAX_ROWS} of ${rows.length}` : `all ${rows.length}`}
         </button>
       )}
       {rows.length > shown.length && isWhole && <p class="empty">{rows.length - shown.length} more. Search for what you need.</p>}

@@ -1,21 +1,21 @@
 import type { VNode } from 'preact'
 import type { CollectionState, GroupState } from '../src/monitor/index.ts'
-import type { PageNode, PageStream, Picture } from '../src/ui/types.ts'
-import { count, duration, latency } from '../src/terminal/units.ts'
+import type { PageNode, PageState, PageStream } from '../src/ui/types.ts'
+import { formatCount, formatDuration, formatLatency } from '../src/terminal/units.ts'
 import { List } from './list.tsx'
-import type { Column } from './list.tsx'
-import { HEALTH, Pips, Spark, State, titleOf } from './parts.tsx'
+import type { ListColumn } from './list.tsx'
+import { displayName, HEALTH, Pips, Spark, StatusLabel } from './parts.tsx'
 import type { Selection } from './route.ts'
 
 export interface ListsProps {
-  readonly picture: Picture
+  readonly page: PageState
   readonly selection: Selection | undefined
   /** What is searched for, in small letters. */
   readonly search: string
 }
 
-export function Lists({ picture, selection, search }: ListsProps): VNode {
-  const { groups, streams, collections, nodes, now } = picture
+export function Lists({ page, selection, search }: ListsProps): VNode {
+  const { groups, streams, collections, nodes, now } = page
   const names = new Map(nodes.map(({ peerId, name }) => [peerId, name]))
   const fits = (...texts: readonly (string | undefined)[]): boolean => texts.some((text) => text?.toLowerCase().includes(search))
   return (
@@ -64,10 +64,10 @@ function byNeed(a: PageNode, b: PageNode): number {
   return Number(b.status === 'unreachable') - Number(a.status === 'unreachable')
 }
 
-function groupColumns(names: ReadonlyMap<string, string>): readonly Column<GroupState>[] {
+function groupColumns(names: ReadonlyMap<string, string>): readonly ListColumn<GroupState>[] {
   return [
-    { title: 'Name', cell: titleOf },
-    { title: 'State', cell: ({ health }) => <State tone={HEALTH[health].tone}>{HEALTH[health].text}</State> },
+    { title: 'Name', cell: displayName },
+    { title: 'State', cell: ({ health }) => <StatusLabel tone={HEALTH[health].tone}>{HEALTH[health].text}</StatusLabel> },
     { title: 'Leader', isExtra: true, cell: ({ leader }) => (leader === undefined ? 'none' : names.get(leader)) },
     { title: 'Voters up', cell: (group) => <Pips group={group} /> },
     {
@@ -81,55 +81,66 @@ function groupColumns(names: ReadonlyMap<string, string>): readonly Column<Group
 }
 
 /** Without those ends that are gone. */
-function streamColumns(gone: ReadonlySet<string>): readonly Column<PageStream>[] {
+function streamColumns(gone: ReadonlySet<string>): readonly ListColumn<PageStream>[] {
   const there = (ends: PageStream['producers']): PageStream['producers'] => ends.filter(({ peerId }) => !gone.has(peerId))
   return [
-    { title: 'Name', cell: titleOf },
+    { title: 'Name', cell: displayName },
     { title: 'From', isExtra: true, cell: ({ producers }) => endsOf(there(producers)) },
     { title: 'To', isExtra: true, cell: ({ consumers }) => endsOf(there(consumers)) },
     { title: 'Lately', cell: ({ trend }) => <Spark values={trend} /> },
-    { title: 'Items/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : count(rate.items)) },
+    { title: 'Items/s', isNumber: true, cell: ({ rate }) => (rate === undefined ? '–' : formatCount(rate.items)) },
     { title: 'Queued', isNumber: true, isExtra: true, cell: queuedIn },
     {
       title: 'Lost/s',
       isNumber: true,
       cell: ({ rate }) => {
         const dropped = rate?.dropped ?? 0
-        return dropped > 0 ? <b class="bad">{count(dropped)}</b> : 0
+        return dropped > 0 ? <b class="bad">{formatCount(dropped)}</b> : 0
       },
     },
   ]
 }
 
 export function queuedIn({ producers, consumers }: PageStream): string {
-  return count(Math.max(0, ...producers.map(({ queued }) => queued), ...consumers.map(({ queued }) => queued)))
+  return formatCount(Math.max(0, ...producers.map(({ queued }) => queued), ...consumers.map(({ queued }) => queued)))
 }
 
-const COLLECTION_COLUMNS: readonly Column<CollectionState>[] = [
-  { title: 'Name', cell: titleOf },
+const COLLECTION_COLUMNS: readonly ListColumn<CollectionState>[] = [
+  { title: 'Name', cell: displayName },
   { title: 'Kind', cell: ({ kind }) => kind },
-  { title: 'Entries', isNumber: true, cell: ({ size }) => count(size) },
-  { title: 'Version', isNumber: true, isExtra: true, cell: ({ version }) => count(version) },
+  { title: 'Entries', isNumber: true, cell: ({ size }) => formatCount(size) },
+  { title: 'Version', isNumber: true, isExtra: true, cell: ({ version }) => formatCount(version) },
   { title: 'Copies', isNumber: true, cell: ({ replicas }) => replicas.length },
-  { title: 'Displaced', isNumber: true, isExtra: true, cell: ({ displaced }) => (displaced === undefined ? '–' : count(displaced.count)) },
+  {
+    title: 'Displaced',
+    isNumber: true,
+    isExtra: true,
+    cell: ({ displaced }) => (displaced === undefined ? '–' : formatCount(displaced.count)),
+  },
 ]
 
-function nodeColumns(now: number): readonly Column<PageNode>[] {
+function nodeColumns(now: number): readonly ListColumn<PageNode>[] {
   return [
     { title: 'Name', cell: ({ name }) => name },
-    { title: 'State', cell: (node) => <NodeStatus node={node} now={now} /> },
+    { title: 'State', cell: (node) => <NodeStatusLabel node={node} now={now} /> },
     { title: 'Version', isExtra: true, cell: ({ version }) => version ?? '–' },
-    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => latency(rtt) },
-    { title: 'Running for', isNumber: true, cell: ({ status, startedAt }) => (status === 'unreachable' ? '–' : duration(now - startedAt)) },
+    { title: 'Round trip', isNumber: true, isExtra: true, cell: ({ rtt }) => formatLatency(rtt) },
+    {
+      title: 'Running for',
+      isNumber: true,
+      cell: ({ status, startedAt }) => (status === 'unreachable' ? '–' : formatDuration(now - startedAt)),
+    },
   ]
 }
 
-export function NodeStatus({ node, now }: { readonly node: PageNode; readonly now: number }): VNode {
+export function NodeStatusLabel({ node, now }: { readonly node: PageNode; readonly now: number }): VNode {
   const { status, unreachableSince, problem } = node
-  if (status === 'up') return <State tone="good">up</State>
-  if (unreachableSince !== undefined) return <State tone="bad">unreachable for {duration(now - unreachableSince)}</State>
-  if (problem?.code === 'ERR_NOT_SERVED') return <State tone="quiet">gives no report</State>
-  return <State tone={problem === undefined ? 'quiet' : 'warn'}>{problem === undefined ? 'not asked yet' : 'does not answer'}</State>
+  if (status === 'up') return <StatusLabel tone="good">up</StatusLabel>
+  if (unreachableSince !== undefined) return <StatusLabel tone="bad">unreachable for {formatDuration(now - unreachableSince)}</StatusLabel>
+  if (problem?.code === 'ERR_NOT_SERVED') return <StatusLabel tone="quiet">gives no report</StatusLabel>
+  return (
+    <StatusLabel tone={problem === undefined ? 'quiet' : 'warn'}>{problem === undefined ? 'not asked yet' : 'does not answer'}</StatusLabel>
+  )
 }
 
 function endsOf(ends: readonly { readonly name: string }[]): string {

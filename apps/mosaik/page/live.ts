@@ -1,12 +1,12 @@
 import { useEffect, useState } from 'preact/hooks'
 
 /** `lost`: the program does not answer, and is asked again. `locked`: it wants a token. `refused`: it says why in `message`. */
-export type Contact = 'waiting' | 'live' | 'lost' | 'locked' | 'refused'
+export type ConnectionState = 'waiting' | 'live' | 'lost' | 'locked' | 'refused'
 
 export interface Live<T> {
   /** The latest, also while the contact is lost, and of the path before this one until there is another. */
   readonly value: T | undefined
-  readonly contact: Contact
+  readonly contact: ConnectionState
   readonly message: string | undefined
   /** Nothing more will come. */
   readonly isOver: boolean
@@ -87,7 +87,7 @@ async function statusOf(): Promise<number> {
 }
 
 /** Asks once, and again whenever `stamp` changes. */
-export function useAnswer<T>(path: string, stamp: number): T | undefined {
+export function useFetch<T>(path: string, stamp: number): T | undefined {
   const [answer, setAnswer] = useState<{ readonly path: string; readonly value: T }>()
   useEffect(() => {
     const left = new AbortController()
@@ -110,7 +110,7 @@ export async function post<T>(path: string, body: unknown): Promise<T> {
 }
 
 /** The text, once nothing was typed for a moment. */
-export function useSettled(text: string, ms = 200): string {
+export function useDebounced(text: string, ms = 200): string {
   const [settled, settle] = useState(text)
   useEffect(() => {
     const timer = setTimeout(() => settle(text), ms)

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { post } from './live.ts'
 
 /** Asks for the token, where the page is not only for this machine. */
-export function Lock(): VNode {
+export function LoginForm(): VNode {
   const [problem, setProblem] = useState('')
   const open = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()

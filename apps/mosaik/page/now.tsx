@@ -1,31 +1,31 @@
 import type { VNode } from 'preact'
-import type { Picture } from '../src/ui/types.ts'
-import { duration } from '../src/terminal/units.ts'
+import type { PageState } from '../src/ui/types.ts'
+import { formatDuration } from '../src/terminal/units.ts'
 import { Rates } from './rates.tsx'
-import { Link } from './parts.tsx'
-import { Timeline } from './timeline.tsx'
+import { DetailsLink } from './parts.tsx'
+import { TimelineList } from './timeline.tsx'
 
 /** What stands beside the map while nothing is chosen: what needs attention, what happened, how much flows, and what was logged. */
-export function Now({ picture }: { readonly picture: Picture }): VNode {
+export function Now({ page }: { readonly page: PageState }): VNode {
   return (
     <>
-      <Notices notices={picture.notices} />
+      <Notices notices={page.notices} />
       <section class="card" id="timeline">
         <h2>Timeline</h2>
-        <Timeline events={picture.timeline} now={picture.now} />
+        <TimelineList events={page.timeline} now={page.now} />
       </section>
-      {picture.streams.length > 0 && (
+      {page.streams.length > 0 && (
         <section class="card">
           <h2>Items per second</h2>
-          <Rates path="api/trend" now={picture.now} />
+          <Rates path="api/trend" now={page.now} />
         </section>
       )}
-      <Warnings picture={picture} />
+      <Warnings page={page} />
     </>
   )
 }
 
-export function Notices({ notices }: Pick<Picture, 'notices'>): VNode {
+export function Notices({ notices }: Pick<PageState, 'notices'>): VNode {
   return (
     <section class="card notices" aria-live="polite">
       <h2>Needs attention</h2>
@@ -33,9 +33,9 @@ export function Notices({ notices }: Pick<Picture, 'notices'>): VNode {
       <ul>
         {notices.map(({ severity, about, title, text }) => (
           <li key={about.kind + about.id} class={severity}>
-            <Link kind={about.kind} id={about.id}>
+            <DetailsLink kind={about.kind} id={about.id}>
               {title}
-            </Link>
+            </DetailsLink>
             <p>{text}</p>
           </li>
         ))}
@@ -44,7 +44,7 @@ export function Notices({ notices }: Pick<Picture, 'notices'>): VNode {
   )
 }
 
-function Warnings({ picture: { warnings, now, omitted } }: { readonly picture: Picture }): VNode {
+function Warnings({ page: { warnings, now, omitted } }: { readonly page: PageState }): VNode {
   return (
     <section class="card" id="warnings">
       <h2>
@@ -56,10 +56,10 @@ function Warnings({ picture: { warnings, now, omitted } }: { readonly picture: P
           <li key={peerId + text} class={level}>
             <p>{text}</p>
             <small>
-              <Link kind="node" id={peerId}>
+              <DetailsLink kind="node" id={peerId}>
                 {name}
-              </Link>
-              {` · ${duration(now - lastAt)} ago${count > 1 ? ` · ${count} times` : ''}`}
+              </DetailsLink>
+              {` · ${formatDuration(now - lastAt)} ago${count > 1 ? ` · ${count} times` : ''}`}
             </small>
           </li>
         ))}

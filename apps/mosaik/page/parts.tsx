@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact'
 import type { GroupState } from '../src/monitor/index.ts'
-import { linkTo } from './route.ts'
-import type { Kind } from './route.ts'
+import { hrefOf } from './route.ts'
+import type { SelectionKind } from './route.ts'
 
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet'
 
@@ -12,7 +12,7 @@ export const HEALTH: Readonly<Record<GroupState['health'], { readonly tone: Tone
   unknown: { tone: 'quiet', text: 'unknown' },
 }
 
-export function State({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }): VNode {
+export function StatusLabel({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }): VNode {
   return (
     <span class={`state ${tone}`}>
       <i class="dot" />
@@ -22,12 +22,20 @@ export function State({ tone, children }: { readonly tone: Tone; readonly childr
 }
 
 /** Its name, or the beginning of its id where its nodes withhold that. */
-export function titleOf({ name, id }: { readonly name: string | undefined; readonly id: string }): string {
+export function displayName({ name, id }: { readonly name: string | undefined; readonly id: string }): string {
   return name ?? `${id.slice(0, 10)}…`
 }
 
-export function Link({ kind, id, children }: { readonly kind: Kind; readonly id: string; readonly children: ComponentChildren }): VNode {
-  return <a href={linkTo(kind, id)}>{children}</a>
+export function DetailsLink({
+  kind,
+  id,
+  children,
+}: {
+  readonly kind: SelectionKind
+  readonly id: string
+  readonly children: ComponentChildren
+}): VNode {
+  return <a href={hrefOf(kind, id)}>{children}</a>
 }
 
 const MAX_PIPS = 9

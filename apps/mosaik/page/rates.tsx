@@ -2,8 +2,8 @@ import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import type { Sample } from '../src/ui/types.ts'
-import { count } from '../src/terminal/units.ts'
-import { useAnswer } from './live.ts'
+import { formatCount } from '../src/terminal/units.ts'
+import { useFetch } from './live.ts'
 
 const HEIGHT = 150
 /** Shorter while little is known. */
@@ -16,7 +16,7 @@ const EVERY_MS = 2_000
 export function Rates({ path, now }: { readonly path: string; readonly now: number }): VNode {
   const place = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | undefined>(undefined)
-  const samples = useAnswer<readonly Sample[]>(path, Math.floor(now / EVERY_MS))
+  const samples = useFetch<readonly Sample[]>(path, Math.floor(now / EVERY_MS))
   useEffect(() => {
     const at = place.current
     if (at === null) return undefined
@@ -70,7 +70,13 @@ function optionsFor(at: HTMLElement): uPlot.Options {
         incrs: [60, 120, 300, 600],
         values: (_, ticks) => ticks.map((tick) => TIME.format(tick * 1_000)),
       },
-      { ...axis, grid: { stroke: colour('line'), width: 1 }, size: 48, space: 36, values: (_, ticks) => ticks.map((tick) => count(tick)) },
+      {
+        ...axis,
+        grid: { stroke: colour('line'), width: 1 },
+        size: 48,
+        space: 36,
+        values: (_, ticks) => ticks.map((tick) => formatCount(tick)),
+      },
     ],
     series: [
       {},

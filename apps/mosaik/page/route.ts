@@ -1,16 +1,16 @@
 import { useEffect, useState } from 'preact/hooks'
 
-export type Kind = 'node' | 'group' | 'stream' | 'collection'
+export type SelectionKind = 'node' | 'group' | 'stream' | 'collection'
 
 /** What is looked at. It is in the address, so that it can be sent to others and the browser's way back works. */
 export interface Selection {
-  readonly kind: Kind
+  readonly kind: SelectionKind
   readonly id: string
 }
 
-const KINDS: ReadonlySet<string> = new Set<Kind>(['node', 'group', 'stream', 'collection'])
+const KINDS: ReadonlySet<string> = new Set<SelectionKind>(['node', 'group', 'stream', 'collection'])
 
-export function linkTo(kind: Kind, id: string): string {
+export function hrefOf(kind: SelectionKind, id: string): string {
   return `#/${kind}/${encodeURIComponent(id)}`
 }
 
@@ -18,7 +18,7 @@ export const HOME = '#/'
 
 export function selectionIn(hash: string): Selection | undefined {
   const [, kind = '', id = ''] = hash.split('/')
-  return KINDS.has(kind) && id !== '' ? { kind: kind as Kind, id: decodeURIComponent(id) } : undefined
+  return KINDS.has(kind) && id !== '' ? { kind: kind as SelectionKind, id: decodeURIComponent(id) } : undefined
 }
 
 export function useSelection(): Selection | undefined {

@@ -1,12 +1,12 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Picture } from '../src/ui/types.ts'
-import { duration } from '../src/terminal/units.ts'
+import type { PageState } from '../src/ui/types.ts'
+import { formatDuration } from '../src/terminal/units.ts'
 import type { Tone } from './parts.tsx'
 
 const FIRST = 8
 
-const TONES: Readonly<Record<Picture['timeline'][number]['type'], Tone | 'lead'>> = {
+const TONES: Readonly<Record<PageState['timeline'][number]['type'], Tone | 'lead'>> = {
   joined: 'good',
   returned: 'good',
   merged: 'good',
@@ -18,7 +18,7 @@ const TONES: Readonly<Record<Picture['timeline'][number]['type'], Tone | 'lead'>
 }
 
 /** Events, the latest first. A long list begins short. `now` is the server's time. */
-export function Timeline({ events, now }: { readonly events: Picture['timeline']; readonly now: number }): VNode {
+export function TimelineList({ events, now }: { readonly events: PageState['timeline']; readonly now: number }): VNode {
   const [isWhole, setWhole] = useState(false)
   const shown = isWhole ? events : events.slice(0, FIRST)
   if (events.length === 0) return <p class="empty">No events have been reported.</p>
@@ -30,7 +30,7 @@ export function Timeline({ events, now }: { readonly events: Picture['timeline']
             <i class="dot" />
             <span>{text}</span>
             <time dateTime={new Date(at).toISOString()} title={new Date(at).toLocaleString()}>
-              {duration(now - at)} ago
+              {formatDuration(now - at)} ago
             </time>
           </li>
         ))}

@@ -3,39 +3,39 @@ import type { Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
-import { createLookout, type Lookout, VISITOR } from './monitor/index.ts'
+import { createMonitor, type Monitor, VISITOR } from './monitor/index.ts'
 
 /** Somebody must have been found by then, ms. */
-const MEET_MS = 15_000
+const FIND_PEER_MS = 15_000
 /** The first node that is found has told by then whom it knows, ms. */
 const SYNC_MS = 3_000
 /** Nodes that are asked at once; the first answer is enough. */
-const COMPARED = 3
+const SYNCED_PEERS = 3
 
 /** A network, seen by a node that takes no part in it. */
-export interface Visit extends Disposable {
+export interface NetworkClient extends Disposable {
   readonly network: Network
-  readonly lookout: Lookout
+  readonly monitor: Monitor
 }
 
 /**
  * How a visitor takes part. `looking`: nobody has it in the catalog, and it can only read reports. `acting`: it can also use streams and
  * collections, and others see it under a tag that the overview leaves out. `staying`: a node like any other.
  */
-type Part = 'looking' | 'acting' | 'staying'
+type Visibility = 'looking' | 'acting' | 'staying'
 
 /**
  * Joins, and resolves when the catalog is here. Never votes, never founds. Rejects with `ERR_INVALID_OPTION` without a network's name, and
  * `ERR_UNREACHABLE` when nobody is found.
  */
-export async function visit(run: Run, part: Part): Promise<Visit> {
-  const network = await join(run, part)
-  await meet(network, run)
-  return withLookout(network)
+export async function connectToNetwork(run: Run, part: Visibility): Promise<NetworkClient> {
+  const network = await startCliNode(run, part)
+  await waitForPeers(network, run)
+  return withMonitor(network)
 }
 
 /** The first half of a visit: a node, that may not know anybody yet. */
-export async function join({ options, connect, logger }: Run, part: Part): Promise<Network> {
+export async function startCliNode({ options, connect, logger }: Run, part: Visibility): Promise<Network> {
   if (options.networkId === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
@@ -46,48 +46,54 @@ export async function join({ options, connect, logger }: Run, part: Part): Promi
   const { network } = await connect({
     dataDir: false,
     discovery: { tags: [...(part === 'acting' ? [VISITOR] : []), ...options.tags], hidden: part === 'looking' },
-    logger: part === 'staying' ? logger : discreet(logger, heard),
+    logger: part === 'staying' ? logger : demoteWarnings(logger, heard),
   })
   warnings.set(network, heard)
   return network
 }
 
-export function withLookout(network: Network): Visit {
-  const lookout = createLookout(network, { ask: inspect, compare: withRates })
-  return { network, lookout, [Symbol.dispose]: () => lookout[Symbol.dispose]() }
+export function withMonitor(network: Network): NetworkClient {
+  const monitor = createMonitor(network, { ask: inspect, compare: withRates })
+  return { network, monitor, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
 /** What the node of a visit has warned of so far, for the one case in which people need it. */
 const warnings = new WeakMap<Network, readonly string[]>()
-const HEARD = 3
+const MAX_KEPT_WARNINGS = 3
 
 /** Warnings are for those who run a node. Who only looks sees them with `-v`. */
-function discreet(logger: Logger, heard: string[]): Logger {
+function demoteWarnings(logger: Logger, heard: string[]): Logger {
   return {
     ...logger,
     warn: (...args) => {
-      if (heard.length < HEARD) heard.push(format(...args))
+      if (heard.length < MAX_KEPT_WARNINGS) heard.push(format(...args))
       logger.info(...args)
     },
-    forComponent: (component) => discreet(logger.forComponent?.(component) ?? logger, heard),
+    forComponent: (component) => demoteWarnings(logger.forComponent?.(component) ?? logger, heard),
   }
 }
 
 /** The second half: the catalog is here. Rejects with `ERR_UNREACHABLE` when nobody is found. */
-export async function meet(network: Network, { options, signal }: Pick<Run, 'options' | 'signal'>): Promise<void> {
+export async function waitForPeers(network: Network, { options, signal }: Pick<Run, 'options' | 'signal'>): Promise<void> {
   const { discovery } = network
   const { clock } = discovery.endpoint
   const nobody = (): Error =>
     new MosaikError(
       'ERR_UNREACHABLE',
-      `nobody was found in the network ${JSON.stringify(options.networkId)} within ${MEET_MS / 1000} s. Is the name right? On another machine give an address with --peers, or look further with --zero-config lan; mosaik doctor ADDRESS says what is wrong${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
+      `nobody was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another machine give an address with --peers, or look further with --zero-config lan; mosaik doctor ADDRESS says what is wrong${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
     )
-  const catalog = await deadline(clock, MEET_MS, (within) => discovery.catalog.until(({ size }) => size > 0, { signal: within }), nobody, {
-    signal,
-  })
+  const catalog = await deadline(
+    clock,
+    FIND_PEER_MS,
+    (within) => discovery.catalog.until(({ size }) => size > 0, { signal: within }),
+    nobody,
+    {
+      signal,
+    },
+  )
   // Whoever is found first may have been found by itself: only a comparison brings all others.
   const compared = [...catalog]
-    .slice(0, COMPARED)
+    .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>
       deadline(clock, SYNC_MS, (within) => discovery.syncWith(peerId, { signal: within }), nobody, { signal }).catch(() => {}),
     )

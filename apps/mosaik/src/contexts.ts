@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'n
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { MosaikError } from '@mosaik/node'
-import { similar } from './terminal/suggestions.ts'
+import { suggestNames } from './terminal/suggestions.ts'
 
 /** Flags of a network by the names of their variables. */
 export type Context = Readonly<Record<string, string>>
@@ -102,7 +102,7 @@ export function withContext(source: ContextSource, argv: readonly string[], env:
     return namesNetwork(argv, env) ? env : { ...currentOf(source), ...(env['MOSAIK_BOOTSTRAP'] && { [KEPT.peers]: '' }), ...env }
   const { contexts } = source.read()
   if (Object.hasOwn(contexts, named)) return { ...env, ...contexts[named] }
-  throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${similar(named, Object.keys(contexts))}`)
+  throw new MosaikError('ERR_INVALID_OPTION', `no context is called ${JSON.stringify(named)}${suggestNames(named, Object.keys(contexts))}`)
 }
 
 export function withoutSecrets(context: Context): Context {
@@ -131,9 +131,9 @@ function currentOf(source: ContextSource): Context | undefined {
 }
 
 function joinsNetwork(argv: readonly string[]): boolean {
-  const [verb = 'help'] = argv
+  const [command = 'help'] = argv
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
-  return verb !== 'context' && verb !== 'help' && !flags.some((word) => ['--help', '-h', '--version'].includes(word))
+  return command !== 'context' && command !== 'help' && !flags.some((word) => ['--help', '-h', '--version'].includes(word))
 }
 
 function namesNetwork(argv: readonly string[], env: Environment): boolean {

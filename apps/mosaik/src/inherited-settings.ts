@@ -3,7 +3,7 @@ import { networkOptionsOf } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { createNetwork, generateSecretKey, MosaikError, peerIdOf, secretKey } from '@mosaik/node'
-import { meet } from './connect.ts'
+import { waitForPeers } from './connect.ts'
 
 /** Time for finding out whether a running node has the inherited identity, ms. */
 const PROBE_MS = 5_000
@@ -30,8 +30,8 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
 }
 
 /** The verb, with a node that gives up inherited settings where another node uses them. */
-export function besideService(verb: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
-  return { ...verb, main: (run) => verb.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
+export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
+  return { ...command, main: (run) => command.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
 }
 
 async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Parameters<Run['connect']>[0]): ReturnType<Run['connect']> {
@@ -58,7 +58,7 @@ async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   const { catalog, endpoint } = probe.discovery
   const late = (): Error => new MosaikError('ERR_TIMEOUT', `no node was found within ${PROBE_MS} ms`)
   try {
-    await deadline(endpoint.clock, PROBE_MS, (within) => meet(probe, { options, signal: within }), late, { signal })
+    await deadline(endpoint.clock, PROBE_MS, (within) => waitForPeers(probe, { options, signal: within }), late, { signal })
   } catch {
     signal.throwIfAborted()
     return false

@@ -24,6 +24,6 @@ function environment(): NodeJS.ProcessEnv | undefined {
 const env = environment()
 if (env !== undefined) {
   const inherited = inheritedSettings(argv, process.env, env)
-  const commands = program.commands.map((verb) => (verb.name === 'beacon' ? verb : besideService(verb, inherited)))
+  const commands = program.commands.map((command) => (command.name === 'beacon' ? command : besideService(command, inherited)))
   await runProgram({ ...program, commands }, argv, env)
 }

@@ -3,8 +3,8 @@ import { createNetwork, type Network, randomId } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
-import type { Child, Fields } from '../../orderbook/src/demo/child.ts'
-import type { Stage } from '../../orderbook/src/demo/cluster.ts'
+import type { Child, ChildEvent } from '../../orderbook/src/demo/child.ts'
+import type { DemoCluster } from '../../orderbook/src/demo/cluster.ts'
 import { createStage } from '../../orderbook/test/stages.ts'
 import { VISITOR } from '../src/monitor/index.ts'
 import { typed, type Value } from './typed.ts'
@@ -14,33 +14,34 @@ const name = randomId()
 const over = new AbortController()
 const INSTRUCTIONS = 400
 
-let stage: Stage
+let cluster: DemoCluster
 let observer: Child
 let me: Network
 let browser: Browser | undefined
 let served: Promise<unknown> | undefined
 
 const run = (...argv: readonly string[]): Promise<readonly Value[]> => typed(argv, { me, network: name })
-const peerOf = ({ said }: Child): unknown => said('started')['peer']
+const peerOf = ({ lastEvent }: Child): unknown => lastEvent('started')['peer']
 const named = (child: Child): string => child.name.replaceAll(' ', '-')
-const leader = (): Child => stage.leader as Child
-const status = (): Fields => leader().said('status')
+const leader = (): Child => cluster.leader as Child
+const status = (): ChildEvent => leader().lastEvent('status')
 
 beforeAll(async () => {
   const starting = browserPath === undefined ? undefined : launch()
-  stage = createStage(name)
-  const address = await stage.bootstrap()
-  for (const each of ['matcher-1', 'matcher-2', 'matcher-3']) stage.start(each, 'matcher')
-  observer = stage.start('observer', 'observer')
-  const trader = stage.start('trader ann', 'trader', '--name', 'ann', '--count', String(INSTRUCTIONS))
+  cluster = createStage(name)
+  const address = await cluster.bootstrap()
+  for (const each of ['matcher-1', 'matcher-2', 'matcher-3']) cluster.start(each, 'matcher')
+  observer = cluster.start('observer', 'observer')
+  const trader = cluster.start('trader ann', 'trader', '--name', 'ann', '--count', String(INSTRUCTIONS))
   me = await createNetwork(name, {
     listen: ['/ip4/127.0.0.1/udp/0/quic-v1'],
     discovery: { bootstrap: [address], tags: [VISITOR] },
     logger: false,
   })
   const isCalm = (): boolean =>
-    trader.state === 'done' && stage.matchers.every(({ said }) => said('status')['voters'] === 3 && said('status')['members'] === 4)
-  await stage.until('a whole market that has taken all instructions', isCalm)
+    trader.state === 'done' &&
+    cluster.matchers.every(({ lastEvent }) => lastEvent('status')['voters'] === 3 && lastEvent('status')['members'] === 4)
+  await cluster.until('a whole market that has taken all instructions', isCalm)
   browser = await starting
 }, 120_000 * TIME_FACTOR)
 
@@ -49,12 +50,12 @@ afterAll(async () => {
   await browser?.close()
   await served
   await me.close({ timeout: 500 })
-  await stage.kill()
+  await cluster.kill()
 })
 
 describe('beside a market, the command shows what its processes say of themselves:', () => {
   it('who is there', async () => {
-    const running = stage.children.filter(({ state }) => state === 'running')
+    const running = cluster.children.filter(({ state }) => state === 'running')
     const nodes = await run('ls')
     const shown = Object.fromEntries(nodes.map(({ name: label, peerId, status: state }) => [label, [peerId, state]]))
     expect(shown).toEqual(Object.fromEntries(running.map((child) => [named(child), [peerOf(child), 'up']])))
@@ -75,7 +76,7 @@ describe('beside a market, the command shows what its processes say of themselve
     const ends = { producers: [{ name: named(leader()) }], consumers: [{ name: 'observer' }] }
     expect(streams.find((stream) => stream['name'] === 'orderbook.fills')).toMatchObject(ends)
     // The leader repeats how many fills there are, and sends those again that somebody asks for.
-    const { fills } = observer.said('status')
+    const { fills } = observer.lastEvent('status')
     const items: { readonly next: number; readonly fills: readonly { readonly number: number }[] }[] = []
     const enough = new AbortController()
     const onValue = (item: Value): void => void items.push(item as (typeof items)[number])
@@ -91,9 +92,9 @@ describe('beside a market, the command shows what its processes say of themselve
   })
 
   it('what collections hold', async () => {
-    const { prices, positions } = observer.said('status')
+    const { prices, positions } = observer.lastEvent('status')
     const [shown = {}] = await run('cell', 'orderbook.prices', 'get')
-    expect(Object.fromEntries(Object.entries(shown).map(([pair, last]) => [pair, (last as Fields)['price']]))).toEqual(prices)
+    expect(Object.fromEntries(Object.entries(shown).map(([pair, last]) => [pair, (last as ChildEvent)['price']]))).toEqual(prices)
     expect(await run('map', 'orderbook.positions', 'ls')).toHaveLength(Number(positions))
     expect(await run('map', 'orderbook.open', 'get', 'ann')).toMatchObject([{ count: status()['open'] }])
     const sizes = await run('ls', 'collections')
@@ -107,12 +108,12 @@ describe('beside a market, the command shows what its processes say of themselve
 })
 
 it('leadership of the market goes to the matcher that is named, and only with its key', async () => {
-  const next = stage.matchers.find((matcher) => matcher !== leader()) as Child
+  const next = cluster.matchers.find((matcher) => matcher !== leader()) as Child
   const transfer = ['group', 'orderbook', 'transfer', named(next)]
   await expect(run(...transfer)).rejects.toThrow('with --group-secret')
   await expect(run(...transfer, '--group-secret', 'guessed')).rejects.toThrow('the group has another key')
   expect(await run(...transfer, '--group-secret', 'mosaik.orderbook')).toMatchObject([{ leader: peerOf(next) }])
-  await stage.until('the named matcher to lead', () => stage.leader === next)
+  await cluster.until('the named matcher to lead', () => cluster.leader === next)
 })
 
 /** The live page as it is in a browser. Undefined: there is none, which the test of the page says. */
@@ -129,7 +130,7 @@ it(
   'a matcher is killed: the command and the page say who is missing, and that no other may fail',
   async () => {
     const page = await pageOf()
-    const running = stage.children.filter(({ state }) => state === 'running').length
+    const running = cluster.children.filter(({ state }) => state === 'running').length
     await page?.getByText(`${running} nodes up`).waitFor()
     const lost = leader()
     const help = `Start ${named(lost)} again (missing for `

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { type Entry, HANDLING, type Kind } from '../src/data/collections/kinds.ts'
-import { FORMATS, linesOf, writeLines } from '../src/data/files/export.ts'
+import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
+import { exportLines, FORMATS, writeLines } from '../src/data/files/export.ts'
 import { read } from './files.ts'
 
 const WORDS = [
@@ -34,7 +34,7 @@ const { value } = fc.letrec((tie) => ({
 }))
 
 /** How a cell is written and read depends on its column, so columns are of one type as well as mixed. */
-function entriesOf(kind: Kind): fc.Arbitrary<Entry[]> {
+function entriesOf(kind: CollectionKindName): fc.Arbitrary<CollectionEntry[]> {
   const keys = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.oneof(scalar, fc.array(text, { maxLength: 2 })))
   const values = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.boolean(), scalar, value)
   const priorities = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.oneof(text, ordered, fc.bigInt()))
@@ -49,17 +49,17 @@ function entriesOf(kind: Kind): fc.Arbitrary<Entry[]> {
     )
     .map((entries) =>
       entries.map((entry, index) => {
-        const parts: Entry = { ...entry, index, ...(kind === 'set' && { value: entry.key }) }
-        return Object.fromEntries(HANDLING[kind].fields.map((field) => [field, parts[field]]))
+        const parts: CollectionEntry = { ...entry, index, ...(kind === 'set' && { value: entry.key }) }
+        return Object.fromEntries(KIND_ADAPTERS[kind].fields.map((field) => [field, parts[field]]))
       }),
     )
 }
 
 describe.each(FORMATS)('an export as %s', (format) => {
-  it.each(Object.keys(HANDLING) as Kind[])('of a %s is harmless, and is imported as the same entries', async (kind) => {
+  it.each(Object.keys(KIND_ADAPTERS) as CollectionKindName[])('of a %s is harmless, and is imported as the same entries', async (kind) => {
     await fc.assert(
       fc.asyncProperty(entriesOf(kind), fc.constantFrom('file', `file.${format}`), async (entries, name) => {
-        const file = [...linesOf(entries, HANDLING[kind].fields, format)].join('')
+        const file = [...exportLines(entries, KIND_ADAPTERS[kind].fields, format)].join('')
         expect((await read(file, { kind, name })).entries).toStrictEqual(entries)
         expect(file).not.toMatch(/(?!\n)[\p{Cc}\u2028\u202e]/u)
         if (format === 'jsonl') return
@@ -73,7 +73,7 @@ describe.each(FORMATS)('an export as %s', (format) => {
 
 it('an export has plain cells where they are unambiguous', () => {
   const entries = [{ key: 'a b', value: -1.5 }, { key: '007', value: 1e-7 }, { key: '=A1', value: 7 }] // prettier-ignore
-  expect([...linesOf(entries, ['key', 'value'], 'csv')].join('')).toBe('key,value\na b,-1.5\n007,1e-7\n"""=A1""",7\n')
+  expect([...exportLines(entries, ['key', 'value'], 'csv')].join('')).toBe('key,value\na b,-1.5\n007,1e-7\n"""=A1""",7\n')
 })
 
 it.each<[string, unknown[]]>([

@@ -1,14 +1,14 @@
 import { type Collection, defineMap, definePriorityQueue, defineSet, defineVec, type Definition, MosaikError } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { describe, expect, it } from 'vitest'
-import { type Entry, HANDLING, type Kind } from '../src/data/collections/kinds.ts'
+import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS } from '../src/data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../src/data/files/check-target.ts'
-import { checkRoom } from '../src/data/files/check.ts'
+import { checkImportLimits } from '../src/data/files/check.ts'
 import { batchesOf, importEntries } from '../src/data/files/import.ts'
 import { read, type ReadOptions } from './files.ts'
 
 const MAP = ['key', 'value']
-const entriesOf = async (...given: Parameters<typeof read>): Promise<readonly Entry[]> => (await read(...given)).entries
+const entriesOf = async (...given: Parameters<typeof read>): Promise<readonly CollectionEntry[]> => (await read(...given)).entries
 const valuesOf = async (...given: Parameters<typeof read>): Promise<unknown[]> => (await entriesOf(...given)).map(({ value }) => value)
 const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth)
 
@@ -139,8 +139,8 @@ describe('an import refuses, with the line,', () => {
   })
 
   it('more entries than its limit', () => {
-    expect(() => checkRoom({ line: 1 }, 4_999_999)).not.toThrow()
-    expect(() => checkRoom({ line: 1 }, 5_000_000)).toThrow('at most 5000000 entries')
+    expect(() => checkImportLimits({ line: 1 }, 4_999_999)).not.toThrow()
+    expect(() => checkImportLimits({ line: 1 }, 5_000_000)).toThrow('at most 5000000 entries')
   })
 })
 
@@ -152,7 +152,7 @@ describe('a collection', () => {
   const options = { consensus: 'fast' } as const
   const writing = { skip: 0, signal: new AbortController().signal, progress: () => {} }
 
-  it.each<[Kind, Definition<never, Collection<unknown>>]>([
+  it.each<[CollectionKindName, Definition<never, Collection<unknown>>]>([
     ['map', defineMap('a', undefined, options) as never],
     ['vec', defineVec('a', undefined, options) as never],
     ['set', defineSet('a', undefined, options) as never],
@@ -161,14 +161,14 @@ describe('a collection', () => {
     await using world = simWorld({ seed: 1 })
     const handle = (await world.node('x')).collections.writer(definition)
     await world.run(handle.when.online())
-    const handling = HANDLING[kind]
+    const adapter = KIND_ADAPTERS[kind]
     const entries = [27, 28, 29, 30].map((depth, index) => {
-      const entry: Entry = { index, priority: index, key: index, value: JSON.parse(nested(depth)) }
-      return Object.fromEntries(handling.fields.map((field) => [field, entry[field]]))
+      const entry: CollectionEntry = { index, priority: index, key: index, value: JSON.parse(nested(depth)) }
+      return Object.fromEntries(adapter.fields.map((field) => [field, entry[field]]))
     })
     const found = await read(JSON.stringify(entries), { kind })
-    await world.run(importEntries(handle as never, handling, found, writing))
-    expect(new Set(handling.entries(handle as never))).toEqual(new Set(entries))
+    await world.run(importEntries(handle as never, adapter, found, writing))
+    expect(new Set(adapter.entries(handle as never))).toEqual(new Set(entries))
   })
 
   it('with a capacity takes no file that would push entries out', async () => {
@@ -188,7 +188,7 @@ describe('a large import', () => {
   const sizes = entries.map(({ value }) => value.length)
   const writing = (fail?: { readonly at: number; readonly code: string }) => {
     const writes: number[] = []
-    const add = async (_: unknown, some: readonly Entry[]): Promise<never> => {
+    const add = async (_: unknown, some: readonly CollectionEntry[]): Promise<never> => {
       if (writes.length === fail?.at) throw new MosaikError(fail.code as 'ERR_OFFLINE', 'no leader')
       writes.push(some.length)
       return {} as never

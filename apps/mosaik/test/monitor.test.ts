@@ -1,10 +1,10 @@
 import { MosaikError, type Network } from '@mosaik/node'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
-import { type Ask, createLookout, type LookoutOptions, VISITOR } from '../src/monitor/index.ts'
-import { sighting } from './reports.ts'
+import { createMonitor, type FetchReport, type MonitorOptions, VISITOR } from '../src/monitor/index.ts'
+import { observedNode } from './reports.ts'
 
-const compare: LookoutOptions['compare'] = (before, after) => ({ ...after, at: after.at - before.at })
+const compare: MonitorOptions['compare'] = (before, after) => ({ ...after, at: after.at - before.at })
 
 it('asks everybody side by side, has a deadline for each, and leaves out others who look', async () => {
   await using world = simWorld({ seed: 1 })
@@ -14,15 +14,15 @@ it('asks everybody side by side, has a deadline for each, and leaves out others 
   await world.run(me.discovery.catalog.until(({ size }) => size === 4))
 
   const asked: string[] = []
-  const ask: Ask = async (_, peer, { signal }) => {
+  const ask: FetchReport = async (_, peer, { signal }) => {
     asked.push(peer)
     if (peer === slow.local.id) return new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason as Error)))
     if (peer === old.local.id) throw new MosaikError('ERR_NOT_SERVED', 'its version is older')
-    return { ...sighting('x').report!, at: 100 * asked.length }
+    return { ...observedNode('x').report!, at: 100 * asked.length }
   }
-  using lookout = createLookout(me, { ask, compare })
+  using monitor = createMonitor(me, { ask, compare })
   const begun = world.now
-  const { nodes } = await world.run(lookout.refresh())
+  const { nodes } = await world.run(monitor.refresh())
   const stateOf = (node: Network): object | undefined => nodes.find(({ peerId }) => peerId === node.local.id)
   expect(world.now - begun).toBeLessThan(3_500)
   expect(asked.toSorted()).toEqual([good, slow, old].map(({ local }) => local.id).toSorted())
@@ -31,11 +31,11 @@ it('asks everybody side by side, has a deadline for each, and leaves out others 
   expect(stateOf(old)).toMatchObject({ status: 'silent', problem: { code: 'ERR_NOT_SERVED' } })
   expect(stateOf(visitor)).toMatchObject({ isVisitor: true })
 
-  const again = await world.run(lookout.refresh({ only: ({ peerId }) => peerId === good.local.id }))
+  const again = await world.run(monitor.refresh({ only: ({ peerId }) => peerId === good.local.id }))
   expect(again.nodes.find(({ peerId }) => peerId === good.local.id)?.report?.at, 'compared with the round before').toBeLessThan(1_000)
   expect(again.nodes.find(({ peerId }) => peerId === old.local.id)?.problem, 'was not asked').toBeUndefined()
 
-  const fewer = lookout.overview.until((overview) => overview.nodes.length === 3)
+  const fewer = monitor.overview.until((overview) => overview.nodes.length === 3)
   await world.run(good.close())
   await world.run(fewer)
 })

@@ -1,19 +1,19 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
 import { diagnose } from '../src/monitor/diagnose.ts'
-import { adviceFor } from '../src/monitor/advice.ts'
-import { merged } from '../src/monitor/overview.ts'
-import type { Sighting } from '../src/monitor/observed-node.ts'
+import { groupAdvice } from '../src/monitor/advice.ts'
+import { buildOverview } from '../src/monitor/overview.ts'
+import type { ObservedNode } from '../src/monitor/observed-node.ts'
 import type { Overview } from '../src/monitor/types.ts'
-import { channel, collection, group, member, NOW, peer, sighting, stream, traffic, unreachable } from './reports.ts'
+import { channel, collection, group, member, NOW, peer, observedNode, stream, traffic, unreachable } from './reports.ts'
 
-const look = (...nodes: readonly Sighting[]): Overview => merged(uniqueId('test'), NOW, nodes)
+const look = (...nodes: readonly ObservedNode[]): Overview => buildOverview(uniqueId('test'), NOW, nodes)
 const lineage = (name: string): never => uniqueId(name) as never
 
 describe('nodes', () => {
   it('have names that tell them apart, sorted as people count', () => {
-    const twins = [sighting('a', {}, { label: 'web@rack' }), sighting('b', {}, { label: 'web@rack' })]
-    const { nodes } = look(sighting('node-10'), sighting('node-2'), ...twins, sighting('c', {}, { label: undefined }))
+    const twins = [observedNode('a', {}, { label: 'web@rack' }), observedNode('b', {}, { label: 'web@rack' })]
+    const { nodes } = look(observedNode('node-10'), observedNode('node-2'), ...twins, observedNode('c', {}, { label: undefined }))
     const tails = ['a', 'b', 'c'].map((name) => `…${peer(name).slice(-6)}`)
     expect(new Set(nodes.map(({ name }) => name))).toEqual(
       new Set(['node-2', 'node-10', `web@rack ${tails[0]}`, `web@rack ${tails[1]}`, tails[2]]),
@@ -23,8 +23,8 @@ describe('nodes', () => {
   })
 
   it('are up, silent, or unreachable', () => {
-    const silent = sighting('old', {}, { report: undefined, problem: { code: 'ERR_NOT_SERVED', message: 'older' } })
-    const { nodes } = look(sighting('a'), silent, unreachable(sighting('z')))
+    const silent = observedNode('old', {}, { report: undefined, problem: { code: 'ERR_NOT_SERVED', message: 'older' } })
+    const { nodes } = look(observedNode('a'), silent, unreachable(observedNode('z')))
     expect(nodes.map(({ name, status, unreachableSince }) => [name, status, unreachableSince])).toEqual([
       ['a', 'up', undefined],
       ['old', 'silent', undefined],
@@ -36,8 +36,8 @@ describe('nodes', () => {
     const about = `${peer('b')} lacks ${'ab'.repeat(32)}`
     const warning = (text: string, lastAt: number): object => ({ level: 'warning', component: undefined, text, count: 1, lastAt })
     const { warnings } = look(
-      sighting('a', { warnings: [warning(about, 1)] as never }),
-      sighting('b', { warnings: [warning('newer', 2)] as never }),
+      observedNode('a', { warnings: [warning(about, 1)] as never }),
+      observedNode('b', { warnings: [warning('newer', 2)] as never }),
     )
     expect(warnings).toMatchObject([
       { text: 'newer', name: 'b' },
@@ -48,12 +48,12 @@ describe('nodes', () => {
 
 describe('a lost node', () => {
   const HOUR = 3_600_000
-  const node = (name: string, age: number, facts: Partial<Sighting> = {}): Sighting =>
-    sighting(name, {}, { startedAt: NOW - age, ...facts })
-  const lost = (name: string, age = HOUR, facts: Partial<Sighting> = {}): Sighting => unreachable(node(name, age, facts), 60_000)
+  const node = (name: string, age: number, facts: Partial<ObservedNode> = {}): ObservedNode =>
+    observedNode(name, {}, { startedAt: NOW - age, ...facts })
+  const lost = (name: string, age = HOUR, facts: Partial<ObservedNode> = {}): ObservedNode => unreachable(node(name, age, facts), 60_000)
   const book = { groups: new Set([uniqueId('book')]) }
 
-  it.each<[string, Sighting[], string[]]>([
+  it.each<[string, ObservedNode[], string[]]>([
     ['is replaced by the same program on another host', [lost('web@a'), node('web@b', 30_000)], []],
     ['is replaced by a node with its groups', [lost('ann', HOUR, book), node('bob', 30_000, book)], []],
     ['is replaced by a node that started before the loss was noticed', [lost('web@a'), node('web@b', 65_000)], []],
@@ -68,7 +68,7 @@ describe('a lost node', () => {
     ['is not replaced by the successor of another', [lost('web@a'), lost('web@b'), node('new', 30_000, { label: 'web@b' })], ['web@a']],
     [
       'is not replaced while it is a voter',
-      [lost('web@a'), sighting('web@b', { groups: [group('book', { members: [member('web@a')] })] }, { startedAt: NOW })],
+      [lost('web@a'), observedNode('web@b', { groups: [group('book', { members: [member('web@a')] })] }, { startedAt: NOW })],
       ['web@a'],
     ],
   ])('%s', (_, nodes, missing) => {
@@ -89,9 +89,9 @@ describe('groups', () => {
       members: [member('a', { isReachable: false, silence: 3_000 }), member('b'), member('c', { lag: 7 })],
     }
     const { groups } = look(
-      sighting('a', { groups: [{ ...deposed, lineage: lineage('x') }] }),
-      sighting('b', { groups: [group('book', { ...now, role: 'leader', committed: 90 })] }),
-      sighting('c', { groups: [group('book', { ...now, committed: 83, isDurable: true })] }),
+      observedNode('a', { groups: [{ ...deposed, lineage: lineage('x') }] }),
+      observedNode('b', { groups: [group('book', { ...now, role: 'leader', committed: 90 })] }),
+      observedNode('c', { groups: [group('book', { ...now, committed: 83, isDurable: true })] }),
     )
     expect(groups).toMatchObject([
       {
@@ -114,7 +114,7 @@ describe('groups', () => {
 
   it('may lose as many as the leader says', () => {
     const report = group('book', { role: 'leader', leader: peer('a'), members: [...members, member('d'), member('e')] })
-    expect(look(sighting('a', { groups: [report] })).groups).toMatchObject([{ health: 'ok', mayLose: 2 }])
+    expect(look(observedNode('a', { groups: [report] })).groups).toMatchObject([{ health: 'ok', mayLose: 2 }])
   })
 
   it('have stopped without a leader, and say who is missing', () => {
@@ -122,7 +122,7 @@ describe('groups', () => {
       members: [member('a'), member('b', { isReachable: false }), member('c', { isReachable: false })],
       missing: 'no leader for 3 s',
     })
-    const { groups } = look(sighting('a', { groups: [report] }), unreachable(sighting('b', { groups: [report] }), 9_000))
+    const { groups } = look(observedNode('a', { groups: [report] }), unreachable(observedNode('b', { groups: [report] }), 9_000))
     expect(groups).toMatchObject([{ health: 'stopped', leader: undefined, mayLose: -1, missing: 'no leader for 3 s' }])
     expect(groups[0]?.members.find(({ name }) => name === 'b')).toMatchObject({ standing: 'voter', missingSince: NOW - 9_000 })
   })
@@ -131,10 +131,10 @@ describe('groups', () => {
     const report = group('book', { role: 'leader', leader: peer('a'), members: [member('a')] })
     const claim = { groups: new Set([uniqueId('book')]) }
     const { groups } = look(
-      sighting('a', { groups: [report] }),
-      unreachable(sighting('b', {}, claim)),
-      sighting('c', {}, claim),
-      sighting('me', {}, { ...claim, isVisitor: true }),
+      observedNode('a', { groups: [report] }),
+      unreachable(observedNode('b', {}, claim)),
+      observedNode('c', {}, claim),
+      observedNode('me', {}, { ...claim, isVisitor: true }),
     )
     expect(groups[0]?.members.map(({ name, standing }) => [name, standing])).toEqual([
       ['a', 'voter'],
@@ -148,12 +148,12 @@ describe('groups', () => {
     const report = group('book', { role: 'leader', leader: peer('a'), members: [member('a'), ...observers] })
     const dead = { groups: new Set([report.id]), report: undefined, problem: { code: 'ERR_TIMEOUT', message: '' } }
     const nodes = [
-      sighting('a', { groups: [report] }),
-      sighting('b', {}, dead),
-      sighting('cache'),
-      sighting('guest', {}, { isVisitor: true }),
+      observedNode('a', { groups: [report] }),
+      observedNode('b', {}, dead),
+      observedNode('cache'),
+      observedNode('guest', {}, { isVisitor: true }),
     ]
-    const { groups } = merged(uniqueId('test'), NOW, nodes, { me: peer('me') })
+    const { groups } = buildOverview(uniqueId('test'), NOW, nodes, { me: peer('me') })
     expect(groups[0]?.members.map(({ name, standing }) => `${name} ${standing}`)).toEqual(['a voter', 'cache observer', 'b gone'])
     expect(groups[0]?.members.at(-1)?.missingSince).toBeTypeOf('number')
   })
@@ -164,25 +164,27 @@ describe('groups', () => {
       leader: peer('a'),
       members: [member('a'), member('b'), member('c', { standing: 'learner' })],
     })
-    const advice = look(sighting('a', { groups: [report] }), sighting('c')).groups.flatMap((each) => adviceFor(each, NOW))
+    const advice = look(observedNode('a', { groups: [report] }), observedNode('c')).groups.flatMap((each) => groupAdvice(each, NOW))
     expect(advice).toEqual([expect.stringContaining('Wait for c to get a vote')])
   })
 
   it('tell of leaders with histories of their own', () => {
-    const lead = (name: string): Sighting =>
-      sighting(name, { groups: [group('book', { role: 'leader', leader: peer(name), lineage: lineage(name), members: [member(name)] })] })
+    const lead = (name: string): ObservedNode =>
+      observedNode(name, {
+        groups: [group('book', { role: 'leader', leader: peer(name), lineage: lineage(name), members: [member(name)] })],
+      })
     expect(look(lead('a'), lead('b')).groups[0]?.rivals.toSorted()).toEqual([peer('a'), peer('b')].toSorted())
   })
 
   it('are known from the catalog where nobody reports, and those in need come first', () => {
     const id = uniqueId('withheld')
-    const silent = sighting(
+    const silent = observedNode(
       'old',
       {},
       { groups: new Set([id]), report: undefined, names: new Map([[id, { kind: 'map', name: 'prices' }]]) },
     )
     const good = group('a', { role: 'leader', leader: peer('a'), members })
-    const { groups } = look(sighting('a', { groups: [good, group('z', { members })] }), silent)
+    const { groups } = look(observedNode('a', { groups: [good, group('z', { members })] }), silent)
     expect(groups.map(({ name, kind, health }) => [name, kind, health])).toEqual([
       ['z', 'group', 'stopped'],
       ['prices', 'map', 'unknown'],
@@ -195,7 +197,7 @@ describe('groups', () => {
 describe('streams', () => {
   it('join what both ends say into edges', () => {
     const { streams } = look(
-      sighting('feed', {
+      observedNode('feed', {
         streams: [
           stream('ticks', 'producer', {
             total: traffic(100, 2),
@@ -204,10 +206,10 @@ describe('streams', () => {
           }),
         ],
       }),
-      sighting('desk', {
+      observedNode('desk', {
         streams: [stream('ticks', 'consumer', { total: traffic(90), peers: [channel('feed', { queued: 8 }), channel('mute')] })],
       }),
-      sighting('mute', {}, { report: undefined, streams: new Set([uniqueId('ticks')]) }),
+      observedNode('mute', {}, { report: undefined, streams: new Set([uniqueId('ticks')]) }),
     )
     expect(streams).toMatchObject([
       {
@@ -242,7 +244,7 @@ describe('streams', () => {
   })
 
   it('that drop come first', () => {
-    const { streams } = look(sighting('a', { streams: [stream('a', 'producer'), stream('b', 'producer', { rate: traffic(1, 1) })] }))
+    const { streams } = look(observedNode('a', { streams: [stream('a', 'producer'), stream('b', 'producer', { rate: traffic(1, 1) })] }))
     expect(streams.map(({ name }) => name)).toEqual(['b', 'a'])
   })
 })
@@ -250,9 +252,9 @@ describe('streams', () => {
 describe('collections', () => {
   it('have the size of the most advanced replica', () => {
     const { collections } = look(
-      sighting('a', { collections: [collection('prices', 5, 50)] }),
-      sighting('b', { collections: [collection('prices', 9, 90, { isCurrent: false })] }),
-      sighting('c', { collections: [collection('prices', 6, 60)] }),
+      observedNode('a', { collections: [collection('prices', 5, 50)] }),
+      observedNode('b', { collections: [collection('prices', 9, 90, { isCurrent: false })] }),
+      observedNode('c', { collections: [collection('prices', 6, 60)] }),
     )
     expect(collections).toMatchObject([
       { name: 'prices', size: 6, version: 60, replicas: [{ name: 'a' }, { name: 'b' }, { name: 'c' }], strangers: [] },
@@ -262,8 +264,8 @@ describe('collections', () => {
   it('of one name and other options know of each other', () => {
     const other = uniqueId('another group')
     const { collections } = look(
-      sighting('a', { collections: [collection('prices', 5, 50)] }),
-      sighting('b', { collections: [collection('prices', 1, 10, { group: other })] }),
+      observedNode('a', { collections: [collection('prices', 5, 50)] }),
+      observedNode('b', { collections: [collection('prices', 1, 10, { group: other })] }),
     )
     expect(collections.map(({ strangers }) => strangers)).toEqual([[other], [uniqueId('group of prices')]])
   })
@@ -275,5 +277,7 @@ it.each([
   ['/ip4/10.0.0.2/tcp/4001', 'tcp', 'warning'],
 ] as const)('doctor judges a link to %s', (address, transport, verdict) => {
   const links = [{ peerId: peer('b'), address, transport, relay: undefined, direction: undefined, rtt: 1 }]
-  expect(diagnose(look(sighting('a', { links }), sighting('b')), NOW).find(({ check }) => check === 'links')).toMatchObject({ verdict })
+  expect(diagnose(look(observedNode('a', { links }), observedNode('b')), NOW).find(({ check }) => check === 'links')).toMatchObject({
+    verdict,
+  })
 })

@@ -72,12 +72,12 @@ it(
     await using ticks = nodes[0]!.streams.produce(Ticks, { lagging: 'drop' })
     const sending = setInterval(() => ticks.trySend({ symbol: 'ETH', n: 1 }), 20)
     const untilRead = async (...argv: readonly string[]): Promise<readonly [code: number, errors: string]> => {
-      const verb = start('../src/main.ts', ...argv)
+      const command = start('../src/main.ts', ...argv)
       let errors = ''
-      verb.stderr!.on('data', (data) => (errors += String(data)))
-      await once(verb.stdout!, 'data')
-      verb.stdout!.destroy()
-      const [code] = (await once(verb, 'close')) as [number]
+      command.stderr!.on('data', (data) => (errors += String(data)))
+      await once(command.stdout!, 'data')
+      command.stdout!.destroy()
+      const [code] = (await once(command, 'close')) as [number]
       return [code, errors]
     }
     expect(await untilRead('sub', 'ticks', '--json')).toEqual([0, ''])

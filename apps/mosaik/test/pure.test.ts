@@ -8,10 +8,10 @@ import { whereFlag } from '../src/commands/sub.ts'
 import { contextsFile, readContexts, withContext, writeContexts } from '../src/contexts.ts'
 import { versionsOf } from '../src/data/streams.ts'
 import { parseJson, toJson, valueOf } from '../src/data/values.ts'
-import { similar } from '../src/terminal/suggestions.ts'
+import { suggestNames } from '../src/terminal/suggestions.ts'
 import { tableOf } from '../src/terminal/table.ts'
-import { cut, shown, widthOf } from '../src/terminal/text.ts'
-import { bytes, count, duration } from '../src/terminal/units.ts'
+import { sanitize, truncateToWidth, widthOf } from '../src/terminal/text.ts'
+import { formatBytes, formatCount, formatDuration } from '../src/terminal/units.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-pure-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -69,9 +69,9 @@ describe('values', () => {
 describe('text on a terminal', () => {
   it('is measured and cut by columns, and obeys nobody', () => {
     expect(widthOf('日本')).toBe(4)
-    expect(cut('日本語です', 6)).toBe('日本…')
-    expect(cut('👩‍👩‍👧 family', 4)).toBe('👩‍👩‍👧 …')
-    expect(shown('a\u001B[2Jb\tc\nd')).toBe('a�[2Jb c�d')
+    expect(truncateToWidth('日本語です', 6)).toBe('日本…')
+    expect(truncateToWidth('👩‍👩‍👧 family', 4)).toBe('👩‍👩‍👧 …')
+    expect(sanitize('a\u001B[2Jb\tc\nd')).toBe('a�[2Jb c�d')
   })
 
   it('in tables fits the width: what may be cut is, widest first', () => {
@@ -86,17 +86,17 @@ describe('text on a terminal', () => {
   })
 
   it('has units that people read', () => {
-    expect([0, 59_000, 61_000, 3_600_000, 90_000_000].map(duration)).toEqual(['0 s', '59 s', '1 min 1 s', '1 h', '1 d 1 h'])
-    expect([0.5, 9.99, 1234.4, 1e6].map(count)).toEqual(['0.5', '10.0', '1 234', '1 000 000'])
-    expect([0, 1_023, 1_536, 5 * 2 ** 30].map(bytes)).toEqual(['0 B', '1 023 B', '1.5 KiB', '5 GiB'])
+    expect([0, 59_000, 61_000, 3_600_000, 90_000_000].map(formatDuration)).toEqual(['0 s', '59 s', '1 min 1 s', '1 h', '1 d 1 h'])
+    expect([0.5, 9.99, 1234.4, 1e6].map(formatCount)).toEqual(['0.5', '10.0', '1 234', '1 000 000'])
+    expect([0, 1_023, 1_536, 5 * 2 ** 30].map(formatBytes)).toEqual(['0 B', '1 023 B', '1.5 KiB', '5 GiB'])
   })
 })
 
 it('names that do not exist are answered with the nearest, or with what there is', () => {
-  expect(similar('prcies', ['prices', 'log'])).toBe('; did you mean "prices"?')
-  expect(similar('order', ['orderbook.open', 'log'])).toBe('; did you mean "orderbook.open"?')
-  expect(similar('x', ['prices', 'log'])).toBe('; there are "prices", "log"')
-  expect(similar('x', [])).toBe('; there is none at all')
+  expect(suggestNames('prcies', ['prices', 'log'])).toBe('; did you mean "prices"?')
+  expect(suggestNames('order', ['orderbook.open', 'log'])).toBe('; did you mean "orderbook.open"?')
+  expect(suggestNames('x', ['prices', 'log'])).toBe('; there are "prices", "log"')
+  expect(suggestNames('x', [])).toBe('; there is none at all')
 })
 
 describe('streams', () => {

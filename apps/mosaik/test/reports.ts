@@ -1,7 +1,7 @@
 import { peerIdOf, secretKey, uniqueId } from '@mosaik/node'
 import type { PeerId } from '@mosaik/node'
 import type { CollectionReport, GroupReport, MemberReport, NodeReport, StreamReport, Traffic } from '@mosaik/inspect'
-import type { Sighting } from '../src/monitor/observed-node.ts'
+import type { ObservedNode } from '../src/monitor/observed-node.ts'
 
 /** When all reports are made. */
 export const NOW: number = Date.parse('2026-01-31T12:00:00Z')
@@ -15,7 +15,7 @@ export const peer = (name: string): PeerId => {
 export const traffic = (items: number, dropped = 0): Traffic => ({ items, bytes: items * 10, dropped })
 
 /** A node that has nothing but what is given. */
-export function sighting(name: string, parts: Partial<NodeReport> = {}, facts: Partial<Sighting> = {}): Sighting {
+export function observedNode(name: string, parts: Partial<NodeReport> = {}, facts: Partial<ObservedNode> = {}): ObservedNode {
   const peerId = peer(name)
   const node = { peerId, label: name, version: '1.0.0', mosaik: '0.1.0', startedAt: NOW - 60_000, platform: undefined, addresses: [] }
   return {
@@ -45,7 +45,7 @@ export function sighting(name: string, parts: Partial<NodeReport> = {}, facts: P
 }
 
 /** The same node while nobody reaches it. */
-export function unreachable(node: Sighting, ms = 5_000): Sighting {
+export function unreachable(node: ObservedNode, ms = 5_000): ObservedNode {
   return { ...node, unreachableSince: NOW - ms, report: undefined }
 }
 

@@ -7,7 +7,7 @@ import type { ApplyContext } from '@mosaik/raft'
 import { SAMPLE, SAMPLE_INSTRUCTIONS } from '../sample/sample.ts'
 import { LIMITS } from '../src/market/limits.ts'
 import { createOrderBook, type OrderBook } from '../src/market/order-book.ts'
-import type { Command, Instruction } from '../src/market/types.ts'
+import type { MarketCommand, TraderInstruction } from '../src/market/types.ts'
 import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
 import { flow } from '../src/orders/flow.ts'
 import { readOrders } from '../src/orders/read-orders.ts'
@@ -43,11 +43,11 @@ async function best<T>(prepare: () => T, work: (prepared: T) => unknown): Promis
   return Math.min(...times)
 }
 
-function batches(instructions: readonly Instruction[]): Instruction[][] {
+function batches(instructions: readonly TraderInstruction[]): TraderInstruction[][] {
   return Array.from({ length: Math.ceil(instructions.length / BATCH) }, (_, i) => instructions.slice(i * BATCH, (i + 1) * BATCH))
 }
 
-function applyAll(book: OrderBook, commands: readonly Command[]): void {
+function applyAll(book: OrderBook, commands: readonly MarketCommand[]): void {
   for (const command of commands) book.apply(command, NO_CONTEXT)
 }
 
@@ -57,14 +57,14 @@ function fullBook(): OrderBook {
   const waiting = LIMITS.openOrders / LIMITS.traders
   for (let sequence = 1; sequence <= 2 + waiting; sequence++) {
     for (let first = 0; first < LIMITS.traders; first += BATCH) {
-      const order = (_: unknown, i: number): Instruction => orderOf(first + i, sequence)
+      const order = (_: unknown, i: number): TraderInstruction => orderOf(first + i, sequence)
       book.apply(Array.from({ length: Math.min(BATCH, LIMITS.traders - first) }, order), NO_CONTEXT)
     }
   }
   return book
 }
 
-function orderOf(trader: number, sequence: number): Instruction {
+function orderOf(trader: number, sequence: number): TraderInstruction {
   const isBuyer = trader % 2 === 0
   const pair = `pair-${(trader >> 1) % (LIMITS.pairs / 2)}-${sequence % 2}`
   const away = sequence <= 2 ? 0 : isBuyer ? -1 - ((trader + sequence) % 97) : 1 + ((trader + sequence) % 97)
@@ -74,7 +74,7 @@ function orderOf(trader: number, sequence: number): Instruction {
 
 async function measureFlow(): Promise<void> {
   const all = [...flow(SAMPLE).take(MANY)].map(({ instruction }) => instruction)
-  const codec = createOrderBook().codecs?.command as Codec<Command>
+  const codec = createOrderBook().codecs?.command as Codec<MarketCommand>
   const commands = batches(all)
   const sent = commands.map((command) => codec.encode(command).slice())
   const bytes = sent.reduce((sum, { length }) => sum + length, 0) / MANY
@@ -101,7 +101,7 @@ async function measureFlow(): Promise<void> {
   await measureReading(all)
 }
 
-async function measureReading(all: readonly Instruction[]): Promise<void> {
+async function measureReading(all: readonly TraderInstruction[]): Promise<void> {
   const room = mkdtempSync(join(tmpdir(), 'orders-'))
   try {
     const files = { 'orders.csv': [CSV_HEADER, ...all.map(csvLine)], 'orders.jsonl': all.map((each) => JSON.stringify(each)) }

@@ -2,7 +2,7 @@ import { cbor } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { checkInstruction } from '../src/market/check-instruction.ts'
 import { commandCodec } from '../src/market/command-codec.ts'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 
 const ORDER = { type: 'order', trader: 'ann', sequence: 3, pair: 'A/B', side: 'sell', price: 7, quantity: 8 } as const
 const CANCEL = { type: 'cancel', trader: 'ann', sequence: 4, order: 3 } as const
@@ -40,7 +40,7 @@ describe('a command', () => {
   const codec = commandCodec(3)
 
   it('comes out as it went in', () => {
-    const command: Instruction[] = [ORDER, CANCEL, { ...ORDER, side: 'buy', price: Number.MAX_SAFE_INTEGER }]
+    const command: TraderInstruction[] = [ORDER, CANCEL, { ...ORDER, side: 'buy', price: Number.MAX_SAFE_INTEGER }]
     expect(codec.decode(codec.encode(command))).toEqual(command)
     expect(codec.encode(command).length).toBeLessThan(60)
   })

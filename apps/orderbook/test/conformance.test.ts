@@ -3,9 +3,9 @@ import { describe, it } from 'vitest'
 import { LIMITS } from '../src/market/limits.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
-import type { Query } from '../src/market/queries.ts'
+import type { MarketQuery } from '../src/market/queries.ts'
 import type { Prng } from '@mosaik/core'
-import type { Command } from '../src/market/types.ts'
+import type { MarketCommand } from '../src/market/types.ts'
 import { RandomFlow } from './random-flow.ts'
 
 function suite(name: string, create: () => OrderBook): void {
@@ -15,15 +15,15 @@ function suite(name: string, create: () => OrderBook): void {
       let flow: RandomFlow | undefined
       return {
         create,
-        command: (prng: Prng): Command => {
+        command: (prng: Prng): MarketCommand => {
           flow ??= new RandomFlow(prng)
           return flow.instructions(flow.below(6), 10)
         },
-        query: (prng: Prng): Query => {
+        query: (prng: Prng): MarketQuery => {
           const pick = <T>(...list: readonly T[]): T => list[prng.uint32() % list.length] as T
           const trader = pick('ann', 'bob', 'nobody')
           const pair = pick('APPLE/EUR', 'PEAR/EUR', 'none')
-          return pick<Query>(
+          return pick<MarketQuery>(
             { type: 'top', pair, levels: 1 + (prng.uint32() % 4) },
             { type: 'top', pair },
             { type: 'open', trader },

@@ -1,20 +1,20 @@
 import { expect, it } from 'vitest'
-import type { Fields } from '../src/demo/child.ts'
-import { brokenSums } from '../src/demo/summary.ts'
-import type { Outcome } from '../src/demo/summary.ts'
+import type { ChildEvent } from '../src/demo/child.ts'
+import { failedChecks } from '../src/demo/summary.ts'
+import type { FinalEvents } from '../src/demo/summary.ts'
 
-const trader: Fields = { sent: 10, acknowledged: 10, rejected: 1, repeated: 3 }
-const state: Fields = {
+const trader: ChildEvent = { sent: 10, acknowledged: 10, rejected: 1, repeated: 3 }
+const state: ChildEvent = {
   instructions: 20, orders: 15, ordersOpen: 4, ordersFilled: 8, ordersCancelled: 3, rejected: 2, fills: 9, lotsBought: '40', notional: '400', digest: 'a', broken: [],
 } // prettier-ignore
-const observer: Fields = { fills: 9, lots: '40', notional: '400', lost: 0 }
-const right: Outcome = { traders: [trader, trader], matchers: [state, state, state], observer }
+const observer: ChildEvent = { fills: 9, lots: '40', notional: '400', lost: 0 }
+const right: FinalEvents = { traders: [trader, trader], matchers: [state, state, state], observer }
 
 it('finds nothing where everything adds up', () => {
-  expect(brokenSums(right)).toEqual([])
+  expect(failedChecks(right)).toEqual([])
 })
 
-it.each<[string, Partial<Outcome>]>([
+it.each<[string, Partial<FinalEvents>]>([
   ['different states', { matchers: [state, { ...state, digest: 'b' }] }],
   ['0 different states', { matchers: [] }],
   ['1 different states', { matchers: [{ ...state, digest: undefined }] }],
@@ -30,5 +30,5 @@ it.each<[string, Partial<Outcome>]>([
   ['nothing was filled', { matchers: [{ ...state, fills: 0 }], observer: { ...observer, fills: 0 } }],
   ['1 fills were lost', { observer: { ...observer, lost: 1 } }],
 ])('says what does not: %s', (words, wrong) => {
-  expect(brokenSums({ ...right, ...wrong }).join('\n')).toContain(words)
+  expect(failedChecks({ ...right, ...wrong }).join('\n')).toContain(words)
 })

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import type { Child, Fields } from '../src/demo/child.ts'
-import type { Stage } from '../src/demo/cluster.ts'
+import type { Child, ChildEvent } from '../src/demo/child.ts'
+import type { DemoCluster } from '../src/demo/cluster.ts'
 import { number } from '../src/demo/summary.ts'
 import type { Fill } from '../src/market/types.ts'
 import { generated } from '../src/roles/source.ts'
@@ -11,25 +11,25 @@ import { sameFills } from './twin.ts'
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
 const [SEED, COUNT, RATE] = ['fill by fill', 5_000, 1_000] as const
 
-let stage: Stage
+let cluster: DemoCluster
 
 afterEach(async () => {
-  await stage.kill()
+  await cluster.kill()
   vi.unstubAllEnvs()
 })
 
 /** A stage, and every fill that the process named `observer` tells. */
-function watchedStage(): { readonly stage: Stage; readonly fills: readonly Fill[] } {
+function watchedStage(): { readonly cluster: DemoCluster; readonly fills: readonly Fill[] } {
   vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
   const fills: Fill[] = []
-  let last: Fields = {}
+  let last: ChildEvent = {}
   const show = (children: readonly Child[]): void => {
-    const told = children.find(({ name }) => name === 'observer')?.said('fills') ?? last
+    const told = children.find(({ name }) => name === 'observer')?.lastEvent('fills') ?? last
     if (told !== last && told['fills'] !== undefined) fills.push(...(told['fills'] as Fill[]))
     last = told
   }
-  stage = createStage('orderbook-fills-test', show)
-  return { stage, fills }
+  cluster = createStage('orderbook-fills-test', show)
+  return { cluster, fills }
 }
 
 async function fillsOfTheSimpleEngine(): Promise<readonly Fill[]> {
@@ -42,32 +42,35 @@ async function fillsOfTheSimpleEngine(): Promise<readonly Fill[]> {
 it('processes make the fills of the simple engine when the leader is killed and a follower stands still', { timeout: WITHIN }, async () => {
   const expected = await fillsOfTheSimpleEngine()
   expect(expected.length).toBeGreaterThan(1_000)
-  const { stage, fills } = watchedStage()
-  await stage.bootstrap()
-  for (const i of [1, 2, 3]) stage.start(`matcher-${i}`, 'matcher', '--check')
-  const observer = stage.start('observer', 'observer', '--fills')
-  const status = (name: string): readonly number[] => stage.matchers.map(({ said }) => number(said('status'), name))
+  const { cluster, fills } = watchedStage()
+  await cluster.bootstrap()
+  for (const i of [1, 2, 3]) cluster.start(`matcher-${i}`, 'matcher', '--check')
+  const observer = cluster.start('observer', 'observer', '--fills')
+  const status = (name: string): readonly number[] => cluster.matchers.map(({ lastEvent }) => number(lastEvent('status'), name))
   const isReady = (): boolean =>
-    stage.leader !== undefined && status('voters').every((count) => count === 3) && observer.said('status')['leader'] !== undefined
-  await stage.until('3 voters with a leader', isReady)
+    cluster.leader !== undefined && status('voters').every((count) => count === 3) && observer.lastEvent('status')['leader'] !== undefined
+  await cluster.until('3 voters with a leader', isReady)
 
   const flow = ['--seed', SEED, '--count', String(COUNT), '--rate', String(RATE), '--hold-after', String(0.8 * COUNT)]
-  const trader = stage.start('trader', 'trader', '--name', 'ann', ...flow)
+  const trader = cluster.start('trader', 'trader', '--name', 'ann', ...flow)
   const reach = (share: number): Promise<number> =>
-    stage.until(`${share * COUNT} instructions`, () => stage.leader !== undefined && Math.max(...status('instructions')) >= share * COUNT)
+    cluster.until(
+      `${share * COUNT} instructions`,
+      () => cluster.leader !== undefined && Math.max(...status('instructions')) >= share * COUNT,
+    )
   await reach(0.1)
-  const follower = stage.matchers.find((matcher) => matcher !== stage.leader) as Child
+  const follower = cluster.matchers.find((matcher) => matcher !== cluster.leader) as Child
   follower.pause()
   await reach(0.3)
   follower.resume()
   await reach(0.4)
-  await (stage.leader as Child).kill()
-  expect(trader.said('totals'), 'it was killed while orders came in').toEqual({})
+  await (cluster.leader as Child).kill()
+  expect(trader.lastEvent('totals'), 'it was killed while orders came in').toEqual({})
   trader.release()
 
-  await stage.until('all fills', () => fills.length >= expected.length && number(trader.said('totals'), 'acknowledged') === COUNT)
-  await sameState(stage, COUNT)
-  await stage.leave()
+  await cluster.until('all fills', () => fills.length >= expected.length && number(trader.lastEvent('totals'), 'acknowledged') === COUNT)
+  await sameState(cluster, COUNT)
+  await cluster.leave()
   sameFills(fills, expected)
-  expect(stage.children.map(({ state }) => state).toSorted()).toEqual(['done', 'done', 'done', 'done', 'done', 'killed'])
+  expect(cluster.children.map(({ state }) => state).toSorted()).toEqual(['done', 'done', 'done', 'done', 'done', 'killed'])
 })

@@ -1,13 +1,13 @@
 import { seededPrng } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 import { readOrders } from '../src/orders/read-orders.ts'
 import { SAMPLE_INSTRUCTIONS } from '../sample/sample.ts'
 import { RandomFlow } from './random-flow.ts'
 import { Twin } from './twin.ts'
 
 /** A few ways through the same market: alone or in batches, without a break or from state to state. */
-function play(instructions: readonly Instruction[], flow: RandomFlow, { batch = 1, reinstalls = 0 } = {}): Twin {
+function play(instructions: readonly TraderInstruction[], flow: RandomFlow, { batch = 1, reinstalls = 0 } = {}): Twin {
   const twin = new Twin()
   for (let i = 0; i < instructions.length;) {
     const size = 1 + flow.below(batch)
@@ -21,7 +21,7 @@ function play(instructions: readonly Instruction[], flow: RandomFlow, { batch = 
 
 describe('fill by fill, as the simple engine has it', () => {
   it('the sample', async () => {
-    const instructions: Instruction[] = []
+    const instructions: TraderInstruction[] = []
     for await (const { instruction } of readOrders(new URL('../sample/orders.csv', import.meta.url).pathname))
       instructions.push(instruction)
     expect(instructions).toHaveLength(SAMPLE_INSTRUCTIONS)

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { SAMPLE, SAMPLE_INSTRUCTIONS, sampleText } from '../sample/sample.ts'
-import type { Cancel, Instruction } from '../src/market/types.ts'
+import type { Cancel, TraderInstruction } from '../src/market/types.ts'
 import { flow, traderFlow } from '../src/orders/flow.ts'
 import type { FlowStep } from '../src/orders/flow.ts'
 
@@ -48,7 +48,7 @@ describe('a flow', () => {
   })
 
   it('cancels own orders, each once', () => {
-    const isCancel = (instruction: Instruction): instruction is Cancel => instruction.type === 'cancel'
+    const isCancel = (instruction: TraderInstruction): instruction is Cancel => instruction.type === 'cancel'
     const all = steps().map(({ instruction }) => instruction)
     const names = all.filter(isCancel).map(({ trader, order }) => `${trader} ${order}`)
     const orders = new Set(all.filter(({ type }) => type === 'order').map(({ trader, sequence }) => `${trader} ${sequence}`))

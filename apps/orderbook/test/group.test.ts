@@ -4,7 +4,7 @@ import type { SimHandle } from '@mosaik/raft/testing'
 import { expect, it } from 'vitest'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 import { RandomFlow } from './random-flow.ts'
 import { SimpleEngine } from './simple-engine.ts'
 import { sameFills } from './twin.ts'
@@ -12,7 +12,7 @@ import { sameFills } from './twin.ts'
 const BATCH = 2
 
 /** An order book that tells what it was given. */
-function recorded(history: Instruction[]): OrderBook {
+function recorded(history: TraderInstruction[]): OrderBook {
   const book = createOrderBook()
   return {
     ...book,
@@ -24,7 +24,7 @@ function recorded(history: Instruction[]): OrderBook {
 }
 
 /** Sends until everything was taken, again and again what may have been: a call that ends without an answer may come to be later. */
-async function trade(group: SimHandle<OrderBook>, own: readonly Instruction[]): Promise<number> {
+async function trade(group: SimHandle<OrderBook>, own: readonly TraderInstruction[]): Promise<number> {
   let unknown = 0
   for (let next = 0; next < own.length;) {
     try {
@@ -43,12 +43,12 @@ async function trade(group: SimHandle<OrderBook>, own: readonly Instruction[]): 
 it.each([1, 2, 3])('a new leader goes on without an order lost or taken twice: seed %i', async (seed) => {
   const flow = new RandomFlow(seededPrng(seed))
   const sent = flow.instructions(1_200)
-  const history: Instruction[] = []
+  const history: TraderInstruction[] = []
   await using cluster = await simGroup({ machine: () => createOrderBook(), members: 3, seed, loss: 0.02, storage: 'durable' })
   const { group } = await cluster.add({ preference: 'observer', machine: () => recorded(history) })
   await cluster.settled()
   await cluster.run(async () => {
-    const traders = Object.values(Object.groupBy(sent, ({ trader }) => trader)) as Instruction[][]
+    const traders = Object.values(Object.groupBy(sent, ({ trader }) => trader)) as TraderInstruction[][]
     const trading = Promise.all(traders.map((own) => trade(group, own)))
     let [isOver, crashes] = [false, 0]
     void trading.finally(() => (isOver = true)).catch(() => {})

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { LIMITS } from '../src/market/limits.ts'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
-import type { Executed, Instruction, Side } from '../src/market/types.ts'
+import type { Executed, Side, TraderInstruction } from '../src/market/types.ts'
 import { applyTo } from './twin.ts'
 
 /** Traders that count for themselves. */
@@ -31,7 +31,7 @@ class Floor {
     )
   }
 
-  #send(instruction: Instruction): Executed {
+  #send(instruction: TraderInstruction): Executed {
     const reply = applyTo(this.book, [instruction])
     deepStrictEqual(this.book.brokenSums(), [])
     return reply
@@ -123,7 +123,7 @@ describe('matching', () => {
 })
 
 describe('sequences', () => {
-  const order = (sequence: number, trader = 'a'): Instruction => ({
+  const order = (sequence: number, trader = 'a'): TraderInstruction => ({
     type: 'order',
     trader,
     sequence,

@@ -1,6 +1,6 @@
 import { createOutput } from '@mosaik/cli'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { tell } from '../src/commands/common.ts'
+import { printEvents } from '../src/commands/common.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
 afterEach(() => void vi.useRealTimers())
@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers())
 /** What is printed of a leader that tells both twice a second, for so long. */
 function leader(seconds: number, json: boolean): readonly string[] {
   const lines: string[] = []
-  const emit = tell(createOutput({ quiet: false, json }, (line) => void lines.push(line)))
+  const emit = printEvents(createOutput({ quiet: false, json }, (line) => void lines.push(line)))
   for (let i = 0; i < 2 * seconds; i++) {
     emit('streams', { traders: i, observers: 1 })
     emit('status', { instructions: i, leader: undefined, top: {} })
@@ -30,7 +30,7 @@ it('tells programs everything', () => {
 
 it('says what happens at once, however often', () => {
   const lines: string[] = []
-  const emit = tell(createOutput({ quiet: false, json: false }, (line) => void lines.push(line)))
+  const emit = printEvents(createOutput({ quiet: false, json: false }, (line) => void lines.push(line)))
   emit('leading', { term: 1 })
   emit('following', { after: 1 })
   emit('leading', { term: 2 })

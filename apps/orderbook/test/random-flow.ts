@@ -1,5 +1,5 @@
 import type { Prng } from '@mosaik/core'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 
 const TRADERS = ['ann', 'bob', 'eve', 'joe']
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
@@ -10,14 +10,14 @@ const LOTS = 9
 export class RandomFlow {
   readonly #prng: Prng
   readonly #next = new Map<string, number>()
-  readonly #sent: Instruction[] = []
+  readonly #sent: TraderInstruction[] = []
 
   constructor(prng: Prng) {
     this.#prng = prng
   }
 
   /** `faults`: of 100 instructions so many are sent again, and as many with a sequence that nobody expects yet. */
-  instruction(faults: number = 0): Instruction {
+  instruction(faults: number = 0): TraderInstruction {
     const chance = this.below(100)
     if (chance < faults && this.#sent.length > 0) return this.pick(this.#sent.slice(-50))
     const instruction = this.#fresh()
@@ -27,7 +27,7 @@ export class RandomFlow {
     return instruction
   }
 
-  instructions(count: number, faults: number = 0): Instruction[] {
+  instructions(count: number, faults: number = 0): TraderInstruction[] {
     return Array.from({ length: count }, () => this.instruction(faults))
   }
 
@@ -40,7 +40,7 @@ export class RandomFlow {
     return list[this.below(list.length)] as T
   }
 
-  #fresh(): Instruction {
+  #fresh(): TraderInstruction {
     const trader = this.pick(TRADERS)
     const sequence = this.#next.get(trader) ?? 1
     if (sequence > 1 && this.below(4) === 0) return { type: 'cancel', trader, sequence, order: Math.max(1, sequence - 1 - this.below(8)) }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
 import { type BadLineError, readOrders } from '../src/orders/read-orders.ts'
 
@@ -22,9 +22,9 @@ function file(name: string, lines: readonly string[], end: string = '\n'): strin
 }
 
 /** What is read, by line, and what is wrong with the lines that are left out. */
-async function readAll(path: string): Promise<{ read: [line: number, instruction: Instruction][]; bad: string[] }> {
+async function readAll(path: string): Promise<{ read: [line: number, instruction: TraderInstruction][]; bad: string[] }> {
   const bad: BadLineError[] = []
-  const read: [number, Instruction][] = []
+  const read: [number, TraderInstruction][] = []
   for await (const { line, instruction } of readOrders(path, { onBad: 'skip', onSkip: (error) => bad.push(error) }))
     read.push([line, instruction])
   return { read, bad: bad.map(({ file: name, message }) => message.replace(name, '')) }

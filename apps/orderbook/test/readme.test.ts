@@ -2,14 +2,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 import { readOrders } from '../src/orders/read-orders.ts'
 
 const page = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
 const room = mkdtempSync(join(tmpdir(), 'orders-'))
 afterAll(() => rmSync(room, { recursive: true }))
 
-const ORDERS: readonly Instruction[] = [
+const ORDERS: readonly TraderInstruction[] = [
   { type: 'order', trader: 'ann', sequence: 1, pair: 'APPLE/EUR', side: 'buy', price: 731, quantity: 12 },
   { type: 'order', trader: 'bob', sequence: 1, pair: 'APPLE/EUR', side: 'sell', price: 730, quantity: 5 },
   { type: 'cancel', trader: 'ann', sequence: 2, order: 1 },
@@ -19,10 +19,10 @@ function shown(language: string): string {
   return new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(page)?.[1] ?? ''
 }
 
-async function read(name: string, text: string): Promise<Instruction[]> {
+async function read(name: string, text: string): Promise<TraderInstruction[]> {
   const path = join(room, name)
   writeFileSync(path, text)
-  const instructions: Instruction[] = []
+  const instructions: TraderInstruction[] = []
   for await (const { instruction } of readOrders(path)) instructions.push(instruction)
   return instructions
 }

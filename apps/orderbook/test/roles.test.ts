@@ -5,11 +5,11 @@ import { simWorld } from '@mosaik/node/testing'
 import type { SimWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
 import { createOrderBook } from '../src/market/order-book.ts'
-import type { Fill, Instruction } from '../src/market/types.ts'
+import type { Fill, TraderInstruction } from '../src/market/types.ts'
 import { runMatcher } from '../src/roles/matcher.ts'
 import { runObserver } from '../src/roles/observer.ts'
-import { Agains, CONSENSUS, LastPrices, marketKey, Open, Positions } from '../src/roles/protocol.ts'
-import type { Source } from '../src/roles/read-ahead.ts'
+import { CONSENSUS, LastPrices, marketKey, Open, Positions, ReplayRequests } from '../src/roles/protocol.ts'
+import type { AsyncSource } from '../src/roles/read-ahead.ts'
 import type { TraderTotals } from '../src/roles/sender.ts'
 import { fromFile, generated } from '../src/roles/source.ts'
 import { runTrader } from '../src/roles/trader.ts'
@@ -22,21 +22,21 @@ type Fields = Record<string, unknown>
 /** A role that runs on a node, and the last that it has said of each kind. */
 interface Running<T> {
   readonly node: Network
-  readonly said: Map<string, Fields>
+  readonly lastEvent: Map<string, Fields>
   readonly ended: Promise<T | undefined>
   stop(): Promise<T | undefined>
 }
 
 function running<T>(node: Network, run: (signal: AbortSignal, emit: (event: string, fields?: Fields) => void) => Promise<T>): Running<T> {
   const control = new AbortController()
-  const said = new Map<string, Fields>()
-  const ended = run(control.signal, (event, fields = {}) => void said.set(event, fields)).catch((error: unknown) => {
-    if (error !== STOP) said.set('failed', { error })
+  const lastEvent = new Map<string, Fields>()
+  const ended = run(control.signal, (event, fields = {}) => void lastEvent.set(event, fields)).catch((error: unknown) => {
+    if (error !== STOP) lastEvent.set('failed', { error })
     return undefined
   })
   return {
     node,
-    said,
+    lastEvent,
     ended,
     stop: () => {
       control.abort(STOP)
@@ -71,7 +71,7 @@ class Market {
     return this.sender(() => generated(name, 'test', PAIRS, count), rate)
   }
 
-  async sender(source: Source<Instruction>, rate?: number): Promise<Running<TraderTotals>> {
+  async sender(source: AsyncSource<TraderInstruction>, rate?: number): Promise<Running<TraderTotals>> {
     const network = await this.node()
     return running(network, (signal, emit) => runTrader({ network, source, signal, emit, ...(rate !== undefined && { rate }) }))
   }
@@ -83,7 +83,7 @@ class Market {
   }
 
   leader(): Running<void> | undefined {
-    return this.matchers.find(({ said }) => said.get('status')?.['isLeader'] === true)
+    return this.matchers.find(({ lastEvent }) => lastEvent.get('status')?.['isLeader'] === true)
   }
 
   async until(condition: () => boolean): Promise<void> {
@@ -145,7 +145,7 @@ it.each([1, 2, 3, 4])('nothing is lost or taken twice when the leader crashes at
     market.crash(first)
     const joined = await market.matcher()
     await market.until(() => market.fills.length > 600)
-    const follower = market.matchers.find(({ said }) => said.get('status')?.['isLeader'] === false) as Running<void>
+    const follower = market.matchers.find(({ lastEvent }) => lastEvent.get('status')?.['isLeader'] === false) as Running<void>
     world.pause(follower.node)
     await world.run('1500ms')
     world.resume(follower.node)
@@ -159,18 +159,18 @@ it.each([1, 2, 3, 4])('nothing is lost or taken twice when the leader crashes at
       totals.reduce((sum, total) => sum + (total?.repeated ?? 0), 0),
       'something was sent again',
     ).toBeGreaterThan(0)
-    const stateOf = (matcher: Running<void>): Fields => matcher.said.get('state') ?? {}
+    const stateOf = (matcher: Running<void>): Fields => matcher.lastEvent.get('state') ?? {}
     await market.until(() => market.matchers.every((matcher) => stateOf(matcher)['instructions'] === 5_000))
     expect(market.matchers).toContain(joined)
     for (const matcher of market.matchers) expect(stateOf(matcher)).toMatchObject({ broken: [], digest: stateOf(joined)['digest'] })
     const { fills } = stateOf(joined)
-    await market.until(() => observer.said.get('status')?.['fills'] === fills)
+    await market.until(() => observer.lastEvent.get('status')?.['fills'] === fills)
     expect(market.fills.map(({ number }) => number)).toEqual(Array.from({ length: fills as number }, (_, i) => i + 1))
-    expect(observer.said.get('status')).toMatchObject({ lost: 0 })
+    expect(observer.lastEvent.get('status')).toMatchObject({ lost: 0 })
     await viewsAreRight(market, observer.node)
     for (const each of [...market.matchers, observer]) {
       await each.stop()
-      expect(each.said.get('failed')).toBeUndefined()
+      expect(each.lastEvent.get('failed')).toBeUndefined()
     }
   })
 })
@@ -186,7 +186,7 @@ it('who sends again what the market has had is told how much that was, and what 
     const totals = await (await market.trader('ann', 1_000)).ended
     expect(totals).toMatchObject({ sent: 100, acknowledged: 100, takenBefore: 900 })
     expect(rejected + (totals as TraderTotals).rejected).toBeGreaterThan(0)
-    await market.until(() => market.matchers.every(({ said }) => said.get('state')?.['instructions'] === 1_000))
+    await market.until(() => market.matchers.every(({ lastEvent }) => lastEvent.get('state')?.['instructions'] === 1_000))
   })
 })
 
@@ -196,16 +196,16 @@ it('a trader gives up when nobody takes its orders, before the first and in betw
   await world.run(async () => {
     const alone = await market.trader('ann', 10)
     await alone.ended
-    expect(alone.said.get('failed')?.['error']).toMatchObject({
+    expect(alone.lastEvent.get('failed')?.['error']).toMatchObject({
       code: 'ERR_TIMEOUT',
       message: expect.stringContaining('nothing was acknowledged'),
     })
     for (let i = 0; i < 3; i++) await market.matcher()
     const left = await market.trader('ann', 100_000, 100)
-    await market.until(() => ((left.said.get('status')?.['acknowledged'] as number) ?? 0) > 100)
+    await market.until(() => ((left.lastEvent.get('status')?.['acknowledged'] as number) ?? 0) > 100)
     for (const matcher of [...market.matchers]) market.crash(matcher)
     await left.ended
-    expect(left.said.get('failed')?.['error']).toMatchObject({ code: 'ERR_TIMEOUT' })
+    expect(left.lastEvent.get('failed')?.['error']).toMatchObject({ code: 'ERR_TIMEOUT' })
   })
 })
 
@@ -215,7 +215,7 @@ it('a source that cannot be read is told at once, also where there is no market'
   await world.run(async () => {
     const trader = await market.sender((signal) => fromFile('nowhere.csv', { signal }))
     await trader.ended
-    expect(trader.said.get('failed')?.['error']).toMatchObject({ code: 'ENOENT' })
+    expect(trader.lastEvent.get('failed')?.['error']).toMatchObject({ code: 'ENOENT' })
   })
 })
 
@@ -231,7 +231,7 @@ it('what was read is sent again while the source stalls, and who waits for the s
       yield* generated('ann', 'test', PAIRS, 500)
       await end.promise
     })
-    const status = (name: string): unknown => trader.said.get('status')?.[name]
+    const status = (name: string): unknown => trader.lastEvent.get('status')?.[name]
     await market.until(() => status('acknowledged') === 1)
     const leader = market.leader() as Running<void>
     world.pause(leader.node)
@@ -241,7 +241,7 @@ it('what was read is sent again while the source stalls, and who waits for the s
     await market.until(() => status('acknowledged') === 500)
     expect(status('repeated')).toBeGreaterThan(0)
     expect(await trader.stop()).toBeUndefined()
-    expect(trader.said.get('failed')).toBeUndefined()
+    expect(trader.lastEvent.get('failed')).toBeUndefined()
     end.resolve()
   })
 })
@@ -257,8 +257,8 @@ it('what a source has before it fails is taken', { timeout: 60_000 }, async () =
       throw error
     })
     await trader.ended
-    expect(trader.said.get('failed')).toEqual({ error })
-    await market.until(() => market.matchers.every(({ said }) => said.get('state')?.['instructions'] === 500))
+    expect(trader.lastEvent.get('failed')).toEqual({ error })
+    await market.until(() => market.matchers.every(({ lastEvent }) => lastEvent.get('state')?.['instructions'] === 500))
   })
 })
 
@@ -268,15 +268,15 @@ it('what asks for fills that cannot be is ignored, and the others get theirs', {
   await world.run(async () => {
     for (let i = 0; i < 3; i++) await market.matcher()
     const stranger = await market.node()
-    await using agains = stranger.streams.produce(defineStream<unknown>(Agains.name))
-    await agains.when.online()
-    for (const wrong of [null, { from: Number.NaN }, { from: 1.5 }, { from: 0 }, 'all']) await agains.send(wrong)
+    await using replayRequests = stranger.streams.produce(defineStream<unknown>(ReplayRequests.name))
+    await replayRequests.when.online()
+    for (const wrong of [null, { from: Number.NaN }, { from: 1.5 }, { from: 0 }, 'all']) await replayRequests.send(wrong)
     await (
       await market.trader('ann', 500)
     ).ended
     const observer = await market.observer()
-    await market.until(() => market.fills.length > 0 && observer.said.get('status')?.['fills'] === market.fills.length)
-    await market.until(() => market.fills.length === market.leader()?.said.get('status')?.['fills'])
-    for (const matcher of market.matchers) expect(matcher.said.get('failed')).toBeUndefined()
+    await market.until(() => market.fills.length > 0 && observer.lastEvent.get('status')?.['fills'] === market.fills.length)
+    await market.until(() => market.fills.length === market.leader()?.lastEvent.get('status')?.['fills'])
+    for (const matcher of market.matchers) expect(matcher.lastEvent.get('failed')).toBeUndefined()
   })
 })

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Instruction } from '../src/market/types.ts'
+import type { TraderInstruction } from '../src/market/types.ts'
 import { readOrders } from '../src/orders/read-orders.ts'
 
-const ORDERS: readonly Instruction[] = [
+const ORDERS: readonly TraderInstruction[] = [
   { type: 'order', trader: 'ann', sequence: 1, pair: 'APPLE/EUR', side: 'buy', price: 731, quantity: 12 },
   { type: 'order', trader: '1001', sequence: 1, pair: 'APPLE/EUR', side: 'sell', price: 1250, quantity: 5 },
   { type: 'cancel', trader: 'ann', sequence: 2, order: 1 },
@@ -19,10 +19,10 @@ let folder: string
 beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), 'orders-'))))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-async function read(name: string, content: string | Uint8Array): Promise<readonly Instruction[]> {
+async function read(name: string, content: string | Uint8Array): Promise<readonly TraderInstruction[]> {
   const path = join(folder, name)
   writeFileSync(path, content)
-  const orders: Instruction[] = []
+  const orders: TraderInstruction[] = []
   for await (const { instruction } of readOrders(path)) orders.push(instruction)
   return orders
 }

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { Fill, Instruction } from '../src/market/types.ts'
+import type { Fill, TraderInstruction } from '../src/market/types.ts'
 import { FillLog } from '../src/roles/observer.ts'
 import type { TraderStanding } from '../src/roles/protocol.ts'
-import { Window } from '../src/roles/send-window.ts'
+import { SendWindow } from '../src/roles/send-window.ts'
 
-function cancel(trader: string, sequence: number): Instruction {
+function cancel(trader: string, sequence: number): TraderInstruction {
   return { type: 'cancel', trader, sequence, order: 1 }
 }
 
@@ -13,8 +13,8 @@ function standing(trader: string, expected: number, rejected = 0): TraderStandin
 }
 
 /** With these traders known, of whom nothing was taken before. */
-function windowFor(size: number, ...traders: readonly string[]): Window {
-  const window = new Window(size)
+function windowFor(size: number, ...traders: readonly string[]): SendWindow {
+  const window = new SendWindow(size)
   window.acknowledge(traders.map((trader) => standing(trader, 1)))
   return window
 }
@@ -60,7 +60,7 @@ describe('a window of what was sent', () => {
   })
 
   it('does not count as acknowledged what had been taken before it was sent', () => {
-    const window = new Window(8)
+    const window = new SendWindow(8)
     for (let i = 1; i <= 3; i++) window.add(cancel('ann', i))
     expect(window.acknowledge([standing('ann', 6, 2)])).toBe(3)
     for (let i = 4; i <= 6; i++) window.add(cancel('ann', i))

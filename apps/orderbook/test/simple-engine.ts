@@ -1,4 +1,4 @@
-import type { Cancel, Fill, Instruction, Order, OrderId, Side } from '../src/market/types.ts'
+import type { Cancel, Fill, Order, OrderId, Side, TraderInstruction } from '../src/market/types.ts'
 
 /** An order that waits. `arrival`: how many orders came before it. */
 export interface Waiting {
@@ -22,7 +22,7 @@ export class SimpleEngine {
   #arrivals = 0
 
   /** Answers in words what became of it. */
-  take(instruction: Instruction): string {
+  take(instruction: TraderInstruction): string {
     const { trader, sequence } = instruction
     const expected = (this.#taken.get(trader) ?? 0) + 1
     if (sequence < expected) return 'duplicate'

@@ -5,12 +5,12 @@ import { describe, expect, it } from 'vitest'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
 import { KIND } from '../src/market/snapshot-key.ts'
-import type { Instruction, Side } from '../src/market/types.ts'
+import type { Side, TraderInstruction } from '../src/market/types.ts'
 import { applyTo } from './twin.ts'
 
 const MOST = Number.MAX_SAFE_INTEGER
 
-function order(trader: string, sequence: number, side: Side, price: number, quantity: number): Instruction {
+function order(trader: string, sequence: number, side: Side, price: number, quantity: number): TraderInstruction {
   return { type: 'order', trader, sequence, pair: 'A/B', side, price, quantity }
 }
 

@@ -2,7 +2,7 @@ import { deepStrictEqual, strictEqual } from 'node:assert/strict'
 import type { ApplyContext } from '@mosaik/raft'
 import { createOrderBook } from '../src/market/order-book.ts'
 import type { OrderBook } from '../src/market/order-book.ts'
-import type { Command, Executed, Fill, Instruction } from '../src/market/types.ts'
+import type { Executed, Fill, MarketCommand, TraderInstruction } from '../src/market/types.ts'
 import { SimpleEngine } from './simple-engine.ts'
 
 const NO_CONTEXT = undefined as unknown as ApplyContext // it is not looked at
@@ -14,7 +14,7 @@ export class Twin {
   readonly fills: Fill[] = []
 
   /** Hands both one batch, and compares what they say of each instruction. */
-  apply(instructions: readonly Instruction[]): void {
+  apply(instructions: readonly TraderInstruction[]): void {
     const { taken, exceptions, fills } = applyTo(this.book, instructions)
     const told = instructions.map(() => 'taken')
     for (const { at, ...rest } of exceptions) told[at] = Object.values(rest).join(' ')
@@ -60,7 +60,7 @@ export function sameFills(fills: readonly Fill[], expected: readonly Fill[]): vo
 }
 
 /** One command, through the codecs of the machine. */
-export function applyTo(book: OrderBook, command: Command): Executed {
+export function applyTo(book: OrderBook, command: MarketCommand): Executed {
   const codec = book.codecs?.command
   if (codec === undefined || !('encode' in codec)) throw new Error('an order book has a codec for its commands')
   const reply = book.apply(codec.decode(codec.encode(command)), NO_CONTEXT)

@@ -1,16 +1,26 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { Child, ChildState, Fields } from '../src/demo/child.ts'
+import type { Child, ChildEvent, ChildState } from '../src/demo/child.ts'
 import { createView } from '../src/demo/view.ts'
 import { Terminal } from './terminal.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
 afterEach(() => void vi.useRealTimers().unstubAllEnvs())
 
-function child(name: string, said: Readonly<Record<string, Fields>>, state: ChildState = 'running'): Child {
+function child(name: string, lastEvent: Readonly<Record<string, ChildEvent>>, state: ChildState = 'running'): Child {
   const never = (): never => {
     throw new Error('a view does nothing to a process')
   }
-  return { name, pid: 1, state, said: (event) => said[event] ?? {}, kill: never, pause: never, resume: never, release: never, leave: never }
+  return {
+    name,
+    pid: 1,
+    state,
+    lastEvent: (event) => lastEvent[event] ?? {},
+    kill: never,
+    pause: never,
+    resume: never,
+    release: never,
+    leave: never,
+  }
 }
 
 /** The market after so many fills. */

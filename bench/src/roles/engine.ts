@@ -1,4 +1,4 @@
-import type { Instruction } from '@mosaik/orderbook/market/types'
+import type { TraderInstruction } from '@mosaik/orderbook/market/types'
 import { createOrderBook } from '@mosaik/orderbook/market/order-book'
 import { flow } from '@mosaik/orderbook/orders/flow'
 import { SimpleEngine } from '../../../apps/orderbook/test/simple-engine.ts'
@@ -22,14 +22,14 @@ export function run({ engine, instructions }: EngineOptions): Promise<void> {
   return Promise.resolve()
 }
 
-function simple(): (batch: readonly Instruction[]) => void {
+function simple(): (batch: readonly TraderInstruction[]) => void {
   const engine = new SimpleEngine()
   return (batch) => {
     for (const instruction of batch) engine.take(instruction)
   }
 }
 
-function machine(): (batch: readonly Instruction[]) => void {
+function machine(): (batch: readonly TraderInstruction[]) => void {
   const book = createOrderBook()
   return (batch) => void book.apply(batch, undefined as never) // the context is not looked at
 }

@@ -1,6 +1,6 @@
 import { createNetwork } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
-import type { Fill, Instruction, OrderId } from '@mosaik/orderbook/market/types'
+import type { Fill, OrderId, TraderInstruction } from '@mosaik/orderbook/market/types'
 import { flow } from '@mosaik/orderbook/orders/flow'
 import { runMatcher } from '@mosaik/orderbook/roles/matcher'
 import { runObserver } from '@mosaik/orderbook/roles/observer'
@@ -79,13 +79,13 @@ async function observe(network: Network): Promise<void> {
   await runObserver({ network, pairs: FLOW.pairs, signal: NEVER, emit: () => {}, onFills })
 }
 
-async function trade(network: Network, instructions: readonly Instruction[], rate?: number): Promise<void> {
+async function trade(network: Network, instructions: readonly TraderInstruction[], rate?: number): Promise<void> {
   const numbers = new Map(instructions.map((instruction, i) => [nameOf(instruction), i]))
   const sent = new Float64Array(instructions.length)
-  const source = async function* (): AsyncGenerator<Instruction> {
+  const source = async function* (): AsyncGenerator<TraderInstruction> {
     yield* instructions
   }
-  const onSend = (batch: readonly Instruction[]): void => {
+  const onSend = (batch: readonly TraderInstruction[]): void => {
     const at = now()
     for (const instruction of batch) sent[numbers.get(nameOf(instruction)) as number] ||= at
   }

@@ -2,28 +2,28 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { displacedLines } from '../../src/monitor/collections.ts'
 import type { CollectionState } from '../../src/monitor/index.ts'
-import type { Picture } from '../../src/ui/types.ts'
-import { count, plural } from '../../src/terminal/units.ts'
-import { HEALTH, Link, State, titleOf } from '../parts.tsx'
-import { Facts, Sheet } from './sheet.tsx'
+import type { PageState } from '../../src/ui/types.ts'
+import { formatCount, plural } from '../../src/terminal/units.ts'
+import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { FactList, Sheet } from './sheet.tsx'
 import { Entries } from './entries.tsx'
 
 /** Reading is copying the whole collection: more than this is asked for. */
 const LARGE = 100_000
 
-export function CollectionDetails({ collection, picture }: { readonly collection: CollectionState; readonly picture: Picture }): VNode {
+export function CollectionDetails({ collection, page }: { readonly collection: CollectionState; readonly page: PageState }): VNode {
   const { group, kind, size, replicas, strangers, definition, displaced } = collection
   const [isWanted, setWanted] = useState(size <= LARGE)
-  const health = HEALTH[picture.groups.find(({ id }) => id === group)?.health ?? 'unknown']
+  const health = HEALTH[page.groups.find(({ id }) => id === group)?.health ?? 'unknown']
   return (
-    <Sheet kind={kind} title={titleOf(collection)} state={<State tone={health.tone}>{health.text}</State>}>
-      <Facts
+    <Sheet kind={kind} title={displayName(collection)} state={<StatusLabel tone={health.tone}>{health.text}</StatusLabel>}>
+      <FactList
         facts={{
-          Entries: count(size),
+          Entries: formatCount(size),
           Copies: (
-            <Link kind="group" id={group}>
+            <DetailsLink kind="group" id={group}>
               {replicas.length === 1 ? 'on one node' : `on ${replicas.length} nodes`}
-            </Link>
+            </DetailsLink>
           ),
           Displaced: displaced && (
             <>
@@ -45,10 +45,10 @@ export function CollectionDetails({ collection, picture }: { readonly collection
           It has {definition.hasSecret ? 'a secret: read it with --collection-secret on the command line' : 'members with tickets only'}.
         </p>
       ) : isWanted ? (
-        <Entries group={group} kind={kind} canWrite={picture.canWrite} />
+        <Entries group={group} kind={kind} canWrite={page.canWrite} />
       ) : (
         <p class="empty">
-          Reading copies all entries to the machine of this page. <button onClick={() => setWanted(true)}>Read {count(size)}</button>
+          Reading copies all entries to the machine of this page. <button onClick={() => setWanted(true)}>Read {formatCount(size)}</button>
         </p>
       )}
     </Sheet>

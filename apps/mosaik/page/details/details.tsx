@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { Picture } from '../../src/ui/types.ts'
+import type { PageState } from '../../src/ui/types.ts'
 import type { Selection } from '../route.ts'
 import { CollectionDetails } from './collection.tsx'
 import { GroupDetails } from './group.tsx'
@@ -8,27 +8,27 @@ import { Sheet } from './sheet.tsx'
 import { StreamDetails } from './stream.tsx'
 
 export interface DetailsProps {
-  readonly picture: Picture
+  readonly page: PageState
   readonly selection: Selection
 }
 
 /** All about what is chosen. */
-export function Details({ picture, selection: { kind, id } }: DetailsProps): VNode {
-  const { nodes, groups, streams, collections } = picture
+export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): VNode {
+  const { nodes, groups, streams, collections } = page
   if (kind === 'node') {
     const node = nodes.find(({ peerId }) => peerId === id)
-    return node === undefined ? <Gone kind={kind} /> : <NodeDetails key={id} node={node} picture={picture} />
+    return node === undefined ? <Gone kind={kind} /> : <NodeDetails key={id} node={node} page={page} />
   }
   if (kind === 'group') {
     const group = groups.find((each) => each.id === id)
-    return group === undefined ? <Gone kind={kind} /> : <GroupDetails key={id} group={group} picture={picture} />
+    return group === undefined ? <Gone kind={kind} /> : <GroupDetails key={id} group={group} page={page} />
   }
   if (kind === 'stream') {
     const stream = streams.find((each) => each.id === id)
-    return stream === undefined ? <Gone kind={kind} /> : <StreamDetails key={id} stream={stream} picture={picture} />
+    return stream === undefined ? <Gone kind={kind} /> : <StreamDetails key={id} stream={stream} page={page} />
   }
   const collection = collections.find(({ group }) => group === id)
-  return collection === undefined ? <Gone kind={kind} /> : <CollectionDetails key={id} collection={collection} picture={picture} />
+  return collection === undefined ? <Gone kind={kind} /> : <CollectionDetails key={id} collection={collection} page={page} />
 }
 
 function Gone({ kind }: Pick<Selection, 'kind'>): VNode {

@@ -4,13 +4,13 @@ import { isCut, pretty } from '../json.ts'
 import { post } from '../live.ts'
 
 /** JSON by field. */
-export type Shown = Readonly<Record<string, string>>
+export type EntryFields = Readonly<Record<string, string>>
 
 export interface EditorProps {
   readonly group: string
   readonly kind: string
   /** Undefined: a new one. */
-  readonly entry?: Shown
+  readonly entry?: EntryFields
   /** It is only looked at. */
   readonly isFixed?: boolean
   readonly onDone: () => void
@@ -34,7 +34,7 @@ function focus(field: HTMLElement | null): void {
   field?.focus()
 }
 
-export async function remove(group: string, old: readonly Shown[]): Promise<void> {
+export async function remove(group: string, old: readonly EntryFields[]): Promise<void> {
   await post('api/edit', { group, old })
 }
 

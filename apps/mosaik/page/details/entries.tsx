@@ -1,11 +1,11 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Rows } from '../../src/ui/types.ts'
-import { count } from '../../src/terminal/units.ts'
-import { plain } from '../json.ts'
-import { useLive, useSettled } from '../live.ts'
+import { formatCount } from '../../src/terminal/units.ts'
+import { inlineText } from '../json.ts'
+import { useDebounced, useLive } from '../live.ts'
 import { Editor, remove } from './editor.tsx'
-import type { Shown } from './editor.tsx'
+import type { EntryFields } from './editor.tsx'
 
 interface EntriesProps {
   readonly group: string
@@ -21,15 +21,15 @@ interface Seen extends Rows {
 const PAGE = 100
 
 /** What identifies an entry, of the fields of its kind. */
-export function keyOf(fields: readonly string[], row: readonly string[]): string {
+export function rowKeyOf(fields: readonly string[], row: readonly string[]): string {
   const i = fields.findIndex((field) => field === 'key' || field === 'index')
   return row[Math.max(0, i)] ?? ''
 }
 
 function seen(before: Seen | undefined, rows: Rows): Seen {
-  const known = new Map(before?.rows.map((row) => [keyOf(rows.fields, row), row.join('\n')]))
-  const isNew = (row: readonly string[]): boolean => known.get(keyOf(rows.fields, row)) !== row.join('\n')
-  return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map((row) => keyOf(rows.fields, row))) }
+  const known = new Map(before?.rows.map((row) => [rowKeyOf(rows.fields, row), row.join('\n')]))
+  const isNew = (row: readonly string[]): boolean => known.get(rowKeyOf(rows.fields, row)) !== row.join('\n')
+  return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map((row) => rowKeyOf(rows.fields, row))) }
 }
 
 /** The entries of a collection as they are now: searched, opened, and changed where that is allowed. */
@@ -38,12 +38,12 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
   const [limit, setLimit] = useState(PAGE)
   const [opened, open] = useState<string>()
   // Entries as they were when they were ticked: the server removes only those that are still the same.
-  const [chosen, choose] = useState<ReadonlyMap<string, Shown>>(new Map())
+  const [chosen, choose] = useState<ReadonlyMap<string, EntryFields>>(new Map())
   const [problem, setProblem] = useState('')
-  const query = new URLSearchParams({ group, find: useSettled(find), limit: String(limit) })
+  const query = new URLSearchParams({ group, find: useDebounced(find), limit: String(limit) })
   const { value, contact, message } = useLive<Seen, Rows>(`api/rows?${query}`, 'rows', seen)
   const { fields = [], rows = [], found = 0, changed = new Set(), isOnline = true } = value ?? {}
-  const entryOf = (row: readonly string[]): Shown => Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
+  const entryOf = (row: readonly string[]): EntryFields => Object.fromEntries(fields.map((field, i) => [field, row[i] ?? '']))
   const toggle = (key: string, row: readonly string[]): void =>
     choose((before) => new Map(before.has(key) ? [...before].filter(([each]) => each !== key) : [...before, [key, entryOf(row)]]))
   const removeChosen = async (): Promise<void> => {
@@ -91,7 +91,7 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
           </thead>
           <tbody>
             {rows.map((row) => {
-              const key = keyOf(fields, row)
+              const key = rowKeyOf(fields, row)
               const isOpen = opened === key
               return [
                 <tr key={key} class={isOpen ? 'open' : ''}>
@@ -99,7 +99,7 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
                     <td class="choice">
                       <input
                         type="checkbox"
-                        aria-label={`Choose ${plain(key)}`}
+                        aria-label={`Choose ${inlineText(key)}`}
                         checked={chosen.has(key)}
                         onChange={() => toggle(key, row)}
                       />
@@ -108,10 +108,10 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
                   {row.map((json, i) => (
                     <td key={`${fields[i]} ${json}`} class={changed.has(key) ? 'fresh' : ''}>
                       {i > 0 ? (
-                        plain(json)
+                        inlineText(json)
                       ) : (
                         <button class="row" aria-expanded={isOpen} onClick={() => open(isOpen ? undefined : key)}>
-                          {plain(json)}
+                          {inlineText(json)}
                         </button>
                       )}
                     </td>
@@ -131,7 +131,7 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
       )}
       {found > rows.length && (
         <button class="more" onClick={() => setLimit(limit + 4 * PAGE)}>
-          Show more of {count(found)}
+          Show more of {formatCount(found)}
         </button>
       )}
     </div>

@@ -1,21 +1,25 @@
 import type { VNode } from 'preact'
-import { adviceFor } from '../../src/monitor/advice.ts'
+import { groupAdvice } from '../../src/monitor/advice.ts'
 import type { GroupState, MemberState } from '../../src/monitor/index.ts'
-import type { Picture } from '../../src/ui/types.ts'
-import { count, duration } from '../../src/terminal/units.ts'
-import { HEALTH, Link, State, titleOf } from '../parts.tsx'
-import { Timeline } from '../timeline.tsx'
-import { Facts, Sheet } from './sheet.tsx'
+import type { PageState } from '../../src/ui/types.ts'
+import { formatCount, formatDuration } from '../../src/terminal/units.ts'
+import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { TimelineList } from '../timeline.tsx'
+import { FactList, Sheet } from './sheet.tsx'
 
 const MOST = 100
 
-export function GroupDetails({ group, picture }: { readonly group: GroupState; readonly picture: Picture }): VNode {
+export function GroupDetails({ group, page }: { readonly group: GroupState; readonly page: PageState }): VNode {
   const { id, kind, health, term, committed, voters, mayLose, members, missing } = group
   const { tone, text } = HEALTH[health]
-  const advice = adviceFor(group, picture.now)
-  const collection = picture.collections.find((each) => each.group === id)
+  const advice = groupAdvice(group, page.now)
+  const collection = page.collections.find((each) => each.group === id)
   return (
-    <Sheet kind={kind === 'group' ? 'group' : `group of a ${kind}`} title={titleOf(group)} state={<State tone={tone}>{text}</State>}>
+    <Sheet
+      kind={kind === 'group' ? 'group' : `group of a ${kind}`}
+      title={displayName(group)}
+      state={<StatusLabel tone={tone}>{text}</StatusLabel>}
+    >
       {advice.length > 0 && (
         <ul class={`cause ${tone === 'bad' ? 'critical' : ''}`}>
           {advice.map((line) => (
@@ -23,16 +27,16 @@ export function GroupDetails({ group, picture }: { readonly group: GroupState; r
           ))}
         </ul>
       )}
-      <Facts
+      <FactList
         facts={{
           'May lose': mayLose < 0 ? `nobody: ${-mayLose} must come back` : mayLose === 0 ? 'nobody' : `${mayLose} more`,
           Voters: `${voters.up} of ${voters.total} up, ${voters.needed} needed`,
-          Term: count(term),
-          Entries: `${count(committed)} committed`,
+          Term: formatCount(term),
+          Entries: `${formatCount(committed)} committed`,
           Contents: collection && (
-            <Link kind="collection" id={id}>
-              {count(collection.size)} {collection.size === 1 ? 'entry' : 'entries'}
-            </Link>
+            <DetailsLink kind="collection" id={id}>
+              {formatCount(collection.size)} {collection.size === 1 ? 'entry' : 'entries'}
+            </DetailsLink>
           ),
           Waiting: missing,
         }}
@@ -51,27 +55,31 @@ export function GroupDetails({ group, picture }: { readonly group: GroupState; r
           {members.slice(0, MOST).map((member) => (
             <tr key={member.peerId}>
               <td>
-                <Link kind="node" id={member.peerId}>
+                <DetailsLink kind="node" id={member.peerId}>
                   {member.name}
-                </Link>
+                </DetailsLink>
               </td>
-              <td>{roleOf(member, picture.now)}</td>
-              <td class="number">{member.lag === undefined ? '–' : count(member.lag)}</td>
+              <td>{roleOf(member, page.now)}</td>
+              <td class="number">{member.lag === undefined ? '–' : formatCount(member.lag)}</td>
             </tr>
           ))}
         </tbody>
       </table>
       {members.length > MOST && <p class="empty">{members.length - MOST} more.</p>}
       <h3>Timeline</h3>
-      <Timeline events={picture.timeline.filter(({ groups }) => groups.some((each) => each.id === id))} now={picture.now} />
+      <TimelineList events={page.timeline.filter(({ groups }) => groups.some((each) => each.id === id))} now={page.now} />
     </Sheet>
   )
 }
 
 function roleOf({ standing, isLeader, isReachable, missingSince }: MemberState, now: number): VNode {
   if (!isReachable)
-    return <State tone="bad">{missingSince === undefined ? 'unreachable' : `unreachable for ${duration(now - missingSince)}`}</State>
-  if (isLeader) return <State tone="good">leader</State>
-  if (standing === 'apart') return <State tone="warn">not connected to the leader</State>
-  return <State tone={standing === 'voter' ? 'good' : 'quiet'}>{standing}</State>
+    return (
+      <StatusLabel tone="bad">
+        {missingSince === undefined ? 'unreachable' : `unreachable for ${formatDuration(now - missingSince)}`}
+      </StatusLabel>
+    )
+  if (isLeader) return <StatusLabel tone="good">leader</StatusLabel>
+  if (standing === 'apart') return <StatusLabel tone="warn">not connected to the leader</StatusLabel>
+  return <StatusLabel tone={standing === 'voter' ? 'good' : 'quiet'}>{standing}</StatusLabel>
 }

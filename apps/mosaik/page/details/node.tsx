@@ -1,31 +1,31 @@
 import type { VNode } from 'preact'
 import type { NodeReport } from '@mosaik/inspect'
-import type { PageNode, Picture } from '../../src/ui/types.ts'
-import { bytes, count, duration, latency } from '../../src/terminal/units.ts'
-import { NodeStatus } from '../lists.tsx'
-import { useAnswer } from '../live.ts'
-import { HEALTH, Link, State, titleOf } from '../parts.tsx'
-import { Timeline } from '../timeline.tsx'
-import { Cause, Facts, Sheet } from './sheet.tsx'
+import type { PageNode, PageState } from '../../src/ui/types.ts'
+import { formatBytes, formatCount, formatDuration, formatLatency } from '../../src/terminal/units.ts'
+import { NodeStatusLabel } from '../lists.tsx'
+import { useFetch } from '../live.ts'
+import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
+import { TimelineList } from '../timeline.tsx'
+import { Cause, FactList, Sheet } from './sheet.tsx'
 
-export function NodeDetails({ node, picture }: { readonly node: PageNode; readonly picture: Picture }): VNode {
+export function NodeDetails({ node, page }: { readonly node: PageNode; readonly page: PageState }): VNode {
   const { peerId, name, version, mosaik, startedAt, rtt, problem, status } = node
-  const { now, groups, streams } = picture
-  const report = useAnswer<NodeReport>(`api/node?id=${peerId}`, now)
+  const { now, groups, streams } = page
+  const report = useFetch<NodeReport>(`api/node?id=${peerId}`, now)
   const joined = groups.flatMap((group) => group.members.filter((member) => member.peerId === peerId).map((member) => ({ group, member })))
   const flows = streams.filter(({ producers, consumers }) => [...producers, ...consumers].some((end) => end.peerId === peerId))
   return (
-    <Sheet kind="node" title={name} state={<NodeStatus node={node} now={now} />}>
-      <Cause picture={picture} kind="node" id={peerId} />
-      <Facts
+    <Sheet kind="node" title={name} state={<NodeStatusLabel node={node} now={now} />}>
+      <Cause page={page} kind="node" id={peerId} />
+      <FactList
         facts={{
-          'Running for': status === 'unreachable' ? undefined : duration(now - startedAt),
-          'Round trip': rtt === undefined ? undefined : latency(rtt),
+          'Running for': status === 'unreachable' ? undefined : formatDuration(now - startedAt),
+          'Round trip': rtt === undefined ? undefined : formatLatency(rtt),
           Version: version,
           Mosaik: mosaik,
           Platform: report?.node.platform,
-          Links: report && count(report.links.length),
-          Disks: report?.disks.map(({ free, size }) => `${bytes(free)} free of ${bytes(size)}`).join(', ') || undefined,
+          Links: report && formatCount(report.links.length),
+          Disks: report?.disks.map(({ free, size }) => `${formatBytes(free)} free of ${formatBytes(size)}`).join(', ') || undefined,
           Problem: problem?.message,
           'Peer id': <code>{peerId}</code>,
         }}
@@ -36,11 +36,11 @@ export function NodeDetails({ node, picture }: { readonly node: PageNode; readon
           <ul class="plain">
             {joined.map(({ group, member }) => (
               <li key={group.id}>
-                <Link kind="group" id={group.id}>
-                  {titleOf(group)}
-                </Link>
+                <DetailsLink kind="group" id={group.id}>
+                  {displayName(group)}
+                </DetailsLink>
                 <span>{member.isLeader ? 'leads' : member.standing}</span>
-                <State tone={HEALTH[group.health].tone}>{HEALTH[group.health].text}</State>
+                <StatusLabel tone={HEALTH[group.health].tone}>{HEALTH[group.health].text}</StatusLabel>
               </li>
             ))}
           </ul>
@@ -52,18 +52,18 @@ export function NodeDetails({ node, picture }: { readonly node: PageNode; readon
           <ul class="plain">
             {flows.map((stream) => (
               <li key={stream.id}>
-                <Link kind="stream" id={stream.id}>
-                  {titleOf(stream)}
-                </Link>
+                <DetailsLink kind="stream" id={stream.id}>
+                  {displayName(stream)}
+                </DetailsLink>
                 <span>{stream.producers.some((end) => end.peerId === peerId) ? 'sends' : 'receives'}</span>
-                <span>{stream.rate === undefined ? '' : `${count(stream.rate.items)}/s`}</span>
+                <span>{stream.rate === undefined ? '' : `${formatCount(stream.rate.items)}/s`}</span>
               </li>
             ))}
           </ul>
         </>
       )}
       <h3>Timeline</h3>
-      <Timeline events={picture.timeline.filter(({ nodes }) => nodes.some((each) => each.peerId === peerId))} now={now} />
+      <TimelineList events={page.timeline.filter(({ nodes }) => nodes.some((each) => each.peerId === peerId))} now={now} />
     </Sheet>
   )
 }

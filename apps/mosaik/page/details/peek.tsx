@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import { plain, pretty } from '../json.ts'
+import { inlineText, pretty } from '../json.ts'
 import { useLive } from '../live.ts'
 
 function append(before: readonly string[] | undefined, item: unknown): readonly string[] {
@@ -28,7 +28,7 @@ export function Peek({ id }: { readonly id: string }): VNode {
         {items.map((json, i) => (
           <li key={i}>
             <details>
-              <summary>{plain(json)}</summary>
+              <summary>{inlineText(json)}</summary>
               <pre>{pretty(json)}</pre>
             </details>
           </li>

@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact'
-import type { Picture } from '../../src/ui/types.ts'
+import type { PageState } from '../../src/ui/types.ts'
 import { HOME } from '../route.ts'
 import type { Selection } from '../route.ts'
 
@@ -29,7 +29,7 @@ export function Sheet({ kind, title, state, children }: SheetProps): VNode {
 }
 
 /** Names and what they are, in pairs. Those that are undefined are left out. */
-export function Facts({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }): VNode {
+export function FactList({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }): VNode {
   return (
     <dl>
       {Object.entries(facts)
@@ -45,8 +45,8 @@ export function Facts({ facts }: { readonly facts: Readonly<Record<string, Compo
 }
 
 /** What needs attention about this. */
-export function Cause({ picture, kind, id }: { readonly picture: Picture } & Selection): VNode | null {
-  const notice = picture.notices.find(({ about }) => about.kind === kind && about.id === id)
+export function Cause({ page, kind, id }: { readonly page: PageState } & Selection): VNode | null {
+  const notice = page.notices.find(({ about }) => about.kind === kind && about.id === id)
   if (notice === undefined) return null
   return (
     <p class={`cause ${notice.severity}`}>

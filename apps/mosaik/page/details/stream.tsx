@@ -1,33 +1,33 @@
 import type { VNode } from 'preact'
 import type { StreamEdge } from '../../src/monitor/index.ts'
-import type { PageStream, Picture } from '../../src/ui/types.ts'
-import { bytes, count } from '../../src/terminal/units.ts'
-import { Link, State, titleOf } from '../parts.tsx'
+import type { PageState, PageStream } from '../../src/ui/types.ts'
+import { formatBytes, formatCount } from '../../src/terminal/units.ts'
+import { DetailsLink, displayName, StatusLabel } from '../parts.tsx'
 import { Rates } from '../rates.tsx'
-import { Cause, Facts, Sheet } from './sheet.tsx'
+import { Cause, FactList, Sheet } from './sheet.tsx'
 import { Peek } from './peek.tsx'
 
 const MOST = 50
 
-export function StreamDetails({ stream, picture }: { readonly stream: PageStream; readonly picture: Picture }): VNode {
+export function StreamDetails({ stream, page }: { readonly stream: PageStream; readonly page: PageState }): VNode {
   const { id, name, edges, rate, total, producers, consumers } = stream
   const names = new Map([...producers, ...consumers].map(({ peerId, name }) => [peerId, name]))
-  const isLosing = picture.notices.some(({ about }) => about.id === id)
+  const isLosing = page.notices.some(({ about }) => about.id === id)
   const sorted = edges.toSorted((a, b) => lostBy(b) - lostBy(a) || (b.rate?.items ?? 0) - (a.rate?.items ?? 0))
   return (
     <Sheet
       kind="stream"
-      title={titleOf(stream)}
-      state={<State tone={isLosing ? 'bad' : 'good'}>{isLosing ? 'loses items' : 'flows'}</State>}
+      title={displayName(stream)}
+      state={<StatusLabel tone={isLosing ? 'bad' : 'good'}>{isLosing ? 'loses items' : 'flows'}</StatusLabel>}
     >
-      <Cause picture={picture} kind="stream" id={id} />
-      <Facts
+      <Cause page={page} kind="stream" id={id} />
+      <FactList
         facts={{
-          Now: rate && `${count(rate.items)} items/s, ${bytes(rate.bytes)}/s`,
-          'In all': total && `${count(total.items)} items, ${count(total.dropped)} lost`,
+          Now: rate && `${formatCount(rate.items)} items/s, ${formatBytes(rate.bytes)}/s`,
+          'In all': total && `${formatCount(total.items)} items, ${formatCount(total.dropped)} lost`,
         }}
       />
-      <Rates path={`api/trend?stream=${id}`} now={picture.now} />
+      <Rates path={`api/trend?stream=${id}`} now={page.now} />
       <table>
         <thead>
           <tr>
@@ -48,18 +48,18 @@ export function StreamDetails({ stream, picture }: { readonly stream: PageStream
           {sorted.slice(0, MOST).map((edge) => (
             <tr key={edge.from + edge.to}>
               <td>
-                <Link kind="node" id={edge.from}>
+                <DetailsLink kind="node" id={edge.from}>
                   {names.get(edge.from)}
-                </Link>
+                </DetailsLink>
               </td>
               <td>
-                <Link kind="node" id={edge.to}>
+                <DetailsLink kind="node" id={edge.to}>
                   {names.get(edge.to)}
-                </Link>
+                </DetailsLink>
               </td>
-              <td class="number">{edge.rate === undefined ? '–' : count(edge.rate.items)}</td>
-              <td class="number">{count((edge.queued.producer ?? 0) + (edge.queued.consumer ?? 0))}</td>
-              <td class="number">{lostBy(edge) > 0 ? <b class="bad">{count(lostBy(edge))}</b> : 0}</td>
+              <td class="number">{edge.rate === undefined ? '–' : formatCount(edge.rate.items)}</td>
+              <td class="number">{formatCount((edge.queued.producer ?? 0) + (edge.queued.consumer ?? 0))}</td>
+              <td class="number">{lostBy(edge) > 0 ? <b class="bad">{formatCount(lostBy(edge))}</b> : 0}</td>
             </tr>
           ))}
         </tbody>

@@ -2,14 +2,14 @@ import { stemOf } from '../../src/monitor/observed-node.ts'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
 
 /** Nodes that stand together on the map, so that it stays readable and nobody moves when a leader changes. */
-export interface Family {
+export interface NodeFamily {
   readonly id: string
   /** What their labels have in common. Undefined where that is nothing. */
   readonly title: string | undefined
-  readonly members: readonly Member[]
+  readonly members: readonly FamilyMember[]
 }
 
-export interface Member {
+export interface FamilyMember {
   readonly node: PageNode
   /** Its name, without the host where all nodes have the same. */
   readonly name: string
@@ -21,7 +21,7 @@ export interface Member {
 const CROWD = 6
 
 /** Nodes whose labels begin alike, as `sensor-1` and `sensor-2` or `web@ann` and `web@bob`; and of many such families those that take part in the same streams. */
-export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStream[]): readonly Family[] {
+export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStream[]): readonly NodeFamily[] {
   const host = commonHost(nodes)
   const byStem = Map.groupBy(nodes, ({ label }) => stemOf(label))
   const roles = rolesOf(streams)
@@ -33,17 +33,21 @@ export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStr
     .filter(([role, alike]) => role !== undefined && alike.length >= CROWD)
     .map(([role, alike]) => [role, alike.flat()] as const)
   const crowded = new Set(crowds.flatMap(([, members]) => members))
-  const memberOf = (node: PageNode, stem = ''): Member => {
+  const memberOf = (node: PageNode, stem = ''): FamilyMember => {
     const name = host === undefined ? node.name : node.name.replace(host, '')
     return { node, name, short: name.slice(stem.length).replace(/^[\s@._#-]+/, '') || name }
   }
   const stems = [...byStem].filter(([, members]) => !members.some((node) => crowded.has(node)))
   return [
-    ...stems.map(([stem, members]): Family => {
+    ...stems.map(([stem, members]): NodeFamily => {
       const title = members.length > 1 && stem !== '' ? stem : undefined
       return { id: `stem ${stem || members[0]?.peerId}`, title, members: members.map((node) => memberOf(node, title)) }
     }),
-    ...crowds.map(([role, members]): Family => ({ id: `role ${role}`, title: undefined, members: members.map((node) => memberOf(node)) })),
+    ...crowds.map(([role, members]): NodeFamily => ({
+      id: `role ${role}`,
+      title: undefined,
+      members: members.map((node) => memberOf(node)),
+    })),
   ]
 }
 

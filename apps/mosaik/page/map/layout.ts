@@ -1,6 +1,6 @@
 import { Graph, layout } from '@dagrejs/dagre'
 import type { PageStream } from '../../src/ui/types.ts'
-import type { Family, Member } from './families.ts'
+import type { FamilyMember, NodeFamily } from './families.ts'
 
 export interface Box {
   readonly x: number
@@ -13,13 +13,13 @@ export interface Box {
 export type Style = 'names' | 'tiles' | 'dots'
 
 export interface PlacedNode extends Box {
-  readonly member: Member
+  readonly member: FamilyMember
   /** As much of its name as there is room for. */
   readonly text: string
 }
 
 export interface PlacedFamily extends Box {
-  readonly family: Family
+  readonly family: NodeFamily
   readonly style: Style
   readonly nodes: readonly PlacedNode[]
 }
@@ -43,10 +43,10 @@ const NARROW_GAP = 48
 const ROW_GAP = 24
 const MAX_STRETCH = 2
 /** Of nodes that take part in no stream. */
-const LEAST_ROOM = 640
+const MIN_ROW_WIDTH = 640
 
 /** Streams run from left to right as far as they do; who takes part in none stands below. Columns stand apart as far as there is `room`. */
-export function layoutOf(families: readonly Family[], flows: readonly Flow[], measure: (text: string) => number, room: number): Layout {
+export function layoutOf(families: readonly NodeFamily[], flows: readonly Flow[], measure: (text: string) => number, room: number): Layout {
   // All names have the same width, so that columns are straight.
   const named = families.filter(({ members }) => members.length <= MAX_NAMES).flatMap(({ members }) => members.map(({ name }) => name))
   const sized = families.map((family) => sizedFamily(family, measure, widthFor(named, NAME, measure)))
@@ -67,7 +67,7 @@ export function layoutOf(families: readonly Family[], flows: readonly Flow[], me
     room,
   )
   const rest = sized.filter(({ family }) => !linked.has(family.id))
-  return withRest(placed, rest, Math.min(room, LEAST_ROOM))
+  return withRest(placed, rest, Math.min(room, MIN_ROW_WIDTH))
 }
 
 /** Columns further apart, where there is room. */
@@ -98,12 +98,12 @@ function withRest(placed: readonly PlacedFamily[], rest: readonly PlacedFamily[]
 }
 
 /** The family at 0, 0. */
-function sizedFamily(family: Family, measure: (text: string) => number, nameWidth: number): PlacedFamily {
+function sizedFamily(family: NodeFamily, measure: (text: string) => number, nameWidth: number): PlacedFamily {
   const { members, title } = family
   const style = members.length <= MAX_NAMES ? 'names' : members.length <= MAX_TILES ? 'tiles' : 'dots'
   const look = style === 'names' ? NAME : style === 'tiles' ? TILE : DOT
   const { height, gap, around } = look
-  const textOf = ({ name, short }: Member): string => (style === 'names' ? name : style === 'tiles' ? short : '')
+  const textOf = ({ name, short }: FamilyMember): string => (style === 'names' ? name : style === 'tiles' ? short : '')
   const width = style === 'names' ? nameWidth : widthFor(members.map(textOf), look, measure)
   const columns = style === 'names' ? 1 : Math.ceil(Math.sqrt((members.length * 1.6 * (height + gap)) / (width + gap)))
   const [left, top] = style === 'names' ? [0, 0] : [PAD, title === undefined ? PAD : TITLE]
@@ -146,7 +146,7 @@ export interface Flow {
  * One for each two families between which something flows, the way of the streams that have most items in all: so those who do the same stand side by
  * side. What was known `before` stays: nobody moves because a stream pauses or turns.
  */
-export function flowsOf(families: readonly Family[], streams: readonly PageStream[], before: readonly Flow[]): readonly Flow[] {
+export function flowsOf(families: readonly NodeFamily[], streams: readonly PageStream[], before: readonly Flow[]): readonly Flow[] {
   const homes = new Map(families.flatMap(({ id, members }) => members.map(({ node }) => [node.peerId, id] as const)))
   const sums = new Map<string, Flow & { items: number }>()
   for (const { from, to, items } of streams.flatMap(({ edges, total }) => edges.map((edge) => ({ ...edge, items: total?.items ?? 0 })))) {
@@ -163,7 +163,7 @@ export function flowsOf(families: readonly Family[], streams: readonly PageStrea
   return [...known, ...Array.from(sums.values(), ({ from, to, items }) => (items >= 0 ? { from, to } : { from: to, to: from }))]
 }
 
-const WAYS: Readonly<Record<string, readonly [x: number, y: number]>> = {
+const DIRECTIONS: Readonly<Record<string, readonly [x: number, y: number]>> = {
   ArrowLeft: [-1, 0],
   ArrowRight: [1, 0],
   ArrowUp: [0, -1],
@@ -172,11 +172,11 @@ const WAYS: Readonly<Record<string, readonly [x: number, y: number]>> = {
 
 /** The next node in the direction of an arrow key: near, and rather straight ahead than aside. */
 export function nextNode({ families }: Layout, from: string, key: string): string | undefined {
-  const way = WAYS[key]
+  const direction = DIRECTIONS[key]
   const all = families.flatMap(({ nodes }) => nodes)
   const start = all.find(({ member }) => member.node.peerId === from)
-  if (way === undefined || start === undefined) return undefined
-  const [dx, dy] = way
+  if (direction === undefined || start === undefined) return undefined
+  const [dx, dy] = direction
   const found = all.map((node) => {
     const [x, y] = [node.x + node.width / 2 - start.x - start.width / 2, node.y + node.height / 2 - start.y - start.height / 2]
     const [ahead, aside] = [x * dx + y * dy, Math.abs(x * dy + y * dx)]

@@ -2,7 +2,7 @@ import type { PageStream } from '../../src/ui/types.ts'
 import type { Box, Layout } from './layout.ts'
 
 /** What flows from one place of the map to another, of all streams. */
-export interface Line {
+export interface StreamLine {
   readonly id: string
   readonly from: Box
   readonly to: Box
@@ -15,7 +15,7 @@ export interface Line {
 }
 
 /** Lines between nodes; a family that is drawn as tiles or dots is one place. */
-export function linesOf({ families }: Layout, streams: readonly PageStream[]): readonly Line[] {
+export function linesOf({ families }: Layout, streams: readonly PageStream[]): readonly StreamLine[] {
   const places = new Map<string, { readonly id: string; readonly box: Box }>()
   for (const { family, style, nodes, ...box } of families) {
     for (const { member, ...own } of nodes) {
@@ -23,7 +23,7 @@ export function linesOf({ families }: Layout, streams: readonly PageStream[]): r
       places.set(peerId, style === 'names' ? { id: peerId, box: own } : { id: family.id, box })
     }
   }
-  const lines = new Map<string, { line: Line; streams: Map<string, Line['streams'][number]>; peers: Set<string> }>()
+  const lines = new Map<string, { line: StreamLine; streams: Map<string, StreamLine['streams'][number]>; peers: Set<string> }>()
   for (const { id, edges } of streams) {
     for (const { from, to, rate, isConnected } of edges) {
       const [a, b] = [places.get(from), places.get(to)]
@@ -31,7 +31,7 @@ export function linesOf({ families }: Layout, streams: readonly PageStream[]): r
       const key = `${a.id} ${b.id}`
       const known = lines.get(key)
       const [items, dropped] = [rate?.items ?? 0, rate?.dropped ?? 0]
-      const inner = known?.streams ?? new Map<string, Line['streams'][number]>()
+      const inner = known?.streams ?? new Map<string, StreamLine['streams'][number]>()
       const before = inner.get(id)
       inner.set(id, { id, items: items + (before?.items ?? 0), dropped: dropped + (before?.dropped ?? 0) })
       const peers = known?.peers ?? new Set<string>()
@@ -55,7 +55,7 @@ export function linesOf({ families }: Layout, streams: readonly PageStream[]): r
 }
 
 /** Thick by rate: ten times as many items add as much again. */
-export function thicknessOf({ items }: Line): number {
+export function thicknessOf({ items }: StreamLine): number {
   return 1.25 + 1.1 * Math.log10(1 + items)
 }
 
@@ -68,30 +68,30 @@ export interface Drawing {
 }
 
 /** A curve from side to side, and its arrowhead. Both directions between two places have room side by side. */
-export function drawingOf({ from, to }: Line): Drawing {
+export function drawingOf({ from, to }: StreamLine): Drawing {
   const [start, end] = [from.y + from.height / 2, to.y + to.height / 2]
   if (from.x + from.width < to.x) return curve(from.x + from.width, start - APART, to.x, end - APART, 1)
   if (to.x + to.width < from.x) return curve(from.x, start + APART, to.x + to.width, end + APART, -1)
   return arc(from, to)
 }
 
-function curve(x1: number, y1: number, x2: number, y2: number, way: 1 | -1): Drawing {
-  const [tip, bend] = [x2 - way * HEAD, Math.max(24, Math.abs(x2 - x1) * 0.45) * way]
-  return { path: `M${x1} ${y1}C${x1 + bend} ${y1} ${tip - bend} ${y2} ${tip} ${y2}`, head: headAt(x2, y2, way) }
+function curve(x1: number, y1: number, x2: number, y2: number, direction: 1 | -1): Drawing {
+  const [tip, bend] = [x2 - direction * HEAD, Math.max(24, Math.abs(x2 - x1) * 0.45) * direction]
+  return { path: `M${x1} ${y1}C${x1 + bend} ${y1} ${tip - bend} ${y2} ${tip} ${y2}`, head: headAt(x2, y2, direction) }
 }
 
 /** Within a column: down on the right, up on the left, and a loop where something flows within one place. */
 function arc(from: Box, to: Box): Drawing {
   const isLoop = from === to
-  const way = isLoop || to.y > from.y ? 1 : -1
-  const side = (box: Box): number => (way === 1 ? box.x + box.width : box.x)
+  const direction = isLoop || to.y > from.y ? 1 : -1
+  const side = (box: Box): number => (direction === 1 ? box.x + box.width : box.x)
   const [start, end] = isLoop ? [from.y + 12, from.y + 34] : [from.y + from.height / 2, to.y + to.height / 2]
-  const out = (isLoop ? 30 : 18 + Math.abs(end - start) * 0.3) * way
+  const out = (isLoop ? 30 : 18 + Math.abs(end - start) * 0.3) * direction
   const [x1, x2] = [side(from), side(to)]
-  const tip = x2 + way * HEAD
-  return { path: `M${x1} ${start}C${x1 + out} ${start} ${tip + out} ${end} ${tip} ${end}`, head: headAt(x2, end, way === 1 ? -1 : 1) }
+  const tip = x2 + direction * HEAD
+  return { path: `M${x1} ${start}C${x1 + out} ${start} ${tip + out} ${end} ${tip} ${end}`, head: headAt(x2, end, direction === 1 ? -1 : 1) }
 }
 
-function headAt(x: number, y: number, way: 1 | -1): string {
-  return `M${x} ${y}l${-HEAD * way} -4v8z`
+function headAt(x: number, y: number, direction: 1 | -1): string {
+  return `M${x} ${y}l${-HEAD * direction} -4v8z`
 }

@@ -2,14 +2,14 @@ import type { VNode } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { PeerId } from '@mosaik/core'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
-import { count, listed } from '../../src/terminal/units.ts'
-import { titleOf } from '../parts.tsx'
-import { linkTo } from '../route.ts'
+import { formatCount, formatList } from '../../src/terminal/units.ts'
+import { displayName } from '../parts.tsx'
+import { hrefOf } from '../route.ts'
 import { familiesOf } from './families.ts'
 import { flowsOf, layoutOf, nextNode } from './layout.ts'
 import type { Flow, Layout, PlacedFamily, PlacedNode } from './layout.ts'
 import { drawingOf, linesOf, thicknessOf } from './lines.ts'
-import type { Line } from './lines.ts'
+import type { StreamLine } from './lines.ts'
 
 export interface MapProps {
   readonly nodes: readonly PageNode[]
@@ -23,7 +23,7 @@ export interface MapProps {
 /** What that which is chosen has to do with. */
 export interface Focus {
   readonly peers: ReadonlySet<string>
-  readonly hasLine: (line: Line) => boolean
+  readonly hasLine: (line: StreamLine) => boolean
 }
 
 /** Smaller than this nobody reads it: then it scrolls. */
@@ -119,7 +119,7 @@ interface LinesProps {
 }
 
 function Lines({ layout, streams, focus }: LinesProps): VNode {
-  const names = new Map(streams.map((stream) => [stream.id as string, titleOf(stream)]))
+  const names = new Map(streams.map((stream) => [stream.id as string, displayName(stream)]))
   return <>{linesOf(layout, streams).map((line) => <MapLine key={line.id} line={line} names={names} isFaint={focus?.hasLine(line) === false} />)}</> // prettier-ignore
 }
 
@@ -128,7 +128,7 @@ function MapLine({
   names,
   isFaint,
 }: {
-  readonly line: Line
+  readonly line: StreamLine
   readonly names: ReadonlyMap<string, string>
   readonly isFaint: boolean
 }): VNode {
@@ -136,10 +136,13 @@ function MapLine({
   const [first] = line.streams
   const state = line.dropped > 0 ? 'drops' : line.items > 0 ? 'flows' : 'idle'
   return (
-    <a href={linkTo('stream', first?.id ?? '')} tabindex={-1} class={`line ${state} ${isFaint ? 'faint' : ''}`}>
+    <a href={hrefOf('stream', first?.id ?? '')} tabindex={-1} class={`line ${state} ${isFaint ? 'faint' : ''}`}>
       <title>
         {line.streams
-          .map(({ id, items, dropped }) => `${names.get(id)}: ${count(items)} items/s${dropped > 0 ? `, ${count(dropped)} lost/s` : ''}`)
+          .map(
+            ({ id, items, dropped }) =>
+              `${names.get(id)}: ${formatCount(items)} items/s${dropped > 0 ? `, ${formatCount(dropped)} lost/s` : ''}`,
+          )
           .join('\n')}
       </title>
       <path class="touch" d={path} />
@@ -162,11 +165,11 @@ function MapNode({ x, y, width, height, text, node, leads, style, isFaint, isEnt
   return (
     <a
       id={node.peerId}
-      href={linkTo('node', node.peerId)}
+      href={hrefOf('node', node.peerId)}
       tabindex={isEntry ? 0 : -1}
       class={`node ${style} ${node.status} ${leads === undefined ? '' : 'leads'} ${isFaint ? 'faint' : ''}`}
     >
-      <title>{leads === undefined ? node.name : `${node.name} leads ${listed(leads)}`}</title>
+      <title>{leads === undefined ? node.name : `${node.name} leads ${formatList(leads)}`}</title>
       <rect x={x} y={y} width={width} height={height} rx={style === 'names' ? 7 : style === 'tiles' ? 4 : 2} />
       {style === 'names' && <circle cx={x + 14} cy={y + height / 2} r={3.5} />}
       {style !== 'dots' && leads !== undefined && <path class="star" d={STAR} transform={`translate(${x + width - 2} ${y + 1})`} />}

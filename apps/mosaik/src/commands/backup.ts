@@ -3,17 +3,17 @@ import { stat } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import { type Backup, decodeBackup, encodeBackup, type SavedCollection } from '../data/backup/file.ts'
 import { restoreCollections } from '../data/backup/restore.ts'
 import { saveCollections } from '../data/backup/save.ts'
-import { select, type Selection, titleOf } from '../data/backup/selection.ts'
+import { type CollectionFilter, collectionTitle, select } from '../data/backup/selection.ts'
 import { writeOutput } from '../data/files/output.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
-import { shown } from '../terminal/text.ts'
-import { bytes, count, plural } from '../terminal/units.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
-interface Flags extends Selection {
+interface Flags extends CollectionFilter {
   readonly file: string
   readonly collectionSecret: readonly string[]
 }
@@ -56,17 +56,18 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   const { options, output, signal, logger } = run
   if (options.file === '-' && (output.isJson || process.stdout.isTTY))
     throw new MosaikError('ERR_INVALID_OPTION', '- writes binary data to the standard output; redirect it, without --json and a terminal')
-  using seen = await visit(run, 'acting')
+  using client = await connectToNetwork(run, 'acting')
   using progress = createProgress(run)
-  const saved = await saveCollections(seen, {
+  const saved = await saveCollections(client, {
     ...options,
     secrets: options.collectionSecret,
     stale: options.stale === true,
     signal,
     onProgress: progress.show,
     onCopied: (each, staleFrom) => {
-      progress.finish(each, bytes(each.items.length))
-      if (staleFrom !== undefined) logger.warn('%s is the copy of %s, which may lack acknowledged writes', titleOf(each), shown(staleFrom))
+      progress.finish(each, formatBytes(each.items.length))
+      if (staleFrom !== undefined)
+        logger.warn('%s is the copy of %s, which may lack acknowledged writes', collectionTitle(each), sanitize(staleFrom))
     },
   })
   const { collections, missing } = saved
@@ -82,7 +83,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   if (missing.length === 0) return createScreen(output, options).note(summary)
   throw new MosaikError(
     'ERR_INCOMPLETE',
-    `the backup is incomplete: ${summary}, ${count(missing.length)} not (--exclude NAME skips one):${reasons}`,
+    `the backup is incomplete: ${summary}, ${formatCount(missing.length)} not (--exclude NAME skips one):${reasons}`,
   )
 }
 
@@ -90,7 +91,7 @@ async function save(run: Run<BackupFlags>): Promise<void> {
 async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
   const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
   const file = given === '-' ? undefined : isKept ? `${given}.incomplete` : given
-  const where = file === undefined ? 'the standard output' : shown(file)
+  const where = file === undefined ? 'the standard output' : sanitize(file)
   try {
     await writeOutput(encodeBackup(saved), file, { signal, mode: 0o600 })
   } catch (cause) {
@@ -105,34 +106,34 @@ async function load(run: Run<RestoreFlags>): Promise<void> {
   const collections = select(all, options)
   for (const { title, reason } of missing) logger.warn('the backup lacks %s: %s', title, reason)
   for (const each of collections)
-    if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', titleOf(each))
+    if (each.isStale) logger.warn('%s was saved with --stale, and may lack acknowledged writes', collectionTitle(each))
   using progress = createProgress(run)
-  const summary = `${plural(collections.length, 'collection')} of ${shown(createdAt)}`
+  const summary = `${plural(collections.length, 'collection')} of ${sanitize(createdAt)}`
   if (options.check === true) {
     for (const each of collections) {
-      progress.finish(each, bytes(each.items.length))
+      progress.finish(each, formatBytes(each.items.length))
       output.value(factsOf(each))
     }
     return createScreen(output, options).line(`the file is intact: ${summary}`)
   }
-  using seen = await visit(run, 'acting')
-  await restoreCollections(seen, collections, {
+  using client = await connectToNetwork(run, 'acting')
+  await restoreCollections(client, collections, {
     replace: options.replace === true,
     secrets: options.collectionSecret,
     signal,
     onProgress: progress.show,
     onRestored: (each, { written, removed, differing, hasOtherOptions }) => {
-      progress.finish(each, `${count(written)} written, ${count(removed)} removed`)
+      progress.finish(each, `${formatCount(written)} written, ${formatCount(removed)} removed`)
       output.value({ ...factsOf(each), written, removed, differing })
-      if (hasOtherOptions) logger.warn('%s is now defined with other options or another secret than in the backup', titleOf(each))
-      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat', titleOf(each), plural(differing, 'entry', 'entries')) // prettier-ignore
+      if (hasOtherOptions) logger.warn('%s is now defined with other options or another secret than in the backup', collectionTitle(each))
+      if (differing > 0) logger.warn('%s was written to during the restore and differs from the file in %s; for an exact and verified copy, stop the writers and repeat', collectionTitle(each), plural(differing, 'entry', 'entries')) // prettier-ignore
     },
   })
   createScreen(output, options).line(`restored ${summary}`)
 }
 
 async function read(file: string, signal: AbortSignal): Promise<Backup> {
-  const name = file === '-' ? 'the standard input' : shown(file)
+  const name = file === '-' ? 'the standard input' : sanitize(file)
   if (file === '-' && process.stdin.isTTY)
     throw new MosaikError('ERR_INVALID_OPTION', '- reads binary data from the standard input; redirect it, without a terminal')
   const stream = addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file))
@@ -161,10 +162,10 @@ interface Progress extends Disposable {
 function createProgress({ options, output }: Run): Progress {
   const line = progressLine(process.stderr, !output.isJson && !options.quiet)
   return {
-    show: (title, done, total) => line.show(`${title}: ${count(done)} of ${count(total)}`),
+    show: (title, done, total) => line.show(`${title}: ${formatCount(done)} of ${formatCount(total)}`),
     finish: (saved, detail) => {
       line[Symbol.dispose]()
-      createScreen(output, options).note(`${titleOf(saved)}: ${plural(saved.entries, 'entry', 'entries')}, ${detail}`)
+      createScreen(output, options).note(`${collectionTitle(saved)}: ${plural(saved.entries, 'entry', 'entries')}, ${detail}`)
     },
     [Symbol.dispose]: () => line[Symbol.dispose](),
   }

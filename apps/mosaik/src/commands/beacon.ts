@@ -1,7 +1,7 @@
 import type { ProgramCommand } from '@mosaik/cli'
 import { BENCH } from './measure.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { join } from '../connect.ts'
+import { startCliNode } from '../connect.ts'
 
 export const beacon: ProgramCommand = {
   name: 'beacon',
@@ -10,7 +10,7 @@ export const beacon: ProgramCommand = {
   async main(run) {
     const { options, output, signal } = run
     const screen = createScreen(output, options)
-    const { local, id, streams } = await join(run, 'staying')
+    const { local, id, streams } = await startCliNode(run, 'staying')
     screen.line(`network  ${id}`)
     screen.line(`peer     ${local.id}`)
     for (const address of local.addresses) screen.line(`address  ${address}`)

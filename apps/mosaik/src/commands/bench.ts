@@ -1,15 +1,15 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { type Collection, type Definition, generateSecretKey, MosaikError } from '@mosaik/node'
-import { visit, type Visit } from '../connect.ts'
+import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { definitionOf } from '../data/collections/find.ts'
-import type { Kind } from '../data/collections/kinds.ts'
+import type { CollectionKindName } from '../data/collections/kinds.ts'
 import { openCollection } from '../data/collections/open.ts'
 import { shortPeer, VISITOR } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { similar } from '../terminal/suggestions.ts'
-import { shown } from '../terminal/text.ts'
-import { bytes, count, latency, plural } from '../terminal/units.ts'
-import { BENCH, measureStream, measureWrites, TOGETHER } from './measure.ts'
+import { suggestNames } from '../terminal/suggestions.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatBytes, formatCount, formatLatency, plural } from '../terminal/units.ts'
+import { BENCH, CONCURRENT_WRITES, measureStream, measureWrites } from './measure.ts'
 
 const WHAT = ['stream', 'write'] as const
 
@@ -33,12 +33,12 @@ export const bench: ProgramCommand<BenchFlags> = {
     new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
   ],
   async main(run) {
-    using seen = await visit(run, 'acting')
-    await (run.options.what === 'stream' ? benchStream(seen, run) : benchWrite(seen, run))
+    using client = await connectToNetwork(run, 'acting')
+    await (run.options.what === 'stream' ? benchStream(client, run) : benchWrite(client, run))
   },
 }
 
-async function benchStream({ network }: Visit, run: Run<BenchFlags>): Promise<void> {
+async function benchStream({ network }: NetworkClient, run: Run<BenchFlags>): Promise<void> {
   const { options, output, signal, connect } = run
   const screen = createScreen(output, options)
   const beacons = [...network.discovery.catalog.value].filter((entry) => entry.hasTag('beacon') && entry.unreachableSince === undefined)
@@ -57,10 +57,10 @@ async function benchStream({ network }: Visit, run: Run<BenchFlags>): Promise<vo
   const [items, size] = [speed.items / speed.seconds, speed.bytes / speed.seconds]
   output.value({ what: 'stream', ...speed, itemsPerSecond: items, bytesPerSecond: size, rtts })
   screen.line(
-    `${count(items)} items of ${bytes(options.size)} per second, ${bytes(size)}/s, to ${plural(speed.consumers, 'consumer')} each`,
+    `${formatCount(items)} items of ${formatBytes(options.size)} per second, ${formatBytes(size)}/s, to ${plural(speed.consumers, 'consumer')} each`,
   )
   for (const [i, { peerId, about }] of beacons.entries())
-    screen.line(`${latency(rtts[i])} to ${shown(about?.label ?? shortPeer(peerId))} and back`)
+    screen.line(`${formatLatency(rtts[i])} to ${sanitize(about?.label ?? shortPeer(peerId))} and back`)
 }
 
 async function drain(items: AsyncIterable<unknown>): Promise<void> {
@@ -71,20 +71,20 @@ async function drain(items: AsyncIterable<unknown>): Promise<void> {
   }
 }
 
-async function benchWrite(seen: Visit, run: Run<BenchFlags>): Promise<void> {
+async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<void> {
   const { options, output, signal } = run
-  const overview = await seen.lookout.refresh({ signal })
+  const overview = await client.monitor.refresh({ signal })
   const known = overview.collections.flatMap(({ name }) => name ?? [])
   const { name = '', collectionSecret: secret } = options
-  if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${similar(name, known)}`)
-  const kind = overview.collections.find((each) => each.name === name)?.kind as Kind | undefined
+  if (name === '') throw new MosaikError('ERR_INVALID_OPTION', `bench write needs the name of a collection${suggestNames(name, known)}`)
+  const kind = overview.collections.find((each) => each.name === name)?.kind as CollectionKindName | undefined
   if (kind === undefined)
-    throw new MosaikError('ERR_NOT_FOUND', `no program has a collection ${JSON.stringify(shown(name))} open${similar(name, known)}`)
+    throw new MosaikError('ERR_NOT_FOUND', `no program has a collection ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
   const definition = definitionOf({ name, kind, secret, group: undefined }, overview) as Definition<unknown, Collection<unknown>>
-  const handle = await openCollection(seen, definition, run)
-  const speed = await measureWrites(handle, kind, seen.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
-  output.value({ what: 'write', name, ...speed, together: TOGETHER })
+  const handle = await openCollection(client, definition, run)
+  const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
+  output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)
-  screen.line(`one at a time: half within ${latency(speed.median)}, 99 of 100 within ${latency(speed.p99)}`)
-  screen.line(`${TOGETHER} at a time: ${count(speed.perSecond)} writes per second`)
+  screen.line(`one at a time: half within ${formatLatency(speed.median)}, 99 of 100 within ${formatLatency(speed.p99)}`)
+  screen.line(`${CONCURRENT_WRITES} at a time: ${formatCount(speed.perSecond)} writes per second`)
 }

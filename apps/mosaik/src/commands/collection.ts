@@ -1,15 +1,15 @@
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { type CellWriter, type Collection, type Definition, MosaikError } from '@mosaik/node'
-import { visit } from '../connect.ts'
-import { definitionOf, findCollection, verbOf } from '../data/collections/find.ts'
-import { type Entry, type Handling, HANDLING, type Kind } from '../data/collections/kinds.ts'
+import { connectToNetwork } from '../connect.ts'
+import { commandNameOf, definitionOf, findCollection } from '../data/collections/find.ts'
+import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { openCollection } from '../data/collections/open.ts'
 import { FORMATS } from '../data/files/export.ts'
-import { textOf, toJson } from '../data/values.ts'
+import { displayText, toJson } from '../data/values.ts'
 import { reportOutages } from '../terminal/outages.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { similar } from '../terminal/suggestions.ts'
-import { shown } from '../terminal/text.ts'
+import { suggestNames } from '../terminal/suggestions.ts'
+import { sanitize } from '../terminal/text.ts'
 import { plural } from '../terminal/units.ts'
 import { checkTransferFlags, exportStale, exportTo, importFrom, readFor, type TransferFlags } from './import-export.ts'
 
@@ -24,14 +24,14 @@ interface Flags extends TransferFlags {
 }
 
 /** What an action works with. */
-interface Open {
+interface ActionContext {
   readonly run: Run<Flags>
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   readonly handle: Collection<unknown>
-  readonly handling: Handling<Collection<unknown>>
+  readonly adapter: KindAdapter<Collection<unknown>>
 }
 
-const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
+const DESCRIPTIONS: Readonly<Record<CollectionKindName, string>> = {
   map: 'Reads and writes a Map',
   vec: 'Reads and writes a list',
   set: 'Reads and writes a Set',
@@ -41,13 +41,15 @@ const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
 }
 
 /** `mosaik map`, `mosaik vec` and so on. */
-export const collectionVerbs: readonly ProgramCommand<Flags>[] = Object.keys(HANDLING).map((kind) => collectionVerb(kind as Kind))
+export const collectionCommands: readonly ProgramCommand<Flags>[] = Object.keys(KIND_ADAPTERS).map((kind) =>
+  collectionCommand(kind as CollectionKindName),
+)
 
-function collectionVerb(kind: Kind): ProgramCommand<Flags> {
+function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
   const actions = ACTIONS.filter((action) => action !== 'clear' || kind !== 'once')
   const takes = actions.map((action) => `${action} ${usageOf(kind, action)}`.trim())
   return {
-    name: verbOf(kind),
+    name: commandNameOf(kind),
     description: `${DESCRIPTIONS[kind]}: ${takes.join(', ')}.`,
     json: 'values',
     operands: [
@@ -70,41 +72,46 @@ function collectionVerb(kind: Kind): ProgramCommand<Flags> {
       checkWords(kind, action, words)
       checkTransferFlags(action, run.options)
       const read = action === 'import' ? await readFor(run, kind) : undefined
-      using seen = await visit(run, 'acting')
-      const overview = await seen.lookout.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
+      using client = await connectToNetwork(run, 'acting')
+      const overview = await client.monitor.refresh({ signal: run.signal, only: ({ groups }) => groups.size > 0 })
       if (run.options.stale === true)
-        return await exportStale(run, seen, findCollection({ name, kind, secret, group }, overview.collections), secret)
+        return await exportStale(run, client, findCollection({ name, kind, secret, group }, overview.collections), secret)
       const definition = definitionOf({ name, kind, secret, group }, overview) as Definition<unknown, Collection<unknown>>
-      const handle = await openCollection(seen, definition, run)
-      using _outages = reportOutages(seen.network.discovery.endpoint.clock, run.logger, {
+      const handle = await openCollection(client, definition, run)
+      using _outages = reportOutages(client.network.discovery.endpoint.clock, run.logger, {
         isUp: () => handle.isOnline,
-        down: `${shown(name)} has no leader that this node can reach`,
-        up: `${shown(name)} has a leader again`,
+        down: `${sanitize(name)} has no leader that this node can reach`,
+        up: `${sanitize(name)} has a leader again`,
       })
-      const open: Open = { run, kind, handle, handling: HANDLING[kind] as Handling<never> as Handling<Collection<unknown>> }
+      const open: ActionContext = {
+        run,
+        kind,
+        handle,
+        adapter: KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Collection<unknown>>,
+      }
       if (read !== undefined) await importFrom(run, read, kind, handle)
-      else if (action === 'export') await exportTo(run, kind, [...open.handling.entries(handle)])
-      else await DO[action as keyof typeof DO](open)
+      else if (action === 'export') await exportTo(run, kind, [...open.adapter.entries(handle)])
+      else await HANDLERS[action as keyof typeof HANDLERS](open)
     },
   }
 }
 
-const DO: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Open) => Promise<void>>> = {
-  async get({ run: { options, output }, handle, handling }) {
-    const found = handling.get(handle, options.words)
-    if (found === undefined) throw missing(options, handling, handle)
+const HANDLERS: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: ActionContext) => Promise<void>>> = {
+  async get({ run: { options, output }, handle, adapter }) {
+    const found = adapter.get(handle, options.words)
+    if (found === undefined) throw missing(options, adapter, handle)
     output.value(toJson(found.value))
-    createScreen(output, options).line(shown(textOf(found.value)))
+    createScreen(output, options).line(sanitize(displayText(found.value)))
   },
-  async set({ run: { options, output, signal }, handle, handling }) {
+  async set({ run: { options, output, signal }, handle, adapter }) {
     signal.throwIfAborted()
-    const { version, result } = await handling.set(handle, options.words)
+    const { version, result } = await adapter.set(handle, options.words)
     output.value({ version: version.index, result: toJson(result) })
     createScreen(output, options).line(`written as version ${version.index}`)
   },
-  async delete({ run: { options, output }, handle, handling }) {
-    const deleted = await handling.delete(handle, options.words)
-    if (deleted === 0) throw missing(options, handling, handle)
+  async delete({ run: { options, output }, handle, adapter }) {
+    const deleted = await adapter.delete(handle, options.words)
+    if (deleted === 0) throw missing(options, adapter, handle)
     output.value({ deleted })
     createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
   },
@@ -114,22 +121,22 @@ const DO: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Open) => 
     output.value({ deleted })
     createScreen(output, options).line(`deleted ${plural(deleted, 'entry', 'entries')}`)
   },
-  async ls({ run: { options, output }, handle, handling }) {
-    const entries = [...handling.entries(handle)]
+  async ls({ run: { options, output }, handle, adapter }) {
+    const entries = [...adapter.entries(handle)]
     for (const entry of entries) output.value(plain(entry))
-    const columns = handling.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
-    createScreen(output, options).table(columns, entries.map((entry) => handling.fields.map((field) => shown(textOf(entry[field]))))) // prettier-ignore
+    const columns = adapter.fields.map((field) => ({ title: field.toUpperCase(), min: 12 }))
+    createScreen(output, options).table(columns, entries.map((entry) => adapter.fields.map((field) => sanitize(displayText(entry[field]))))) // prettier-ignore
   },
   async watch({ run: { options, output, signal }, handle }) {
     const screen = createScreen(output, options)
     const print = (title: string, fields: readonly [string, unknown][]): void => {
-      const words = fields.map(([name, value]) => `${screen.paint('gray', name)} ${shown(textOf(value))}`)
+      const words = fields.map(([name, value]) => `${screen.paint('gray', name)} ${sanitize(displayText(value))}`)
       screen.line([screen.paint('bold', title), ...words].join('  '))
     }
     for await (const change of handle.changes({ signal })) {
       const { type, version, ...detail } = change as { readonly type: string; readonly version?: { readonly index: number } }
       output.value({ type, version: version?.index, ...plain(detail) })
-      const { method = type, displaced = [], ...rest } = detail as Entry & { readonly displaced?: readonly Entry[] }
+      const { method = type, displaced = [], ...rest } = detail as CollectionEntry & { readonly displaced?: readonly CollectionEntry[] }
       print(String(method), Object.entries(rest))
       for (const each of displaced)
         print(
@@ -140,29 +147,29 @@ const DO: Readonly<Record<Exclude<Action, 'export' | 'import'>, (open: Open) => 
   },
 }
 
-function plain(entry: Entry): Readonly<Record<string, unknown>> {
+function plain(entry: CollectionEntry): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(entry).map(([name, value]) => [name, toJson(value)]))
 }
 
-function missing({ words, name }: Flags, { entries, fields }: Handling<Collection<unknown>>, handle: Collection<unknown>): MosaikError {
+function missing({ words, name }: Flags, { entries, fields }: KindAdapter<Collection<unknown>>, handle: Collection<unknown>): MosaikError {
   const [word] = words
-  if (word === undefined) return new MosaikError('ERR_NOT_FOUND', `${JSON.stringify(shown(name))} is empty`)
+  if (word === undefined) return new MosaikError('ERR_NOT_FOUND', `${JSON.stringify(sanitize(name))} is empty`)
   const field = fields.includes('key') ? 'key' : (fields[0] as string)
   const known = (function* (): Generator<string> {
-    for (const entry of entries(handle)) yield textOf(entry[field])
+    for (const entry of entries(handle)) yield displayText(entry[field])
   })()
   return new MosaikError(
     'ERR_NOT_FOUND',
-    `there is no ${JSON.stringify(shown(word))} in ${JSON.stringify(shown(name))}${similar(word, known)}`,
+    `there is no ${JSON.stringify(sanitize(word))} in ${JSON.stringify(sanitize(name))}${suggestNames(word, known)}`,
   )
 }
 
-function usageOf(kind: Kind, action: Action): string {
-  return { ...HANDLING[kind].usage, ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '' }[action]
+function usageOf(kind: CollectionKindName, action: Action): string {
+  return { ...KIND_ADAPTERS[kind].usage, ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '' }[action]
 }
 
 /** Before anything is connected. */
-function checkWords(kind: Kind, action: Action, words: readonly string[]): void {
+function checkWords(kind: CollectionKindName, action: Action, words: readonly string[]): void {
   const usage = usageOf(kind, action)
   const wanted = usage.replace(/\s*\(.*/, '').split(' ').filter((word) => word !== '') // prettier-ignore
   const least = wanted.filter((word) => !word.startsWith('[')).length

@@ -2,8 +2,8 @@ import { Argument, type ProgramCommand } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/node'
 import { contextOf, type Contexts, readContexts, withoutSecrets, writeContexts } from '../contexts.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
-import { similar } from '../terminal/suggestions.ts'
-import { shown } from '../terminal/text.ts'
+import { suggestNames } from '../terminal/suggestions.ts'
+import { sanitize } from '../terminal/text.ts'
 
 const ACTIONS = ['ls', 'save', 'use', 'delete'] as const
 
@@ -33,7 +33,7 @@ export const context: ProgramCommand<ContextFlags> = {
     const next = action === 'save' ? withSaved(saved, name, contextOf({ ...options })) : without(saved, name, action)
     const file = writeContexts(next)
     output.value({ name, isCurrent: next.current === name })
-    screen.line(action === 'delete' ? `deleted ${shown(name)}` : `${shown(name)} is used from now on; it is saved in ${file}`)
+    screen.line(action === 'delete' ? `deleted ${sanitize(name)}` : `${sanitize(name)} is used from now on; it is saved in ${file}`)
   },
 }
 
@@ -46,7 +46,10 @@ function withSaved({ contexts }: Contexts, name: string, variables: Contexts['co
 
 function without({ current, contexts }: Contexts, name: string, action: 'use' | 'delete'): Contexts {
   if (!Object.hasOwn(contexts, name)) {
-    throw new MosaikError('ERR_NOT_FOUND', `no context is called ${JSON.stringify(shown(name))}${similar(name, Object.keys(contexts))}`)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `no context is called ${JSON.stringify(sanitize(name))}${suggestNames(name, Object.keys(contexts))}`,
+    )
   }
   if (action === 'use') return { current: name, contexts }
   const { [name]: _deleted, ...others } = contexts
@@ -56,10 +59,10 @@ function without({ current, contexts }: Contexts, name: string, action: 'use' | 
 function list({ current, contexts }: Contexts, screen: Screen): void {
   const rows = Object.entries(contexts).map(
     ([name, { MOSAIK_NETWORK_ID: network = '', MOSAIK_PEERS: peers = '', MOSAIK_ZERO_CONFIG: reach = '' }]) => [
-      { text: `${name === current ? '* ' : '  '}${shown(name)}`, ...(name === current && { colour: 'green' as const }) },
-      shown(network),
+      { text: `${name === current ? '* ' : '  '}${sanitize(name)}`, ...(name === current && { colour: 'green' as const }) },
+      sanitize(network),
       reach,
-      shown(peers),
+      sanitize(peers),
     ],
   )
   if (rows.length === 0) return screen.line('no context is saved; mosaik context save NAME --network-id … saves one')

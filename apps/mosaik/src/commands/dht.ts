@@ -24,7 +24,7 @@ export const dht: ProgramCommand<DhtFlags> = {
     const name = options.name ?? options.networkId
     if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'which network? Give its name')
     const screen = createScreen(output, options)
-    for (const [place, key] of placesOf(uniqueId(name) as NetworkId)) {
+    for (const [place, key] of rendezvousKeysOf(uniqueId(name) as NetworkId)) {
       output.value({ place, key })
       screen.line(`${place.padEnd(16)}${key}`)
     }
@@ -47,7 +47,7 @@ export const dht: ProgramCommand<DhtFlags> = {
 }
 
 /** What the name of a network becomes in each place where its nodes meet. */
-export function placesOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
+export function rendezvousKeysOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
   const slots = Array.from({ length: SLOTS }, (_, i) => {
     const key = publicKeyOf(peerIdOf(secretKey(deriveId(network, `mainline/slot/${i}`))))
     return [`Mainline slot ${i}`, Buffer.from(key).toString('hex')] as const
@@ -61,15 +61,15 @@ export function placesOf(network: NetworkId): readonly (readonly [place: string,
   ]
 }
 
-interface Met {
+interface FoundPeer {
   readonly addresses: readonly string[]
   readonly state: 'answers' | 'does not answer' | 'secret differs'
 }
 
 /** Whoever shows up in that time, each node once, and whether it answers. */
-async function* search({ discovery }: Network, ms: number, signal: Run['signal']): AsyncGenerator<Met> {
+async function* search({ discovery }: Network, ms: number, signal: Run['signal']): AsyncGenerator<FoundPeer> {
   const { clock, rendezvous } = discovery.endpoint
-  const met = new Map<string, Promise<Met>>()
+  const met = new Map<string, Promise<FoundPeer>>()
   const stop = rendezvous.onLocalPeer((addresses) => {
     const [first = ''] = addresses
     const peer = first.slice(first.lastIndexOf('/') + 1)

@@ -1,13 +1,13 @@
 import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
 import { MosaikError, type Network } from '@mosaik/node'
-import { join, meet, withLookout } from '../connect.ts'
-import { contact, ownReach, secretRefusal } from '../monitor/connectivity.ts'
+import { startCliNode, waitForPeers, withMonitor } from '../connect.ts'
+import { checkAddress, checkOwnPorts, checkSecretMismatch } from '../monitor/connectivity.ts'
 import { diagnose, type Finding } from '../monitor/diagnose.ts'
 import type { Overview } from '../monitor/index.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
 import type { Colour } from '../terminal/table.ts'
-import { padded, shown } from '../terminal/text.ts'
-import { duration, plural, timeOfDay } from '../terminal/units.ts'
+import { padToWidth, sanitize } from '../terminal/text.ts'
+import { formatDuration, plural, timeOfDay } from '../terminal/units.ts'
 
 const MARKS = { ok: ['✓', 'green'], warning: ['!', 'yellow'], problem: ['✗', 'red'] } as const satisfies Record<
   Finding['verdict'],
@@ -32,16 +32,16 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
       const [mark, colour] = MARKS[finding.verdict]
       if (finding.verdict === 'problem') problems++
       output.value(finding)
-      screen.line(`${screen.paint(colour, mark)} ${padded(finding.check, CHECK_WIDTH)}${shown(finding.text)}`)
-      if (finding.help !== undefined) screen.line(`  ${' '.repeat(CHECK_WIDTH)}${screen.paint('gray', `→ ${shown(finding.help)}`)}`)
+      screen.line(`${screen.paint(colour, mark)} ${padToWidth(finding.check, CHECK_WIDTH)}${sanitize(finding.text)}`)
+      if (finding.help !== undefined) screen.line(`  ${' '.repeat(CHECK_WIDTH)}${screen.paint('gray', `→ ${sanitize(finding.help)}`)}`)
     }
-    const network = await join(run, 'looking')
+    const network = await startCliNode(run, 'looking')
     tell({ check: 'network', verdict: 'ok', text: `${options.networkId}, id ${network.id.slice(0, 10)}` })
-    tell(ownReach(network))
-    if (options.address !== undefined) tell(await contact(network, options.address, signal))
-    if (await isMet(run, network, tell)) {
-      using seen = withLookout(network)
-      const overview = await seen.lookout.refresh({ measure: MEASURE_MS, signal })
+    tell(checkOwnPorts(network))
+    if (options.address !== undefined) tell(await checkAddress(network, options.address, signal))
+    if (await findsPeers(run, network, tell)) {
+      using client = withMonitor(network)
+      const overview = await client.monitor.refresh({ measure: MEASURE_MS, signal })
       for (const finding of diagnose(overview, Date.now())) tell(finding)
       for (const event of overview.timeline.toReversed()) output.value({ check: 'timeline', verdict: 'ok', ...event })
       showTimeline(overview, screen)
@@ -52,24 +52,24 @@ export const doctor: ProgramCommand<{ readonly address?: string }> = {
 
 function showTimeline({ timeline, at: now }: Overview, screen: Screen): void {
   if (timeline.length === 0) return
-  const latest = timeline.slice(0, EVENTS).map((event) => ({ ...event, age: `${duration(now - event.at)} ago` }))
+  const latest = timeline.slice(0, EVENTS).map((event) => ({ ...event, age: `${formatDuration(now - event.at)} ago` }))
   const width = Math.max(...latest.map(({ age }) => age.length))
   screen.line()
   screen.line(timeline.length > EVENTS ? `Timeline (the latest ${EVENTS} of ${timeline.length} events; --json has all)` : 'Timeline')
   for (const { at, age, text } of latest.toReversed())
-    screen.line(`  ${screen.paint('gray', `${timeOfDay(at)}  ${padded(age, width, 'left')}`)}  ${shown(text)}`)
+    screen.line(`  ${screen.paint('gray', `${timeOfDay(at)}  ${padToWidth(age, width, 'left')}`)}  ${sanitize(text)}`)
 }
 
-async function isMet(run: Pick<Run, 'options' | 'signal'>, network: Network, tell: (finding: Finding) => void): Promise<boolean> {
+async function findsPeers(run: Pick<Run, 'options' | 'signal'>, network: Network, tell: (finding: Finding) => void): Promise<boolean> {
   try {
-    await meet(network, run)
+    await waitForPeers(network, run)
     return true
   } catch (error) {
     run.signal.throwIfAborted()
     if (!MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
     const help =
       'give the address of a node: mosaik doctor ADDRESS; it prints addresses when it starts, or with --json in the event `started`'
-    tell(secretRefusal(network) ?? { check: 'nodes', verdict: 'problem', text: 'nobody was found by the name of the network', help })
+    tell(checkSecretMismatch(network) ?? { check: 'nodes', verdict: 'problem', text: 'nobody was found by the name of the network', help })
     return false
   }
 }

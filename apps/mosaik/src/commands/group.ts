@@ -2,17 +2,17 @@ import { Argument, Option, type ProgramCommand, type Run } from '@mosaik/cli'
 import { abortable, sleep } from '@mosaik/core'
 import { type Collection, type Definition, groupKey, MosaikError, type PeerId } from '@mosaik/node'
 import { steerGroup } from '@mosaik/raft'
-import { visit, type Visit } from '../connect.ts'
+import { connectToNetwork, type NetworkClient } from '../connect.ts'
 import { definitionOf, isCalled } from '../data/collections/find.ts'
-import type { Kind } from '../data/collections/kinds.ts'
+import type { CollectionKindName } from '../data/collections/kinds.ts'
 import { joinCollection, openCollection } from '../data/collections/open.ts'
-import { adviceFor, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
+import { groupAdvice, type GroupState, type MemberState, type Overview } from '../monitor/index.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { similar } from '../terminal/suggestions.ts'
-import type { Cell, Column } from '../terminal/table.ts'
-import { shown } from '../terminal/text.ts'
-import { count, duration } from '../terminal/units.ts'
-import { HEALTH_COLOURS, nameIn, titleOf } from './tables.ts'
+import { suggestNames } from '../terminal/suggestions.ts'
+import type { Cell, TableColumn } from '../terminal/table.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatCount, formatDuration } from '../terminal/units.ts'
+import { HEALTH_COLOURS, nameIn, nameOrId } from './tables.ts'
 
 const ACTIONS = ['show', 'transfer', 'recover'] as const
 /** Nodes repeat their last report for a little more than 100 ms: a second look waits this long, or it would show the old leader. */
@@ -26,7 +26,7 @@ interface GroupFlags {
   readonly groupSecret?: string
 }
 
-const MEMBERS: readonly Column[] = [
+const MEMBERS: readonly TableColumn[] = [
   { title: 'MEMBER', min: 12 },
   { title: 'ROLE' },
   { title: 'LAG', align: 'right' },
@@ -50,16 +50,16 @@ export const group: ProgramCommand<GroupFlags> = {
   ],
   async main(run) {
     const { options, output, signal } = run
-    using seen = await visit(run, options.action === 'show' ? 'looking' : 'acting')
+    using client = await connectToNetwork(run, options.action === 'show' ? 'looking' : 'acting')
     const asked = { signal, only: ({ groups }: { readonly groups: ReadonlySet<unknown> }) => groups.size > 0 }
-    const overview = await seen.lookout.refresh(asked)
+    const overview = await client.monitor.refresh(asked)
     const found = groupCalled(options.name, overview)
     if (options.action !== 'show') {
-      await steer(run, seen, found, overview)
-      await sleep(seen.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })
+      await controlGroup(run, client, found, overview)
+      await sleep(client.network.discovery.endpoint.clock, SAME_REPORT_MS, { signal })
     }
-    const now = options.action === 'show' ? found : groupCalled(found.id, await seen.lookout.refresh(asked))
-    output.value({ ...now, advice: adviceFor(now, Date.now()) })
+    const now = options.action === 'show' ? found : groupCalled(found.id, await client.monitor.refresh(asked))
+    output.value({ ...now, advice: groupAdvice(now, Date.now()) })
     show(now, overview, run)
   },
 }
@@ -73,13 +73,13 @@ export function groupCalled(name: string, { groups, collections }: Overview): Gr
   const [first, ...others] = found
   if (first === undefined) {
     const known = groups.map((each) => each.name ?? each.id.slice(0, 10))
-    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(shown(name))}${similar(name, known)}`)
+    throw new MosaikError('ERR_NOT_FOUND', `no node is in a group ${JSON.stringify(sanitize(name))}${suggestNames(name, known)}`)
   }
   if (others.length === 0) return first
   const ids = found.map(({ id, kind }) => `${id.slice(0, 10)} (${kind})`).join(', ')
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    `${found.length} groups are called ${JSON.stringify(shown(name))}; give the id of one: ${ids}`,
+    `${found.length} groups are called ${JSON.stringify(sanitize(name))}; give the id of one: ${ids}`,
   )
 }
 
@@ -92,42 +92,47 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
     stopped: mayLose < 0 ? `stopped: ${-mayLose} must come back` : 'stopped',
     unknown: 'nobody in it gives a report',
   }[health]
-  screen.line(`${screen.paint('bold', titleOf(state))}  ${shown(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
-  screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${count(committed)} entries committed`)
+  screen.line(`${screen.paint('bold', nameOrId(state))}  ${sanitize(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
+  screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${formatCount(committed)} entries committed`)
   screen.line(`voters ${voters.up} of ${voters.total} up, ${voters.needed} needed`)
   screen.line()
   screen.table(MEMBERS, members.map(memberRow))
-  const advice = adviceFor(state, Date.now())
+  const advice = groupAdvice(state, Date.now())
   if (advice.length > 0) screen.line()
-  for (const line of advice) screen.line(`→ ${shown(line.replace('NAME', titleOf(state)))}`)
+  for (const line of advice) screen.line(`→ ${sanitize(line.replace('NAME', nameOrId(state)))}`)
 }
 
 function memberRow({ name, standing, isLeader, isReachable, missingSince, lag, isDurable }: MemberState): readonly (Cell | string)[] {
-  const since = missingSince === undefined ? '' : ` for ${duration(Date.now() - missingSince)}`
+  const since = missingSince === undefined ? '' : ` for ${formatDuration(Date.now() - missingSince)}`
   const state: Cell = !isReachable
     ? { text: `missing${since}`, colour: 'red' }
     : standing === 'apart'
       ? { text: 'not connected to the leader', colour: 'yellow' }
       : { text: 'up', colour: 'green' }
   return [
-    shown(name),
+    sanitize(name),
     isLeader ? { text: 'leader', colour: 'bold' } : standing,
-    lag === undefined ? '-' : count(lag),
+    lag === undefined ? '-' : formatCount(lag),
     isDurable === undefined ? '-' : isDurable ? 'disk' : 'memory',
     state,
   ]
 }
 
-async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overview: Overview): Promise<void> {
+async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: GroupState, overview: Overview): Promise<void> {
   const { options, signal } = run
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
-  if (collection === undefined) return askMember(run, seen, state, to)
+  if (collection === undefined) return askMember(run, client, state, to)
   // A collection is joined by its definition, as an observer: that works with members of every version.
-  const wanted = { name: state.name ?? options.name, kind: collection.kind as Kind, secret: options.collectionSecret, group: state.id }
+  const wanted = {
+    name: state.name ?? options.name,
+    kind: collection.kind as CollectionKindName,
+    secret: options.collectionSecret,
+    group: state.id,
+  }
   const definition = definitionOf(wanted, overview) as Definition<unknown, Collection<unknown>>
   const isRecovery = options.action === 'recover'
-  await using handle = await (isRecovery ? joinCollection(seen, definition) : openCollection(seen, definition, run))
+  await using handle = await (isRecovery ? joinCollection(client, definition) : openCollection(client, definition, run))
   signal.throwIfAborted()
   await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
 }
@@ -135,19 +140,19 @@ async function steer(run: Run<GroupFlags>, seen: Visit, state: GroupState, overv
 /** Only its programs have the state machine of such a group, so one of them has to act. */
 async function askMember(
   { options, signal }: Run<GroupFlags>,
-  { network }: Visit,
+  { network }: NetworkClient,
   state: GroupState,
   to: PeerId | undefined,
 ): Promise<void> {
   if (options.groupSecret === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `steering ${titleOf(state)} needs its key; give what its members pass to groupKey() with --group-secret`,
+      `steering ${nameOrId(state)} needs its key; give what its members pass to groupKey() with --group-secret`,
     )
   }
   const present = state.members.filter(({ isReachable }) => isReachable)
   const member = present.find(({ isLeader }) => isLeader) ?? present.find(({ standing }) => standing === 'voter') ?? present[0]
-  if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${titleOf(state)} can be reached; start one of them`)
+  if (member === undefined) throw new MosaikError('ERR_UNREACHABLE', `no member of ${nameOrId(state)} can be reached; start one of them`)
   const action = options.action === 'recover' ? 'recover' : 'transfer'
   await steerGroup(network.discovery.endpoint, {
     member: member.peerId,
@@ -168,7 +173,7 @@ function nodeCalled(name: string, { nodes }: Overview): PeerId {
   const known = nodes.map((node) => node.name)
   const problem =
     first === undefined
-      ? `there is no node ${JSON.stringify(shown(name))}`
-      : `${found.length} nodes are called ${JSON.stringify(shown(name))}`
-  throw new MosaikError('ERR_NOT_FOUND', problem + similar(name, known))
+      ? `there is no node ${JSON.stringify(sanitize(name))}`
+      : `${found.length} nodes are called ${JSON.stringify(sanitize(name))}`
+  throw new MosaikError('ERR_NOT_FOUND', problem + suggestNames(name, known))
 }

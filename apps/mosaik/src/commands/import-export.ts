@@ -1,17 +1,17 @@
 import type { Run } from '@mosaik/cli'
 import { type Collection, MosaikError } from '@mosaik/node'
-import type { Visit } from '../connect.ts'
+import type { NetworkClient } from '../connect.ts'
 import { copyCollection } from '../data/collections/copy.ts'
-import { entryOf, unpack } from '../data/collections/items.ts'
-import { type Entry, type Handling, HANDLING, type Kind } from '../data/collections/kinds.ts'
+import { decodeItem, unpack } from '../data/collections/items.ts'
+import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 import { checkCapacity, checkTypes } from '../data/files/check-target.ts'
-import { type Format, linesOf, writeLines } from '../data/files/export.ts'
+import { exportLines, type Format, writeLines } from '../data/files/export.ts'
 import { importEntries, importReplacing } from '../data/files/import.ts'
 import { readEntries, type ReadEntries } from '../data/files/read.ts'
 import type { CollectionState } from '../monitor/index.ts'
 import { createScreen, progressLine } from '../terminal/screen.ts'
-import { shown } from '../terminal/text.ts'
-import { count, plural } from '../terminal/units.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatCount, plural } from '../terminal/units.ts'
 
 export interface TransferFlags {
   readonly words: readonly string[]
@@ -34,32 +34,36 @@ export function checkTransferFlags(action: string, { replace, stale, skip }: Tra
 /** Exports the current version if a majority confirms one, and otherwise the most advanced replica. */
 export async function exportStale(
   run: Run<TransferFlags>,
-  seen: Visit,
+  client: NetworkClient,
   collection: CollectionState,
   secret: string | undefined,
 ): Promise<void> {
-  const kind = collection.kind as Kind
+  const kind = collection.kind as CollectionKindName
   const secrets = secret === undefined ? [] : [secret]
-  const { items, staleFrom } = await copyCollection(seen, collection, { secrets, stale: true, signal: run.signal })
-  if (staleFrom !== undefined) run.logger.warn('exporting the copy of %s, which may lack acknowledged writes', shown(staleFrom))
-  await exportTo(run, kind, Array.from(unpack(items), (item) => entryOf(kind, item))) // prettier-ignore
+  const { items, staleFrom } = await copyCollection(client, collection, { secrets, stale: true, signal: run.signal })
+  if (staleFrom !== undefined) run.logger.warn('exporting the copy of %s, which may lack acknowledged writes', sanitize(staleFrom))
+  await exportTo(run, kind, Array.from(unpack(items), (item) => decodeItem(kind, item))) // prettier-ignore
 }
 
-export async function exportTo({ options, output, signal }: Run<TransferFlags>, kind: Kind, entries: readonly Entry[]): Promise<void> {
+export async function exportTo(
+  { options, output, signal }: Run<TransferFlags>,
+  kind: CollectionKindName,
+  entries: readonly CollectionEntry[],
+): Promise<void> {
   const [file] = options.words
   const format = options.format ?? (file?.toLowerCase().endsWith('.csv') === true ? 'csv' : 'jsonl')
   try {
-    await writeLines(linesOf(entries, HANDLING[kind].fields, format), file === '-' ? undefined : file, signal)
+    await writeLines(exportLines(entries, KIND_ADAPTERS[kind].fields, format), file === '-' ? undefined : file, signal)
   } catch (cause) {
     signal.throwIfAborted()
     throw new MosaikError('ERR_INVALID_OPTION', `${file ?? 'the output'} cannot be written: ${(cause as Error).message}`, { cause })
   }
   const screen = createScreen(output, options)
-  if (file !== undefined && file !== '-') screen.note(`${plural(entries.length, 'entry', 'entries')} written to ${shown(file)}`)
+  if (file !== undefined && file !== '-') screen.note(`${plural(entries.length, 'entry', 'entries')} written to ${sanitize(file)}`)
 }
 
 /** Reads and checks the file of an import. This needs no connection, so a mistake is reported at once. */
-export async function readFor({ options, signal }: Run<TransferFlags>, kind: Kind): Promise<ReadEntries> {
+export async function readFor({ options, signal }: Run<TransferFlags>, kind: CollectionKindName): Promise<ReadEntries> {
   const [file = '-'] = options.words
   try {
     return await readEntries(file, { kind, key: options.key, isText: options.text === true, signal })
@@ -70,8 +74,13 @@ export async function readFor({ options, signal }: Run<TransferFlags>, kind: Kin
   }
 }
 
-export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, kind: Kind, handle: Collection<unknown>): Promise<void> {
-  const handling = HANDLING[kind] as Handling<Collection<unknown>>
+export async function importFrom(
+  run: Run<TransferFlags>,
+  read: ReadEntries,
+  kind: CollectionKindName,
+  handle: Collection<unknown>,
+): Promise<void> {
+  const adapter = KIND_ADAPTERS[kind] as KindAdapter<Collection<unknown>>
   const { options, output, signal } = run
   const { entries, types, repeated, isWindows1252 } = read
   if (options.skip > entries.length)
@@ -79,16 +88,16 @@ export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, kin
   if (options.replace === true && entries.length === 0)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${shown(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
+      `${sanitize(read.file)} has no entries, so nothing was replaced; to remove all entries, use clear`,
     )
-  checkTypes(read, handling.entries(handle), handling.fields)
+  checkTypes(read, adapter.entries(handle), adapter.fields)
   const screen = createScreen(output, options)
   using line = progressLine(process.stderr, !output.isJson && !options.quiet)
-  const progress = (done: number, total = entries.length): void => line.show(`${count(done)} of ${plural(total, 'entry', 'entries')}`)
+  const progress = (done: number, total = entries.length): void => line.show(`${formatCount(done)} of ${plural(total, 'entry', 'entries')}`)
   const replaced = options.replace === true ? await importReplacing(handle, kind, entries, { signal, progress }) : undefined
   if (replaced === undefined) {
     checkCapacity(read, handle, options.skip)
-    await importEntries(handle, handling, read, { skip: options.skip, signal, progress })
+    await importEntries(handle, adapter, read, { skip: options.skip, signal, progress })
   }
   line[Symbol.dispose]()
   const written = replaced?.written ?? entries.length - options.skip
@@ -99,11 +108,11 @@ export async function importFrom(run: Run<TransferFlags>, read: ReadEntries, kin
     ...(repeated > 0 && { repeated }),
     ...(isWindows1252 && { encoding: 'windows-1252' }),
   })
-  const readAs = Array.from(types, ([name, type]) => `${shown(name)} as ${type}`)
+  const readAs = Array.from(types, ([name, type]) => `${sanitize(name)} as ${type}`)
   if (isWindows1252) readAs.unshift('the file as Windows-1252')
   const notes = [
     `${plural(written, 'entry', 'entries')} written`,
-    ...(replaced === undefined ? [] : [`${count(replaced.removed)} removed`, `${count(entries.length - written)} unchanged`]),
+    ...(replaced === undefined ? [] : [`${formatCount(replaced.removed)} removed`, `${formatCount(entries.length - written)} unchanged`]),
     ...(repeated > 0 ? [`${plural(repeated, 'repeated value', 'repeated values')} left out`] : []),
     ...(readAs.length > 0 ? [`read ${readAs.join(', ')}`] : []),
   ]

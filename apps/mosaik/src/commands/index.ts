@@ -3,7 +3,7 @@ import type { Program, ProgramCommand } from '@mosaik/cli'
 import { backup, restore } from './backup.ts'
 import { beacon } from './beacon.ts'
 import { bench } from './bench.ts'
-import { collectionVerbs } from './collection.ts'
+import { collectionCommands } from './collection.ts'
 import { context } from './context.ts'
 import { dht } from './dht.ts'
 import { doctor } from './doctor.ts'
@@ -14,10 +14,10 @@ import { sub } from './sub.ts'
 import { top } from './top.ts'
 import { ui } from './ui.ts'
 
-const verbs: readonly ProgramCommand<never>[] = [
+const networkCommands: readonly ProgramCommand<never>[] = [
   ls,
   group,
-  ...collectionVerbs,
+  ...collectionCommands,
   backup,
   restore,
   pub,
@@ -31,13 +31,13 @@ const verbs: readonly ProgramCommand<never>[] = [
 ]
 
 /** Read by `withContext`, before all other flags. */
-const withFlag = (verb: ProgramCommand<never>): ProgramCommand => ({
-  ...(verb as ProgramCommand),
-  flags: [...(verb.flags ?? []), new Option('--context <name>', 'saved network to use, see `mosaik context`')],
+const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
+  ...(command as ProgramCommand),
+  flags: [...(command.flags ?? []), new Option('--context <name>', 'saved network to use, see `mosaik context`')],
 })
 
 export const program: Extract<Program, { readonly commands: unknown }> = {
   name: 'mosaik',
   description: 'See and steer a running network.',
-  commands: [...verbs.map(withFlag), context as ProgramCommand],
+  commands: [...networkCommands.map(withContextFlag), context as ProgramCommand],
 }

@@ -1,10 +1,21 @@
 import { Argument, type ProgramCommand, type Run } from '@mosaik/cli'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import { displacedLines } from '../monitor/collections.ts'
 import type { Overview } from '../monitor/index.ts'
 import { createScreen, type Screen } from '../terminal/screen.ts'
-import { shown } from '../terminal/text.ts'
-import { collectionRows, COLLECTIONS, groupRows, GROUPS, headline, nodeRows, NODES, streamRows, STREAMS, titleOf } from './tables.ts'
+import { sanitize } from '../terminal/text.ts'
+import {
+  COLLECTION_COLUMNS,
+  collectionRows,
+  GROUP_COLUMNS,
+  groupRows,
+  headline,
+  nameOrId,
+  NODE_COLUMNS,
+  nodeRows,
+  STREAM_COLUMNS,
+  streamRows,
+} from './tables.ts'
 
 const KINDS = ['nodes', 'streams', 'groups', 'collections'] as const
 type Kind = (typeof KINDS)[number]
@@ -19,8 +30,8 @@ export const ls: ProgramCommand<{ readonly what: Kind }> = {
   operands: [new Argument('[what]', 'what to list').choices(KINDS).default('nodes')],
   async main(run: Run<{ readonly what: Kind }>) {
     const { options, output, signal } = run
-    using seen = await visit(run, 'looking')
-    const overview = await seen.lookout.refresh({ signal, ...(options.what === 'streams' && { measure: MEASURE_MS }) })
+    using client = await connectToNetwork(run, 'looking')
+    const overview = await client.monitor.refresh({ signal, ...(options.what === 'streams' && { measure: MEASURE_MS }) })
     for (const value of valuesOf(overview, options.what)) output.value(value)
     show(overview, options.what, createScreen(output, options))
   },
@@ -34,19 +45,19 @@ function valuesOf(overview: Overview, what: Kind): readonly unknown[] {
 function show(overview: Overview, what: Kind, screen: Screen): void {
   screen.line(headline(overview, screen.paint))
   screen.line()
-  if (what === 'nodes') screen.table(NODES, nodeRows(overview))
-  else if (what === 'streams') screen.table(STREAMS, streamRows(overview))
-  else if (what === 'groups') screen.table(GROUPS, groupRows(overview))
+  if (what === 'nodes') screen.table(NODE_COLUMNS, nodeRows(overview))
+  else if (what === 'streams') screen.table(STREAM_COLUMNS, streamRows(overview))
+  else if (what === 'groups') screen.table(GROUP_COLUMNS, groupRows(overview))
   else showCollections(overview, screen)
 }
 
 function showCollections(overview: Overview, screen: Screen): void {
-  screen.table(COLLECTIONS, collectionRows(overview))
+  screen.table(COLLECTION_COLUMNS, collectionRows(overview))
   for (const collection of overview.collections) {
     const lines = displacedLines(collection)
     if (lines.length === 0) continue
     screen.line()
-    screen.line(`Latest values that merges displaced in ${titleOf(collection)}:`)
-    for (const line of lines) screen.line(`  ${shown(line)}`)
+    screen.line(`Latest values that merges displaced in ${nameOrId(collection)}:`)
+    for (const line of lines) screen.line(`  ${sanitize(line)}`)
   }
 }

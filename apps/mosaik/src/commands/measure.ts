@@ -13,7 +13,7 @@ import {
   type StreamDef,
   type VecWriter,
 } from '@mosaik/node'
-import type { Kind } from '../data/collections/kinds.ts'
+import type { CollectionKindName } from '../data/collections/kinds.ts'
 
 /** What beacons consume and throw away. */
 export const BENCH: StreamDef<Uint8Array> = defineStream<Uint8Array>('mosaik.bench')
@@ -59,32 +59,32 @@ export interface WriteSpeed {
 }
 
 /** Writes that are under way at a time in the second half. */
-export const TOGETHER = 64
+export const CONCURRENT_WRITES = 64
 /** Nobody has this key. */
-const NOBODYS = 'mosaik.bench 5d0f7b1c'
+const UNUSED_KEY = 'mosaik.bench 5d0f7b1c'
 
 /** A write that goes through consensus like any other and changes nothing. */
-const IDLE: Readonly<Record<Kind, (handle: never) => Promise<Committed<unknown>>>> = {
-  map: (handle: MapWriter<unknown, unknown>) => handle.removeMany([NOBODYS]),
+const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promise<Committed<unknown>>>> = {
+  map: (handle: MapWriter<unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
   vec: (handle: VecWriter<unknown>) => handle.truncate(Number.MAX_SAFE_INTEGER),
-  set: (handle: SetWriter<unknown>) => handle.removeMany([NOBODYS]),
-  cell: (handle: CellWriter<unknown>) => handle.compareExchange(NOBODYS, NOBODYS),
+  set: (handle: SetWriter<unknown>) => handle.removeMany([UNUSED_KEY]),
+  cell: (handle: CellWriter<unknown>) => handle.compareExchange(UNUSED_KEY, UNUSED_KEY),
   once: (handle: OnceWriter<unknown>) => {
-    if (!handle.isEmpty) return handle.write(NOBODYS)
+    if (!handle.isEmpty) return handle.write(UNUSED_KEY)
     throw new MosaikError('ERR_INVALID_OPTION', 'a once without a value cannot be measured: the first write would decide it')
   },
-  'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([NOBODYS]),
+  'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
 }
 
 /** Half of the time one write after the other, then many at once. */
 export async function measureWrites(
   handle: Collection<unknown>,
-  kind: Kind,
+  kind: CollectionKindName,
   clock: Clock,
   ms: number,
   signal: AbortSignal,
 ): Promise<WriteSpeed> {
-  const write = (): Promise<Committed<unknown>> => IDLE[kind](handle as never)
+  const write = (): Promise<Committed<unknown>> => NO_OP_WRITES[kind](handle as never)
   const times: number[] = []
   for (const end = clock.monotonic() + ms / 2; clock.monotonic() < end || times.length === 0;) {
     signal.throwIfAborted()
@@ -100,7 +100,7 @@ export async function measureWrites(
       await write()
     }
   }
-  await Promise.all(Array.from({ length: TOGETHER }, writeOn))
+  await Promise.all(Array.from({ length: CONCURRENT_WRITES }, writeOn))
   const perSecond = (written * 1_000) / (clock.monotonic() - begun)
   const sorted = times.toSorted((a, b) => a - b)
   const at = (part: number): number => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * part))] as number

@@ -2,14 +2,14 @@ import { createInterface } from 'node:readline'
 import { Argument, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { type Clock, type PeerId, sleep } from '@mosaik/core'
 import { MosaikError, type Producer, type StreamId } from '@mosaik/node'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import { streamOf } from '../data/streams.ts'
 import { valueOf } from '../data/values.ts'
 import type { Overview } from '../monitor/index.ts'
 import { reportOutages } from '../terminal/outages.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { shown } from '../terminal/text.ts'
-import { count, plural } from '../terminal/units.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatCount, plural } from '../terminal/units.ts'
 
 interface PubFlags {
   readonly name: string
@@ -34,18 +34,19 @@ export const pub: ProgramCommand<PubFlags> = {
   async main(run) {
     const { options, signal, output } = run
     const items = options.items.map((item) => valueOf(item))
-    using seen = await visit(run, 'acting')
-    const { network } = seen
-    const overview = await seen.lookout.refresh({ signal })
+    using client = await connectToNetwork(run, 'acting')
+    const { network } = client
+    const overview = await client.monitor.refresh({ signal })
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     await using producer = network.streams.produce(stream, { lagging: 'wait' })
     const { clock } = network.discovery.endpoint
     const absent = await awaitSubscribers(producer, stream.id, overview, { clock, signal })
-    if (absent.length > 0) run.logger.warn('consumers on %s have not subscribed to this node, and may miss items', shown(absent.join(', ')))
+    if (absent.length > 0)
+      run.logger.warn('consumers on %s have not subscribed to this node, and may miss items', sanitize(absent.join(', ')))
     using _outages = reportOutages(clock, run.logger, {
       isUp: () => producer.consumers.length > 0,
-      down: `no node receives ${shown(options.name)} from this node`,
-      up: `a node receives ${shown(options.name)} now`,
+      down: `no node receives ${sanitize(options.name)} from this node`,
+      up: `a node receives ${sanitize(options.name)} now`,
     })
     const begun = clock.monotonic()
     let [sent, sentAtLastLook, isSending] = [0, 0, false]
@@ -55,8 +56,8 @@ export const pub: ProgramCommand<PubFlags> = {
         sentAtLastLook = sent
         return !isStalled
       },
-      down: `a consumer of ${shown(options.name)} takes no more items`,
-      up: `no consumer holds back ${shown(options.name)} any more`,
+      down: `a consumer of ${sanitize(options.name)} takes no more items`,
+      up: `no consumer holds back ${sanitize(options.name)} any more`,
     })
     if (items.length === 0 && process.stdin.isTTY) createScreen(output, options).note('type one item per line; Ctrl+D ends the input')
     for await (const item of items.length > 0 ? repeated(items, options.count) : typed(run)) {
@@ -72,7 +73,7 @@ export const pub: ProgramCommand<PubFlags> = {
     const seconds = (clock.monotonic() - begun) / 1_000
     output.value({ sent, consumers, seconds })
     createScreen(output, options).line(
-      `sent ${plural(sent, 'item')} to ${plural(consumers, 'consumer')}, ${count(sent / Math.max(0.001, seconds))} per second`,
+      `sent ${plural(sent, 'item')} to ${plural(consumers, 'consumer')}, ${formatCount(sent / Math.max(0.001, seconds))} per second`,
     )
   },
 }

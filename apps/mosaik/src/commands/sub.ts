@@ -1,17 +1,17 @@
 import { Argument, InvalidArgumentError, Option, type ProgramCommand, type Run, wholeNumber } from '@mosaik/cli'
 import { sleep } from '@mosaik/core'
 import type { Consumer, Criteria } from '@mosaik/node'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import { streamOf } from '../data/streams.ts'
 import { toJson, valueOf } from '../data/values.ts'
 import { reportOutages } from '../terminal/outages.ts'
 import { createScreen } from '../terminal/screen.ts'
-import { shown } from '../terminal/text.ts'
-import { bytes, count, plural } from '../terminal/units.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatBytes, formatCount, plural } from '../terminal/units.ts'
 
 interface SubFlags {
   readonly name: string
-  readonly where?: Where
+  readonly where?: WhereRules
   readonly count?: number
   readonly rate?: boolean
   readonly wait?: boolean
@@ -34,17 +34,17 @@ export const sub: ProgramCommand<SubFlags> = {
   ],
   async main(run) {
     const { options, signal, logger } = run
-    using seen = await visit(run, 'acting')
-    const { network } = seen
-    const overview = await seen.lookout.refresh({ signal })
+    using client = await connectToNetwork(run, 'acting')
+    const { network } = client
+    const overview = await client.monitor.refresh({ signal })
     const stream = streamOf(options.name, overview, options.streamVersion, options.wait === true)
     const where = options.where === undefined ? {} : { where: options.where as Criteria<unknown> }
     await using consumer = network.streams.consume(stream, where)
     const { clock } = network.discovery.endpoint
     using _outages = reportOutages(clock, logger, {
       isUp: () => consumer.producers.some(({ state }) => state === 'connected'),
-      down: `no node sends ${shown(options.name)} to this node`,
-      up: `a node sends ${shown(options.name)} now`,
+      down: `no node sends ${sanitize(options.name)} to this node`,
+      up: `a node sends ${sanitize(options.name)} now`,
     })
     await (options.rate === true ? showRates(consumer, run, (ms) => sleep(clock, ms, { signal })) : showItems(consumer, run))
   },
@@ -59,11 +59,11 @@ async function showItems(consumer: Consumer<unknown>, { options, output, signal 
       const item = toJson(await consumer.receive({ signal }))
       received++
       output.value(item)
-      screen.line(shown(JSON.stringify(item)))
+      screen.line(sanitize(JSON.stringify(item)))
     }
   } finally {
     const perSecond = received / Math.max(0.001, (performance.now() - begun) / 1_000)
-    screen.note(`${plural(received, 'item')}, ${count(perSecond)} per second, ${count(consumer.stats.dropped)} dropped`)
+    screen.note(`${plural(received, 'item')}, ${formatCount(perSecond)} per second, ${formatCount(consumer.stats.dropped)} dropped`)
   }
 }
 
@@ -83,7 +83,9 @@ async function showRates(
     const [items, size, dropped] = [stats.datums - before.datums, stats.bytes - before.bytes, stats.dropped - before.dropped]
     before = stats
     output.value({ items, bytes: size, dropped, total: stats.datums })
-    screen.line(`${count(items).padStart(9)} items  ${bytes(size).padStart(9)}  ${count(dropped)} dropped  ${count(stats.datums)} in all`)
+    screen.line(
+      `${formatCount(items).padStart(9)} items  ${formatBytes(size).padStart(9)}  ${formatCount(dropped)} dropped  ${formatCount(stats.datums)} in all`,
+    )
   }
   await drained
 }
@@ -95,10 +97,10 @@ async function drain(consumer: Consumer<unknown>, max: number = Number.POSITIVE_
 const BOUNDS = { '>=': 'gte', '<=': 'lte', '>': 'gt', '<': 'lt' } as const
 const RULE = /^([^=<>!]+)(>=|<=|=|>|<)(.*)$/s
 
-export type Where = Readonly<Record<string, unknown>>
+export type WhereRules = Readonly<Record<string, unknown>>
 
 /** Adds a rule like `symbol=ETH`, `symbol=ETH,BTC` or `price>=100` to those that were given. */
-export function whereFlag(text: string, others: Where = {}): Where {
+export function whereFlag(text: string, others: WhereRules = {}): WhereRules {
   const [, field = '', operator = '', word = ''] = RULE.exec(text) ?? []
   if (field === '') throw new InvalidArgumentError('Give a field and its value, like symbol=ETH or price>=100.')
   const name = field.trim()

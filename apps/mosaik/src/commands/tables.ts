@@ -1,14 +1,14 @@
 import type { PeerId } from '@mosaik/node'
 import { type GroupHealth, type GroupState, isDropping, type NodeState, type Overview, shortPeer } from '../monitor/index.ts'
-import type { Cell, Colour, Column, Paint } from '../terminal/table.ts'
-import { shown } from '../terminal/text.ts'
-import { bytes, count, duration, latency, plural } from '../terminal/units.ts'
+import type { Cell, Colour, Paint, TableColumn } from '../terminal/table.ts'
+import { sanitize } from '../terminal/text.ts'
+import { formatBytes, formatCount, formatDuration, formatLatency, plural } from '../terminal/units.ts'
 
 type Row = readonly (Cell | string)[]
 
 export const HEALTH_COLOURS: Readonly<Record<GroupHealth, Colour>> = { ok: 'green', 'at-risk': 'yellow', stopped: 'red', unknown: 'gray' }
 
-export const NODES: readonly Column[] = [
+export const NODE_COLUMNS: readonly TableColumn[] = [
   { title: 'NODE', min: 12 },
   { title: 'STATE', min: 10 },
   { title: 'UP' },
@@ -17,7 +17,7 @@ export const NODES: readonly Column[] = [
   { title: 'OFFERS', min: 10 },
 ]
 
-export const STREAMS: readonly Column[] = [
+export const STREAM_COLUMNS: readonly TableColumn[] = [
   { title: 'STREAM', min: 12 },
   { title: 'FROM', min: 8 },
   { title: 'TO', min: 8 },
@@ -27,7 +27,7 @@ export const STREAMS: readonly Column[] = [
   { title: 'DROPPED', align: 'right' },
 ]
 
-export const GROUPS: readonly Column[] = [
+export const GROUP_COLUMNS: readonly TableColumn[] = [
   { title: 'GROUP', min: 12 },
   { title: 'KIND' },
   { title: 'STATE' },
@@ -37,7 +37,7 @@ export const GROUPS: readonly Column[] = [
   { title: 'MAY LOSE', align: 'right' },
 ]
 
-export const COLLECTIONS: readonly Column[] = [
+export const COLLECTION_COLUMNS: readonly TableColumn[] = [
   { title: 'COLLECTION', min: 12 },
   { title: 'KIND' },
   { title: 'SIZE', align: 'right' },
@@ -72,14 +72,14 @@ export function nodeRows(overview: Overview): readonly Row[] {
     .filter(({ isVisitor }) => !isVisitor)
     .map((node) => {
       const { name, status, startedAt, rtt, version } = node
-      const up = status === 'unreachable' ? '-' : duration(Date.now() - startedAt)
-      return [shown(name), stateOf(node), up, latency(rtt), shown(version ?? '-'), offersOf(node, overview)]
+      const up = status === 'unreachable' ? '-' : formatDuration(Date.now() - startedAt)
+      return [sanitize(name), stateOf(node), up, formatLatency(rtt), sanitize(version ?? '-'), offersOf(node, overview)]
     })
 }
 
 function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
   if (status === 'up') return { text: 'up', colour: 'green' }
-  if (unreachableSince !== undefined) return { text: `unreachable for ${duration(Date.now() - unreachableSince)}`, colour: 'red' }
+  if (unreachableSince !== undefined) return { text: `unreachable for ${formatDuration(Date.now() - unreachableSince)}`, colour: 'red' }
   return {
     text: problem?.code === 'ERR_NOT_SERVED' ? 'gives no report' : 'no answer',
     colour: problem?.code === 'ERR_NOT_SERVED' ? 'gray' : 'yellow',
@@ -88,11 +88,11 @@ function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
 
 /** Names of what it leads, produces and takes part in. */
 function offersOf({ peerId }: NodeState, { groups, streams }: Overview): string {
-  const led = groups.filter(({ leader }) => leader === peerId).map(titleOf)
-  const produced = streams.filter(({ producers }) => producers.some((end) => end.peerId === peerId)).map(titleOf)
+  const led = groups.filter(({ leader }) => leader === peerId).map(nameOrId)
+  const produced = streams.filter(({ producers }) => producers.some((end) => end.peerId === peerId)).map(nameOrId)
   const joined = groups
     .filter(({ leader, members }) => leader !== peerId && members.some((member) => member.peerId === peerId && member.standing === 'voter'))
-    .map(titleOf)
+    .map(nameOrId)
   const parts = Object.entries({ leads: led, 'votes in': joined, sends: produced }).filter(([, names]) => names.length > 0)
   return parts.map(([does, names]) => `${does} ${names.join(', ')}`).join('; ')
 }
@@ -102,13 +102,13 @@ export function streamRows({ streams }: Overview): readonly Row[] {
     const { producers, consumers, rate, total } = stream
     const queued = Math.max(0, ...producers.map((end) => end.queued), ...consumers.map((end) => end.queued))
     return [
-      titleOf(stream),
+      nameOrId(stream),
       endsOf(producers),
       endsOf(consumers),
-      rate === undefined ? '-' : count(rate.items),
-      rate === undefined ? '-' : bytes(rate.bytes),
-      count(queued),
-      { text: count(total?.dropped ?? 0), ...(isDropping(stream) && { colour: 'red' }) },
+      rate === undefined ? '-' : formatCount(rate.items),
+      rate === undefined ? '-' : formatBytes(rate.bytes),
+      formatCount(queued),
+      { text: formatCount(total?.dropped ?? 0), ...(isDropping(stream) && { colour: 'red' }) },
     ]
   })
 }
@@ -119,8 +119,8 @@ export function groupRows({ groups, nodes }: Overview): readonly Row[] {
     const colour = HEALTH_COLOURS[health]
     const isKnown = health !== 'unknown'
     return [
-      titleOf(group),
-      shown(kind),
+      nameOrId(group),
+      sanitize(kind),
       { text: health === 'at-risk' ? 'at risk' : health, colour },
       leader === undefined ? { text: 'none', colour: 'red' } : nameIn(nodes, leader),
       isKnown ? String(term) : '-',
@@ -142,13 +142,13 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
       ...(strangers.length > 0 ? ['others have other options'] : []),
     ]
     return [
-      titleOf(collection),
-      shown(kind),
-      count(size),
+      nameOrId(collection),
+      sanitize(kind),
+      formatCount(size),
       String(version),
       String(replicas.length),
-      { text: displaced === undefined ? state : `${state}, ${count(displaced.count)} displaced`, colour: HEALTH_COLOURS[health] },
-      { text: shown(options.join(', ')), ...(strangers.length > 0 && { colour: 'yellow' }) },
+      { text: displaced === undefined ? state : `${state}, ${formatCount(displaced.count)} displaced`, colour: HEALTH_COLOURS[health] },
+      { text: sanitize(options.join(', ')), ...(strangers.length > 0 && { colour: 'yellow' }) },
     ]
   })
 }
@@ -159,15 +159,15 @@ function flat(options: object): readonly string[] {
 }
 
 /** Its name, or the beginning of its id. */
-export function titleOf({ name, id }: Pick<GroupState, 'name'> & { readonly id: string }): string {
-  return name === undefined ? id.slice(0, 10) : shown(name)
+export function nameOrId({ name, id }: Pick<GroupState, 'name'> & { readonly id: string }): string {
+  return name === undefined ? id.slice(0, 10) : sanitize(name)
 }
 
 export function nameIn(nodes: readonly NodeState[], peer: PeerId): string {
-  return shown(nodes.find(({ peerId }) => peerId === peer)?.name ?? shortPeer(peer))
+  return sanitize(nodes.find(({ peerId }) => peerId === peer)?.name ?? shortPeer(peer))
 }
 
 function endsOf(ends: readonly { readonly name: string }[]): string {
   const [first] = ends
-  return first === undefined ? 'nobody' : ends.length === 1 ? shown(first.name) : `${shown(first.name)} and ${ends.length - 1} more`
+  return first === undefined ? 'nobody' : ends.length === 1 ? sanitize(first.name) : `${sanitize(first.name)} and ${ends.length - 1} more`
 }

@@ -1,17 +1,17 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import type { Overview } from '../monitor/index.ts'
-import { onQuitKey, openPicture } from '../terminal/full-screen.ts'
+import { onQuitKey, openFullScreen } from '../terminal/full-screen.ts'
 import { createScreen } from '../terminal/screen.ts'
 import { type Paint, tableOf } from '../terminal/table.ts'
-import { cut, shown, widthOf } from '../terminal/text.ts'
-import { duration } from '../terminal/units.ts'
-import { groupRows, GROUPS, headline, nodeRows, NODES, streamRows, STREAMS } from './tables.ts'
+import { sanitize, truncateToWidth, widthOf } from '../terminal/text.ts'
+import { formatDuration } from '../terminal/units.ts'
+import { GROUP_COLUMNS, groupRows, headline, NODE_COLUMNS, nodeRows, STREAM_COLUMNS, streamRows } from './tables.ts'
 
 const SECTIONS = [
-  [STREAMS, streamRows],
-  [GROUPS, groupRows],
-  [NODES, nodeRows],
+  [STREAM_COLUMNS, streamRows],
+  [GROUP_COLUMNS, groupRows],
+  [NODE_COLUMNS, nodeRows],
 ] as const
 const WARNINGS = 5
 /** Rows and columns of what is no terminal. */
@@ -28,27 +28,27 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
   ],
   async main(run) {
     const { options, output, signal } = run
-    using seen = await visit(run, 'looking')
-    const { lookout } = seen
+    using client = await connectToNetwork(run, 'looking')
+    const { monitor } = client
     const screen = createScreen(output, options)
     const isLive = process.stdout.isTTY && !output.isJson && !options.quiet
     // Whoever looks sees something at once; whoever counts gets rates from the first picture on.
-    if (!isLive) await lookout.refresh({ measure: MEASURE_MS, signal })
+    if (!isLive) await monitor.refresh({ measure: MEASURE_MS, signal })
     const quit = new AbortController()
     const ended = AbortSignal.any([signal, quit.signal])
-    const fresh = lookout.keepFresh(options.interval * 1_000, { signal: ended })
+    const fresh = monitor.keepFresh(options.interval * 1_000, { signal: ended })
     const draw = (): void =>
-      picture?.draw(pictureOf(lookout.overview.value, process.stdout.columns || 80, process.stdout.rows || 24, screen.paint))
-    using picture = isLive ? openPicture(process.stdout, () => draw()) : undefined
+      fullScreen?.draw(renderScreen(monitor.overview.value, process.stdout.columns || 80, process.stdout.rows || 24, screen.paint))
+    using fullScreen = isLive ? openFullScreen(process.stdout, () => draw()) : undefined
     const letGo = isLive ? onQuitKey(process.stdin, () => quit.abort()) : () => {}
     try {
       let [rounds, at] = [0, 0]
-      for (let overview = lookout.overview.value; ; overview = await lookout.overview.changed({ signal: ended })) {
+      for (let overview = monitor.overview.value; ; overview = await monitor.overview.changed({ signal: ended })) {
         draw()
         if (overview.at === at) continue // the catalog has changed, and nobody was asked
         at = overview.at
         output.value(overview)
-        if (!isLive) for (const line of pictureOf(overview, ENDLESS, ENDLESS, screen.paint)) screen.line(line)
+        if (!isLive) for (const line of renderScreen(overview, ENDLESS, ENDLESS, screen.paint)) screen.line(line)
         if (++rounds === options.count) break
       }
     } catch (error) {
@@ -62,17 +62,17 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
 }
 
 /** Everything in as many lines as there are rows: what needs attention stands first in each part. */
-export function pictureOf(overview: Overview, width: number, rows: number, paint: Paint): readonly string[] {
+export function renderScreen(overview: Overview, width: number, rows: number, paint: Paint): readonly string[] {
   const warnings = overview.warnings.slice(0, WARNINGS).map(({ name, text, lastAt }) => {
-    const line = `${duration(Math.max(0, Date.now() - lastAt))} ago  ${shown(name)}: ${shown(text)}`
-    return paint('yellow', cut(line, width))
+    const line = `${formatDuration(Math.max(0, Date.now() - lastAt))} ago  ${sanitize(name)}: ${sanitize(text)}`
+    return paint('yellow', truncateToWidth(line, width))
   })
   const parts = SECTIONS.map(([columns, rowsOf]) => {
     const found = rowsOf(overview)
     return found.length === 0 ? [] : tableOf(columns, found, width, paint)
   })
   const plain = headline(overview, (_, text) => text)
-  const blocks = [[widthOf(plain) > width ? cut(plain, width) : headline(overview, paint)], ...parts, warnings]
+  const blocks = [[widthOf(plain) > width ? truncateToWidth(plain, width) : headline(overview, paint)], ...parts, warnings]
   return fitted(blocks.filter((block) => block.length > 0), rows) // prettier-ignore
 }
 

@@ -1,14 +1,14 @@
 import { Option, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { type Clock, sleep, type Watch } from '@mosaik/core'
 import { type Collection, type Definition, MosaikError } from '@mosaik/node'
-import { visit } from '../connect.ts'
+import { connectToNetwork } from '../connect.ts'
 import { definitionOf } from '../data/collections/find.ts'
-import type { Kind } from '../data/collections/kinds.ts'
+import type { CollectionKindName } from '../data/collections/kinds.ts'
 import { openCollection } from '../data/collections/open.ts'
-import type { Lookout } from '../monitor/index.ts'
-import { createShelf } from '../ui/collection-cache.ts'
-import { firstOf } from '../ui/events.ts'
-import { networkAnswers, overviewAnswers } from '../ui/responses.ts'
+import type { Monitor } from '../monitor/index.ts'
+import { createCollectionCache } from '../ui/collection-cache.ts'
+import { raceWaits } from '../ui/events.ts'
+import { networkHandlers, overviewHandlers } from '../ui/responses.ts'
 import { pageScript } from '../ui/script.ts'
 import { serveUi } from '../ui/server.ts'
 import { createTrends, type Trends } from '../ui/trends.ts'
@@ -33,41 +33,41 @@ export const ui: ProgramCommand<UiFlags> = {
   ],
   async main(run) {
     const { options, output, signal, logger } = run
-    using seen = await visit(run, 'acting')
-    const { network, lookout } = seen
+    using client = await connectToNetwork(run, 'acting')
+    const { network, monitor } = client
     const { clock } = network.discovery.endpoint
-    const { overview } = lookout
-    await using shelf = createShelf({
+    const { overview } = monitor
+    await using cache = createCollectionCache({
       clock,
       async open(group) {
         const found = overview.value.collections.find((collection) => collection.group === group)
         if (found?.name === undefined)
           throw new MosaikError('ERR_NOT_FOUND', 'its nodes withhold its name, without which it cannot be opened')
-        const kind = found.kind as Kind
+        const kind = found.kind as CollectionKindName
         const definition = definitionOf({ name: found.name, kind, group, secret: undefined }, overview.value)
-        return { kind, handle: await openCollection(seen, definition as Definition<unknown, Collection<unknown>>, { signal }) }
+        return { kind, handle: await openCollection(client, definition as Definition<unknown, Collection<unknown>>, { signal }) }
       },
     })
     const trends = createTrends()
     const view = { network: options.networkId ?? '', canWrite: options.write, overview, trends, clock }
-    const [shown, done] = [overviewAnswers(view), networkAnswers({ network, overview, shelf })]
-    const answers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
-    await using server = await serveUi({ host: options.host, port: options.port, canWrite: options.write, script: pageScript(), answers })
+    const [shown, done] = [overviewHandlers(view), networkHandlers({ network, overview, cache })]
+    const handlers = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
+    await using server = await serveUi({ host: options.host, port: options.port, canWrite: options.write, script: pageScript(), handlers })
     output.event('listening', { url: server.url, canWrite: options.write })
     output.say(`open ${server.url}`)
     if (server.needsToken)
       logger.warn('the page is sent as plain text, its token too; safer is: ssh -L %d:localhost:%d HOST', server.port, server.port)
-    await look(lookout, trends, server.viewers, signal, clock)
+    await refreshForever(monitor, trends, server.viewers, signal, clock)
   },
 }
 
 /** Asks all nodes again and again, less often while nobody looks. */
-async function look(lookout: Lookout, trends: Trends, viewers: Watch<number>, signal: AbortSignal, clock: Clock): Promise<void> {
+async function refreshForever(monitor: Monitor, trends: Trends, viewers: Watch<number>, signal: AbortSignal, clock: Clock): Promise<void> {
   for (;;) {
-    trends.add(await lookout.refresh({ signal }))
+    trends.add(await monitor.refresh({ signal }))
     await sleep(clock, WATCHED_MS, { signal })
     if (viewers.value > 0) continue
-    await firstOf(signal, (within) => [
+    await raceWaits(signal, (within) => [
       sleep(clock, UNWATCHED_MS, { signal: within }),
       viewers.until((count) => count > 0, { signal: within }),
     ])

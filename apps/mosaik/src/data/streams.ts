@@ -2,8 +2,8 @@ import { deriveId, uniqueId } from '@mosaik/core'
 import { defineStream, MosaikError } from '@mosaik/node'
 import type { StreamDef, StreamId } from '@mosaik/node'
 import type { Overview } from '../monitor/index.ts'
-import { similar } from '../terminal/suggestions.ts'
-import { shown } from '../terminal/text.ts'
+import { suggestNames } from '../terminal/suggestions.ts'
+import { sanitize } from '../terminal/text.ts'
 
 /** Versions of a definition that are tried: reports have the id, which each of them changes. */
 const MAX_VERSION = 10_000
@@ -18,14 +18,14 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
     const listed = versions.map((version) => version ?? 'none').join(', ')
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `there are several versions of ${JSON.stringify(shown(name))}; say which with --stream-version: ${listed}`,
+      `there are several versions of ${JSON.stringify(sanitize(name))}; say which with --stream-version: ${listed}`,
     )
   }
   if (versions.length === 0 && !isFresh) {
     const known = streams.flatMap((stream) => stream.name ?? [])
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `nobody has a stream ${JSON.stringify(shown(name))}${similar(name, known)} (--wait: it may come later)`,
+      `nobody has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (--wait: it may come later)`,
     )
   }
   const [version] = versions

@@ -49,7 +49,7 @@ export function parseJson(text: string): unknown {
 }
 
 /** As people see it, and as it can be given back: text as it is, everything else as JSON. */
-export function textOf(value: unknown): string {
+export function displayText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(toJson(value))
 }
 

@@ -1,19 +1,19 @@
-import { duration } from '../terminal/units.ts'
+import { formatDuration } from '../terminal/units.ts'
 import type { GroupState, MemberState } from './types.ts'
 
 /** A voter that lacks so many entries is slow, and not just a moment behind. */
 const FAR_BEHIND = 10_000
 /** Voters, of which one may fail. */
-const ENOUGH = 3
+const MIN_SAFE_VOTERS = 3
 
 /**
  * What is wrong with a group and what helps, most urgent first; nothing for one that is well. Names in it are those of users.
  *
  * @param now ms since the epoch
  */
-export function adviceFor(group: GroupState, now: number): readonly string[] {
+export function groupAdvice(group: GroupState, now: number): readonly string[] {
   const { health, members, missing, rivals, voters } = group
-  const gone = missedIn(group)
+  const gone = missingVoters(group)
   const learners = members.filter(({ standing, isReachable }) => standing === 'learner' && isReachable)
   const apart = members.filter(({ standing }) => standing === 'apart')
   const slow = members.filter(({ standing, lag }) => standing === 'voter' && (lag ?? 0) > FAR_BEHIND)
@@ -44,10 +44,10 @@ export function adviceFor(group: GroupState, now: number): readonly string[] {
 }
 
 /** Voters that cannot be reached. Who has been given up is missed where there are too few: the latest, as others have taken the place of those before. */
-function missedIn({ health, members, voters }: GroupState): readonly MemberState[] {
+function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)
   const givenUp = away.filter(({ standing }) => standing === 'gone').toSorted((a, b) => (b.missingSince ?? 0) - (a.missingSince ?? 0))
-  const lacking = health === 'stopped' ? givenUp.length : health === 'at-risk' ? Math.max(0, ENOUGH - voters.total) : 0
+  const lacking = health === 'stopped' ? givenUp.length : health === 'at-risk' ? Math.max(0, MIN_SAFE_VOTERS - voters.total) : 0
   return [...away.filter(({ standing }) => standing === 'voter'), ...givenUp.slice(0, lacking)]
 }
 
@@ -57,5 +57,5 @@ function namesOf(members: readonly MemberState[]): string {
 
 function sinceOf(members: readonly MemberState[], now: number): string {
   const since = members.flatMap(({ missingSince }) => missingSince ?? [])
-  return since.length === 0 ? '' : ` (missing for ${duration(now - Math.min(...since))})`
+  return since.length === 0 ? '' : ` (missing for ${formatDuration(now - Math.min(...since))})`
 }

@@ -1,22 +1,22 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { CollectionReport } from '@mosaik/inspect'
-import { listOf } from './groups.ts'
-import { byName, type NameOf, type Sighting } from './observed-node.ts'
+import { getOrCreateList } from './groups.ts'
+import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { CollectionState, GroupState, ReplicaState } from './types.ts'
 
 interface Replica {
-  readonly by: Sighting
+  readonly by: ObservedNode
   readonly report: CollectionReport
 }
 
 /** Every collection that a node has open. Those of one name with other options are collections of their own. */
 export function collectionStates(
-  sightings: readonly Sighting[],
+  observed: readonly ObservedNode[],
   groups: readonly GroupState[],
   nameOf: NameOf,
 ): readonly CollectionState[] {
   const byGroup = new Map<GroupId, Replica[]>()
-  for (const by of sightings) for (const report of by.report?.collections ?? []) listOf(byGroup, report.group).push({ by, report })
+  for (const by of observed) for (const report of by.report?.collections ?? []) getOrCreateList(byGroup, report.group).push({ by, report })
   const states = Array.from(byGroup, ([id, replicas]) => collectionState(replicas, groups.find((group) => group.id === id)?.leader, nameOf))
   const groupsOf = Map.groupBy(states, ({ id }) => id)
   return states

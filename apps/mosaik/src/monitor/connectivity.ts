@@ -14,7 +14,7 @@ const HELP: Readonly<Record<string, string>> = {
 const SECRET_HELP = 'use the secret of the program there, byte for byte; a secret read from a file may end in a newline'
 
 /** Whether somebody of this network is at an address. */
-export async function contact({ discovery }: Network, address: string, signal: AbortSignal): Promise<Finding> {
+export async function checkAddress({ discovery }: Network, address: string, signal: AbortSignal): Promise<Finding> {
   const check = 'address'
   try {
     await discovery.syncWith(address, { signal })
@@ -28,13 +28,13 @@ export async function contact({ discovery }: Network, address: string, signal: A
 }
 
 /** Returns a finding if a node with this network's name has refused this one because of the secret. */
-export function secretRefusal({ discovery }: Network): Finding | undefined {
+export function checkSecretMismatch({ discovery }: Network): Finding | undefined {
   const warning = discovery.endpoint.warnings?.().find(({ text }) => /^no connection: .* network secret/.test(text))
   return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }
 }
 
 /** Where this node can be reached. */
-export function ownReach({ discovery, local }: Network): Finding {
+export function checkOwnPorts({ discovery, local }: Network): Finding {
   const { addresses } = local
   const isOnline = discovery.endpoint.online.value
   if (addresses.length === 0)

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/node'
-import { bytes, count, duration, listed, plural } from '../terminal/units.ts'
-import { adviceFor, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
+import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
+import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
 
 /** One thing that was looked at. */
 export interface Finding {
@@ -23,40 +23,40 @@ const WARNINGS = 3
 export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
   return [
-    reach(nodes, overview.replaced, now),
+    reachability(nodes, overview.replaced, now),
     clocks(nodes),
     versions(nodes),
     ...options(overview),
-    ways(nodes),
+    linkRoutes(nodes),
     ...disks(nodes),
     ...groups(overview.groups, now),
     streams(overview),
     ...overview.warnings.slice(0, WARNINGS).map(({ name, text, count: times, lastAt }): Finding => ({
       check: 'log',
       verdict: 'warning',
-      text: `${name}: ${text}${times > 1 ? ` (${count(times)} times)` : ''}, ${duration(Math.max(0, now - lastAt))} ago`,
+      text: `${name}: ${text}${times > 1 ? ` (${formatCount(times)} times)` : ''}, ${formatDuration(Math.max(0, now - lastAt))} ago`,
     })),
   ]
 }
 
-function reach(nodes: readonly NodeState[], replaced: Overview['replaced'], now: number): Finding {
+function reachability(nodes: readonly NodeState[], replaced: Overview['replaced'], now: number): Finding {
   const check = 'nodes'
   const gone = nodes.filter(({ status }) => status === 'unreachable')
   const silent = nodes.filter(({ status, problem }) => status === 'silent' && problem?.code !== 'ERR_NOT_SERVED')
   if (gone.length > 0) {
-    const items = gone.map(({ name, unreachableSince }) => `${name} for ${duration(now - (unreachableSince ?? now))}`)
+    const items = gone.map(({ name, unreachableSince }) => `${name} for ${formatDuration(now - (unreachableSince ?? now))}`)
     return {
       check,
       verdict: 'problem',
-      text: `unreachable: ${listed(items)}`,
+      text: `unreachable: ${formatList(items)}`,
       help: 'start it again or replace it; if its process runs, look at its machine and its network',
     }
   }
   if (silent.length > 0) {
     const help = 'their event loop may be blocked, or a firewall lets others through and not this machine'
-    return { check, verdict: 'warning', text: `no answer to this node: ${listed(silent.map(({ name }) => name))}`, help }
+    return { check, verdict: 'warning', text: `no answer to this node: ${formatList(silent.map(({ name }) => name))}`, help }
   }
-  const replacements = replaced.length === 0 ? '' : `; ${listed(replaced.map(({ name, by }) => `${by} has replaced ${name}`))}`
+  const replacements = replaced.length === 0 ? '' : `; ${formatList(replaced.map(({ name, by }) => `${by} has replaced ${name}`))}`
   return { check, verdict: 'ok', text: `${plural(nodes.length, 'node')}, all reachable${replacements}` }
 }
 
@@ -69,7 +69,7 @@ function clocks(nodes: readonly NodeState[]): Finding {
   return {
     check,
     verdict: Math.abs(drift) >= MAX_DRIFT_MS ? 'problem' : 'warning',
-    text: `${name} is ${duration(Math.abs(drift))} ${drift > 0 ? 'ahead of' : 'behind'} this machine`,
+    text: `${name} is ${formatDuration(Math.abs(drift))} ${drift > 0 ? 'ahead of' : 'behind'} this machine`,
     help: `set the clocks by NTP: nodes that are more than ${MAX_DRIFT_MS / 1000} s ahead are not seen by others`,
   }
 }
@@ -78,7 +78,7 @@ function versions(nodes: readonly NodeState[]): Finding {
   const found = Map.groupBy(nodes, ({ mosaik }) => mosaik ?? 'older')
   const text = Array.from(
     found,
-    ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : listed(those.map(({ name }) => name))}`,
+    ([version, those]) => `${version} on ${those.length === nodes.length ? 'all' : formatList(those.map(({ name }) => name))}`,
   )
   if (found.size <= 1) return { check: 'versions', verdict: 'ok', text: `Mosaik ${text.join(', ') || 'unknown'}` }
   return {
@@ -97,7 +97,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
   )
   const findings = Array.from(split.values(), (variants): Finding => {
     const items = variants.map(
-      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${listed(replicas.map(({ name }) => name))}`,
+      ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${formatList(replicas.map(({ name }) => name))}`,
     )
     const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${items.join('; ')}`
     return { check: 'options', verdict: 'problem', text, help: 'give all programs the same options: those that differ never meet' }
@@ -113,7 +113,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
 }
 
 /** How nodes are connected: relays cost time, and libp2p's own TCP is slower under load than TLS and QUIC. */
-function ways(nodes: readonly NodeState[]): Finding {
+function linkRoutes(nodes: readonly NodeState[]): Finding {
   const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
   const ends = nodes.flatMap(({ peerId: from, name, report }) => (report?.links ?? []).map((link) => ({ ...link, from, name })))
   // Both ends report a link. Links to visitors, such as this program, are not part of the network.
@@ -123,7 +123,7 @@ function ways(nodes: readonly NodeState[]): Finding {
   if (relayed.length > 0) {
     const pairs = relayed.map(({ name, peerId }) => `${name} to ${names.get(peerId)}`)
     const help = 'a direct way needs outbound UDP at both ends, or one of them with an open port'
-    return { check: 'links', verdict: 'warning', text: `through a relay: ${listed(pairs)}`, help }
+    return { check: 'links', verdict: 'warning', text: `through a relay: ${formatList(pairs)}`, help }
   }
   const tcp = links.filter(({ transport, address }) => transport === 'tcp' && address?.includes('/tls') !== true).length
   if (tcp > 0)
@@ -143,7 +143,7 @@ function disks(nodes: readonly NodeState[]): readonly Finding[] {
     const part = free / Math.max(1, size)
     if (part >= FULL.warning && free >= FULL.bytes) return []
     const verdict = part < FULL.problem || free < FULL.bytes ? 'problem' : 'warning'
-    const text = `${name} has ${bytes(free)} of ${bytes(size)} left${path === undefined ? '' : ` at ${path}`}`
+    const text = `${name} has ${formatBytes(free)} of ${formatBytes(size)} left${path === undefined ? '' : ` at ${path}`}`
     return [{ check: 'disks', verdict, text, help: 'make room: a member whose disk is full leaves its group' }]
   })
   return findings.length > 0 ? findings : [{ check: 'disks', verdict: 'ok', text: `${plural(all.length, 'disk')} with room` }]
@@ -155,7 +155,7 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
     return all.length === 0 ? [] : [{ check: 'groups', verdict: 'ok', text: `${plural(all.length, 'group')}, each may lose a voter` }]
   return ailing.map((group): Finding => {
     const { name, id, health, voters } = group
-    const [help] = adviceFor(group, now)
+    const [help] = groupAdvice(group, now)
     const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'may lose no voter' : 'has two histories'
     return {
       check: 'groups',
@@ -169,6 +169,6 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
 function streams({ streams: all }: Overview): Finding {
   const dropping = all.filter(isDropping)
   if (dropping.length === 0) return { check: 'streams', verdict: 'ok', text: `${plural(all.length, 'stream')}, none drops items` }
-  const text = `consumers miss items of ${listed(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
+  const text = `consumers miss items of ${formatList(dropping.map(({ name, id }) => name ?? id.slice(0, 10)))}`
   return { check: 'streams', verdict: 'problem', text, help: 'a consumer is too slow: mosaik ls streams shows where items wait' }
 }

@@ -1,26 +1,26 @@
 import type { GroupId, PeerId } from '@mosaik/core'
 import type { GroupReport, MemberReport } from '@mosaik/inspect'
-import { byName, type NameOf, type Sighting } from './observed-node.ts'
-import type { GroupHealth, GroupState, MemberState, Standing } from './types.ts'
+import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
+import type { GroupHealth, GroupState, MemberRole, MemberState } from './types.ts'
 
 /** What one member says of the group. */
-interface Statement {
-  readonly by: Sighting
+interface MemberStatement {
+  readonly by: ObservedNode
   readonly at: number
   readonly report: GroupReport
 }
 
-const ATTENTION: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok']
+const BY_URGENCY: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok']
 const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
-const STANDINGS: readonly Standing[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
+const STANDINGS: readonly MemberRole[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
 
 /** Every group that a node is in, or says it is. `visitors` observe a group only while they read it, and are not listed as members. */
-export function groupStates(sightings: readonly Sighting[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
-  const statements = new Map<GroupId, Statement[]>()
-  const claimed = new Map<GroupId, Sighting[]>()
-  for (const by of sightings) {
-    for (const id of by.groups) listOf(claimed, id).push(by)
-    for (const report of by.report?.groups ?? []) listOf(statements, report.id).push({ by, at: by.report?.at ?? 0, report })
+export function groupStates(observed: readonly ObservedNode[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
+  const statements = new Map<GroupId, MemberStatement[]>()
+  const claimed = new Map<GroupId, ObservedNode[]>()
+  for (const by of observed) {
+    for (const id of by.groups) getOrCreateList(claimed, id).push(by)
+    for (const report of by.report?.groups ?? []) getOrCreateList(statements, report.id).push({ by, at: by.report?.at ?? 0, report })
   }
   return [...new Set([...statements.keys(), ...claimed.keys()])]
     .map((id) => groupState(id, statements.get(id) ?? [], claimed.get(id) ?? [], nameOf))
@@ -28,10 +28,10 @@ export function groupStates(sightings: readonly Sighting[], nameOf: NameOf, visi
       ...group,
       members: group.members.filter(({ peerId, standing }) => standing !== 'observer' || !visitors.has(peerId)),
     }))
-    .toSorted((a, b) => ATTENTION.indexOf(a.health) - ATTENTION.indexOf(b.health) || byName(a, b))
+    .toSorted((a, b) => BY_URGENCY.indexOf(a.health) - BY_URGENCY.indexOf(b.health) || byName(a, b))
 }
 
-function groupState(id: GroupId, statements: readonly Statement[], claimed: readonly Sighting[], nameOf: NameOf): GroupState {
+function groupState(id: GroupId, statements: readonly MemberStatement[], claimed: readonly ObservedNode[], nameOf: NameOf): GroupState {
   const [authority] = statements.toSorted(byAuthority)
   const named = [...statements.map(({ report }) => report), ...claimed.flatMap(({ names }) => names.get(id) ?? [])]
   const shown = named.find(({ name }) => name !== undefined)
@@ -54,7 +54,7 @@ function groupState(id: GroupId, statements: readonly Statement[], claimed: read
 }
 
 /** Who knows a leader before who knows none, then the higher term, then the leader itself, then who reaches most. */
-function byAuthority({ report: a }: Statement, { report: b }: Statement): number {
+function byAuthority({ report: a }: MemberStatement, { report: b }: MemberStatement): number {
   return (
     Number(b.leader !== undefined) - Number(a.leader !== undefined) ||
     b.term - a.term ||
@@ -71,8 +71,8 @@ function healthOf(report: GroupReport | undefined): GroupHealth {
 }
 
 /** Leaders of different histories. In one history there is one, whatever an earlier one believes. */
-function rivalsAmong(statements: readonly Statement[]): readonly PeerId[] {
-  const led = new Map<string | undefined, Statement>()
+function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] {
+  const led = new Map<string | undefined, MemberStatement>()
   for (const statement of statements) {
     const { role, lineage, term } = statement.report
     if (role === 'leader' && (led.get(lineage)?.report.term ?? -1) < term) led.set(lineage, statement)
@@ -81,12 +81,12 @@ function rivalsAmong(statements: readonly Statement[]): readonly PeerId[] {
 }
 
 function membersOf(
-  authority: Statement | undefined,
-  statements: readonly Statement[],
-  claimed: readonly Sighting[],
+  authority: MemberStatement | undefined,
+  statements: readonly MemberStatement[],
+  claimed: readonly ObservedNode[],
   nameOf: NameOf,
 ): readonly MemberState[] {
-  const seen = new Map(claimed.map((sighting) => [sighting.peerId, sighting]))
+  const seen = new Map(claimed.map((observedNode) => [observedNode.peerId, observedNode]))
   const durable = new Map(statements.map(({ by, report }) => [by.peerId, report.isDurable]))
   const members = (authority?.report.members ?? []).map((member): MemberState => {
     const { peerId, standing, isReachable, lag } = member
@@ -115,11 +115,11 @@ function membersOf(
   return members.toSorted((a, b) => STANDINGS.indexOf(a.standing) - STANDINGS.indexOf(b.standing) || byName(a, b))
 }
 
-function silentSince({ silence }: MemberReport, authority: Statement | undefined): number | undefined {
+function silentSince({ silence }: MemberReport, authority: MemberStatement | undefined): number | undefined {
   return silence === undefined || authority === undefined ? undefined : authority.at - silence
 }
 
-export function listOf<K, V>(map: Map<K, V[]>, key: K): V[] {
+export function getOrCreateList<K, V>(map: Map<K, V[]>, key: K): V[] {
   const list = map.get(key) ?? []
   map.set(key, list)
   return list

@@ -1,10 +1,10 @@
 /** What a whole network does at one moment, and how it is kept up to date. Knows nothing of terminals and pages. */
-export { adviceFor } from './advice.ts'
-export { createLookout, VISITOR } from './monitor.ts'
-export type { Ask, Lookout, LookoutOptions, RefreshOptions } from './monitor.ts'
+export { groupAdvice } from './advice.ts'
+export { createMonitor, VISITOR } from './monitor.ts'
+export type { FetchReport, Monitor, MonitorOptions, RefreshOptions } from './monitor.ts'
 export { isDropping } from './streams.ts'
 export { shortPeer } from './observed-node.ts'
 export type {
-  CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, Standing,
+  CollectionState, GroupHealth, GroupState, MemberState, NodeState, NodeStatus, NodeWarning, Overview, Problem, ReplicaState, MemberRole,
   StreamEdge, StreamEnd, StreamState, TimelineEvent,
 } from './types.ts' // prettier-ignore

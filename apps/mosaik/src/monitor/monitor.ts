@@ -1,26 +1,26 @@
 import { createWatch, deadline, MosaikError, type PeerId, sleep, type WaitOptions, type Watch } from '@mosaik/core'
 import { type Inspectable, type InspectOptions, type NodeReport, VISITOR_TAG } from '@mosaik/inspect'
-import type { Sighting } from './observed-node.ts'
-import { merged } from './overview.ts'
-import { type Account, timelineOf } from './timeline.ts'
+import type { ObservedNode } from './observed-node.ts'
+import { buildOverview } from './overview.ts'
+import { type NodeEventLog, timelineOf } from './timeline.ts'
 import type { Overview, Problem } from './types.ts'
 
 /** Tag of those who look: others leave them out of their picture. */
 export const VISITOR: string = VISITOR_TAG
 
 /** Nodes that are asked at a time. */
-const AT_ONCE = 24
+const MAX_CONCURRENT_POLLS = 24
 /** A node that has not answered by then is left out of the round, ms. */
-const ANSWER_MS = 3_000
+const POLL_TIMEOUT_MS = 3_000
 /** Changes of the catalog within this time make one picture, ms. */
-const GATHER_MS = 100
+const DEBOUNCE_MS = 100
 /** Histories that are kept of nodes that no longer answer. The one that was received first is dropped. */
 const MAX_FORMER = 64
 
-export type Ask = (network: Inspectable, peer: PeerId, options: InspectOptions) => Promise<NodeReport>
+export type FetchReport = (network: Inspectable, peer: PeerId, options: InspectOptions) => Promise<NodeReport>
 
-export interface LookoutOptions {
-  readonly ask: Ask
+export interface MonitorOptions {
+  readonly ask: FetchReport
   /** Later of two reports of a node, with rates between them. */
   readonly compare: (before: NodeReport, after: NodeReport) => NodeReport
 }
@@ -29,11 +29,11 @@ export interface RefreshOptions extends WaitOptions {
   /** Let each node count for this long and give rates, ms, 100 to 10 000. Default: rates since the round before, if there was one. */
   readonly measure?: number
   /** Whom to ask. Default: everyone who can be reached. Others keep no report. */
-  readonly only?: (node: Pick<Sighting, 'peerId' | 'groups' | 'streams'>) => boolean
+  readonly only?: (node: Pick<ObservedNode, 'peerId' | 'groups' | 'streams'>) => boolean
 }
 
 /** Keeps a picture of the whole network that a node takes part in. */
-export interface Lookout extends Disposable {
+export interface Monitor extends Disposable {
   /** Changes with each round, and in between when the catalog does: nodes that come, leave, or cannot be reached. */
   readonly overview: Watch<Overview>
   /**
@@ -46,24 +46,24 @@ export interface Lookout extends Disposable {
 }
 
 /** What the last round has found of a node. */
-interface Finding {
+interface PollResult {
   readonly report?: NodeReport
   readonly problem?: Problem
   readonly rtt?: number | undefined
   readonly drift?: number
 }
 
-export function createLookout(network: Inspectable, { ask, compare }: LookoutOptions): Lookout {
+export function createMonitor(network: Inspectable, { ask, compare }: MonitorOptions): Monitor {
   const { discovery } = network
   const { clock, networkId, id: me } = discovery.endpoint
   const closed = new AbortController()
-  let findings: ReadonlyMap<PeerId, Finding> = new Map()
+  let findings: ReadonlyMap<PeerId, PollResult> = new Map()
   let at = 0
-  const accounts = new Map<string, Account>()
+  const eventLogs = new Map<string, NodeEventLog>()
   let timeline: Overview['timeline'] = []
 
-  const sightings = (): readonly Sighting[] =>
-    Array.from(discovery.catalog.value, (entry): Sighting => {
+  const observed = (): readonly ObservedNode[] =>
+    Array.from(discovery.catalog.value, (entry): ObservedNode => {
       const { peerId, streams, groups, startedAt, about, unreachableSince } = entry
       const { report, problem, rtt, drift } = findings.get(peerId) ?? {}
       return {
@@ -83,16 +83,16 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
         problem,
       }
     })
-  const overview = createWatch(merged(networkId, at, sightings()))
+  const overview = createWatch(buildOverview(networkId, at, observed()))
   const draw = (): Overview => {
-    overview.set(merged(networkId, at, sightings(), { me, timeline }))
+    overview.set(buildOverview(networkId, at, observed(), { me, timeline }))
     return overview.value
   }
 
-  const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<Finding> => {
+  const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
     // Whoever asks a second time goes on looking: then round trips are measured again and again.
     const once = at === 0
-    const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${ANSWER_MS} ms`)
+    const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${POLL_TIMEOUT_MS} ms`)
     const options = measure === undefined ? {} : { measure }
     try {
       const answer = async (inner: AbortSignal): Promise<{ readonly report: NodeReport; readonly drift: number }> => {
@@ -100,7 +100,7 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
         return { report, drift: report.at - clock.now() }
       }
       const [{ report, drift }, rtt] = await Promise.all([
-        deadline(clock, ANSWER_MS + (measure ?? 0), answer, late, { signal }),
+        deadline(clock, POLL_TIMEOUT_MS + (measure ?? 0), answer, late, { signal }),
         discovery.measureRtt(peer, { once, signal }).catch(() => undefined),
       ])
       const before = findings.get(peer)?.report
@@ -112,19 +112,19 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
     }
   }
 
-  const refresh: Lookout['refresh'] = async ({ measure, only = () => true, signal: given } = {}) => {
+  const refresh: Monitor['refresh'] = async ({ measure, only = () => true, signal: given } = {}) => {
     const signal = given === undefined ? closed.signal : AbortSignal.any([closed.signal, given])
     signal.throwIfAborted()
-    const asked = sightings().filter((node) => node.unreachableSince === undefined && !node.isVisitor && only(node))
-    const found = new Map<PeerId, Finding>()
+    const asked = observed().filter((node) => node.unreachableSince === undefined && !node.isVisitor && only(node))
+    const found = new Map<PeerId, PollResult>()
     const waiting = asked.values()
     const askOn = async (): Promise<void> => {
       for (const { peerId } of waiting) found.set(peerId, await find(peerId, measure, signal))
     }
-    await Promise.all(Array.from({ length: Math.min(AT_ONCE, asked.length) }, askOn))
+    await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT_POLLS, asked.length) }, askOn))
     findings = found
-    keepAccounts(accounts, found)
-    timeline = timelineOf([...accounts.values()])
+    keepEventLogs(eventLogs, found)
+    timeline = timelineOf([...eventLogs.values()])
     at = clock.now()
     return draw()
   }
@@ -152,21 +152,21 @@ export function createLookout(network: Inspectable, { ask, compare }: LookoutOpt
 }
 
 /** Keeps the latest history of each run of a node, so that a page that stays open still shows what replaced nodes have witnessed. */
-function keepAccounts(accounts: Map<string, Account>, found: ReadonlyMap<PeerId, Finding>): void {
+function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {
     if (report?.history === undefined) continue
     const run = `${peerId} ${report.node.startedAt}`
-    accounts.delete(run)
-    accounts.set(run, { peerId, label: report.node.label, receivedAt: report.at - drift, history: report.history })
+    eventLogs.delete(run)
+    eventLogs.set(run, { peerId, label: report.node.label, receivedAt: report.at - drift, history: report.history })
   }
-  for (const run of accounts.keys()) if (accounts.size > found.size + MAX_FORMER) accounts.delete(run)
+  for (const run of eventLogs.keys()) if (eventLogs.size > found.size + MAX_FORMER) eventLogs.delete(run)
 }
 
 async function followCatalog({ catalog, endpoint }: Inspectable['discovery'], signal: AbortSignal, draw: () => void): Promise<void> {
   try {
     for (;;) {
       await catalog.changed({ signal })
-      await sleep(endpoint.clock, GATHER_MS, { signal })
+      await sleep(endpoint.clock, DEBOUNCE_MS, { signal })
       draw()
     }
   } catch {

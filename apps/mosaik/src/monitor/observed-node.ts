@@ -3,7 +3,7 @@ import type { NodeReport } from '@mosaik/inspect'
 import type { Problem } from './types.ts'
 
 /** All that is known of one node: what stands in the catalog, and its latest report. */
-export interface Sighting {
+export interface ObservedNode {
   readonly peerId: PeerId
   readonly label: string | undefined
   readonly version: string | undefined
@@ -32,11 +32,11 @@ export function shortPeer(peer: PeerId): string {
 }
 
 /** A name for each node that no other one has, also for those that are only spoken of. */
-export function namesOf(sightings: readonly Pick<Sighting, 'peerId' | 'label'>[]): NameOf {
+export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'>[]): NameOf {
   const count = new Map<string, number>()
-  for (const { label } of sightings) if (label !== undefined) count.set(label, (count.get(label) ?? 0) + 1)
+  for (const { label } of observed) if (label !== undefined) count.set(label, (count.get(label) ?? 0) + 1)
   const names = new Map<PeerId, string>()
-  for (const { peerId, label } of sightings) {
+  for (const { peerId, label } of observed) {
     if (label !== undefined) names.set(peerId, count.get(label) === 1 ? label : `${label} ${shortPeer(peerId)}`)
   }
   return (peer) => names.get(peer) ?? shortPeer(peer)

@@ -1,7 +1,7 @@
 import type { NetworkId, PeerId } from '@mosaik/core'
 import { collectionStates } from './collections.ts'
 import { groupStates } from './groups.ts'
-import { byName, type NameOf, namesOf, type Sighting, stemOf } from './observed-node.ts'
+import { byName, type NameOf, namesOf, type ObservedNode, stemOf } from './observed-node.ts'
 import { streamStates } from './streams.ts'
 import type { GroupState, NodeState, Overview } from './types.ts'
 import { warningsOf } from './warnings.ts'
@@ -13,29 +13,34 @@ interface Viewpoint {
 }
 
 /** One picture of the network out of what is known of each node. */
-export function merged(network: NetworkId, at: number, catalog: readonly Sighting[], { me, timeline = [] }: Viewpoint = {}): Overview {
+export function buildOverview(
+  network: NetworkId,
+  at: number,
+  catalog: readonly ObservedNode[],
+  { me, timeline = [] }: Viewpoint = {},
+): Overview {
   const visitors = new Set([...catalog.filter(({ isVisitor }) => isVisitor).map(({ peerId }) => peerId), ...(me === undefined ? [] : [me])])
   const nameInCatalog = namesOf(catalog)
   const groupsInCatalog = groupStates(catalog, nameInCatalog, visitors)
-  const successors = successorsOf(catalog, groupsInCatalog)
-  const sightings = catalog.filter((sighting) => !successors.has(sighting))
-  const nameOf = namesOf(sightings)
-  const groups = successors.size === 0 ? groupsInCatalog : groupStates(sightings, nameOf, visitors)
+  const successors = findReplacements(catalog, groupsInCatalog)
+  const observed = catalog.filter((observedNode) => !successors.has(observedNode))
+  const nameOf = namesOf(observed)
+  const groups = successors.size === 0 ? groupsInCatalog : groupStates(observed, nameOf, visitors)
   return {
     at,
     network,
-    nodes: sightings.map((sighting) => nodeState(sighting, nameOf)).toSorted(byName),
+    nodes: observed.map((observedNode) => nodeState(observedNode, nameOf)).toSorted(byName),
     groups,
-    streams: streamStates(sightings, nameOf),
-    collections: collectionStates(sightings, groups, nameOf),
-    warnings: warningsOf(sightings, nameInCatalog),
+    streams: streamStates(observed, nameOf),
+    collections: collectionStates(observed, groups, nameOf),
+    warnings: warningsOf(observed, nameInCatalog),
     replaced: Array.from(successors, ([lost, by]) => ({ name: nameInCatalog(lost.peerId), by: nameInCatalog(by.peerId) })),
     timeline,
   }
 }
 
-function nodeState(sighting: Sighting, nameOf: NameOf): NodeState {
-  const { peerId, label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem } = sighting
+function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
+  const { peerId, label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem } = observedNode
   const status = unreachableSince !== undefined ? 'unreachable' : report === undefined ? 'silent' : 'up'
   const facts = { label, version, mosaik, startedAt, unreachableSince, isVisitor, rtt, drift, report, problem }
   return { peerId, name: nameOf(peerId), status, ...facts }
@@ -49,13 +54,16 @@ const DETECTION_MS = 10_000
  * a new identity. A successor runs the same program, started after the loss, and replaces one node only. A node is not replaced while a group
  * still counts on its vote.
  */
-export function successorsOf(sightings: readonly Sighting[], groups: readonly GroupState[]): ReadonlyMap<Sighting, Sighting> {
-  const nodes = sightings.filter(({ isVisitor }) => !isVisitor)
+export function findReplacements(
+  observed: readonly ObservedNode[],
+  groups: readonly GroupState[],
+): ReadonlyMap<ObservedNode, ObservedNode> {
+  const nodes = observed.filter(({ isVisitor }) => !isVisitor)
   const lost = nodes
     .filter(({ unreachableSince }) => unreachableSince !== undefined)
     .toSorted((a, b) => (a.unreachableSince ?? 0) - (b.unreachableSince ?? 0))
   const free = new Set(nodes.toSorted((a, b) => startOf(a) - startOf(b)))
-  const successors = new Map<Sighting, Sighting>()
+  const successors = new Map<ObservedNode, ObservedNode>()
   for (const isAlike of [hasSameLabel, runsSameProgram]) {
     for (const node of lost.filter((each) => !successors.has(each))) {
       const successor = free.values().find((other) => startedAfterLoss(node, other) && isAlike(node, other))
@@ -71,22 +79,22 @@ export function successorsOf(sightings: readonly Sighting[], groups: readonly Gr
 }
 
 /** By this machine's clock, if the node has answered. */
-function startOf({ startedAt, drift = 0 }: Sighting): number {
+function startOf({ startedAt, drift = 0 }: ObservedNode): number {
   return startedAt - drift
 }
 
 /** Nodes that started together with a short-lived one are not its successors. */
-function startedAfterLoss(lost: Sighting, other: Sighting): boolean {
+function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost
   return other !== lost && startOf(other) > Math.max(unreachableSince - DETECTION_MS, (startedAt + unreachableSince) / 2)
 }
 
-function hasSameLabel(lost: Sighting, other: Sighting): boolean {
+function hasSameLabel(lost: ObservedNode, other: ObservedNode): boolean {
   return lost.label !== undefined && lost.label === other.label
 }
 
 /** Its label differs only in host and number, or it has all groups and streams of the lost node. */
-function runsSameProgram({ label, groups, streams }: Sighting, other: Sighting): boolean {
+function runsSameProgram({ label, groups, streams }: ObservedNode, other: ObservedNode): boolean {
   if (stemOf(label) !== '' && stemOf(label) === stemOf(other.label)) return true
   return groups.size + streams.size > 0 && groups.isSubsetOf(other.groups) && streams.isSubsetOf(other.streams)
 }

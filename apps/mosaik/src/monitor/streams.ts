@@ -1,15 +1,15 @@
 import type { PeerId, StreamId } from '@mosaik/core'
 import type { ChannelReport, StreamReport, Traffic } from '@mosaik/inspect'
-import { byName, type NameOf, type Sighting } from './observed-node.ts'
+import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { StreamEdge, StreamEnd, StreamState } from './types.ts'
 
 type Role = StreamReport['role']
 
 /** Every stream that a node offers or consumes. */
-export function streamStates(sightings: readonly Sighting[], nameOf: NameOf): readonly StreamState[] {
-  const ids = new Set(sightings.flatMap(({ streams, report }) => [...streams, ...(report?.streams ?? []).map(({ id }) => id)]))
+export function streamStates(observed: readonly ObservedNode[], nameOf: NameOf): readonly StreamState[] {
+  const ids = new Set(observed.flatMap(({ streams, report }) => [...streams, ...(report?.streams ?? []).map(({ id }) => id)]))
   return [...ids]
-    .map((id) => streamState(id, sightings, nameOf))
+    .map((id) => streamState(id, observed, nameOf))
     .toSorted((a, b) => Number(isDropping(b)) - Number(isDropping(a)) || byName(a, b))
 }
 
@@ -24,19 +24,19 @@ export function sumOf(parts: readonly (Traffic | undefined)[]): Traffic | undefi
   return known.reduce((a, b) => ({ items: a.items + b.items, bytes: a.bytes + b.bytes, dropped: a.dropped + b.dropped }))
 }
 
-function streamState(id: StreamId, sightings: readonly Sighting[], nameOf: NameOf): StreamState {
-  const ends = sightings.flatMap((by) => (by.report?.streams ?? []).filter((end) => end.id === id).map((end) => ({ by, end })))
+function streamState(id: StreamId, observed: readonly ObservedNode[], nameOf: NameOf): StreamState {
+  const ends = observed.flatMap((by) => (by.report?.streams ?? []).filter((end) => end.id === id).map((end) => ({ by, end })))
   const reportsOf = (peer: PeerId, role: Role): readonly StreamReport[] =>
     ends.filter(({ by, end }) => by.peerId === peer && end.role === role).map(({ end }) => end)
   const peersIn = (role: Role): readonly PeerId[] => [...new Set(ends.filter(({ end }) => end.role === role).map(({ by }) => by.peerId))]
   // An entry names the streams that its node offers, also where the node gives no report.
-  const offering = sightings.filter(({ streams }) => streams.has(id)).map(({ peerId }) => peerId)
+  const offering = observed.filter(({ streams }) => streams.has(id)).map(({ peerId }) => peerId)
   const edges = edgesOf(ends)
   const consuming = edges.filter(({ isConnected }) => isConnected).map(({ to }) => to)
   const endsOf = (peers: Iterable<PeerId>, role: Role): readonly StreamEnd[] =>
     Array.from(new Set(peers), (peer) => endOf(peer, reportsOf(peer, role), nameOf)).toSorted(byName)
   const producers = endsOf([...peersIn('producer'), ...offering], 'producer')
-  const names = [...ends.map(({ end }) => end.name), ...sightings.map(({ names: given }) => given.get(id)?.name)]
+  const names = [...ends.map(({ end }) => end.name), ...observed.map(({ names: given }) => given.get(id)?.name)]
   return {
     id,
     name: names.find((name) => name !== undefined),
@@ -63,7 +63,7 @@ function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf)
 }
 
 /** Both ends tell of what flows between them: the producer is believed first. */
-function edgesOf(ends: readonly { readonly by: Sighting; readonly end: StreamReport }[]): readonly StreamEdge[] {
+function edgesOf(ends: readonly { readonly by: ObservedNode; readonly end: StreamReport }[]): readonly StreamEdge[] {
   const channels = new Map<string, { readonly from: PeerId; readonly to: PeerId; readonly said: Record<Role, ChannelReport[]> }>()
   for (const { by, end } of ends) {
     for (const channel of end.peers) {

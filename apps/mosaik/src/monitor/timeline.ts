@@ -1,11 +1,11 @@
 import { type GroupId, type PeerId, shortId } from '@mosaik/core'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '@mosaik/inspect'
-import { listed } from '../terminal/units.ts'
+import { formatList } from '../terminal/units.ts'
 import { byName, type NameOf, namesOf } from './observed-node.ts'
 import type { TimelineEvent } from './types.ts'
 
 /** The history of one node. */
-export interface Account {
+export interface NodeEventLog {
   readonly peerId: PeerId
   readonly label: string | undefined
   /** When its report arrived, ms since the epoch by this machine's clock. The ages of its events count back from here. */
@@ -28,13 +28,13 @@ const SAME_EVENT_MS = 30_000
 const TOGETHER_MS = 5_000
 
 /** Merges the histories of nodes into one, the latest event first. */
-export function timelineOf(accounts: readonly Account[]): readonly TimelineEvent[] {
-  const reported = accounts
+export function timelineOf(eventLogs: readonly NodeEventLog[]): readonly TimelineEvent[] {
+  const reported = eventLogs
     .flatMap(({ peerId, receivedAt, history }) =>
       history.map((event) => ({ at: receivedAt - event.age, event, witnesses: new Set([peerId]) })),
     )
     .toSorted((a, b) => a.at - b.at)
-  const nameOf = namesIn(accounts, reported)
+  const nameOf = namesIn(eventLogs, reported)
   const facts = [...nodeFacts(reported.filter(isAboutNode)), ...groupFacts(reported.filter(isAboutGroup))]
   const events = facts.toSorted((a, b) => a.at - b.at).map((fact) => eventOf(fact, nameOf))
   return combined(events)
@@ -52,13 +52,13 @@ function isAboutGroup(fact: Fact): fact is Fact<GroupEventReport> {
 }
 
 /** Events carry labels, since their nodes may have left the catalog. */
-function namesIn(accounts: readonly Account[], reported: readonly Fact[]): NameOf {
+function namesIn(eventLogs: readonly NodeEventLog[], reported: readonly Fact[]): NameOf {
   const labels = new Map<PeerId, string | undefined>()
   for (const { event } of reported) {
     const peer = 'peerId' in event ? event.peerId : event.leader
     if (peer !== undefined && event.label !== undefined) labels.set(peer, event.label)
   }
-  for (const { peerId, label } of accounts) labels.set(peerId, label)
+  for (const { peerId, label } of eventLogs) labels.set(peerId, label)
   return namesOf(Array.from(labels, ([peerId, label]) => ({ peerId, label })))
 }
 
@@ -127,9 +127,9 @@ function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded):
 }
 
 function textOf({ type, nodes, groups, seenBy }: Unworded): string {
-  const who = listed(nodes.map(({ name }) => name))
-  const what = listed(groups.map(({ id, name }) => name ?? shortId(id)))
-  const witnesses = listed(seenBy.map(({ name }) => name))
+  const who = formatList(nodes.map(({ name }) => name))
+  const what = formatList(groups.map(({ id, name }) => name ?? shortId(id)))
+  const witnesses = formatList(seenBy.map(({ name }) => name))
   return {
     joined: `${who} joined`,
     left: `${who} left`,

@@ -108,12 +108,12 @@ export interface GroupState {
  * In the group, by the leader's report: `voter`, `learner`, `observer`. By the catalog only: `gone` was a member and cannot be reached, `apart` is
  * there and not connected to the leader, `unknown` where no member has given a report.
  */
-export type Standing = 'voter' | 'learner' | 'observer' | 'gone' | 'apart' | 'unknown'
+export type MemberRole = 'voter' | 'learner' | 'observer' | 'gone' | 'apart' | 'unknown'
 
 export interface MemberState {
   readonly peerId: PeerId
   readonly name: string
-  readonly standing: Standing
+  readonly standing: MemberRole
   readonly isLeader: boolean
   /** From the leader; without one, from any member. */
   readonly isReachable: boolean

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { NameOf, Sighting } from './observed-node.ts'
+import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { NodeWarning } from './types.ts'
 
 /** Replicas log these when they start one after another, or while one of them is being replaced. */
@@ -7,9 +7,9 @@ const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other 
 const HAS_NO_LEADER = /^(?:group|collection) .* waits: /
 
 /** The warnings of all nodes, the latest first, without those about a wait that has ended. */
-export function warningsOf(sightings: readonly Sighting[], nameOf: NameOf): readonly NodeWarning[] {
-  const members = new Set(sightings.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
-  const all = sightings.flatMap(({ peerId, report }) => {
+export function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly NodeWarning[] {
+  const members = new Set(observed.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
+  const all = observed.flatMap(({ peerId, report }) => {
     if (report === undefined) return []
     const hasPeers = report.links.some((link) => members.has(link.peerId))
     const hasLeaders = report.groups.every(({ leader }) => leader !== undefined)

@@ -6,13 +6,13 @@ const REST_OF_LINE = '\u001B[K'
 const REST_OF_SCREEN = '\u001B[J'
 
 /** A picture that fills the terminal, drawn anew in place; what was there before is back when it closes. */
-export interface LivePicture extends Disposable {
+export interface FullScreen extends Disposable {
   /** Lines may have colours. What is beyond the last column or row is left out. */
   draw(lines: readonly string[]): void
 }
 
 /** @param onResize is called when the terminal has another size */
-export function openPicture(out: NodeJS.WriteStream, onResize: () => void): LivePicture {
+export function openFullScreen(out: NodeJS.WriteStream, onResize: () => void): FullScreen {
   let isOpen = true
   out.write(ENTER)
   out.on('resize', onResize)

@@ -1,8 +1,8 @@
 import type { Clock, Logger } from '@mosaik/core'
 
-const LOOK_MS = 1_000
+const CHECK_EVERY_MS = 1_000
 /** Looks in a row before an outage is reported: shorter ones, such as an election, need nobody's attention. */
-const LOOKS = 3
+const FAILED_CHECKS = 3
 
 export interface Watched {
   isUp(): boolean
@@ -16,11 +16,11 @@ export function reportOutages(clock: Clock, logger: Logger, watched: Watched): D
   let misses = 0
   const look = (): void => {
     const isUp = watched.isUp()
-    if (isUp && misses >= LOOKS) logger.warn('%s', watched.up)
+    if (isUp && misses >= FAILED_CHECKS) logger.warn('%s', watched.up)
     misses = isUp ? 0 : misses + 1
-    if (misses === LOOKS) logger.warn('%s; still waiting, and mosaik ls shows who is there', watched.down)
-    cancel = clock.after(LOOK_MS, look)
+    if (misses === FAILED_CHECKS) logger.warn('%s; still waiting, and mosaik ls shows who is there', watched.down)
+    cancel = clock.after(CHECK_EVERY_MS, look)
   }
-  let cancel = clock.after(LOOK_MS, look)
+  let cancel = clock.after(CHECK_EVERY_MS, look)
   return { [Symbol.dispose]: () => cancel() }
 }

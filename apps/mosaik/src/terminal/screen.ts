@@ -1,6 +1,6 @@
 import { styleText } from 'node:util'
 import type { Output } from '@mosaik/cli'
-import { type Cell, type Colour, type Column, type Paint, tableOf } from './table.ts'
+import { type Cell, type Colour, type Paint, type TableColumn, tableOf } from './table.ts'
 
 /** Where people read: tables that fit, and colours where they are wanted. Says nothing with `--quiet` or `--json`. */
 export interface Screen {
@@ -11,7 +11,7 @@ export interface Screen {
   line(text?: string): void
   /** Beside the answer: to stderr, so that a pipe has only that. */
   note(text: string): void
-  table(columns: readonly Column[], rows: readonly (readonly (Cell | string)[])[]): void
+  table(columns: readonly TableColumn[], rows: readonly (readonly (Cell | string)[])[]): void
 }
 
 /** Where nothing is cut. */

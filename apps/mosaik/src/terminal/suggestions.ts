@@ -1,10 +1,10 @@
 import { nearest } from '@mosaik/cli'
-import { shown } from './text.ts'
+import { sanitize } from './text.ts'
 
 const LISTED = 5
 
 /** The rest of a sentence about a name that does not exist: which ones are most like it, or which there are. */
-export function similar(name: string, known: Iterable<string>): string {
+export function suggestNames(name: string, known: Iterable<string>): string {
   const all = [...new Set(known)]
   if (all.length === 0) return '; there is none at all'
   const lower = name.toLowerCase()
@@ -14,7 +14,7 @@ export function similar(name: string, known: Iterable<string>): string {
     all.map((each) => each.toLowerCase()),
   )
   const meant = new Set([...all.filter((each) => each.toLowerCase() === typo), ...alike])
-  const listed = (names: readonly string[]): string => names.slice(0, LISTED).map((each) => JSON.stringify(shown(each))).join(', ') // prettier-ignore
+  const listed = (names: readonly string[]): string => names.slice(0, LISTED).map((each) => JSON.stringify(sanitize(each))).join(', ') // prettier-ignore
   if (meant.size > 0) return `; did you mean ${listed([...meant])}?`
   return `; there ${all.length === 1 ? 'is' : 'are'} ${listed(all)}${all.length > LISTED ? ` and ${all.length - LISTED} more` : ''}`
 }

@@ -1,4 +1,4 @@
-import { cut, padded, widthOf } from './text.ts'
+import { padToWidth, truncateToWidth, widthOf } from './text.ts'
 
 export type Colour = 'green' | 'yellow' | 'red' | 'gray' | 'bold'
 
@@ -8,7 +8,7 @@ export interface Cell {
   readonly colour?: Colour
 }
 
-export interface Column {
+export interface TableColumn {
   readonly title: string
   readonly align?: 'right'
   /** It may be cut down to so many columns. Default: never cut. */
@@ -25,7 +25,7 @@ const GAP = '  '
  * has anything are left out.
  */
 export function tableOf(
-  columns: readonly Column[],
+  columns: readonly TableColumn[],
   rows: readonly (readonly (Cell | string)[])[],
   width: number,
   paint: Paint,
@@ -42,8 +42,8 @@ export function tableOf(
       .map((column, i) => {
         const { text = '', colour } = row[column] ?? {}
         const isLast = i === used.length - 1
-        const kept = cut(text, widths[i] ?? 0)
-        const spaces = padded(kept, widths[i] ?? 0, columns[column]?.align === 'right' ? 'left' : 'right')
+        const kept = truncateToWidth(text, widths[i] ?? 0)
+        const spaces = padToWidth(kept, widths[i] ?? 0, columns[column]?.align === 'right' ? 'left' : 'right')
         const placed = isLast && columns[column]?.align !== 'right' ? kept : spaces
         return colour === undefined || kept === '' ? placed : placed.replace(kept, () => paint(colour, kept))
       })

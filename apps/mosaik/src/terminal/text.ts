@@ -10,12 +10,12 @@ export function widthOf(text: string): number {
 }
 
 /** A text of users as one line that a terminal shows as it is. */
-export function shown(text: string): string {
+export function sanitize(text: string): string {
   return printable(text).replaceAll('\t', ' ')
 }
 
 /** At most so many columns; what is cut off shows as an ellipsis. No character is cut in two. */
-export function cut(text: string, width: number): string {
+export function truncateToWidth(text: string, width: number): string {
   if (widthOf(text) <= width) return text
   let kept = ''
   let left = width - 1
@@ -28,7 +28,7 @@ export function cut(text: string, width: number): string {
 }
 
 /** Filled up with spaces. */
-export function padded(text: string, width: number, side: 'left' | 'right' = 'right'): string {
+export function padToWidth(text: string, width: number, side: 'left' | 'right' = 'right'): string {
   const spaces = ' '.repeat(Math.max(0, width - widthOf(text)))
   return side === 'right' ? text + spaces : spaces + text
 }

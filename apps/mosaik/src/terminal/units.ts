@@ -6,7 +6,7 @@ const UNITS = [
 ] as const
 
 /** The two largest units, as in `3 d 4 h`, and seconds alone below ten minutes' worth of them. */
-export function duration(ms: number): string {
+export function formatDuration(ms: number): string {
   const largest = UNITS.findIndex(([, size]) => ms >= size)
   if (largest === -1) return '0 s'
   let left = ms
@@ -19,20 +19,20 @@ export function duration(ms: number): string {
 }
 
 /** Of a round trip. */
-export function latency(ms: number | undefined): string {
+export function formatLatency(ms: number | undefined): string {
   if (ms === undefined) return '-'
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 }
 
 /** With thousands apart, as in `12 500`, and a decimal below ten unless it is whole. */
-export function count(value: number): string {
+export function formatCount(value: number): string {
   const rounded = value < 10 && !Number.isInteger(value) ? value.toFixed(1) : String(Math.round(value))
   return rounded.replaceAll(/\B(?=(?:\d{3})+(?!\d))/g, ' ')
 }
 
-export function bytes(value: number): string {
+export function formatBytes(value: number): string {
   const power = Math.min(4, Math.max(0, Math.floor(Math.log2(Math.max(1, value)) / 10)))
-  return `${count(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
+  return `${formatCount(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }
 
 /** Local time, as in `14:03:59`. */
@@ -43,11 +43,11 @@ export function timeOfDay(at: number): string {
 const NAMED = 4
 
 /** The first four names, and the number of the others. */
-export function listed(names: readonly string[]): string {
+export function formatList(names: readonly string[]): string {
   return names.length > NAMED ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} more` : names.join(', ')
 }
 
 /** As in `3 nodes`. */
 export function plural(amount: number, one: string, many: string = `${one}s`): string {
-  return `${count(amount)} ${amount === 1 ? one : many}`
+  return `${formatCount(amount)} ${amount === 1 ? one : many}`
 }

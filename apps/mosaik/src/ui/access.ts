@@ -11,7 +11,7 @@ export interface Incoming {
   readonly exemption: Exemption | undefined
 }
 
-export interface Rules {
+export interface AccessRules {
   /** Undefined: no token is needed, and the `Host` header must name a loopback address. */
   readonly token: string | undefined
   /** Name of the cookie that holds the token. Browsers share cookies among the ports of a host. */
@@ -19,7 +19,7 @@ export interface Rules {
   readonly canWrite: boolean
 }
 
-export interface Refusal {
+export interface AccessDenial {
   readonly status: number
   readonly text: string
 }
@@ -30,7 +30,7 @@ const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', und
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d{1,5})?$/
 
 /** The access check in front of all routes. Returns undefined when the request is allowed. */
-export function refusalOf({ method, headers, exemption }: Incoming, { token, cookie, canWrite }: Rules): Refusal | undefined {
+export function checkAccess({ method, headers, exemption }: Incoming, { token, cookie, canWrite }: AccessRules): AccessDenial | undefined {
   const { origin } = headers
   const host = headers.host?.toLowerCase() ?? ''
   if (token === undefined && !LOOPBACK_HOST.test(host))
@@ -39,7 +39,7 @@ export function refusalOf({ method, headers, exemption }: Incoming, { token, coo
   if (exemption === 'public') return undefined
   if (!OWN.has(headers['sec-fetch-site'] as string | undefined) || (origin !== undefined && URL.parse(origin)?.host !== host))
     return { status: 403, text: 'requests from other sites are not allowed' }
-  if (token !== undefined && exemption !== 'login' && !isSame(cookieOf(headers, cookie), token))
+  if (token !== undefined && exemption !== 'login' && !matchesSecret(cookieOf(headers, cookie), token))
     return { status: 401, text: 'give the token that mosaik ui has printed' }
   if (method !== 'POST') return undefined
   if (headers['content-type'] !== 'application/json') return { status: 415, text: 'send application/json' }
@@ -48,7 +48,7 @@ export function refusalOf({ method, headers, exemption }: Incoming, { token, coo
 }
 
 /** Compares in constant time. */
-export function isSame(given: string | undefined, secret: string): boolean {
+export function matchesSecret(given: string | undefined, secret: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   return given !== undefined && timingSafeEqual(digest(given), digest(secret))
 }

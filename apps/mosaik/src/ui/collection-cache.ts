@@ -1,26 +1,26 @@
 import type { Clock } from '@mosaik/core'
 import { type Collection, MosaikError } from '@mosaik/node'
-import { type Handling, HANDLING, type Kind } from '../data/collections/kinds.ts'
+import { type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../data/collections/kinds.ts'
 
 export type Handle = Collection<unknown>
 
 /** A collection that is open, and how its kind is treated. */
 export interface OpenCollection {
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   readonly handle: Handle
-  readonly handling: Handling<Handle>
+  readonly adapter: KindAdapter<Handle>
 }
 
-export interface ShelfOptions {
+export interface CollectionCacheOptions {
   readonly clock: Clock
   /** By the id of its group. */
-  readonly open: (group: string) => Promise<{ readonly kind: Kind; readonly handle: Handle }>
+  readonly open: (group: string) => Promise<{ readonly kind: CollectionKindName; readonly handle: Handle }>
 }
 
 /** Collections that windows look at, opened once for all of them. */
-export interface Shelf extends AsyncDisposable {
+export interface CollectionCache extends AsyncDisposable {
   /** Until it is disposed of. Rejects as opening it does, and with `ERR_TOO_LARGE` when too many are open. */
-  lend(group: string): Promise<Disposable & { readonly collection: OpenCollection }>
+  acquire(group: string): Promise<Disposable & { readonly collection: OpenCollection }>
 }
 
 /** Open at a time: each is a copy of the whole state on this machine. */
@@ -28,21 +28,21 @@ const MAX_OPEN = 8
 /** Whoever comes back within this time finds it open, ms. */
 const LINGER_MS = 20_000
 
-interface Lent {
+interface CacheEntry {
   readonly opening: Promise<OpenCollection>
   users: number
   /** Stops the time until it is closed. */
   keep: () => void
 }
 
-export function createShelf({ clock, open }: ShelfOptions): Shelf {
-  const lent = new Map<string, Lent>()
-  const close = async (group: string, { opening, keep }: Lent): Promise<void> => {
+export function createCollectionCache({ clock, open }: CollectionCacheOptions): CollectionCache {
+  const lent = new Map<string, CacheEntry>()
+  const close = async (group: string, { opening, keep }: CacheEntry): Promise<void> => {
     keep()
     lent.delete(group)
     await opening.then(({ handle }) => handle.close()).catch(() => {})
   }
-  const take = (group: string): Lent => {
+  const take = (group: string): CacheEntry => {
     const known = lent.get(group)
     if (known !== undefined) return known
     if (lent.size >= MAX_OPEN) {
@@ -50,22 +50,22 @@ export function createShelf({ clock, open }: ShelfOptions): Shelf {
       if (unused === undefined) throw new MosaikError('ERR_TOO_LARGE', `${MAX_OPEN} collections are open; close one first`)
       void close(...unused)
     }
-    const handling = (kind: Kind): Handling<Handle> => HANDLING[kind] as Handling<never> as Handling<Handle>
-    const opening = open(group).then(({ kind, handle }) => ({ kind, handle, handling: handling(kind) }))
+    const adapter = (kind: CollectionKindName): KindAdapter<Handle> => KIND_ADAPTERS[kind] as KindAdapter<never> as KindAdapter<Handle>
+    const opening = open(group).then(({ kind, handle }) => ({ kind, handle, adapter: adapter(kind) }))
     const taken = { opening, users: 0, keep: () => {} }
     lent.set(group, taken)
     return taken
   }
   return {
-    async lend(group) {
+    async acquire(group) {
       const taken = take(group)
       taken.users++
       taken.keep()
-      const giveBack = (): void => {
+      const release = (): void => {
         if (--taken.users === 0 && lent.get(group) === taken) taken.keep = clock.after(LINGER_MS, () => void close(group, taken))
       }
       try {
-        return { collection: await taken.opening, [Symbol.dispose]: giveBack }
+        return { collection: await taken.opening, [Symbol.dispose]: release }
       } catch (error) {
         if (lent.get(group) === taken) lent.delete(group)
         throw error

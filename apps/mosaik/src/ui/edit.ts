@@ -8,28 +8,28 @@ import {
   type SetWriter,
   type VecWriter,
 } from '@mosaik/node'
-import type { Kind } from '../data/collections/kinds.ts'
+import type { CollectionKindName } from '../data/collections/kinds.ts'
 import { parseJson, toJson, valueOf } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
 
 /** An entry as `Rows` gives it: JSON by field. */
-export type Shown = Readonly<Record<string, string>>
+export type DisplayedEntry = Readonly<Record<string, string>>
 
 /** What a person has done to a collection. */
-export interface Edit {
+export interface CollectionEdit {
   /** Entries to remove, or the one that `put` takes the place of. */
-  readonly old: readonly Shown[]
+  readonly old: readonly DisplayedEntry[]
   /** What was typed, by field: JSON, or text. */
   readonly put?: Readonly<Record<string, string>>
 }
 
 /** Reads what a window has sent. Throws `ERR_INVALID_OPTION`. */
-export function editIn(body: unknown): Edit & { readonly group: string } {
-  const { group, old, put } = (body ?? {}) as Partial<Edit & { readonly group: string }>
+export function editIn(body: unknown): CollectionEdit & { readonly group: string } {
+  const { group, old, put } = (body ?? {}) as Partial<CollectionEdit & { readonly group: string }>
   const isEntry = (entry: unknown): boolean => typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string') // prettier-ignore
   if (typeof group !== 'string' || !Array.isArray(old) || !old.every(isEntry) || (put !== undefined && !isEntry(put)))
     return fail('ERR_INVALID_OPTION', 'an edit is {"group": id, "old": [{field: json}], "put": {field: text}}')
-  return { group, old: old as readonly Shown[], ...(put !== undefined && { put }) }
+  return { group, old: old as readonly DisplayedEntry[], ...(put !== undefined && { put }) }
 }
 
 type Fields = Readonly<Record<string, unknown>>
@@ -50,21 +50,21 @@ const latest = new WeakMap<object, Promise<unknown>>()
  * Writes an edit if the entries are still as they were shown, and returns the version. Rejects with `ERR_SUPERSEDED` when one has changed,
  * `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` for an unusable edit, and as writes do.
  */
-export async function writeEdit(open: OpenCollection, edit: Edit): Promise<{ readonly version: number }> {
+export async function writeEdit(open: OpenCollection, edit: CollectionEdit): Promise<{ readonly version: number }> {
   const run = (): Promise<Committed<unknown>> => apply(open, edit)
   const written = (latest.get(open.handle) ?? Promise.resolve()).then(run, run)
   latest.set(open.handle, written)
   return { version: (await written).version.index }
 }
 
-async function apply({ kind, handle, handling }: OpenCollection, { old, put }: Edit): Promise<Committed<unknown>> {
+async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: CollectionEdit): Promise<Committed<unknown>> {
   const changes = CHANGES[kind] as Changes<never> as Changes<typeof handle>
-  const shown = old.map((entry) => complete(mapped(entry, shownValue), handling.fields))
+  const shown = old.map((entry) => complete(mapped(entry, shownValue), adapter.fields))
   const [replaced, ...others] = shown
   if (put === undefined)
     return replaced === undefined ? fail('ERR_INVALID_OPTION', 'the edit is empty; give "old" or "put"') : changes.remove(handle, shown)
   if (others.length > 0) fail('ERR_INVALID_OPTION', `"put" replaces one entry, and "old" has ${shown.length}`)
-  const samples = [...first(handling.entries(handle), SAMPLE)]
+  const samples = [...first(adapter.entries(handle), SAMPLE)]
   const typed = mapped(put, (text, field) => valueOf(text, samples.map((entry) => entry[field]))) // prettier-ignore
   if (replaced === undefined) return changes.add(handle, complete(typed, changes.typed))
   return changes.replace(handle, replaced, complete(typed, changes.typed.filter((field) => field !== 'key'))) // prettier-ignore
@@ -147,7 +147,7 @@ const queue: Changes<Queue> = {
     ),
 }
 
-const CHANGES: Readonly<Record<Kind, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
+const CHANGES: Readonly<Record<CollectionKindName, Changes<never>>> = { map, set, vec, cell, once, 'priority-queue': queue }
 
 /** Removes nothing if an entry has changed before the call. An entry that changes during the call stays, and the error names it. */
 async function removeEach(
@@ -225,7 +225,7 @@ function textOf(value: unknown): string {
   return JSON.stringify(toJson(value))
 }
 
-function mapped(texts: Shown, read: (text: string, field: string) => unknown): Fields {
+function mapped(texts: DisplayedEntry, read: (text: string, field: string) => unknown): Fields {
   return Object.fromEntries(Object.entries(texts).map(([field, text]) => [field, read(text, field)]))
 }
 

@@ -36,7 +36,7 @@ export function problemOf(error: unknown): { readonly message: string; readonly 
 }
 
 /** The value of a watch, now and whenever it is another; those in between may be skipped. Ends with the watch; an abort rejects. */
-export async function* valuesOf<T>(watch: Watch<T>, { signal }: WaitOptions): AsyncGenerator<T, void, undefined> {
+export async function* watchValues<T>(watch: Watch<T>, { signal }: WaitOptions): AsyncGenerator<T, void, undefined> {
   for (let seen: T | undefined; ;) {
     if (seen === watch.value) await watch.changed(signal === undefined ? {} : { signal })
     seen = watch.value
@@ -45,7 +45,10 @@ export async function* valuesOf<T>(watch: Watch<T>, { signal }: WaitOptions): As
 }
 
 /** Resolves with the first of these waits; the others are told to end. */
-export async function firstOf(signal: AbortSignal | undefined, waits: (within: AbortSignal) => readonly Promise<unknown>[]): Promise<void> {
+export async function raceWaits(
+  signal: AbortSignal | undefined,
+  waits: (within: AbortSignal) => readonly Promise<unknown>[],
+): Promise<void> {
   const over = new AbortController()
   try {
     await Promise.race(waits(signal === undefined ? over.signal : AbortSignal.any([signal, over.signal])))

@@ -1,20 +1,20 @@
-import { attentionOf } from '../monitor/alerts.ts'
+import { listAlerts } from '../monitor/alerts.ts'
 import type { Overview, StreamEdge } from '../monitor/index.ts'
 import type { Trends } from './trends.ts'
-import type { Picture } from './types.ts'
+import type { PageState } from './types.ts'
 
 /** Edges that drop, then those with most traffic, are kept. */
 const MAX_EDGES = 4_000
 const MAX_WARNINGS = 100
 
-export interface Setting {
+export interface PageContext {
   readonly network: string
   readonly canWrite: boolean
   readonly now: number
   readonly trends: Trends
 }
 
-export function pictureOf(overview: Overview, { network, canWrite, now, trends }: Setting): Picture {
+export function pageStateOf(overview: Overview, { network, canWrite, now, trends }: PageContext): PageState {
   const { groups, collections, warnings } = overview
   const edges = overview.streams.flatMap((stream) => stream.edges)
   const least = edges.length <= MAX_EDGES ? -1 : (edges.map(weightOf).toSorted((a, b) => b - a)[MAX_EDGES] ?? -1)
@@ -28,7 +28,7 @@ export function pictureOf(overview: Overview, { network, canWrite, now, trends }
     now,
     network,
     canWrite,
-    notices: attentionOf(overview, now),
+    notices: listAlerts(overview, now),
     nodes: overview.nodes.filter(({ isVisitor }) => !isVisitor).map(({ report: _, ...node }) => node),
     groups,
     streams,

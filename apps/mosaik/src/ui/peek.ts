@@ -9,7 +9,7 @@ import { truncated } from './rows.ts'
 
 const ITEMS = 10
 /** What comes later is not waited for, ms. */
-const PATIENCE_MS = 60_000
+const ITEM_TIMEOUT_MS = 60_000
 
 /**
  * The next ten items of a stream as JSON; a long item becomes a JSON string with its beginning. This node is a consumer until then.
@@ -25,10 +25,10 @@ export async function* peek(
   if (found?.name === undefined) throw new MosaikError('ERR_NOT_FOUND', 'its nodes withhold its name, without which it cannot be consumed')
   const [version] = versionsOf(found.name, [found.id])
   await using consumer = streams.consume(defineStream(found.name, undefined, version === undefined ? {} : { version }))
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `nothing more has come within ${PATIENCE_MS / 1_000} s`)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `nothing more has come within ${ITEM_TIMEOUT_MS / 1_000} s`)
   const options = signal === undefined ? {} : { signal }
   for (let count = 0; count < ITEMS; count++) {
-    const item = await deadline(discovery.endpoint.clock, PATIENCE_MS, (within) => consumer.receive({ signal: within }), late, options)
+    const item = await deadline(discovery.endpoint.clock, ITEM_TIMEOUT_MS, (within) => consumer.receive({ signal: within }), late, options)
     const json = JSON.stringify(toJson(item))
     const shown = truncated(json)
     yield shown === json ? json : JSON.stringify(shown)

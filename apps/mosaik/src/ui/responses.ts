@@ -1,16 +1,16 @@
 import type { Clock, PeerId, StreamId, Watch } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import type { Overview } from '../monitor/index.ts'
-import type { Shelf } from './collection-cache.ts'
+import type { CollectionCache } from './collection-cache.ts'
 import { editIn, writeEdit } from './edit.ts'
-import { type PageEvent, valuesOf } from './events.ts'
-import { pictureOf } from './page-state.ts'
+import { type PageEvent, watchValues } from './events.ts'
+import { pageStateOf } from './page-state.ts'
 import { peek } from './peek.ts'
-import type { Answers } from './routes.ts'
-import { follow, queryOf } from './rows.ts'
+import type { ApiHandlers } from './routes.ts'
+import { followRows, queryOf } from './rows.ts'
 import type { Trends } from './trends.ts'
 
-export interface View {
+export interface OverviewSource {
   /** As the page calls the network. */
   readonly network: string
   readonly canWrite: boolean
@@ -20,19 +20,19 @@ export interface View {
 }
 
 /** What the page shows of the overview. */
-export function overviewAnswers({ network, canWrite, overview, trends, clock }: View): Pick<Answers, 'events' | 'values'> {
+export function overviewHandlers({ network, canWrite, overview, trends, clock }: OverviewSource): Pick<ApiHandlers, 'events' | 'values'> {
   let drawn: { readonly of: Overview; readonly event: PageEvent } | undefined
   /** The same for all who look. */
   const draw = (now: Overview): PageEvent => {
     if (drawn?.of === now) return drawn.event
-    const picture = pictureOf(now, { network, canWrite, now: clock.now(), trends })
-    drawn = { of: now, event: { name: 'picture', json: JSON.stringify(picture) } }
+    const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends })
+    drawn = { of: now, event: { name: 'picture', json: JSON.stringify(page) } }
     return drawn.event
   }
   return {
     events: {
       async *overview(_, signal) {
-        for await (const now of valuesOf(overview, { signal })) yield draw(now)
+        for await (const now of watchValues(overview, { signal })) yield draw(now)
       },
     },
     values: {
@@ -42,14 +42,14 @@ export function overviewAnswers({ network, canWrite, overview, trends, clock }: 
   }
 }
 
-export interface Access {
+export interface NetworkSource {
   readonly network: Network
   readonly overview: Watch<Overview>
-  readonly shelf: Shelf
+  readonly cache: CollectionCache
 }
 
 /** What needs the network itself: items of streams, and collections. */
-export function networkAnswers({ network, overview, shelf }: Access): Pick<Answers, 'events' | 'writes'> {
+export function networkHandlers({ network, overview, cache }: NetworkSource): Pick<ApiHandlers, 'events' | 'writes'> {
   const { clock } = network.discovery.endpoint
   return {
     events: {
@@ -57,15 +57,15 @@ export function networkAnswers({ network, overview, shelf }: Access): Pick<Answe
         for await (const json of peek(network, overview.value, query.get('stream') ?? '', { signal })) yield { name: 'item', json }
       },
       async *rows(query, signal) {
-        using lent = await shelf.lend(query.get('group') ?? '')
-        for await (const rows of follow(lent.collection, queryOf(query), clock, { signal }))
+        using lent = await cache.acquire(query.get('group') ?? '')
+        for await (const rows of followRows(lent.collection, queryOf(query), clock, { signal }))
           yield { name: 'rows', json: JSON.stringify(rows) }
       },
     },
     writes: {
       async edit(body) {
         const { group, ...edit } = editIn(body)
-        using lent = await shelf.lend(group)
+        using lent = await cache.acquire(group)
         return await writeEdit(lent.collection, edit)
       },
     },

@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { WatchSource } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
-import { type Exemption, isSame, refusalOf, type Rules } from './access.ts'
+import { type AccessRules, checkAccess, type Exemption, matchesSecret } from './access.ts'
 import { type PageEvent, problemOf, sendEvents } from './events.ts'
 
 /** What the page may ask for, by the part of the path behind `/api/`. */
-export interface Answers {
+export interface ApiHandlers {
   /** Each goes on until the browser leaves. */
   readonly events: Readonly<Record<string, (query: URLSearchParams, signal: AbortSignal) => AsyncIterable<PageEvent>>>
   /** Undefined: there is no such thing. */
@@ -14,10 +14,10 @@ export interface Answers {
   readonly writes: Readonly<Record<string, (body: unknown) => Promise<unknown>>>
 }
 
-export interface Desk {
-  readonly rules: Rules
+export interface RouteContext {
+  readonly rules: AccessRules
   readonly script: () => Promise<string>
-  readonly answers: Answers
+  readonly handlers: ApiHandlers
   readonly viewers: WatchSource<number>
 }
 
@@ -65,30 +65,30 @@ const PAGE = `<!doctype html>
 `
 
 /** The route table, by method and exact path, like `GET /api/overview`. HEAD uses the route of GET. */
-export function routesOf({ rules, script, answers, viewers }: Desk): ReadonlyMap<string, Route> {
+export function routesOf({ rules, script, handlers, viewers }: RouteContext): ReadonlyMap<string, Route> {
   const routes = new Map<string, Route>()
   routes.set('GET /', { exemption: 'public', serve: (_, response) => send(response, 200, 'text/html; charset=utf-8', PAGE) })
   routes.set('GET /page.js', {
     exemption: 'public',
     serve: async (_, response) => send(response, 200, 'text/javascript; charset=utf-8', await script()),
   })
-  routes.set('POST /api/session', { exemption: 'login', serve: withBody((body, response) => beginSession(response, body, rules)) })
-  for (const [name, read] of Object.entries(answers.values)) routes.set(`GET /api/${name}`, valueRoute(read))
-  for (const [name, events] of Object.entries(answers.events)) routes.set(`GET /api/${name}`, eventsRoute(events, viewers))
-  for (const [name, write] of Object.entries(answers.writes))
+  routes.set('POST /api/session', { exemption: 'login', serve: withBody((body, response) => logIn(response, body, rules)) })
+  for (const [name, read] of Object.entries(handlers.values)) routes.set(`GET /api/${name}`, valueRoute(read))
+  for (const [name, events] of Object.entries(handlers.events)) routes.set(`GET /api/${name}`, eventsRoute(events, viewers))
+  for (const [name, write] of Object.entries(handlers.writes))
     routes.set(`POST /api/${name}`, { serve: withBody(async (body, response) => sendJson(response, 200, (await write(body)) ?? {})) })
   return routes
 }
 
 /** Returns the request handler, which never rejects. Every request passes the access check, also one for a path without a route. */
-export function handlerOf(desk: Desk): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
-  const routes = routesOf(desk)
+export function handlerOf(context: RouteContext): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
+  const routes = routesOf(context)
   return async (request, response) => {
     const { method, headers } = request
     const url = URL.parse(`http://localhost${request.url}`)
     const route = routes.get(`${method === 'HEAD' ? 'GET' : method} ${url?.pathname}`)
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
-    const refusal = refusalOf({ method, headers, exemption: route?.exemption }, desk.rules)
+    const refusal = checkAccess({ method, headers, exemption: route?.exemption }, context.rules)
     if (refusal !== undefined) return sendJson(response, refusal.status, { message: refusal.text })
     if (url === null || route === undefined) return sendNotFound(request, response)
     try {
@@ -99,7 +99,7 @@ export function handlerOf(desk: Desk): (request: IncomingMessage, response: Serv
   }
 }
 
-function valueRoute(read: Answers['values'][string]): Route {
+function valueRoute(read: ApiHandlers['values'][string]): Route {
   return {
     serve(request, response, query) {
       const value = read(query)
@@ -108,7 +108,7 @@ function valueRoute(read: Answers['values'][string]): Route {
   }
 }
 
-function eventsRoute(events: Answers['events'][string], viewers: Desk['viewers']): Route {
+function eventsRoute(events: ApiHandlers['events'][string], viewers: RouteContext['viewers']): Route {
   return {
     async serve({ method }, response, query) {
       if (method === 'HEAD') return send(response, 200, 'text/event-stream', '')
@@ -132,10 +132,10 @@ function withBody(serve: (body: unknown, response: ServerResponse) => Promise<vo
 }
 
 /** Changes the token for a cookie, which scripts cannot read and other sites cannot use. */
-function beginSession(response: ServerResponse, body: unknown, { token, cookie }: Rules): void {
+function logIn(response: ServerResponse, body: unknown, { token, cookie }: AccessRules): void {
   const given = (body as { readonly token?: unknown } | null)?.token
   if (token === undefined) return sendJson(response, 200, {})
-  if (typeof given !== 'string' || !isSame(given, token)) return sendJson(response, 401, { message: 'that is not the token' })
+  if (typeof given !== 'string' || !matchesSecret(given, token)) return sendJson(response, 401, { message: 'that is not the token' })
   response.setHeader('set-cookie', `${cookie}=${token}; HttpOnly; SameSite=Strict; Path=/`)
   sendJson(response, 200, {})
 }

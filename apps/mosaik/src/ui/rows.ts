@@ -1,11 +1,11 @@
 import type { Clock, WaitOptions } from '@mosaik/core'
 import { sleep } from '@mosaik/core'
 import { toJson } from '../data/values.ts'
-import { firstOf } from './events.ts'
+import { raceWaits } from './events.ts'
 import type { OpenCollection } from './collection-cache.ts'
 import type { Rows } from './types.ts'
 
-export interface Query {
+export interface RowQuery {
   /** Entries that have one of these in any field, whatever the case. None: all. */
   readonly words: readonly string[]
   readonly limit: number
@@ -17,21 +17,21 @@ const MAX_WORDS = 100
 
 /** It is read again at most so often, and never for more than a fifth of the time, ms. */
 const PAUSE_MS = 250
-const REST = 4
+const PAUSE_FACTOR = 4
 /** The node goes on with its own work after this, ms. */
 const SLICE_MS = 8
-const LOOKED_AT_ONCE = 64
+const ENTRIES_PER_CLOCK_CHECK = 64
 
-export function queryOf(params: URLSearchParams): Query {
+export function queryOf(params: URLSearchParams): RowQuery {
   const words = (params.get('find') ?? '').toLowerCase().split(/[\s,;]+/).filter((word) => word !== '') // prettier-ignore
   const limit = Number(params.get('limit') ?? 100)
   return { words: words.slice(0, MAX_WORDS), limit: Number.isInteger(limit) ? Math.min(MAX_ROWS, Math.max(1, limit)) : 100 }
 }
 
 /** What fits, now and after each change. Ends with the collection. */
-export async function* follow(
+export async function* followRows(
   open: OpenCollection,
-  query: Query,
+  query: RowQuery,
   clock: Clock,
   { signal }: WaitOptions,
 ): AsyncGenerator<Rows, void, undefined> {
@@ -40,27 +40,27 @@ export async function* follow(
     const { version, isOnline } = open.handle
     const begun = clock.monotonic()
     yield { ...(await find(open, query, clock, waiting)), version: version.index, isOnline }
-    await sleep(clock, Math.max(PAUSE_MS, REST * (clock.monotonic() - begun)), waiting)
+    await sleep(clock, Math.max(PAUSE_MS, PAUSE_FACTOR * (clock.monotonic() - begun)), waiting)
     if (open.handle.version.index === version.index && open.handle.isOnline === isOnline) await nextChange(open.handle, waiting)
   }
 }
 
 function nextChange({ when, isOnline }: OpenCollection['handle'], { signal }: WaitOptions): Promise<void> {
-  return firstOf(signal, (within) => [when.updated({ signal: within }), (isOnline ? when.offline : when.online)({ signal: within })])
+  return raceWaits(signal, (within) => [when.updated({ signal: within }), (isOnline ? when.offline : when.online)({ signal: within })])
 }
 
-async function find({ handle, handling }: OpenCollection, { words, limit }: Query, clock: Clock, waiting: WaitOptions) {
-  const { fields } = handling
+async function find({ handle, adapter }: OpenCollection, { words, limit }: RowQuery, clock: Clock, waiting: WaitOptions) {
+  const { fields } = adapter
   const rows: (readonly string[])[] = []
   let [found, looked, paused] = [0, 0, clock.monotonic()]
-  for (const entry of handling.entries(handle)) {
+  for (const entry of adapter.entries(handle)) {
     if (words.length === 0 && rows.length === limit) return { fields, rows, found: sizeOf(handle) ?? found }
     const texts = fields.map((field) => JSON.stringify(toJson(entry[field])))
     if (words.length === 0 || texts.some((text) => words.some((word) => text.toLowerCase().includes(word)))) {
       found++
       if (rows.length < limit) rows.push(texts.map(truncated))
     }
-    if (++looked % LOOKED_AT_ONCE !== 0 || clock.monotonic() - paused < SLICE_MS) continue
+    if (++looked % ENTRIES_PER_CLOCK_CHECK !== 0 || clock.monotonic() - paused < SLICE_MS) continue
     await sleep(clock, 0, waiting)
     paused = clock.monotonic()
   }

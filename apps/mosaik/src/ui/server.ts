@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { createWatch, type Watch } from '@mosaik/core'
 import { systemHostName } from '@mosaik/core/system'
 import { MosaikError } from '@mosaik/node'
-import { type Answers, handlerOf } from './routes.ts'
+import { type ApiHandlers, handlerOf } from './routes.ts'
 
 export interface UiOptions {
   readonly host: string
@@ -13,7 +13,7 @@ export interface UiOptions {
   readonly canWrite: boolean
   /** What runs in the browser. */
   readonly script: () => Promise<string>
-  readonly answers: Answers
+  readonly handlers: ApiHandlers
 }
 
 export interface UiServer extends AsyncDisposable {
@@ -33,14 +33,14 @@ const ANYWHERE: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
  * Serves the page. On loopback whoever uses this machine may open it; elsewhere a token is needed, which is new with each start. Rejects with `ERR_INVALID_OPTION` when it
  * cannot listen there.
  */
-export async function serveUi({ host, port, canWrite, script, answers }: UiOptions): Promise<UiServer> {
+export async function serveUi({ host, port, canWrite, script, handlers }: UiOptions): Promise<UiServer> {
   const viewers = createWatch(0)
   const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 })
   server.maxConnections = MAX_CONNECTIONS
   const bound = await listen(server, host, port)
   const token = LOOPBACK.test(host) ? undefined : randomBytes(24).toString('base64url')
   const name = ANYWHERE.has(host) ? systemHostName() : host
-  const handle = handlerOf({ rules: { token, cookie: `mosaik-${bound}`, canWrite }, script, answers, viewers })
+  const handle = handlerOf({ rules: { token, cookie: `mosaik-${bound}`, canWrite }, script, handlers, viewers })
   server.on('request', (request, response) => void handle(request, response))
   return {
     url: `http://${name.includes(':') ? `[${name}]` : name}:${bound}/${token === undefined ? '' : `#token=${token}`}`,

@@ -1,15 +1,15 @@
 /** What the server tells the page, as JSON. Names and values in it are those of users: text, never markup. */
-import type { Notice } from '../monitor/alerts.ts'
+import type { Alert } from '../monitor/alerts.ts'
 import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../monitor/index.ts'
 
 /** A whole network at one moment. */
-export interface Picture {
+export interface PageState {
   /** When it was made, ms since the epoch. The page counts from here: the browser's clock may be another one. */
   readonly now: number
   /** As whoever started the page called the network. */
   readonly network: string
   readonly canWrite: boolean
-  readonly notices: readonly Notice[]
+  readonly notices: readonly Alert[]
   readonly nodes: readonly PageNode[]
   readonly groups: readonly GroupState[]
   readonly streams: readonly PageStream[]

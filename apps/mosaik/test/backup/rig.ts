@@ -2,9 +2,9 @@
 import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
-import { type Visit, withLookout } from '../../src/connect.ts'
+import { type NetworkClient, withMonitor } from '../../src/connect.ts'
 import type { Backup } from '../../src/data/backup/file.ts'
-import { restoreCollections, type Restored, type RestoreOptions } from '../../src/data/backup/restore.ts'
+import { restoreCollections, type RestoreOptions, type RestoreResult } from '../../src/data/backup/restore.ts'
 import { saveCollections, type SaveOptions } from '../../src/data/backup/save.ts'
 import { VISITOR } from '../../src/monitor/index.ts'
 
@@ -12,17 +12,17 @@ export interface Rig {
   readonly world: SimWorld
   node(network?: string): Promise<Network>
   save(options?: Partial<SaveOptions>, network?: string): Promise<Backup>
-  restore(backup: Backup, options?: Partial<RestoreOptions>, network?: string): Promise<readonly Restored[]>
+  restore(backup: Backup, options?: Partial<RestoreOptions>, network?: string): Promise<readonly RestoreResult[]>
 }
 
 export async function inWorld<T>(test: (rig: Rig) => Promise<T>): Promise<T> {
   await using world = simWorld({ seed: 1, lan: true })
   const shared = { signal: new AbortController().signal, secrets: [], onProgress: () => {} }
-  const visiting = async <R>(name: string, work: (seen: Visit) => Promise<R>): Promise<R> => {
+  const visiting = async <R>(name: string, work: (seen: NetworkClient) => Promise<R>): Promise<R> => {
     await using network = await world.node(name, { discovery: { tags: [VISITOR] } })
     await network.discovery.catalog.until(({ size }) => size > 0)
     await sleep(world.clock, 500)
-    using seen = withLookout(network)
+    using seen = withMonitor(network)
     return await work(seen)
   }
   const rig: Rig = {
@@ -31,8 +31,8 @@ export async function inWorld<T>(test: (rig: Rig) => Promise<T>): Promise<T> {
     save: (options, name = 'shop') =>
       visiting(name, (seen) => saveCollections(seen, { ...shared, only: [], exclude: [], stale: false, onCopied: () => {}, ...options })),
     restore: async ({ collections }, options, name = 'shop') => {
-      const results: Restored[] = []
-      const onRestored = (_: unknown, result: Restored): void => void results.push(result)
+      const results: RestoreResult[] = []
+      const onRestored = (_: unknown, result: RestoreResult): void => void results.push(result)
       await visiting(name, (seen) => restoreCollections(seen, collections, { ...shared, replace: true, onRestored, ...options }))
       return results
     },

@@ -101,17 +101,17 @@ describe('collections', () => {
   })
 
   it('come out of an export as they went in', async () => {
-    for (const [verb, of, file] of [
+    for (const [command, of, file] of [
       ['map', 'prices', 'p.csv'],
       ['queue', 'jobs', 'j.jsonl'],
     ] as const) {
       // prettier-ignore
-      const before = await run(verb, of, 'ls')
-      await run(verb, of, 'export', path(file))
-      for (const { key } of before) await run(verb, of, 'delete', key as string)
-      expect(await run(verb, of, 'ls')).toEqual([])
-      await run(verb, of, 'import', path(file))
-      expect(await run(verb, of, 'ls')).toEqual(before)
+      const before = await run(command, of, 'ls')
+      await run(command, of, 'export', path(file))
+      for (const { key } of before) await run(command, of, 'delete', key as string)
+      expect(await run(command, of, 'ls')).toEqual([])
+      await run(command, of, 'import', path(file))
+      expect(await run(command, of, 'ls')).toEqual(before)
     }
     expect(readFileSync(path('p.csv'), 'utf8')).toBe('key,value\nBTC,61000\nETH,3300\n')
   })

@@ -13,11 +13,11 @@ it('every verb and action of the command has a test of its main case', () => {
   expect(tested.toSorted(), 'add the case to simulated.ts, or to real.ts if it needs sockets or files').toEqual(VERBS.toSorted())
 })
 
-it.each(Object.entries(SIMULATED))('mosaik %s', async (verb, test) => {
+it.each(Object.entries(SIMULATED))('mosaik %s', async (command, test) => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'mosaik-verb-'))
   for (const variable of ['HOME', 'XDG_CONFIG_HOME', 'APPDATA']) vi.stubEnv(variable, home.path)
   await simulate(async (scene, world) => {
     await test(scene, world)
-    expect(scene.ran).toContain(verb)
+    expect(scene.ran).toContain(command)
   })
 })

@@ -8,26 +8,26 @@ import type { Scene } from './scene.ts'
 
 type Case = (scene: Scene, directory: string) => Promise<void>
 
-function transferCases(verb: string, sample: Sample): Readonly<Record<string, Case>> {
+function transferCases(command: string, sample: Sample): Readonly<Record<string, Case>> {
   return {
-    async [`${verb} export`]({ node, mosaik }, directory) {
+    async [`${command} export`]({ node, mosaik }, directory) {
       await opened(sample, await node('ann'), 'full')
       const file = join(directory, 'out.jsonl')
-      await mosaik([verb, 'it', 'export', file])
+      await mosaik([command, 'it', 'export', file])
       expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(sample.entry)
     },
-    async [`${verb} import`]({ node, mosaik }, directory) {
+    async [`${command} import`]({ node, mosaik }, directory) {
       const { content } = await opened(sample, await node('ann'), 'empty')
       const file = join(directory, 'in.jsonl')
       writeFileSync(file, `${JSON.stringify(sample.entry)}\n`)
-      await mosaik([verb, 'it', 'import', file])
+      await mosaik([command, 'it', 'import', file])
       expect(content()).toEqual(sample.full)
 
-      const replace = () => mosaik([verb, 'it', 'import', file, '--replace'])
+      const replace = () => mosaik([command, 'it', 'import', file, '--replace'])
       writeFileSync(file, '')
       await expect(replace()).rejects.toThrow(/no entries|empty/)
       writeFileSync(file, `${JSON.stringify(sample.entry).replaceAll('"k"', '"l"').replace('"v"', '"w"')}\n`)
-      if (verb === 'once') return expect(replace()).rejects.toThrow('keeps its value')
+      if (command === 'once') return expect(replace()).rejects.toThrow('keeps its value')
       await replace()
       expect(JSON.stringify(content())).toBe(JSON.stringify(sample.full).replace('"k"', '"l"').replace('"v"', '"w"'))
     },
@@ -35,7 +35,7 @@ function transferCases(verb: string, sample: Sample): Readonly<Record<string, Ca
 }
 
 export const REAL: Readonly<Record<string, Case>> = {
-  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([verb, sample]) => Object.entries(transferCases(verb, sample)))),
+  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([command, sample]) => Object.entries(transferCases(command, sample)))),
 
   async backup({ node, mosaik }, directory) {
     const ann = await node('ann')

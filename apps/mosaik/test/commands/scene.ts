@@ -27,7 +27,10 @@ type Start = (network: string, discovery: NonNullable<NetworkOptions['discovery'
 
 /** Every verb of the command tree; a verb with a choice of actions gives one entry per action. */
 export const VERBS: readonly string[] = program.commands.flatMap(({ name, operands = [] }) =>
-  operands.reduce((verbs, { argChoices }) => argChoices?.flatMap((choice) => verbs.map((verb) => `${verb} ${choice}`)) ?? verbs, [name]),
+  operands.reduce(
+    (verbs, { argChoices }) => argChoices?.flatMap((choice) => verbs.map((command) => `${command} ${choice}`)) ?? verbs,
+    [name],
+  ),
 )
 
 function verbOf(argv: readonly string[]): string {

@@ -39,38 +39,38 @@ export async function voters({ node }: Scene, world: SimWorld): Promise<readonly
   return all
 }
 
-function collectionCases(verb: string, sample: Sample): Readonly<Record<string, Case>> {
+function collectionCases(command: string, sample: Sample): Readonly<Record<string, Case>> {
   return {
-    async [`${verb} get`]({ node, mosaik }) {
+    async [`${command} get`]({ node, mosaik }) {
       await opened(sample, await node('ann'), 'full')
-      expect(await mosaik([verb, 'it', 'get', ...sample.key])).toEqual(['v'])
+      expect(await mosaik([command, 'it', 'get', ...sample.key])).toEqual(['v'])
     },
-    async [`${verb} set`]({ node, mosaik }) {
+    async [`${command} set`]({ node, mosaik }) {
       const { content } = await opened(sample, await node('ann'), 'empty')
-      await mosaik([verb, 'it', 'set', ...sample.words])
+      await mosaik([command, 'it', 'set', ...sample.words])
       expect(content()).toEqual(sample.full)
     },
-    async [`${verb} delete`]({ node, mosaik }) {
+    async [`${command} delete`]({ node, mosaik }) {
       const { content } = await opened(sample, await node('ann'), 'full')
-      const deleted = mosaik([verb, 'it', 'delete', ...sample.key])
-      if (verb === 'once') await expect(deleted).rejects.toThrow('keeps its value')
+      const deleted = mosaik([command, 'it', 'delete', ...sample.key])
+      if (command === 'once') await expect(deleted).rejects.toThrow('keeps its value')
       else expect(await deleted).toEqual([{ deleted: 1 }])
-      expect(content()).toEqual(verb === 'once' ? sample.full : sample.empty)
+      expect(content()).toEqual(command === 'once' ? sample.full : sample.empty)
     },
-    ...(verb !== 'once' && {
-      async [`${verb} clear`]({ node, mosaik }: Scene) {
+    ...(command !== 'once' && {
+      async [`${command} clear`]({ node, mosaik }: Scene) {
         const { content } = await opened(sample, await node('ann'), 'full')
-        expect(await mosaik([verb, 'it', 'clear'])).toEqual([{ deleted: 1 }])
+        expect(await mosaik([command, 'it', 'clear'])).toEqual([{ deleted: 1 }])
         expect(content()).toEqual(sample.empty)
       },
     }),
-    async [`${verb} ls`]({ node, mosaik }) {
+    async [`${command} ls`]({ node, mosaik }) {
       await opened(sample, await node('ann'), 'full')
-      expect(await mosaik([verb, 'it', 'ls'])).toEqual([sample.entry])
+      expect(await mosaik([command, 'it', 'ls'])).toEqual([sample.entry])
     },
-    async [`${verb} watch`]({ node, background }, world) {
+    async [`${command} watch`]({ node, background }, world) {
       const { fill } = await opened(sample, await node('ann'), 'empty')
-      await using watch = background(`${verb} it watch`)
+      await using watch = background(`${command} it watch`)
       await sleep(world.clock, 2_000)
       await fill()
       expect(await watch.next()).toMatchObject({ value: 'v' })
@@ -79,7 +79,7 @@ function collectionCases(verb: string, sample: Sample): Readonly<Record<string, 
 }
 
 export const SIMULATED: Readonly<Record<string, Case>> = {
-  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([verb, sample]) => Object.entries(collectionCases(verb, sample)))),
+  ...Object.fromEntries(Object.entries(SAMPLES).flatMap(([command, sample]) => Object.entries(collectionCases(command, sample)))),
 
   async 'ls nodes'({ node, mosaik }) {
     const [ann, bob] = [await node('ann'), await node('bob')]

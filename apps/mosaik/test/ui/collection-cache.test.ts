@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Clock } from '@mosaik/core'
 import { expect, it } from 'vitest'
-import { createShelf, type Handle } from '../../src/ui/collection-cache.ts'
+import { createCollectionCache, type Handle } from '../../src/ui/collection-cache.ts'
 
 /** A shelf whose collections count how often they are opened and closed, and timers that go off when asked to. */
 function shelfOf() {
@@ -26,16 +26,16 @@ function shelfOf() {
       task()
     }
   }
-  return { shelf: createShelf({ clock, open }), counts, timers, goOff }
+  return { cache: createCollectionCache({ clock, open }), counts, timers, goOff }
 }
 
 it('opens a collection once for all who look, and closes it some time after the last has left', async () => {
-  const { shelf, counts, timers, goOff } = shelfOf()
-  const [one, two] = [await shelf.lend('a'), await shelf.lend('a')]
+  const { cache, counts, timers, goOff } = shelfOf()
+  const [one, two] = [await cache.acquire('a'), await cache.acquire('a')]
   one[Symbol.dispose]()
   expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
   two[Symbol.dispose]()
-  const again = await shelf.lend('a')
+  const again = await cache.acquire('a')
   expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
   again[Symbol.dispose]()
   goOff()
@@ -44,14 +44,14 @@ it('opens a collection once for all who look, and closes it some time after the 
 })
 
 it('has a limit, makes room by closing what nobody looks at, and leaves no timer behind', async () => {
-  const { shelf, counts, timers } = shelfOf()
-  const [first, second] = await Promise.all(Array.from({ length: 8 }, (_, i) => shelf.lend(`${i}`)))
-  await expect(shelf.lend('one more')).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
+  const { cache, counts, timers } = shelfOf()
+  const [first, second] = await Promise.all(Array.from({ length: 8 }, (_, i) => cache.acquire(`${i}`)))
+  await expect(cache.acquire('one more')).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
   first?.[Symbol.dispose]()
-  await shelf.lend('one more')
+  await cache.acquire('one more')
   await setImmediate()
   expect(counts).toEqual({ opened: 9, closed: 1 })
-  await shelf[Symbol.asyncDispose]()
+  await cache[Symbol.asyncDispose]()
   second?.[Symbol.dispose]()
   expect([counts.closed, timers.size]).toEqual([9, 0])
 })

@@ -2,9 +2,9 @@ import { sleep } from '@mosaik/core'
 import { defineCell, defineMap, definePriorityQueue, defineStream, defineVec, type Definition } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
-import { HANDLING, type Kind } from '../../src/data/collections/kinds.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from '../../src/data/collections/kinds.ts'
 import type { Handle, OpenCollection } from '../../src/ui/collection-cache.ts'
-import { type Edit, type Shown, writeEdit } from '../../src/ui/edit.ts'
+import { type CollectionEdit, type DisplayedEntry, writeEdit } from '../../src/ui/edit.ts'
 import { peek } from '../../src/ui/peek.ts'
 
 const FAST = { consensus: 'fast' } as const
@@ -16,15 +16,19 @@ const SUPERSEDED = { code: 'ERR_SUPERSEDED' }
 /** One way between the owner and the page, ms. The page's copy lags by as much behind each write of the owner. */
 const LATENCY = 20
 
-type Test<Writer> = (owner: Writer, edit: (edit: Edit) => Promise<unknown>, world: SimWorld) => Promise<void>
+type Test<Writer> = (owner: Writer, edit: (edit: CollectionEdit) => Promise<unknown>, world: SimWorld) => Promise<void>
 
-async function withPage<Writer extends Handle>(kind: Kind, definition: Definition<unknown, Writer>, test: Test<Writer>): Promise<void> {
+async function withPage<Writer extends Handle>(
+  kind: CollectionKindName,
+  definition: Definition<unknown, Writer>,
+  test: Test<Writer>,
+): Promise<void> {
   await using world = simWorld({ seed: 1 })
   const ann = await world.node('net')
   const page = await world.node('net', { discovery: { bootstrap: ann.local.addresses } })
   world.shapePath(ann, page, { latency: LATENCY, jitter: 0 })
   const [owner, handle] = [ann.collections.writer(definition), page.collections.writer(definition, { preference: 'observer' })]
-  const open = { kind, handle, handling: HANDLING[kind] } as OpenCollection
+  const open = { kind, handle, adapter: KIND_ADAPTERS[kind] } as OpenCollection
   await world.run(handle.when.online())
   await world.run(() => test(owner, (edit) => writeEdit(open, edit), world))
 }
@@ -35,8 +39,9 @@ async function duringEdit(owner: Handle, world: SimWorld): Promise<void> {
   await sleep(world.clock, 1.5 * LATENCY)
 }
 
-const shown = (entry: object): Shown => Object.fromEntries(Object.entries(entry).map(([field, value]) => [field, JSON.stringify(value)]))
-const done = (key: string): Shown => shown({ key, value: 'done' })
+const shown = (entry: object): DisplayedEntry =>
+  Object.fromEntries(Object.entries(entry).map(([field, value]) => [field, JSON.stringify(value)]))
+const done = (key: string): DisplayedEntry => shown({ key, value: 'done' })
 
 it('removes several entries of a map, and none when one has changed', () =>
   withPage('map', Jobs, async (jobs, edit, world) => {

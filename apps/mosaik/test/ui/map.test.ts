@@ -1,13 +1,13 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
-import { isCut, plain, pretty } from '../../page/json.ts'
+import { inlineText, isCut, pretty } from '../../page/json.ts'
 import { familiesOf } from '../../page/map/families.ts'
 import { type Flow, flowsOf, type Layout, layoutOf, nextNode } from '../../page/map/layout.ts'
 import { linesOf } from '../../page/map/lines.ts'
-import { merged } from '../../src/monitor/overview.ts'
-import { pictureOf } from '../../src/ui/page-state.ts'
+import { buildOverview } from '../../src/monitor/overview.ts'
+import { pageStateOf } from '../../src/ui/page-state.ts'
 import { createTrends } from '../../src/ui/trends.ts'
-import { channel, NOW, peer, sighting, stream, traffic } from '../reports.ts'
+import { channel, NOW, peer, observedNode, stream, traffic } from '../reports.ts'
 
 type Sends = Readonly<Record<string, readonly string[]>>
 
@@ -15,10 +15,10 @@ type Sends = Readonly<Record<string, readonly string[]>>
 function pictured(labels: readonly string[], sends: Sends = {}) {
   const nodes = labels.map((label) => {
     const peers = (sends[label] ?? []).map((to) => channel(to, { total: traffic(10), rate: traffic(2, to === 'slow' ? 1 : 0) }))
-    return sighting(label, peers.length === 0 ? {} : { streams: [stream('ticks', 'producer', { peers })] })
+    return observedNode(label, peers.length === 0 ? {} : { streams: [stream('ticks', 'producer', { peers })] })
   })
   const setting = { network: 'test', canWrite: false, now: NOW, trends: createTrends() }
-  return pictureOf(merged(uniqueId('test'), NOW, nodes), setting)
+  return pageStateOf(buildOverview(uniqueId('test'), NOW, nodes), setting)
 }
 
 function mapOf(labels: readonly string[], sends: Sends = {}, before: readonly Flow[] = []): Layout & { readonly flows: readonly Flow[] } {
@@ -55,10 +55,10 @@ describe('families', () => {
 describe('the map', () => {
   it('leads from left to right, and has who takes part in nothing below', () => {
     const map = mapOf(['feed', 'book', 'desk', 'spare'], { feed: ['book'], book: ['desk'] })
-    const [feed, book, desk, spare] = ['feed', 'book', 'desk', 'spare'].map((name) => placeOf(map, name)!)
+    const [feed, book, context, spare] = ['feed', 'book', 'desk', 'spare'].map((name) => placeOf(map, name)!)
     expect(feed!.x + feed!.width).toBeLessThan(book!.x)
-    expect(book!.x + book!.width).toBeLessThan(desk!.x)
-    expect(spare!.y).toBeGreaterThan(Math.max(feed!.y, book!.y, desk!.y))
+    expect(book!.x + book!.width).toBeLessThan(context!.x)
+    expect(spare!.y).toBeGreaterThan(Math.max(feed!.y, book!.y, context!.y))
   })
 
   it('moves nobody when another member leads, or nothing flows', () => {
@@ -105,7 +105,7 @@ describe('values', () => {
     ['{"$date":"2026-01-31T12:00:00.000Z"}', '2026-01-31T12:00:00.000Z', '{\n  "$date": "2026-01-31T12:00:00.000Z"\n}'],
     ['["cut', '["cut', '["cut'],
   ])('%s can be read and edited', (json, read, edited) => {
-    expect([plain(json), pretty(json)]).toEqual([read, edited])
+    expect([inlineText(json), pretty(json)]).toEqual([read, edited])
     expect(isCut(json)).toBe(json === '["cut')
   })
 })

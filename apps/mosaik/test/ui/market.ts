@@ -1,10 +1,10 @@
 import { uniqueId } from '@mosaik/node'
 import type { StreamReport, Traffic } from '@mosaik/inspect'
 import type { Overview } from '../../src/monitor/index.ts'
-import { merged } from '../../src/monitor/overview.ts'
-import type { Sighting } from '../../src/monitor/observed-node.ts'
+import { buildOverview } from '../../src/monitor/overview.ts'
+import type { ObservedNode } from '../../src/monitor/observed-node.ts'
 import { timelineOf } from '../../src/monitor/timeline.ts'
-import { channel, collection, group, member, peer, sighting, stream } from '../reports.ts'
+import { channel, collection, group, member, peer, observedNode, stream } from '../reports.ts'
 
 const MATCHERS = ['matcher-1', 'matcher-2', 'matcher-3']
 const TRADERS = ['trader-ann', 'trader-bob']
@@ -36,8 +36,8 @@ export function marketAt(now: number, flow = 1): Overview {
     end('orderbook.reports', 'producer', TRADERS, reports),
     end('orderbook.fills', 'producer', ['observer'], fills),
   ]
-  const node = (name: string, parts: Parameters<typeof sighting>[1]): Sighting =>
-    sighting(name, { at: now, ...parts }, { startedAt: now - RUNNING_MS, rtt: 0.6 })
+  const node = (name: string, parts: Parameters<typeof observedNode>[1]): ObservedNode =>
+    observedNode(name, { at: now, ...parts }, { startedAt: now - RUNNING_MS, rtt: 0.6 })
   const nodes = [
     node('bootstrap', {}),
     ...MATCHERS.map((name) => node(name, { groups, collections, streams: name === LEADER ? led : [] })),
@@ -54,5 +54,5 @@ export function marketAt(now: number, flow = 1): Overview {
     return { type: 'elected', age: MISSING_MS - 1_000, group: id, name, lineage: id, leader, label: LEADER, term } as const
   })
   const timeline = timelineOf([{ peerId: peer(LEADER), label: LEADER, receivedAt: now, history: [lost, ...elections] }])
-  return merged(uniqueId('market'), now, seen, { timeline })
+  return buildOverview(uniqueId('market'), now, seen, { timeline })
 }

@@ -1,14 +1,14 @@
 import { uniqueId } from '@mosaik/node'
 import { describe, expect, it } from 'vitest'
-import { attentionOf } from '../../src/monitor/alerts.ts'
-import { merged } from '../../src/monitor/overview.ts'
-import type { Sighting } from '../../src/monitor/observed-node.ts'
-import { pictureOf } from '../../src/ui/page-state.ts'
+import { listAlerts } from '../../src/monitor/alerts.ts'
+import { buildOverview } from '../../src/monitor/overview.ts'
+import type { ObservedNode } from '../../src/monitor/observed-node.ts'
+import { pageStateOf } from '../../src/ui/page-state.ts'
 import { createTrends } from '../../src/ui/trends.ts'
-import { channel, group, member, NOW, peer, sighting, stream, traffic, unreachable } from '../reports.ts'
+import { channel, group, member, NOW, peer, observedNode, stream, traffic, unreachable } from '../reports.ts'
 
-const look = (...nodes: readonly Sighting[]) => merged(uniqueId('test'), NOW, nodes)
-const notices = (...nodes: readonly Sighting[]) => attentionOf(look(...nodes), NOW)
+const look = (...nodes: readonly ObservedNode[]) => buildOverview(uniqueId('test'), NOW, nodes)
+const notices = (...nodes: readonly ObservedNode[]) => listAlerts(look(...nodes), NOW)
 
 /** A group of these, seen by its leader, the first; `missing` cannot be reached. */
 function led(name: string, names: readonly string[], missing: readonly string[] = []) {
@@ -18,13 +18,13 @@ function led(name: string, names: readonly string[], missing: readonly string[] 
 
 describe('what needs attention', () => {
   it('is nothing where all is well', () => {
-    expect(notices(sighting('a', { groups: [led('book', ['a', 'b', 'c'])] }), sighting('b'), sighting('c'))).toEqual([])
+    expect(notices(observedNode('a', { groups: [led('book', ['a', 'b', 'c'])] }), observedNode('b'), observedNode('c'))).toEqual([])
   })
 
   it('names who is missing in a group that may not lose another member, once for all groups', () => {
     const groups = ['book', 'prices', 'open'].map((name) => led(name, ['a', 'b', 'c'], ['b']))
     expect(
-      notices(sighting('a', { groups }), unreachable(sighting('b', {}, { groups: new Set(groups.map(({ id }) => id)) }), 12_000)),
+      notices(observedNode('a', { groups }), unreachable(observedNode('b', {}, { groups: new Set(groups.map(({ id }) => id)) }), 12_000)),
     ).toEqual([
       {
         severity: 'warning',
@@ -37,7 +37,7 @@ describe('what needs attention', () => {
 
   it('says how many more may fail where somebody is missing and the group still has enough', () => {
     const five = led('book', ['a', 'b', 'c', 'd', 'e'], ['b'])
-    expect(notices(sighting('a', { groups: [five] }), unreachable(sighting('b'), 12_000))).toMatchObject([
+    expect(notices(observedNode('a', { groups: [five] }), unreachable(observedNode('b'), 12_000))).toMatchObject([
       { about: { kind: 'node', id: peer('b') }, title: 'b is missing', text: 'It has been unreachable for 12 s. book may lose 1 more.' },
     ])
   })
@@ -47,13 +47,13 @@ describe('what needs attention', () => {
     const rate = traffic(90, 20)
     const slow = [stream('ticks', 'consumer', { bufferSize: 100, peers: [channel('a', { queued: 99 })] })]
     const found = notices(
-      sighting('a', {
+      observedNode('a', {
         groups: [led('fine', ['a', 'd'])],
         streams: [stream('ticks', 'producer', { rate, peers: [channel('desk', { rate })] })],
       }),
-      sighting('d', { groups: [stopped] }),
-      sighting('desk', { streams: slow }),
-      unreachable(sighting('zoe')),
+      observedNode('d', { groups: [stopped] }),
+      observedNode('desk', { streams: slow }),
+      unreachable(observedNode('zoe')),
     )
     expect(found.map(({ severity, title }) => [severity, title])).toEqual([
       ['critical', 'book cannot be written to'],
@@ -66,14 +66,14 @@ describe('what needs attention', () => {
 
   it('does not blame the connection for items that a consumer skips', () => {
     const found = notices(
-      sighting('a', { streams: [stream('ticks', 'producer', { rate: traffic(90), peers: [channel('desk', { rate: traffic(90) })] })] }),
-      sighting('desk', { streams: [stream('ticks', 'consumer', { rate: traffic(70, 20), peers: [channel('a')] })] }),
+      observedNode('a', { streams: [stream('ticks', 'producer', { rate: traffic(90), peers: [channel('desk', { rate: traffic(90) })] })] }),
+      observedNode('desk', { streams: [stream('ticks', 'consumer', { rate: traffic(70, 20), peers: [channel('a')] })] }),
     )
     expect(found).toMatchObject([{ title: 'ticks loses 20 items per second', text: expect.stringContaining('do not fit its schema') }])
   })
 
   it('counts nodes where many are missing', () => {
-    const gone = Array.from({ length: 5 }, (_, i) => unreachable(sighting(`n-${i}`), 1_000 * (i + 1)))
+    const gone = Array.from({ length: 5 }, (_, i) => unreachable(observedNode(`n-${i}`), 1_000 * (i + 1)))
     expect(notices(...gone)).toMatchObject([{ title: '5 nodes are missing', text: 'n-4 has been unreachable for 5 s.' }])
   })
 })
@@ -82,16 +82,16 @@ describe('a picture', () => {
   const setting = { network: 'test', canWrite: false, now: NOW, trends: createTrends() }
 
   it('has neither reports nor those who only look', () => {
-    const picture = pictureOf(look(sighting('a'), sighting('me', {}, { isVisitor: true })), setting)
+    const picture = pageStateOf(look(observedNode('a'), observedNode('me', {}, { isVisitor: true })), setting)
     expect(picture.nodes).toEqual([expect.not.objectContaining({ report: expect.anything() })])
   })
 
   it('keeps of too many edges those that lose items, then those with most traffic, and says how many it left out', () => {
     const peers = Array.from({ length: 4_500 }, (_, i) => channel(`c${i % 9}`, { rate: traffic(i, i === 3 ? 1 : 0) }))
     const ends = Array.from({ length: 500 }, (_, i) =>
-      sighting(`p${i}`, { streams: [stream('ticks', 'producer', { peers: peers.slice(9 * i, 9 * i + 9) })] }),
+      observedNode(`p${i}`, { streams: [stream('ticks', 'producer', { peers: peers.slice(9 * i, 9 * i + 9) })] }),
     )
-    const { streams, omitted } = pictureOf(look(...ends), setting)
+    const { streams, omitted } = pageStateOf(look(...ends), setting)
     expect(omitted.edges).toBe(500)
     const kept = streams[0]?.edges.map(({ rate }) => rate?.items ?? 0) ?? []
     expect([kept.length, kept.includes(3), Math.min(...kept.filter((items) => items !== 3))]).toEqual([4_000, true, 501])
@@ -101,7 +101,7 @@ describe('a picture', () => {
 describe('trends', () => {
   const flowing = (at: number, items: number | undefined) => {
     const rate = items === undefined ? undefined : traffic(items)
-    return { ...look(sighting('a', { streams: [stream('ticks', 'producer', { rate })] })), at }
+    return { ...look(observedNode('a', { streams: [stream('ticks', 'producer', { rate })] })), at }
   }
 
   it('keep ten minutes, a sample for every two seconds, and fall to zero when nobody sends', () => {
@@ -111,7 +111,7 @@ describe('trends', () => {
     const samples = trends.samples(uniqueId('ticks') as never)
     expect([samples.length, samples[0]?.at, samples.at(-1)?.at]).toEqual([301, 600_000, 1_200_000])
     expect(trends.samples()).toEqual(samples)
-    const other = { ...look(sighting('b', { streams: [stream('other', 'producer', { rate: traffic(1) })] })) }
+    const other = { ...look(observedNode('b', { streams: [stream('other', 'producer', { rate: traffic(1) })] })) }
     const silent = flowing(0, undefined)
     trends.add({ ...other, streams: [...other.streams, ...silent.streams], at: 1_202_000 })
     expect(trends.recent(uniqueId('ticks') as never).slice(-2)).toEqual([5, 0])

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import { createWatch } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
-import { overviewAnswers } from '../../src/ui/responses.ts'
+import { overviewHandlers } from '../../src/ui/responses.ts'
 import { pageScript } from '../../src/ui/script.ts'
 import { serveUi } from '../../src/ui/server.ts'
 import { createTrends } from '../../src/ui/trends.ts'
@@ -15,8 +15,8 @@ const EVERY_MS = 2_000
 const trends = createTrends()
 const now = Date.now()
 for (let i = SAMPLES; i >= 0; i--) trends.add(marketAt(now - i * EVERY_MS, 1 + 0.1 * Math.sin(i / 3) * Math.cos(i / 7)))
-const view = overviewAnswers({ network: 'market', canWrite: false, overview: createWatch(marketAt(now)), trends, clock: systemClock })
-await using ui = await serveUi({ host: '127.0.0.1', port: 0, canWrite: false, script: pageScript(), answers: { ...view, writes: {} } })
+const view = overviewHandlers({ network: 'market', canWrite: false, overview: createWatch(marketAt(now)), trends, clock: systemClock })
+await using ui = await serveUi({ host: '127.0.0.1', port: 0, canWrite: false, script: pageScript(), handlers: { ...view, writes: {} } })
 await using browser = await launch()
 const page = await browser.newPage({ viewport: { width: 1280, height: 640 } })
 await page.goto(ui.url)

@@ -6,12 +6,12 @@ import { text } from 'node:stream/consumers'
 import { createWatch } from '@mosaik/core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sendEvents } from '../../src/ui/events.ts'
-import { networkAnswers, overviewAnswers } from '../../src/ui/responses.ts'
-import { type Answers, type Desk, handlerOf, routesOf } from '../../src/ui/routes.ts'
+import { networkHandlers, overviewHandlers } from '../../src/ui/responses.ts'
+import { type ApiHandlers, handlerOf, type RouteContext, routesOf } from '../../src/ui/routes.ts'
 import { serveUi, type UiServer } from '../../src/ui/server.ts'
 
 const written: unknown[] = []
-const answers: Answers = {
+const handlers: ApiHandlers = {
   events: {
     async *numbers() {
       for (let n = 1; n <= 3; n++) yield { name: 'number', json: String(n) }
@@ -46,7 +46,7 @@ describe('on loopback', () => {
   let host: string
   let url: string
   beforeAll(async () => {
-    server = await serveUi({ host: '127.0.0.1', port: 0, canWrite: true, script, answers })
+    server = await serveUi({ host: '127.0.0.1', port: 0, canWrite: true, script, handlers })
     url = server.url
     host = new URL(url).host
   })
@@ -129,17 +129,17 @@ describe('on loopback', () => {
   })
 
   it('says what to do when its port is taken', async () => {
-    const second = serveUi({ host: '127.0.0.1', port: Number(new URL(url).port), canWrite: false, script, answers })
+    const second = serveUi({ host: '127.0.0.1', port: Number(new URL(url).port), canWrite: false, script, handlers })
     await expect(second).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining('another --port, or 0') })
   })
 })
 
-function deskOf(parts: Partial<Desk['rules']>, viewers = 0): Desk {
-  return { rules: { token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }, script, answers, viewers: createWatch(viewers) }
+function deskOf(parts: Partial<RouteContext['rules']>, viewers = 0): RouteContext {
+  return { rules: { token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }, script, handlers, viewers: createWatch(viewers) }
 }
 
 /** A server with other rules, which a test can have without leaving loopback. */
-async function withDesk(parts: Partial<Desk['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
+async function withDesk(parts: Partial<RouteContext['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
   const handle = handlerOf(deskOf(parts, viewers))
   const server = createServer((asked, response) => void handle(asked, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -162,9 +162,9 @@ describe('elsewhere', () => {
 
 describe('every method, on every route and on paths without a route,', () => {
   // The routes of the real page, without a network behind them: a request that reaches one gets another status than the refusal.
-  const [shown, done] = [overviewAnswers({} as never), networkAnswers({ network: { discovery: { endpoint: {} } } } as never)]
+  const [shown, done] = [overviewHandlers({} as never), networkHandlers({ network: { discovery: { endpoint: {} } } } as never)]
   const all = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
-  const routes = [...routesOf({ ...deskOf({}), answers: all }).keys()]
+  const routes = [...routesOf({ ...deskOf({}), handlers: all }).keys()]
   const known = new Set(routes.map((route) => route.slice(route.indexOf('/'))))
   const near = (path: string): string[] => [
     path,
@@ -178,8 +178,8 @@ describe('every method, on every route and on paths without a route,', () => {
   const PUBLIC = ['GET /', 'HEAD /', 'GET /page.js', 'HEAD /page.js']
 
   /** Returns the requests that were not refused with `status`, or with 405 for a method that the server does not have. */
-  async function allowed(rules: Partial<Desk['rules']>, headers: IncomingHttpHeaders, status: number): Promise<string[]> {
-    const handle = handlerOf({ ...deskOf({ canWrite: true, ...rules }), answers: all })
+  async function allowed(rules: Partial<RouteContext['rules']>, headers: IncomingHttpHeaders, status: number): Promise<string[]> {
+    const handle = handlerOf({ ...deskOf({ canWrite: true, ...rules }), handlers: all })
     const passed: string[] = []
     for (const method of METHODS) {
       for (const url of paths) {

@@ -1,8 +1,8 @@
 import { Option, type Output, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { randomId } from '@mosaik/node'
-import { Stage } from '../demo/cluster.ts'
+import { DemoCluster } from '../demo/cluster.ts'
 import { openMarket } from '../demo/open-market.ts'
-import { play, type Result } from '../demo/scenario.ts'
+import { type Result, runScenario } from '../demo/scenario.ts'
 import { createView, silentView } from '../demo/view.ts'
 
 /** Generous: on an idle machine it takes half of it. */
@@ -11,7 +11,7 @@ const WITHIN_MS = 55_000
 /** Until the page is there. */
 const OPENS_WITHIN_MS = 180_000
 /** Of a market that nobody waits for. */
-const CALM_RATE = 100
+const MAX_UI_RATE = 100
 
 interface DemoFlags {
   readonly count: number
@@ -29,32 +29,32 @@ export const demoCommand: ProgramCommand<DemoFlags> = {
     new Option('--seed <text>', 'decides what is generated').default('mosaik'),
     new Option(
       '--ui',
-      `show the market on a live page until you press Ctrl+C, with at most ${CALM_RATE} instructions per second of each`,
+      `show the market on a live page until you press Ctrl+C, with at most ${MAX_UI_RATE} instructions per second of each`,
     ).default(false),
   ],
   main: async ({ options, signal, output }) => {
     const view = output.isJson || options.quiet ? silentView(process.stderr) : createView(process.stdout, process.stderr)
     // A name of its own: processes of another demo on this machine would take part.
-    const stage = new Stage({
+    const cluster = new DemoCluster({
       view,
       network: options.networkId ?? (options.ui ? `market-${randomId().slice(0, 4)}` : randomId()),
       within: options.ui ? OPENS_WITHIN_MS : WITHIN_MS,
       signal,
     })
     try {
-      if (options.ui) return await openMarket(stage, { rate: Math.min(CALM_RATE, options.rate), seed: options.seed, signal })
-      const result = await play(stage, options)
+      if (options.ui) return await openMarket(cluster, { rate: Math.min(MAX_UI_RATE, options.rate), seed: options.seed, signal })
+      const result = await runScenario(cluster, options)
       view.end()
-      tellResult(result, output)
+      printResult(result, output)
       if (result.broken.length > 0) throw new Error(`the sums do not hold: ${result.broken.join('; ')}`)
     } finally {
-      await stage.kill()
+      await cluster.kill()
       view.end()
     }
   },
 }
 
-function tellResult({ sums, broken, failover, throughput }: Result, output: Output): void {
+function printResult({ sums, broken, failover, throughput }: Result, output: Output): void {
   output.event('summary', { ...sums, broken, failover, throughput })
   const {
     sent,

@@ -3,7 +3,7 @@ import { Option } from '@mosaik/cli'
 import type { ProgramCommand } from '@mosaik/cli'
 import { fileLog } from '@mosaik/node'
 import { runMatcher } from '../roles/matcher.ts'
-import { tell } from './common.ts'
+import { printEvents } from './common.ts'
 
 interface MatcherFlags {
   readonly store?: string
@@ -25,6 +25,6 @@ export const matcherCommand: ProgramCommand<MatcherFlags> = {
     }
     const { network } = await connect()
     const storage = store !== undefined && { storage: fileLog(store) }
-    await runMatcher({ network, signal, emit: tell(output), isChecked: check, ...storage })
+    await runMatcher({ network, signal, emit: printEvents(output), isChecked: check, ...storage })
   },
 }

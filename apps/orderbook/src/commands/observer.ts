@@ -1,7 +1,7 @@
 import { Option, type Output, type ProgramCommand } from '@mosaik/cli'
 import type { Fill } from '../market/types.ts'
 import { runObserver } from '../roles/observer.ts'
-import { pairsFlag, tell } from './common.ts'
+import { pairsFlag, printEvents } from './common.ts'
 
 export const observerCommand: ProgramCommand<{ readonly pairs: readonly string[]; readonly fills: boolean }> = {
   name: 'observer',
@@ -10,12 +10,12 @@ export const observerCommand: ProgramCommand<{ readonly pairs: readonly string[]
   defaults: { tags: ['observer'] },
   main: async ({ connect, signal, output, options }) => {
     const { network } = await connect()
-    const onFills = options.fills ? tellFills(output) : (): void => {}
-    await runObserver({ network, pairs: options.pairs, signal, emit: tell(output), onFills })
+    const onFills = options.fills ? printFills(output) : (): void => {}
+    await runObserver({ network, pairs: options.pairs, signal, emit: printEvents(output), onFills })
   },
 }
 
-function tellFills(output: Output): (fills: readonly Fill[]) => void {
+function printFills(output: Output): (fills: readonly Fill[]) => void {
   return (fills) => {
     output.event('fills', { fills })
     for (const { number, pair, price, quantity, buyer, seller } of fills) {

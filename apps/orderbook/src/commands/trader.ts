@@ -1,13 +1,13 @@
 import { finished } from 'node:stream/promises'
 import { Option, type Output, type ProgramCommand, wholeNumber } from '@mosaik/cli'
 import { MosaikError } from '@mosaik/core'
-import { checkName } from '../market/check-instruction.ts'
-import type { Instruction } from '../market/types.ts'
+import { checkMarketName } from '../market/check-instruction.ts'
+import type { TraderInstruction } from '../market/types.ts'
 import type { BadLineError } from '../orders/read-orders.ts'
-import type { Source } from '../roles/read-ahead.ts'
+import type { AsyncSource } from '../roles/read-ahead.ts'
 import { checkFile, fromFile, generated, heldAfter } from '../roles/source.ts'
 import { runTrader } from '../roles/trader.ts'
-import { pairsFlag, tell } from './common.ts'
+import { pairsFlag, printEvents } from './common.ts'
 
 interface TraderFlags {
   readonly name: string
@@ -42,9 +42,9 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
     else if (bad === 'fail') await checkFile(orders, signal)
     const { network } = await connect()
     const source = sourceOf(options, output)
-    const totals = await runTrader({ network, source, signal, emit: tell(output), ...(rate !== undefined && { rate }) })
+    const totals = await runTrader({ network, source, signal, emit: printEvents(output), ...(rate !== undefined && { rate }) })
     if (orders !== undefined && totals.sent + totals.takenBefore === 0) logger.warn(`${orders} has no orders, so nothing was sent`)
-    tell(output)('totals', { ...totals })
+    printEvents(output)('totals', { ...totals })
   },
 }
 
@@ -52,14 +52,17 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
 function checkGenerated({ name, pairs }: TraderFlags): void {
   if (pairs.length === 0) throw new MosaikError('ERR_INVALID_OPTION', '--pairs names no pair; give one or more, such as APPLE/EUR,PEAR/EUR')
   try {
-    checkName('--name', name)
-    for (const pair of pairs) checkName('--pairs', pair)
+    checkMarketName('--name', name)
+    for (const pair of pairs) checkMarketName('--pairs', pair)
   } catch (error) {
     throw new MosaikError('ERR_INVALID_OPTION', (error as Error).message, { cause: error })
   }
 }
 
-function sourceOf({ orders, bad, name, seed, pairs, count, holdAfter = count }: TraderFlags, output: Output): Source<Instruction> {
+function sourceOf(
+  { orders, bad, name, seed, pairs, count, holdAfter = count }: TraderFlags,
+  output: Output,
+): AsyncSource<TraderInstruction> {
   if (orders === undefined) return (signal) => heldAfter(generated(name, seed, pairs, count), holdAfter, () => endOfInput(signal))
   if (bad === 'fail') return (signal) => fromFile(orders, { signal })
   const onSkip = ({ message, line }: BadLineError): void => {

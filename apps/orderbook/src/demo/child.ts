@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 
-export type Fields = Readonly<Record<string, unknown>>
+export type ChildEvent = Readonly<Record<string, unknown>>
 
 /** `failed` is whoever ends without having been asked, or not well. */
 export type ChildState = 'running' | 'stopped' | 'killed' | 'done' | 'failed'
@@ -15,7 +15,7 @@ export interface Child {
   readonly name: string
   readonly pid: number
   readonly state: ChildState
-  said(event: string): Fields
+  lastEvent(event: string): ChildEvent
   /** No goodbye. */
   kill(): Promise<void>
   /** It stands still, and goes on. */
@@ -29,7 +29,7 @@ export interface Child {
 
 /** Where Node keeps compiled modules: all load the same. */
 const CACHE = join(tmpdir(), 'node-compile-cache')
-const NOTHING: Fields = {}
+const NOTHING: ChildEvent = {}
 
 /**
  * Starts a program with `--json`. `onChange` is called after each line, and at its end; `onWarning` with each line on stderr. It is in a process group of its own: Ctrl+C is for the
@@ -41,13 +41,13 @@ export function startChild(name: string, command: readonly string[], onChange: (
     env: { ...process.env, NODE_COMPILE_CACHE: CACHE },
     stdio: ['pipe', 'pipe', 'pipe'],
   })
-  const said = new Map<string, Fields>()
+  const lastEvent = new Map<string, ChildEvent>()
   let state: ChildState = 'running'
   let isAsked = false
   createInterface({ input: child.stdout }).on('line', (line) => {
     const fields = fieldsOf(line)
     if (fields === undefined) return onWarning(line)
-    said.set(String(fields['event']), fields)
+    lastEvent.set(String(fields['event']), fields)
     onChange()
   })
   createInterface({ input: child.stderr }).on('line', onWarning)
@@ -57,7 +57,7 @@ export function startChild(name: string, command: readonly string[], onChange: (
     onChange()
   })
   child.once('close', (code) => {
-    if (state !== 'killed') state = code === 0 && (isAsked || said.has('totals')) ? 'done' : 'failed'
+    if (state !== 'killed') state = code === 0 && (isAsked || lastEvent.has('totals')) ? 'done' : 'failed'
     onChange()
   })
   return {
@@ -66,7 +66,7 @@ export function startChild(name: string, command: readonly string[], onChange: (
     get state() {
       return state
     },
-    said: (event) => said.get(event) ?? NOTHING,
+    lastEvent: (event) => lastEvent.get(event) ?? NOTHING,
     kill: async () => {
       if (!hasEnded(child)) state = 'killed'
       await end(child, 'SIGKILL')
@@ -88,10 +88,10 @@ export function startChild(name: string, command: readonly string[], onChange: (
 }
 
 /** Of a line on stdout; whatever else is printed there has none. */
-function fieldsOf(line: string): Fields | undefined {
+function fieldsOf(line: string): ChildEvent | undefined {
   try {
     const fields: unknown = JSON.parse(line)
-    return typeof fields === 'object' && fields !== null ? (fields as Fields) : undefined
+    return typeof fields === 'object' && fields !== null ? (fields as ChildEvent) : undefined
   } catch {
     return undefined
   }

@@ -2,10 +2,10 @@ import { fileURLToPath } from 'node:url'
 import { abortable } from '@mosaik/core'
 import { type Child, startChild } from './child.ts'
 import { leaderOf } from './status-lines.ts'
-import type { View } from './view.ts'
+import type { DemoView } from './view.ts'
 
-export interface StageOptions {
-  readonly view: View
+export interface DemoClusterOptions {
+  readonly view: DemoView
   /** Of the network. */
   readonly network: string
   /** Everything must have happened within so many ms. */
@@ -26,22 +26,22 @@ const [BOOTSTRAP, ORDERBOOK, MOSAIK] = (
 const LOOPBACK = ['--listen', '/ip4/127.0.0.1/udp/0/quic-v1', '--listen', '/ip4/127.0.0.1/tcp/0/tls']
 
 /** The processes of the demo, and what is waited for. */
-export class Stage {
+export class DemoCluster {
   readonly children: Child[] = []
-  readonly #options: StageOptions
+  readonly #options: DemoClusterOptions
   readonly #checks = new Set<() => void>()
   #address = ''
   #page: Child | undefined
 
-  constructor(options: StageOptions) {
+  constructor(options: DemoClusterOptions) {
     this.#options = options
   }
 
   /** The node that all others are given the address of. */
   async bootstrap(): Promise<string> {
     const child = this.#start('bootstrap', [BOOTSTRAP], ['--no-relay'])
-    await this.until('the bootstrap process to listen', () => Array.isArray(child.said('started')['addresses']))
-    this.#address = String((child.said('started')['addresses'] as unknown[])[0])
+    await this.until('the bootstrap process to listen', () => Array.isArray(child.lastEvent('started')['addresses']))
+    this.#address = String((child.lastEvent('started')['addresses'] as unknown[])[0])
     return this.#address
   }
 
@@ -49,9 +49,9 @@ export class Stage {
   async servePage(...flags: readonly string[]): Promise<string> {
     const page = this.#spawn('page', [MOSAIK, 'ui'], ['--peers', this.#address, '--port', '0', ...flags])
     this.#page = page
-    await this.until('the page', () => page.said('listening')['url'] !== undefined || page.state === 'failed')
+    await this.until('the page', () => page.lastEvent('listening')['url'] !== undefined || page.state === 'failed')
     if (page.state === 'failed') throw new Error('the page could not be served')
-    return String(page.said('listening')['url'])
+    return String(page.lastEvent('listening')['url'])
   }
 
   start(name: string, role: string, ...flags: readonly string[]): Child {

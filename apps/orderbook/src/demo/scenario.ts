@@ -1,8 +1,8 @@
-import type { Child, Fields } from './child.ts'
-import type { Stage } from './cluster.ts'
-import { brokenSums, number, type Outcome, type Sums, sumsOf } from './summary.ts'
+import type { Child, ChildEvent } from './child.ts'
+import type { DemoCluster } from './cluster.ts'
+import { failedChecks, type FinalEvents, number, type Sums, sumsOf } from './summary.ts'
 
-export interface StoryOptions {
+export interface ScenarioOptions {
   /** Instructions of each of the two traders. */
   readonly count: number
   /** Instructions per second of each. */
@@ -21,103 +21,105 @@ export interface Result {
   readonly throughput: number
 }
 
-const STANDSTILL_MS = 1_000
+const PAUSE_MS = 1_000
 /** Traders send this share of their instructions before another matcher leads, at most: on a busy machine they would be done before the kill. */
 const EARLY_SHARE = 0.7
 
 /** Three matchers, two traders and an observer; a follower stands still, the leader is killed, another matcher joins; then everything is added up. */
-export async function play(stage: Stage, { count, rate, seed }: StoryOptions): Promise<Result> {
-  stage.say(`bootstrap listens at ${await stage.bootstrap()}`)
-  for (const i of [1, 2, 3]) stage.start(`matcher-${i}`, 'matcher', '--check')
-  const observer = stage.start('observer', 'observer')
+export async function runScenario(cluster: DemoCluster, { count, rate, seed }: ScenarioOptions): Promise<Result> {
+  cluster.say(`bootstrap listens at ${await cluster.bootstrap()}`)
+  for (const i of [1, 2, 3]) cluster.start(`matcher-${i}`, 'matcher', '--check')
+  const observer = cluster.start('observer', 'observer')
   const flags = ['--count', String(count), '--rate', String(rate), '--seed', seed, '--hold-after', String(Math.ceil(count * EARLY_SHARE))]
-  const traders = ['ann', 'bob'].map((name) => stage.start(`trader ${name}`, 'trader', '--name', name, ...flags))
+  const traders = ['ann', 'bob'].map((name) => cluster.start(`trader ${name}`, 'trader', '--name', name, ...flags))
   const isReady = (): boolean =>
-    stage.leader !== undefined &&
-    stage.matchers.every(({ said }) => number(said('status'), 'voters') === 3) &&
-    observer.said('status')['leader'] !== undefined
-  stage.say(`3 matchers and an observer are one group after ${await stage.until('3 voters with a leader', isReady)} ms`)
+    cluster.leader !== undefined &&
+    cluster.matchers.every(({ lastEvent }) => number(lastEvent('status'), 'voters') === 3) &&
+    observer.lastEvent('status')['leader'] !== undefined
+  cluster.say(`3 matchers and an observer are one group after ${await cluster.until('3 voters with a leader', isReady)} ms`)
   const all = count * traders.length
-  const taken = (): number => Math.max(...stage.matchers.map(({ said }) => number(said('status'), 'instructions')))
-  const reach = (share: number): Promise<number> => stage.until(`${share * 100} % of the instructions`, () => taken() >= all * share)
+  const taken = (): number => Math.max(...cluster.matchers.map(({ lastEvent }) => number(lastEvent('status'), 'instructions')))
+  const reach = (share: number): Promise<number> => cluster.until(`${share * 100} % of the instructions`, () => taken() >= all * share)
 
   await reach(0.1)
-  await standStill(stage)
+  await pauseFollower(cluster)
   await reach(0.3)
-  const failover = await killLeader(stage, observer, traders, all)
-  await join(stage, taken)
+  const failover = await killLeader(cluster, observer, traders, all)
+  await join(cluster, taken)
 
-  const hasAll = (): boolean => traders.every(({ said }) => number(said('totals'), 'acknowledged') > 0)
-  await stage.until('all instructions to be acknowledged', hasAll)
-  const throughput = Math.round(all / Math.max(...traders.map(({ said }) => number(said('totals'), 'seconds'))))
-  stage.say(`all ${all} instructions are acknowledged`)
-  const outcome = await settled(stage, traders, observer, all)
-  await stage.leave()
-  const badly = stage.children.filter(({ state }) => state === 'failed').map(({ name }) => `${name} did not end well`)
-  return { sums: sumsOf(outcome), broken: [...brokenSums(outcome), ...badly], failover, throughput }
+  const hasAll = (): boolean => traders.every(({ lastEvent }) => number(lastEvent('totals'), 'acknowledged') > 0)
+  await cluster.until('all instructions to be acknowledged', hasAll)
+  const throughput = Math.round(all / Math.max(...traders.map(({ lastEvent }) => number(lastEvent('totals'), 'seconds'))))
+  cluster.say(`all ${all} instructions are acknowledged`)
+  const outcome = await settled(cluster, traders, observer, all)
+  await cluster.leave()
+  const badly = cluster.children.filter(({ state }) => state === 'failed').map(({ name }) => `${name} did not end well`)
+  return { sums: sumsOf(outcome), broken: [...failedChecks(outcome), ...badly], failover, throughput }
 }
 
-async function leaderOf(stage: Stage): Promise<Child> {
+async function leaderOf(cluster: DemoCluster): Promise<Child> {
   let leader: Child | undefined
-  await stage.until('a leader', () => (leader = stage.leader) !== undefined)
+  await cluster.until('a leader', () => (leader = cluster.leader) !== undefined)
   return leader as unknown as Child
 }
 
-async function killLeader(stage: Stage, observer: Child, traders: readonly Child[], all: number): Promise<Result['failover']> {
-  const leader = await leaderOf(stage)
-  const seen = (): number => number(observer.said('status'), 'fills')
-  const term = number(leader.said('status'), 'term')
+async function killLeader(cluster: DemoCluster, observer: Child, traders: readonly Child[], all: number): Promise<Result['failover']> {
+  const leader = await leaderOf(cluster)
+  const seen = (): number => number(observer.lastEvent('status'), 'fills')
+  const term = number(leader.lastEvent('status'), 'term')
   await leader.kill()
   const killedAt = performance.now()
-  stage.say(`killed ${leader.name} (pid ${leader.pid}), the leader, with SIGKILL`)
-  const isLed = (): boolean => stage.matchers.some(({ said }) => number(said('leading'), 'term') > term)
-  await stage.until('another leader', isLed)
+  cluster.say(`killed ${leader.name} (pid ${leader.pid}), the leader, with SIGKILL`)
+  const isLed = (): boolean => cluster.matchers.some(({ lastEvent }) => number(lastEvent('leading'), 'term') > term)
+  await cluster.until('another leader', isLed)
   const led = Math.round(performance.now() - killedAt)
   const before = seen()
   for (const trader of traders) trader.release()
-  const isLast = ({ said }: Child): boolean => number(said('state'), 'instructions') === all && number(said('state'), 'fills') === before
-  await stage.until('the next fills', () => seen() > before || stage.matchers.some(isLast))
+  const isLast = ({ lastEvent }: Child): boolean =>
+    number(lastEvent('state'), 'instructions') === all && number(lastEvent('state'), 'fills') === before
+  await cluster.until('the next fills', () => seen() > before || cluster.matchers.some(isLast))
   if (seen() === before) throw new Error('nothing was filled after the leader was killed: give a higher --count')
   const fills = Math.round(performance.now() - killedAt)
-  stage.say(`another matcher leads after ${led} ms, the next fills are seen after ${fills} ms`)
+  cluster.say(`another matcher leads after ${led} ms, the next fills are seen after ${fills} ms`)
   return { leader: led, fills }
 }
 
 /** Two of three voters are a majority: nobody notices. */
-async function standStill(stage: Stage): Promise<void> {
-  const leader = await leaderOf(stage)
-  const follower = stage.matchers.find((matcher) => matcher !== leader) as Child
+async function pauseFollower(cluster: DemoCluster): Promise<void> {
+  const leader = await leaderOf(cluster)
+  const follower = cluster.matchers.find((matcher) => matcher !== leader) as Child
   follower.pause()
-  stage.say(`stopped ${follower.name}, a follower, with SIGSTOP`)
-  const until = performance.now() + STANDSTILL_MS
-  await stage.until('a moment to pass', () => performance.now() >= until)
+  cluster.say(`stopped ${follower.name}, a follower, with SIGSTOP`)
+  const until = performance.now() + PAUSE_MS
+  await cluster.until('a moment to pass', () => performance.now() >= until)
   follower.resume()
-  stage.say(`${follower.name} continues`)
+  cluster.say(`${follower.name} continues`)
 }
 
-async function join(stage: Stage, taken: () => number): Promise<void> {
-  const matcher = stage.start('matcher-4', 'matcher', '--check')
+async function join(cluster: DemoCluster, taken: () => number): Promise<void> {
+  const matcher = cluster.start('matcher-4', 'matcher', '--check')
   const goal = taken()
-  const ms = await stage.until('matcher-4 to catch up', () => number(matcher.said('status'), 'instructions') >= goal)
-  stage.say(`matcher-4 has joined and caught up with ${goal} instructions after ${ms} ms`)
+  const ms = await cluster.until('matcher-4 to catch up', () => number(matcher.lastEvent('status'), 'instructions') >= goal)
+  cluster.say(`matcher-4 has joined and caught up with ${goal} instructions after ${ms} ms`)
 }
 
 /** Until nothing happens any more, or it is late: then the sums say what is missing. */
-async function settled(stage: Stage, traders: readonly Child[], observer: Child, all: number): Promise<Outcome> {
-  const outcome = (): Outcome => ({
-    traders: traders.map(({ said }) => said('totals')),
-    matchers: stage.matchers.map(({ said }) => said('state')),
-    observer: observer.said('status'),
+async function settled(cluster: DemoCluster, traders: readonly Child[], observer: Child, all: number): Promise<FinalEvents> {
+  const outcome = (): FinalEvents => ({
+    traders: traders.map(({ lastEvent }) => lastEvent('totals')),
+    matchers: cluster.matchers.map(({ lastEvent }) => lastEvent('state')),
+    observer: observer.lastEvent('status'),
   })
   const isWhole = (): boolean => {
     const { matchers, observer } = outcome()
-    const have = (state: Fields): boolean => number(state, 'instructions') === all && number(state, 'fills') === number(observer, 'fills')
+    const have = (state: ChildEvent): boolean =>
+      number(state, 'instructions') === all && number(state, 'fills') === number(observer, 'fills')
     return matchers.every((state) => have(state) && state['digest'] === matchers[0]?.['digest'])
   }
   try {
-    await stage.until('all matchers and the observer to have everything', isWhole)
+    await cluster.until('all matchers and the observer to have everything', isWhole)
   } catch (error) {
-    stage.say(error instanceof Error ? error.message : String(error))
+    cluster.say(error instanceof Error ? error.message : String(error))
   }
   return outcome()
 }

@@ -2,27 +2,27 @@ import type { Child, ChildState } from './child.ts'
 import { number } from './summary.ts'
 
 /** A part of a line that is not broken. */
-export interface Item {
+export interface StatusItem {
   readonly text: string
   /** Of the process that it is about. */
   readonly state?: ChildState
 }
 
-/** Its items are written with `BETWEEN` between them. */
-export type Line = readonly Item[]
+/** Its items are written with `ITEM_GAP` between them. */
+export type StatusLine = readonly StatusItem[]
 
-export const BETWEEN = '  '
+export const ITEM_GAP = '  '
 
 export function leaderOf(children: readonly Child[]): Child | undefined {
-  const led = children.filter(({ state, said }) => state === 'running' && said('status')['isLeader'] === true)
-  return led.toSorted((a, b) => number(b.said('status'), 'term') - number(a.said('status'), 'term'))[0]
+  const led = children.filter(({ state, lastEvent }) => state === 'running' && lastEvent('status')['isLeader'] === true)
+  return led.toSorted((a, b) => number(b.lastEvent('status'), 'term') - number(a.lastEvent('status'), 'term'))[0]
 }
 
-function factsOf(children: readonly Child[], rateOf: (fills: number) => number): Line {
+function factsOf(children: readonly Child[], rateOf: (fills: number) => number): StatusLine {
   const leader = leaderOf(children)
   const fills = number(observed(children), 'fills')
-  const most = (name: string): number => Math.max(0, ...children.map(({ said }) => number(said('status'), name)))
-  const streams = leader?.said('streams') ?? {}
+  const most = (name: string): number => Math.max(0, ...children.map(({ lastEvent }) => number(lastEvent('status'), name)))
+  const streams = leader?.lastEvent('streams') ?? {}
   return [
     `leader ${leader?.name ?? 'none'}`,
     `members ${most('members')}`,
@@ -36,7 +36,7 @@ function factsOf(children: readonly Child[], rateOf: (fills: number) => number):
  * The market in few words, the best prices of each pair, and the processes, in lines of at most so many characters; what says most comes
  * first. `rateOf` is told how many fills there are.
  */
-export function pictureOf(children: readonly Child[], rateOf: (fills: number) => number, width: number): readonly Line[] {
+export function statusLinesOf(children: readonly Child[], rateOf: (fills: number) => number, width: number): readonly StatusLine[] {
   const states = children.map(({ name, state }) => ({ text: `${name} ${state}`, state }))
   return [
     ...fitted(factsOf(children, rateOf), width),
@@ -45,7 +45,7 @@ export function pictureOf(children: readonly Child[], rateOf: (fills: number) =>
   ]
 }
 
-function pairsOf(children: readonly Child[]): readonly Line[] {
+function pairsOf(children: readonly Child[]): readonly StatusLine[] {
   const { top = {}, prices = {} } = observed(children) as {
     readonly top?: Readonly<Record<string, { readonly bid?: number; readonly ask?: number }>>
     readonly prices?: Readonly<Record<string, number>>
@@ -57,21 +57,21 @@ function pairsOf(children: readonly Child[]): readonly Line[] {
 }
 
 function observed(children: readonly Child[]): Readonly<Record<string, unknown>> {
-  return children.find(({ name }) => name === 'observer')?.said('status') ?? {}
+  return children.find(({ name }) => name === 'observer')?.lastEvent('status') ?? {}
 }
 
 /** As many items to a line as there is room for; one that is longer than a line is cut. */
-function fitted(items: Line, width: number): readonly Line[] {
-  const lines: Item[][] = []
+function fitted(items: StatusLine, width: number): readonly StatusLine[] {
+  const lines: StatusItem[][] = []
   let left = 0
   for (const item of items) {
     const text = item.text.slice(0, width)
-    if (lines.length === 0 || left < BETWEEN.length + text.length) {
+    if (lines.length === 0 || left < ITEM_GAP.length + text.length) {
       lines.push([])
-      left = width + BETWEEN.length
+      left = width + ITEM_GAP.length
     }
     lines.at(-1)?.push({ ...item, text })
-    left -= BETWEEN.length + text.length
+    left -= ITEM_GAP.length + text.length
   }
   return lines
 }

@@ -1,13 +1,13 @@
-import type { Fields } from './child.ts'
+import type { ChildEvent } from './child.ts'
 
 /** What the processes said at the end. */
-export interface Outcome {
+export interface FinalEvents {
   /** `totals` of each trader. */
-  readonly traders: readonly Fields[]
+  readonly traders: readonly ChildEvent[]
   /** `state` of each matcher that lives. */
-  readonly matchers: readonly Fields[]
+  readonly matchers: readonly ChildEvent[]
   /** The observer's last `status`. */
-  readonly observer: Fields
+  readonly observer: ChildEvent
 }
 
 /** What is added up, and what it comes to. */
@@ -31,7 +31,7 @@ export interface Sums {
   readonly repeated: number
 }
 
-export function sumsOf({ traders, matchers, observer }: Outcome): Sums {
+export function sumsOf({ traders, matchers, observer }: FinalEvents): Sums {
   const add = (name: string): number => traders.reduce((sum, fields) => sum + number(fields, name), 0)
   const [state = {}] = matchers
   return {
@@ -53,7 +53,7 @@ export function sumsOf({ traders, matchers, observer }: Outcome): Sums {
 }
 
 /** Sums that do not hold, in words. */
-export function brokenSums(outcome: Outcome): string[] {
+export function failedChecks(outcome: FinalEvents): string[] {
   const { sent, accepted, orders, open, filled, cancelled, rejected, fills, fillsSeen, lotsSeen, notionalSeen, replicas, states } =
     sumsOf(outcome)
   const told = (name: string): number => outcome.traders.reduce((sum, fields) => sum + number(fields, name), 0)
@@ -87,7 +87,7 @@ export function brokenSums(outcome: Outcome): string[] {
   return rules.filter(([holds]) => !holds).map(([, words]) => words)
 }
 
-export function number(fields: Fields, name: string): number {
+export function number(fields: ChildEvent, name: string): number {
   const value = fields[name]
   return typeof value === 'number' ? value : 0
 }

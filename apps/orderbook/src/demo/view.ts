@@ -1,9 +1,9 @@
 import { styleText } from 'node:util'
 import type { Child, ChildState } from './child.ts'
-import { BETWEEN, type Item, type Line, pictureOf } from './status-lines.ts'
+import { ITEM_GAP, type StatusItem, type StatusLine, statusLinesOf } from './status-lines.ts'
 
 /** What the demo shows: a picture that is drawn anew on a terminal, and printed now and then anywhere else. */
-export interface View {
+export interface DemoView {
   /** One thing that happened; it stays visible. */
   say(line: string): void
   /** What a process has to complain about: it goes to stderr. */
@@ -22,12 +22,12 @@ const COLOURS = { running: 'green', stopped: 'yellow', killed: 'red', done: 'gra
   string
 >
 
-export function createView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): View {
+export function createView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView {
   return out.isTTY ? liveView(out, err) : plainView(out, err)
 }
 
 /** Shows nothing but complaints. */
-export function silentView(err: NodeJS.WritableStream): View {
+export function silentView(err: NodeJS.WritableStream): DemoView {
   return { say: () => {}, warn: (line) => void err.write(`${line}\n`), show: () => {}, end: () => {} }
 }
 
@@ -46,11 +46,11 @@ function stamp(): string {
   return `${(performance.now() / 1000).toFixed(1).padStart(5)} s`
 }
 
-function textOf(line: Line, style: (item: Item) => string = ({ text }) => text): string {
-  return line.map(style).join(BETWEEN)
+function textOf(line: StatusLine, style: (item: StatusItem) => string = ({ text }) => text): string {
+  return line.map(style).join(ITEM_GAP)
 }
 
-function plainView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): View {
+function plainView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView {
   const rateOf = createRate()
   let shownAt = performance.now()
   return {
@@ -59,20 +59,20 @@ function plainView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): View {
     show: (children) => {
       if (performance.now() - shownAt < PLAIN_EVERY_MS) return
       shownAt = performance.now()
-      const lines = pictureOf(children, rateOf, Number.POSITIVE_INFINITY)
+      const lines = statusLinesOf(children, rateOf, Number.POSITIVE_INFINITY)
       out.write(lines.map((line) => `         ${textOf(line)}\n`).join(''))
     },
   }
 }
 
-function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): View {
+function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView {
   const rateOf = createRate()
   let children: readonly Child[] = []
   let drawn: readonly number[] = []
   let timer: NodeJS.Timeout | undefined
   let hasEnded = false
   const size = (): typeof USUAL => ({ columns: out.columns || USUAL.columns, rows: out.rows || USUAL.rows })
-  const styled = ({ text, state }: Item): string => (state === undefined ? text : styleText(COLOURS[state], text, { stream: out }))
+  const styled = ({ text, state }: StatusItem): string => (state === undefined ? text : styleText(COLOURS[state], text, { stream: out }))
   /** Back to where the picture begins, which takes more rows when the terminal has become narrower than its lines. */
   const erase = (): string => {
     const { columns } = size()
@@ -85,7 +85,7 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): View {
     clearTimeout(timer)
     timer = undefined
     const { columns, rows } = size()
-    const lines = children.length === 0 ? [] : pictureOf(children, rateOf, Math.max(1, columns - 1)).slice(0, rows - 1)
+    const lines = children.length === 0 ? [] : statusLinesOf(children, rateOf, Math.max(1, columns - 1)).slice(0, rows - 1)
     out.write(`${erase()}${above}${lines.map((line) => `${textOf(line, styled)}\n`).join('')}`)
     drawn = lines.map((line) => textOf(line).length)
   }

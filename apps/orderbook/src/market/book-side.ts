@@ -2,33 +2,33 @@ import sorted from 'sorted-btree'
 import type { Side } from './types.ts'
 
 /** What decides who is served first: the price, then who came first. */
-export interface Place {
+export interface PriceTime {
   readonly price: number
   /** No two orders of a book have the same. */
   readonly arrival: number
 }
 
 /** All that waits at one price. */
-export interface Level {
+export interface PriceLevel {
   readonly price: number
   readonly lots: bigint
   readonly orders: number
 }
 
 /** Orders with their lots as they were, best first, whatever becomes of the book. */
-export interface Waiting<O extends Place> {
+export interface BookSideView<O extends PriceTime> {
   readonly size: number
   /** From a place on, or from the best. */
-  entries(from?: Place): IterableIterator<[order: O, lots: number]>
+  entries(from?: PriceTime): IterableIterator<[order: O, lots: number]>
 }
 
 /** One side of a pair's book: orders that wait, with the lots that are left of each, best first. Everything takes O(log n). */
-export class BookSide<O extends Place> {
-  readonly #orders: Tree<Place, number>
+export class BookSide<O extends PriceTime> {
+  readonly #orders: SortedMap<PriceTime, number>
   readonly #levels = new Map<number, { lots: bigint; orders: number }>()
 
   constructor(side: Side) {
-    this.#orders = createTree<Place, number>(side === 'buy' ? highestFirst : lowestFirst)
+    this.#orders = createSortedMap<PriceTime, number>(side === 'buy' ? highestFirst : lowestFirst)
   }
 
   /** Who is served next. */
@@ -65,14 +65,14 @@ export class BookSide<O extends Place> {
   }
 
   /** O(1). */
-  view(): Waiting<O> {
+  view(): BookSideView<O> {
     const orders = this.#orders.clone()
     return { size: orders.size, entries: (from) => orders.entries(from) as IterableIterator<[O, number]> }
   }
 
   /** The best prices. O(count · log n), however many orders wait there. */
-  levels(count: number): Level[] {
-    const levels: Level[] = []
+  levels(count: number): PriceLevel[] {
+    const levels: PriceLevel[] = []
     let place = this.#orders.minKey()
     while (place !== undefined && levels.length < count) {
       const { price } = place
@@ -84,21 +84,21 @@ export class BookSide<O extends Place> {
   }
 }
 
-function lowestFirst(a: Place, b: Place): number {
+function lowestFirst(a: PriceTime, b: PriceTime): number {
   return a.price - b.price || a.arrival - b.arrival
 }
 
-function highestFirst(a: Place, b: Place): number {
+function highestFirst(a: PriceTime, b: PriceTime): number {
   return b.price - a.price || a.arrival - b.arrival
 }
 
 /** A clone costs nothing: what is changed later is copied then. */
-export type Tree<K, V> = sorted.default<K, V>
+export type SortedMap<K, V> = sorted.default<K, V>
 
 /** It is published as CommonJS: Node hands out all exports as the default one, some bundlers and test runners the default of them. */
 const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
 const NODE_SIZE = 64
 
-export function createTree<K, V>(compare: (a: K, b: K) => number): Tree<K, V> {
+export function createSortedMap<K, V>(compare: (a: K, b: K) => number): SortedMap<K, V> {
   return new BTree<K, V>(undefined, compare, NODE_SIZE)
 }

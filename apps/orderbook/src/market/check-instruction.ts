@@ -1,5 +1,5 @@
 import { MosaikError } from '@mosaik/core'
-import type { Instruction } from './types.ts'
+import type { TraderInstruction } from './types.ts'
 
 const NAME = /^[\w.:@/-]{1,64}$/
 
@@ -7,17 +7,17 @@ const NAME = /^[\w.:@/-]{1,64}$/
  * The value itself, once it is certain that it is an instruction. Throws `ERR_INVALID_ORDER`, which names the first field that is wrong,
  * what it is and what it may be. Fields that an instruction has none of are not looked at.
  */
-export function checkInstruction(value: unknown): Instruction {
+export function checkInstruction(value: unknown): TraderInstruction {
   if (typeof value !== 'object' || value === null) throw mistake('an instruction', value, 'an object')
-  const instruction = value as Instruction
-  checkName('trader', instruction.trader)
+  const instruction = value as TraderInstruction
+  checkMarketName('trader', instruction.trader)
   count('sequence', instruction.sequence)
   const { type } = instruction
   if (type === 'cancel') {
     count('order', instruction.order)
     if (instruction.order >= instruction.sequence) throw mistake('order', instruction.order, 'the sequence of an earlier order')
   } else if (type === 'order') {
-    checkName('pair', instruction.pair)
+    checkMarketName('pair', instruction.pair)
     if (instruction.side !== 'buy' && instruction.side !== 'sell') throw mistake('side', instruction.side, `'buy' or 'sell'`)
     count('price', instruction.price)
     count('quantity', instruction.quantity)
@@ -28,7 +28,7 @@ export function checkInstruction(value: unknown): Instruction {
 }
 
 /** Throws `ERR_INVALID_ORDER` for what cannot name a trader or a pair. */
-export function checkName(field: string, value: unknown): asserts value is string {
+export function checkMarketName(field: string, value: unknown): asserts value is string {
   if (typeof value !== 'string' || !NAME.test(value)) throw mistake(field, value, '1 to 64 ASCII letters, digits and . _ : @ / -')
 }
 

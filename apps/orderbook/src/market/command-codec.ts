@@ -1,7 +1,7 @@
 import { cbor, MosaikError } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 import { checkInstruction } from './check-instruction.ts'
-import type { Command, Instruction } from './types.ts'
+import type { MarketCommand, TraderInstruction } from './types.ts'
 
 const plain = cbor<unknown>()
 
@@ -10,7 +10,7 @@ const plain = cbor<unknown>()
  * `ERR_INVALID_DATUM` for what is no command, before anything is sent. What arrives and is none is decoded as such, and never throws:
  * every member turns it down alike.
  */
-export function commandCodec(mostInstructions: number): Codec<Command> {
+export function commandCodec(mostInstructions: number): Codec<MarketCommand> {
   const checkCount = (count: number): void => {
     if (count > mostInstructions) throw invalid(`${count} instructions in one command; ${mostInstructions} are allowed`)
   }
@@ -33,14 +33,14 @@ export function commandCodec(mostInstructions: number): Codec<Command> {
   }
 }
 
-function packed(instruction: Instruction): readonly unknown[] {
+function packed(instruction: TraderInstruction): readonly unknown[] {
   const { trader, sequence } = instruction
   if (instruction.type === 'cancel') return [trader, sequence, instruction.order]
   const { pair, side, price, quantity } = instruction
   return [trader, sequence, pair, side === 'sell', price, quantity]
 }
 
-function unpacked(item: unknown): Instruction {
+function unpacked(item: unknown): TraderInstruction {
   if (!Array.isArray(item)) throw invalid('an instruction is a list')
   if (item.length === 3) {
     const [trader, sequence, order] = item

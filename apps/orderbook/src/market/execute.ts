@@ -1,11 +1,11 @@
 import { addAccount, addPair, addResting, addTrader, takeFromResting } from './market.ts'
 import type { Account, Market, Resting, Trader } from './market.ts'
-import type { Cancel, Exception, Executed, Instruction, Order, OrderId, Outcome, Rejection } from './types.ts'
+import type { Cancel, Exception, Executed, InstructionOutcome, Order, OrderId, Rejection, TraderInstruction } from './types.ts'
 
-const TAKEN: Outcome = { outcome: 'taken' }
+const TAKEN: InstructionOutcome = { outcome: 'taken' }
 
 /** Carries out instructions in their order. Never throws for what `checkInstruction` has let through. */
-export function execute(market: Market, instructions: readonly Instruction[]): Executed {
+export function execute(market: Market, instructions: readonly TraderInstruction[]): Executed {
   const first = market.fills.count + 1
   const exceptions: Exception[] = []
   for (const [at, instruction] of instructions.entries()) {
@@ -17,7 +17,7 @@ export function execute(market: Market, instructions: readonly Instruction[]): E
 }
 
 /** Each sequence of a trader is taken once, in order, whether or not the book can do what it says. */
-function take(market: Market, instruction: Instruction): Outcome {
+function take(market: Market, instruction: TraderInstruction): InstructionOutcome {
   const { sequence } = instruction
   const known = market.traderByName.get(instruction.trader)
   const expected = known?.next ?? 1

@@ -1,4 +1,4 @@
-import type { Account, Market, Pair } from './market.ts'
+import type { Account, Market, TradingPair } from './market.ts'
 import { marketTotals, positionOf, totalsOf } from './totals.ts'
 
 type Equal = (what: string, one: number | bigint, other: number | bigint) => void
@@ -36,7 +36,7 @@ export function brokenSums(market: Market): string[] {
   return broken
 }
 
-function checkPair(pair: Pair, accounts: readonly Account[], equal: Equal, broken: string[]): void {
+function checkPair(pair: TradingPair, accounts: readonly Account[], equal: Equal, broken: string[]): void {
   const open = openInBook(pair)
   let [base, quote] = [0n, 0n]
   for (const account of accounts) {
@@ -65,7 +65,7 @@ function checkPair(pair: Pair, accounts: readonly Account[], equal: Equal, broke
   if (bid >= ask) broken.push(`${pair.name}: somebody waits at ${bid} for what is offered at ${ask}`)
 }
 
-function openInBook({ buy, sell }: Pair): ReadonlyMap<Account, Open> {
+function openInBook({ buy, sell }: TradingPair): ReadonlyMap<Account, Open> {
   const open = new Map<Account, Open>()
   for (const side of [buy, sell]) {
     for (const [{ account }, left] of side.view().entries()) {

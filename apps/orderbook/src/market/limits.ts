@@ -1,5 +1,5 @@
 /** What a book holds at most. Whoever comes beyond it is turned down, see `Rejection`. */
-export interface Limits {
+export interface MarketLimits {
   /** Names that have ever sent an instruction; they are remembered for ever. */
   readonly traders: number
   /** Pairs that an order has ever been taken for. */
@@ -15,7 +15,7 @@ export interface Limits {
   readonly instructions: number
 }
 
-export const LIMITS: Limits = {
+export const LIMITS: MarketLimits = {
   traders: 65_536,
   pairs: 1_024,
   accounts: 131_072,

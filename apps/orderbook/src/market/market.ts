@@ -1,5 +1,5 @@
-import { BookSide, type Place } from './book-side.ts'
-import type { Limits } from './limits.ts'
+import { BookSide, type PriceTime } from './book-side.ts'
+import type { MarketLimits } from './limits.ts'
 import type { Fill, OrderId, Side } from './types.ts'
 
 export interface Trader {
@@ -9,11 +9,11 @@ export interface Trader {
   /** The sequence that is expected. */
   next: number
   rejected: number
-  readonly accounts: Map<Pair, Account>
+  readonly accounts: Map<TradingPair, Account>
   readonly open: OpenOrders
 }
 
-export interface Pair {
+export interface TradingPair {
   /** In the order of their first orders, from 0. */
   readonly number: number
   readonly name: string
@@ -22,7 +22,7 @@ export interface Pair {
 }
 
 /** What a trader has done in a pair. Counts are safe integers, sums of lots and ticks bigints. Nothing ever decreases. */
-export interface Tally {
+export interface AccountTotals {
   orders: number
   /** Orders without a lot left. */
   filled: number
@@ -41,12 +41,12 @@ export interface Tally {
 
 export interface Account {
   readonly trader: Trader
-  readonly pair: Pair
-  readonly tally: Tally
+  readonly pair: TradingPair
+  readonly tally: AccountTotals
 }
 
 /** An order in the book. How many lots are left of it, its side knows. */
-export interface Resting extends Place {
+export interface Resting extends PriceTime {
   readonly account: Account
   readonly id: OrderId
   readonly side: Side
@@ -54,11 +54,11 @@ export interface Resting extends Place {
 
 /** All that a machine knows. */
 export interface Market {
-  readonly limits: Limits
+  readonly limits: MarketLimits
   readonly traders: Trader[]
   readonly traderByName: Map<string, Trader>
-  readonly pairs: Pair[]
-  readonly pairByName: Map<string, Pair>
+  readonly pairs: TradingPair[]
+  readonly pairByName: Map<string, TradingPair>
   /** In the order of their first orders. */
   readonly accounts: Account[]
   readonly fills: FillRing
@@ -69,7 +69,7 @@ export interface Market {
   gaps: number
 }
 
-export function createMarket(limits: Limits): Market {
+export function createMarket(limits: MarketLimits): Market {
   return {
     limits,
     traders: [],
@@ -92,14 +92,14 @@ export function addTrader({ traders, traderByName }: Market, name: string): Trad
   return trader
 }
 
-export function addPair({ pairs, pairByName }: Market, name: string): Pair {
-  const pair: Pair = { number: pairs.length, name, buy: new BookSide('buy'), sell: new BookSide('sell') }
+export function addPair({ pairs, pairByName }: Market, name: string): TradingPair {
+  const pair: TradingPair = { number: pairs.length, name, buy: new BookSide('buy'), sell: new BookSide('sell') }
   pairs.push(pair)
   pairByName.set(name, pair)
   return pair
 }
 
-export function addAccount({ accounts }: Market, trader: Trader, pair: Pair, tally: Tally = emptyTally()): Account {
+export function addAccount({ accounts }: Market, trader: Trader, pair: TradingPair, tally: AccountTotals = emptyTally()): Account {
   const account: Account = { trader, pair, tally }
   accounts.push(account)
   trader.accounts.set(pair, account)
@@ -123,7 +123,7 @@ export function takeFromResting(market: Market, order: Resting, lots: number, le
   market.openOrders--
 }
 
-function emptyTally(): Tally {
+function emptyTally(): AccountTotals {
   return {
     orders: 0,
     filled: 0,

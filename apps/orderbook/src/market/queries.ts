@@ -1,13 +1,13 @@
-import type { Level } from './book-side.ts'
+import type { PriceLevel } from './book-side.ts'
 import type { Market } from './market.ts'
-import { marketTotals, type MarketTotals, type Position, positionOf, type Totals, traderTotals } from './totals.ts'
+import { marketTotals, type MarketTotals, type Position, positionOf, traderTotals, type TradingTotals } from './totals.ts'
 import type { Fill, Side } from './types.ts'
 
 /** Items that one answer has at most. */
-export const MOST_ITEMS = 4_096
+export const MAX_RESULT_ITEMS = 4_096
 
-/** `limit`, `levels`: default and at most `MOST_ITEMS`. A pair or a trader that nobody has seen is one that has nothing. */
-export type Query =
+/** `limit`, `levels`: default and at most `MAX_RESULT_ITEMS`. A pair or a trader that nobody has seen is one that has nothing. */
+export type MarketQuery =
   | { readonly type: 'top'; readonly pair: string; readonly levels?: number }
   /** Of a trader, from a sequence on (default 1), by sequence. */
   | { readonly type: 'open'; readonly trader: string; readonly from?: number; readonly limit?: number }
@@ -23,11 +23,11 @@ export type Query =
 
 /** The best prices of a pair with what waits there, best first. */
 export interface Top {
-  readonly bids: readonly Level[]
-  readonly asks: readonly Level[]
+  readonly bids: readonly PriceLevel[]
+  readonly asks: readonly PriceLevel[]
 }
 
-export interface Standing {
+export interface TraderProgress {
   /** The sequence that is expected next. Everything below it was taken, once. */
   readonly expected: number
   /** How many of those were turned down. */
@@ -43,7 +43,7 @@ export interface OpenOrder {
   readonly left: number
 }
 
-export interface Fills {
+export interface FillPage {
   readonly fills: readonly Fill[]
   /** The oldest that is kept: what was asked for before it is gone. */
   readonly first: number
@@ -52,20 +52,20 @@ export interface Fills {
 }
 
 /** What each query answers. */
-export interface Answers {
+export interface QueryResults {
   readonly top: Top
   readonly open: readonly OpenOrder[]
   readonly positions: readonly Position[]
   readonly totals: MarketTotals
   /** Null when nobody has seen it. */
-  readonly trader: Totals | null
-  readonly standing: Standing
-  readonly fills: Fills
+  readonly trader: TradingTotals | null
+  readonly standing: TraderProgress
+  readonly fills: FillPage
 }
 
-export type Answer = Answers[keyof Answers]
+export type QueryResult = QueryResults[keyof QueryResults]
 
-export function answer(market: Market, query: Query): Answer {
+export function runQuery(market: Market, query: MarketQuery): QueryResult {
   switch (query.type) {
     case 'top':
       return topOf(market, query.pair, query.levels)
@@ -84,25 +84,25 @@ export function answer(market: Market, query: Query): Answer {
   }
 }
 
-export function fillsFrom({ fills }: Market, from: number, limit: number = MOST_ITEMS): Fills {
-  return { fills: fills.from(from, Math.min(limit, MOST_ITEMS)), first: fills.first, next: fills.count + 1 }
+export function fillsFrom({ fills }: Market, from: number, limit: number = MAX_RESULT_ITEMS): FillPage {
+  return { fills: fills.from(from, Math.min(limit, MAX_RESULT_ITEMS)), first: fills.first, next: fills.count + 1 }
 }
 
-function topOf({ pairByName }: Market, name: string, levels: number = MOST_ITEMS): Top {
+function topOf({ pairByName }: Market, name: string, levels: number = MAX_RESULT_ITEMS): Top {
   const pair = pairByName.get(name)
-  const most = Math.min(levels, MOST_ITEMS)
+  const most = Math.min(levels, MAX_RESULT_ITEMS)
   return { bids: pair?.buy.levels(most) ?? [], asks: pair?.sell.levels(most) ?? [] }
 }
 
-function openOrdersOf({ traderByName }: Market, name: string, from: number = 1, limit: number = MOST_ITEMS): OpenOrder[] {
-  const open = traderByName.get(name)?.open.from(from, Math.min(limit, MOST_ITEMS)) ?? []
+function openOrdersOf({ traderByName }: Market, name: string, from: number = 1, limit: number = MAX_RESULT_ITEMS): OpenOrder[] {
+  const open = traderByName.get(name)?.open.from(from, Math.min(limit, MAX_RESULT_ITEMS)) ?? []
   return open.map((order) => {
     const { account: { pair }, id: { sequence }, side, price } = order // prettier-ignore
     return { sequence, pair: pair.name, side, price, left: pair[side].lotsOf(order) }
   })
 }
 
-function standingOf({ traderByName }: Market, name: string): Standing {
+function standingOf({ traderByName }: Market, name: string): TraderProgress {
   const { next, rejected } = traderByName.get(name) ?? { next: 1, rejected: 0 }
   return { expected: next, rejected }
 }
@@ -111,7 +111,7 @@ function positionsOf({ traderByName }: Market, name: string): Position[] {
   return Array.from(traderByName.get(name)?.accounts.values() ?? [], positionOf)
 }
 
-function totalsOfTrader({ traderByName }: Market, name: string): Totals | null {
+function totalsOfTrader({ traderByName }: Market, name: string): TradingTotals | null {
   const trader = traderByName.get(name)
   return trader === undefined ? null : traderTotals(trader)
 }

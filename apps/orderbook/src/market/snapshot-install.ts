@@ -1,7 +1,17 @@
 import { decodeCanonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotReceiver } from '@mosaik/raft'
-import type { Limits } from './limits.ts'
-import { type Account, addAccount, addPair, addResting, addTrader, createMarket, type Market, type Pair, type Trader } from './market.ts'
+import type { MarketLimits } from './limits.ts'
+import {
+  type Account,
+  addAccount,
+  addPair,
+  addResting,
+  addTrader,
+  createMarket,
+  type Market,
+  type Trader,
+  type TradingPair,
+} from './market.ts'
 import { KIND, numberOfKey, type OrderPlace, placeOfKey } from './snapshot-key.ts'
 import type { Side } from './types.ts'
 
@@ -17,7 +27,7 @@ type FillRow = [
 ] // prettier-ignore
 
 /** Builds another market aside. `replace` gets it when it is whole. */
-export function receiverOf(limits: Limits, replace: (market: Market) => void): SnapshotReceiver {
+export function receiverOf(limits: MarketLimits, replace: (market: Market) => void): SnapshotReceiver {
   const market = createMarket(limits)
   return {
     add: (items) => {
@@ -84,6 +94,6 @@ function traderAt({ traders }: Market, number: number): Trader {
   return traders[number] as Trader
 }
 
-function pairAt({ pairs }: Market, number: number): Pair {
-  return pairs[number] as Pair
+function pairAt({ pairs }: Market, number: number): TradingPair {
+  return pairs[number] as TradingPair
 }

@@ -1,4 +1,4 @@
-import type { Place } from './book-side.ts'
+import type { PriceTime } from './book-side.ts'
 import type { Side } from './types.ts'
 
 /** The first byte of a key: what the item is. In this order each item finds what it speaks of. */
@@ -9,7 +9,7 @@ const LONGEST = 20
 const ORDER = { pair: 1, side: 3, price: 4, arrival: 12 } as const
 
 /** Where an order stands. */
-export interface OrderPlace extends Place {
+export interface OrderPlace extends PriceTime {
   readonly pair: number
   readonly side: Side
 }
@@ -52,7 +52,7 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
 }
 
 /** As long as any key: what is missing is zero, and what is too much is left out, so it is not above the one given. */
-export function padded(key: Uint8Array): Uint8Array {
+export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)
   full.set(key.subarray(0, LONGEST))
   return full

@@ -1,8 +1,8 @@
 import { canonical } from '@mosaik/core'
 import type { SnapshotItem, SnapshotSource } from '@mosaik/raft'
-import type { Waiting } from './book-side.ts'
-import type { Market, Pair, Resting, Tally, Trader } from './market.ts'
-import { KIND, MARKET_KEY, numberedKey, numberOfKey, orderKey, padded, placeOfKey } from './snapshot-key.ts'
+import type { BookSideView } from './book-side.ts'
+import type { AccountTotals, Market, Resting, Trader, TradingPair } from './market.ts'
+import { KIND, MARKET_KEY, numberedKey, numberOfKey, orderKey, padKey, placeOfKey } from './snapshot-key.ts'
 import type { OrderPlace } from './snapshot-key.ts'
 import type { Fill, Side } from './types.ts'
 
@@ -10,8 +10,8 @@ import type { Fill, Side } from './types.ts'
 interface View {
   readonly head: Uint8Array
   readonly traders: readonly (readonly [name: string, next: number, rejected: number])[]
-  readonly accounts: readonly (readonly [trader: number, pair: number, tally: Tally])[]
-  readonly books: readonly Readonly<Record<Side, Waiting<Resting>>>[]
+  readonly accounts: readonly (readonly [trader: number, pair: number, tally: AccountTotals])[]
+  readonly books: readonly Readonly<Record<Side, BookSideView<Resting>>>[]
   readonly fills: readonly Fill[]
   /** Numbers of traders and pairs never change. */
   readonly numberOf: (name: string, of: 'trader' | 'pair') => number
@@ -37,13 +37,13 @@ function viewOf(market: Market): View {
     accounts: accounts.map(({ trader, pair, tally }) => [trader.number, pair.number, { ...tally }]),
     books: pairs.map(({ buy, sell }) => ({ buy: buy.view(), sell: sell.view() })),
     fills: fills.from(fills.first, Number.POSITIVE_INFINITY),
-    numberOf: (name, of) => ((of === 'trader' ? traderByName : pairByName).get(name) as Trader | Pair).number,
+    numberOf: (name, of) => ((of === 'trader' ? traderByName : pairByName).get(name) as Trader | TradingPair).number,
   }
 }
 
 function* itemsFrom(view: View, from: Uint8Array): Generator<SnapshotItem, void, undefined> {
   const [first = 0] = from
-  const start = padded(from)
+  const start = padKey(from)
   const sections: Record<number, (start?: Uint8Array) => Items> = {
     [KIND.market]: () => [[MARKET_KEY, view.head]],
     [KIND.trader]: (at) => numbered(KIND.trader, view.traders, 0, at, canonical),

@@ -1,7 +1,7 @@
 import type { Account, Market, Trader } from './market.ts'
 
 /** What was done, of one trader or of all. Lots and values are bigints: they outgrow 2⁵³. */
-export interface Totals {
+export interface TradingTotals {
   /** Instructions that were taken: orders, cancels, and those that were rejected. */
   readonly instructions: number
   readonly orders: number
@@ -22,7 +22,7 @@ export interface Totals {
 }
 
 /** Of the whole book, for ever. */
-export interface MarketTotals extends Totals {
+export interface MarketTotals extends TradingTotals {
   /** Instructions that came again, or too early, and were ignored. */
   readonly duplicates: number
   readonly gaps: number
@@ -46,7 +46,7 @@ export function marketTotals({ traders, accounts, pairs, fills, openOrders, dupl
   return { ...sums, ...both, duplicates, gaps, traders: traders.length, pairs: pairs.length }
 }
 
-export function traderTotals(trader: Trader): Totals {
+export function traderTotals(trader: Trader): TradingTotals {
   return totalsOf([trader], trader.accounts.values())
 }
 
@@ -55,7 +55,7 @@ export function positionOf({ pair, tally }: Account): Position {
 }
 
 /** `fills` and `notional` count both sides of each fill. */
-export function totalsOf(traders: Iterable<Trader>, accounts: Iterable<Account>): Totals {
+export function totalsOf(traders: Iterable<Trader>, accounts: Iterable<Account>): TradingTotals {
   let [instructions, rejected, orders, filled, cancelled, fills] = [0, 0, 0, 0, 0, 0]
   let [ordered, bought, sold, lotsCancelled, notional] = [0n, 0n, 0n, 0n, 0n]
   for (const trader of traders) {

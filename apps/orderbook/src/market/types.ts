@@ -28,7 +28,7 @@ export interface Cancel extends OrderId {
   readonly order: number
 }
 
-export type Instruction = Order | Cancel
+export type TraderInstruction = Order | Cancel
 
 /** Lots that have changed hands, at the price of the order that was waiting. */
 export interface Fill {
@@ -49,7 +49,7 @@ export interface Refused {
 }
 
 /** Instructions of any traders, carried out in their order. At most `LIMITS.instructions`. */
-export type Command = readonly Instruction[] | Refused
+export type MarketCommand = readonly TraderInstruction[] | Refused
 
 /**
  * Why an instruction was turned down. It has its sequence nevertheless, and is counted; but a trader for whom there is no room
@@ -63,14 +63,14 @@ export type Rejection = 'no-such-order' | 'trader-limit' | 'pair-limit' | 'accou
  * What became of one instruction. `duplicate`: one with this sequence was taken before, and this one is ignored. `gap`: one before it
  * is missing, and it is ignored, too: the trader sends again from `expected` on.
  */
-export type Outcome =
+export type InstructionOutcome =
   | { readonly outcome: 'taken' }
   | { readonly outcome: 'duplicate' }
   | { readonly outcome: 'gap'; readonly expected: number }
   | { readonly outcome: 'rejected'; readonly why: Rejection }
 
 /** An instruction that was not taken, by its place in the command, from 0. */
-export type Exception = Exclude<Outcome, { outcome: 'taken' }> & { readonly at: number }
+export type Exception = Exclude<InstructionOutcome, { outcome: 'taken' }> & { readonly at: number }
 
 export interface Executed {
   /** Instructions that were taken: all but the exceptions. */
@@ -81,4 +81,4 @@ export interface Executed {
   readonly fills: readonly [first: number, last: number] | null
 }
 
-export type Reply = Executed | Refused
+export type MarketReply = Executed | Refused

@@ -1,5 +1,5 @@
 import { check, type Prng, seededPrng } from '@mosaik/core'
-import type { Instruction } from '../market/types.ts'
+import type { TraderInstruction } from '../market/types.ts'
 
 export interface FlowOptions {
   /** Decides everything. */
@@ -13,7 +13,7 @@ export interface FlowOptions {
 export interface FlowStep {
   /** Logical ms, never decreasing. */
   readonly at: number
-  readonly instruction: Instruction
+  readonly instruction: TraderInstruction
 }
 
 const CANCELS = 0.16

@@ -1,7 +1,7 @@
 import { type FileRecord, readRecords } from '@mosaik/cli/files'
 import { MosaikError } from '@mosaik/core'
-import type { Instruction } from '../market/types.ts'
-import { instructionOf, invalid, TABLE, valuesOf } from './columns.ts'
+import type { TraderInstruction } from '../market/types.ts'
+import { columnValuesOf, instructionOf, invalidOrder, TABLE } from './columns.ts'
 
 const MAX_QUOTED = 100
 
@@ -30,7 +30,7 @@ export class BadLineError extends MosaikError {
 /** An instruction with the line that it comes from. */
 export interface ReadOrder {
   readonly line: number
-  readonly instruction: Instruction
+  readonly instruction: TraderInstruction
 }
 
 /**
@@ -48,10 +48,10 @@ export async function* readOrders(file: string, options: ReadOptions = {}): Asyn
   }
 }
 
-function numbered(file: string, { line, text, value }: FileRecord, numbering: Numbering): Instruction | BadLineError {
+function numbered(file: string, { line, text, value }: FileRecord, numbering: Numbering): TraderInstruction | BadLineError {
   try {
     if (value instanceof Error) throw value
-    return numbering.take(instructionOf(valuesOf(value)))
+    return numbering.take(instructionOf(columnValuesOf(value)))
   } catch (cause) {
     return new BadLineError(file, line, cause, text)
   }
@@ -72,24 +72,24 @@ export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()
 
   /** Throws `ERR_INVALID_ORDER` for a sequence that is not above the last one, and for a cancel of what was not in the file. */
-  take(instruction: Instruction): Instruction {
+  take(instruction: TraderInstruction): TraderInstruction {
     const trader = this.#traders.get(instruction.trader) ?? { taken: 0, runs: [] }
     const last = trader.runs.at(-1)
     const next = last === undefined ? 1 : last.from + last.length
     if (instruction.sequence < next)
-      throw invalid(`sequence is ${instruction.sequence}; this trader has had ${next - 1}, and it must be above`)
+      throw invalidOrder(`sequence is ${instruction.sequence}; this trader has had ${next - 1}, and it must be above`)
     const order = instruction.type === 'cancel' ? renumbered(trader.runs, instruction.order) : undefined
     const sequence = ++trader.taken
     if (last !== undefined && instruction.sequence === next) last.length++
     else trader.runs.push({ from: instruction.sequence, to: sequence, length: 1 })
     this.#traders.set(instruction.trader, trader)
-    return order === undefined ? { ...instruction, sequence } : ({ ...instruction, sequence, order } as Instruction)
+    return order === undefined ? { ...instruction, sequence } : ({ ...instruction, sequence, order } as TraderInstruction)
   }
 }
 
 function renumbered(runs: readonly Run[], sequence: number): number {
   const run = runs.findLast(({ from }) => from <= sequence)
   if (run === undefined || sequence >= run.from + run.length)
-    throw invalid(`order is ${sequence}; no earlier line of this trader has this sequence`)
+    throw invalidOrder(`order is ${sequence}; no earlier line of this trader has this sequence`)
   return run.to + sequence - run.from
 }

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto'
 import { sleep } from '@mosaik/core'
 import type { LogStore, Network } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
-import { Agains, CONSENSUS, type Emit, Fills, marketKey, Orders, Reports } from './protocol.ts'
+import { CONSENSUS, type Emit, Fills, marketKey, Orders, ReplayRequests, Reports } from './protocol.ts'
 import { publishFills } from './publish-fills.ts'
 import { type Matchers, takeOrders } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
-import { openViews, project, type Views } from './views.ts'
+import { openViews, updateViews, type Views } from './views.ts'
 
 export interface MatcherOptions {
   readonly network: Network
@@ -41,12 +41,12 @@ export async function runMatcher(options: MatcherOptions): Promise<void> {
   const matcher = { ...options, book, group, views }
   await untilOneEnds(
     signal,
-    (over) => leadAgainAndAgain(matcher, over),
-    (over) => tellStatus(matcher, over),
+    (over) => leadWheneverElected(matcher, over),
+    (over) => emitStatus(matcher, over),
   )
 }
 
-async function leadAgainAndAgain(matcher: Matcher, signal: AbortSignal): Promise<void> {
+async function leadWheneverElected(matcher: Matcher, signal: AbortSignal): Promise<void> {
   const { group, emit } = matcher
   for (;;) {
     await group.when.isLeader({ signal })
@@ -62,15 +62,15 @@ async function lead({ network, book, group, views, emit }: Matcher, signal: Abor
   const { streams } = network
   const { clock } = network.discovery.endpoint
   await using orders = streams.consume(Orders)
-  await using agains = streams.consume(Agains)
+  await using replayRequests = streams.consume(ReplayRequests)
   await using reports = streams.produce(Reports, { lagging: 'drop' })
   await using fills = streams.produce(Fills)
   await untilOneEnds(
     signal,
     (over) => group.when.isFollower({ signal: over }),
     (over) => takeOrders({ group, book, orders, reports, emit }, over),
-    (over) => publishFills({ clock, group, book, fills, agains }, over),
-    (over) => project({ clock, book, views, emit }, over),
+    (over) => publishFills({ clock, group, book, fills, replayRequests }, over),
+    (over) => updateViews({ clock, book, views, emit }, over),
     async (over) => {
       for (;;) {
         const [traders, observers] = [orders.producers.filter(({ state }) => state === 'connected').length, fills.consumers.length]
@@ -81,7 +81,7 @@ async function lead({ network, book, group, views, emit }: Matcher, signal: Abor
   )
 }
 
-async function tellStatus({ network, book, group, emit, isChecked = false }: Matcher, signal: AbortSignal): Promise<void> {
+async function emitStatus({ network, book, group, emit, isChecked = false }: Matcher, signal: AbortSignal): Promise<void> {
   let before = 0
   let checked = 0
   for (;;) {

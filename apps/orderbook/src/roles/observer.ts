@@ -2,7 +2,17 @@ import { type Clock, sleep } from '@mosaik/core'
 import type { Consumer, Network, Producer } from '@mosaik/node'
 import { createOrderBook, type OrderBook } from '../market/order-book.ts'
 import type { Fill } from '../market/types.ts'
-import { type Again, Agains, CONSENSUS, type Emit, Fills, LastPrices, marketKey, Positions, type Published } from './protocol.ts'
+import {
+  CONSENSUS,
+  type Emit,
+  type FillBatch,
+  Fills,
+  LastPrices,
+  marketKey,
+  Positions,
+  type ReplayRequest,
+  ReplayRequests,
+} from './protocol.ts'
 import { untilOneEnds } from './until-one-ends.ts'
 
 export interface ObserverOptions {
@@ -40,7 +50,7 @@ export async function runObserver(options: ObserverOptions): Promise<void> {
   await using prices = collections.reader(LastPrices)
   await using positions = collections.reader(Positions)
   await using fills = streams.consume(Fills)
-  await using agains = streams.produce(Agains)
+  await using replayRequests = streams.produce(ReplayRequests)
   const log = new FillLog()
   const status = (): Record<string, unknown> => ({
     leader: group.leader,
@@ -56,8 +66,8 @@ export async function runObserver(options: ObserverOptions): Promise<void> {
   })
   await untilOneEnds(
     signal,
-    (over) => see(fills, log, options, over),
-    (over) => ask(clock, log, agains, over),
+    (over) => receiveFills(fills, log, options, over),
+    (over) => requestMissingFills(clock, log, replayRequests, over),
     async (over) => {
       for (;;) {
         options.emit('status', status())
@@ -67,7 +77,12 @@ export async function runObserver(options: ObserverOptions): Promise<void> {
   )
 }
 
-async function see(fills: Consumer<Published>, log: FillLog, { emit, onFills }: ObserverOptions, signal: AbortSignal): Promise<void> {
+async function receiveFills(
+  fills: Consumer<FillBatch>,
+  log: FillLog,
+  { emit, onFills }: ObserverOptions,
+  signal: AbortSignal,
+): Promise<void> {
   for (;;) {
     const { fresh, lost } = log.take(await fills.receive({ signal }))
     if (lost > 0) emit('lost', { fills: lost, before: log.next - fresh.length })
@@ -76,14 +91,19 @@ async function see(fills: Consumer<Published>, log: FillLog, { emit, onFills }: 
 }
 
 /** For what has been published elsewhere, or by a leader that is no more. */
-async function ask(clock: Clock, log: FillLog, agains: Producer<Again>, signal: AbortSignal): Promise<void> {
+async function requestMissingFills(
+  clock: Clock,
+  log: FillLog,
+  replayRequests: Producer<ReplayRequest>,
+  signal: AbortSignal,
+): Promise<void> {
   for (;;) {
     await sleep(clock, CHECK_MS, { signal })
     if (!log.isBehind) continue
     const from = log.next
     await sleep(clock, CHECK_MS, { signal }) // they may be under way
     if (log.next !== from) continue
-    if (agains.trySend({ from }).ok) await sleep(clock, ASK_MS, { signal })
+    if (replayRequests.trySend({ from }).ok) await sleep(clock, ASK_MS, { signal })
   }
 }
 
@@ -121,7 +141,7 @@ export class FillLog {
     return this.#published > this.next
   }
 
-  take({ fills, first, next }: Published): Taken {
+  take({ fills, first, next }: FillBatch): Taken {
     this.#published = Math.max(this.#published, next)
     const lost = Math.max(0, first - this.next)
     this.lost += lost

@@ -2,27 +2,27 @@ import { cbor, MosaikError } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 import { defineCell, defineMap, defineStream, groupKey } from '@mosaik/node'
 import type { CellReader, CellWriter, ConsensusOptions, Definition, GroupKey, MapReader, MapWriter, StreamDef } from '@mosaik/node'
-import { checkName } from '../market/check-instruction.ts'
+import { checkMarketName } from '../market/check-instruction.ts'
 import * as z from 'zod/mini'
 import { commandCodec } from '../market/command-codec.ts'
-import type { OpenOrder, Standing } from '../market/queries.ts'
+import type { OpenOrder, TraderProgress } from '../market/queries.ts'
 import type { Position } from '../market/totals.ts'
-import type { Fill, Instruction } from '../market/types.ts'
+import type { Fill, TraderInstruction } from '../market/types.ts'
 
 /** Instructions, or questions, that a trader process sends at once, at most. */
-export const MOST_SENT = 64
+export const MAX_BATCH_ITEMS = 64
 
 /** What a trader process sends. It may speak for several traders of the market. */
-export interface Sent {
+export interface OrderBatch {
   /** Who is to hear what became of it. */
   readonly client: string
-  /** Traders that it will speak for and knows nothing of yet: it is told how far they are. At most `MOST_SENT`. */
+  /** Traders that it will speak for and knows nothing of yet: it is told how far they are. At most `MAX_BATCH_ITEMS`. */
   readonly asks: readonly string[]
-  /** At most `MOST_SENT`. */
-  readonly instructions: readonly Instruction[]
+  /** At most `MAX_BATCH_ITEMS`. */
+  readonly instructions: readonly TraderInstruction[]
 }
 
-export interface TraderStanding extends Standing {
+export interface TraderStanding extends TraderProgress {
   readonly trader: string
 }
 
@@ -38,7 +38,7 @@ export interface Report {
 }
 
 /** What the leader publishes: fills that follow each other, or none, to say how many there are. */
-export interface Published {
+export interface FillBatch {
   readonly fills: readonly Fill[]
   /** Number of the oldest fill that can be had again. */
   readonly first: number
@@ -47,7 +47,7 @@ export interface Published {
 }
 
 /** What an observer asks the leader for: fills from a number on, once more. */
-export interface Again {
+export interface ReplayRequest {
   readonly from: number
 }
 
@@ -55,11 +55,14 @@ export interface Again {
 const POSITIVE = z.int().check(z.minimum(1))
 const COUNT = z.int().check(z.minimum(0))
 
-/** Who leads consumes `Orders` and `Agains`, and produces `Reports` and `Fills`. */
-export const Orders: StreamDef<Sent> = defineStream<Sent>('orderbook.orders', sentCodec())
+/** Who leads consumes `Orders` and `ReplayRequests`, and produces `Reports` and `Fills`. */
+export const Orders: StreamDef<OrderBatch> = defineStream<OrderBatch>('orderbook.orders', sentCodec())
 export const Reports: StreamDef<Report> = defineStream<Report>('orderbook.reports', checkedOnReceipt(reportSchema()))
-export const Fills: StreamDef<Published> = defineStream<Published>('orderbook.fills', checkedOnReceipt(publishedSchema()))
-export const Agains: StreamDef<Again> = defineStream<Again>('orderbook.fills.again', checkedOnReceipt(z.object({ from: POSITIVE })))
+export const Fills: StreamDef<FillBatch> = defineStream<FillBatch>('orderbook.fills', checkedOnReceipt(publishedSchema()))
+export const ReplayRequests: StreamDef<ReplayRequest> = defineStream<ReplayRequest>(
+  'orderbook.fills.again',
+  checkedOnReceipt(z.object({ from: POSITIVE })),
+)
 
 /**
  * No matcher founds a market alone, and none goes on without a majority: what was acknowledged stays. They take a second to find each
@@ -75,7 +78,7 @@ export function marketKey(): GroupKey {
 export type Prices = Readonly<Record<string, { readonly price: number; readonly fill: number }>>
 
 /** What a trader has in the book: how many orders, and the oldest of them. */
-export interface OpenOrders {
+export interface OpenOrdersView {
   readonly count: number
   readonly oldest: readonly OpenOrder[]
 }
@@ -87,14 +90,18 @@ type Held = Omit<Position, 'pair'>
 
 export const Positions: Definition<MapReader<Owner, Held>, MapWriter<Owner, Held>> = defineMap('orderbook.positions', undefined, VIEW)
 export const LastPrices: Definition<CellReader<Prices>, CellWriter<Prices>> = defineCell('orderbook.prices', undefined, VIEW)
-export const Open: Definition<MapReader<string, OpenOrders>, MapWriter<string, OpenOrders>> = defineMap('orderbook.open', undefined, VIEW)
+export const Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<string, OpenOrdersView>> = defineMap(
+  'orderbook.open',
+  undefined,
+  VIEW,
+)
 
 /** Says something that happened, with a stable name. */
 export type Emit = (event: string, fields?: Readonly<Record<string, unknown>>) => void
 
 /** `[client, asks, command]`: instructions travel as in the group's log, and are checked at both ends. */
-function sentCodec(): Codec<Sent> {
-  const command = commandCodec(MOST_SENT)
+function sentCodec(): Codec<OrderBatch> {
+  const command = commandCodec(MAX_BATCH_ITEMS)
   const plain = cbor<readonly [string, readonly string[], Uint8Array]>()
   return {
     encode: ({ client, asks, instructions }) => plain.encode([client, asks, command.encode(instructions)]),
@@ -103,8 +110,9 @@ function sentCodec(): Codec<Sent> {
       const instructions = command.decode(packed)
       if ('refused' in instructions) throw new MosaikError('ERR_INVALID_DATUM', instructions.refused)
       if (typeof client !== 'string') throw new MosaikError('ERR_INVALID_DATUM', 'a client is text')
-      if (!Array.isArray(asks) || asks.length > MOST_SENT) throw new MosaikError('ERR_INVALID_DATUM', `${MOST_SENT} questions are allowed`)
-      for (const trader of asks) checkName('trader', trader)
+      if (!Array.isArray(asks) || asks.length > MAX_BATCH_ITEMS)
+        throw new MosaikError('ERR_INVALID_DATUM', `${MAX_BATCH_ITEMS} questions are allowed`)
+      for (const trader of asks) checkMarketName('trader', trader)
       return { client, asks, instructions }
     },
   }

@@ -2,7 +2,7 @@ import { createWatch, sleep } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 import type { Consumer, Producer } from '@mosaik/node'
 import type { OrderBook } from '../market/order-book.ts'
-import type { Again, Published } from './protocol.ts'
+import type { FillBatch, ReplayRequest } from './protocol.ts'
 import type { Matchers } from './take-orders.ts'
 import { untilOneEnds } from './until-one-ends.ts'
 
@@ -10,11 +10,11 @@ export interface PublishFills {
   readonly clock: Clock
   readonly group: Matchers
   readonly book: OrderBook
-  readonly fills: Producer<Published>
-  readonly agains: Consumer<Again>
+  readonly fills: Producer<FillBatch>
+  readonly replayRequests: Consumer<ReplayRequest>
 }
 
-const MOST_PUBLISHED = 256
+const MAX_FILLS_PER_BATCH = 256
 /** How often it is said how many fills there are, when there are no new ones: who misses the last ones learns it by that. */
 const REMINDER_MS = 200
 
@@ -22,7 +22,7 @@ const REMINDER_MS = 200
  * Publishes each fill that is made from now on, and those before it from where somebody asks. What the leader before this one has not
  * published, those who miss it ask for. Until the signal aborts.
  */
-export async function publishFills({ clock, group, book, fills, agains }: PublishFills, signal: AbortSignal): Promise<void> {
+export async function publishFills({ clock, group, book, fills, replayRequests }: PublishFills, signal: AbortSignal): Promise<void> {
   let from = book.fillsFrom(Number.MAX_SAFE_INTEGER).next
   let isReminderDue = true
   const news = createWatch(0)
@@ -34,7 +34,7 @@ export async function publishFills({ clock, group, book, fills, agains }: Publis
     },
     async (over) => {
       for (; ; tell()) {
-        const again = await agains.receive({ signal: over })
+        const again = await replayRequests.receive({ signal: over })
         from = Math.min(from, again.from)
       }
     },
@@ -47,13 +47,13 @@ export async function publishFills({ clock, group, book, fills, agains }: Publis
     async (over) => {
       for (;;) {
         const seen = news.value
-        const found = book.fillsFrom(from, MOST_PUBLISHED)
+        const found = book.fillsFrom(from, MAX_FILLS_PER_BATCH)
         if (found.fills.length > 0 || isReminderDue) {
           from = (found.fills.at(-1)?.number ?? from - 1) + 1 // before the wait: somebody may ask meanwhile
           isReminderDue = false
           await fills.send(found, { signal: over })
         }
-        if (found.fills.length < MOST_PUBLISHED) await news.until((now) => now !== seen, { signal: over })
+        if (found.fills.length < MAX_FILLS_PER_BATCH) await news.until((now) => now !== seen, { signal: over })
       }
     },
   )

@@ -1,7 +1,7 @@
 import { createFifo } from '@mosaik/core'
 
 /** Begins to read, once, and ends when the signal aborts. */
-export type Source<T> = (signal: AbortSignal) => AsyncIterable<T>
+export type AsyncSource<T> = (signal: AbortSignal) => AsyncIterable<T>
 
 /** Reads a source ahead of who takes from it: who has other things to do does not wait for a source that stalls. */
 export class ReadAhead<T> {
@@ -14,7 +14,7 @@ export class ReadAhead<T> {
   #goOn = (): void => {}
 
   /** At most `size` are read ahead. */
-  constructor(source: Source<T>, size: number) {
+  constructor(source: AsyncSource<T>, size: number) {
     this.#size = size
     const { promise, resolve } = Promise.withResolvers<void>()
     this.begun = promise
@@ -41,7 +41,7 @@ export class ReadAhead<T> {
     this.#goOn()
   }
 
-  async #pump(source: Source<T>, onBegun: () => void): Promise<void> {
+  async #pump(source: AsyncSource<T>, onBegun: () => void): Promise<void> {
     const { signal } = this.#control
     try {
       for await (const item of source(signal)) {

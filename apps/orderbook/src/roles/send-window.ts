@@ -1,9 +1,9 @@
-import type { Instruction } from '../market/types.ts'
+import type { TraderInstruction } from '../market/types.ts'
 import type { TraderStanding } from './protocol.ts'
 
 /** What was not acknowledged yet, in its order: as much as is needed to send it again. */
-export class Window {
-  #waiting: Instruction[] = []
+export class SendWindow {
+  #waiting: TraderInstruction[] = []
   readonly #size: number
   /** How many of those that wait have been sent since the last rewind, and ever. */
   #sent = 0
@@ -36,7 +36,7 @@ export class Window {
   }
 
   /** Needs room. */
-  add(instruction: Instruction): void {
+  add(instruction: TraderInstruction): void {
     const { trader, sequence } = instruction
     const known = this.#traders.get(trader)
     if (known !== undefined && sequence < known.expected) this.takenBefore++
@@ -54,7 +54,7 @@ export class Window {
   }
 
   /** The next ones to be sent, at most so many, up to the first whose trader is not known. */
-  next(most: number): readonly Instruction[] {
+  next(most: number): readonly TraderInstruction[] {
     let batch = this.#waiting.slice(this.#sent, this.#sent + most)
     const stop = this.#unknown.size === 0 ? -1 : batch.findIndex(({ trader }) => this.#unknown.has(trader))
     if (stop !== -1) batch = batch.slice(0, stop)
@@ -68,7 +68,7 @@ export class Window {
   /** Of each trader everything below its sequence was taken. Answers how many wait no more. */
   acknowledge(standings: Iterable<TraderStanding>): number {
     for (const { trader, expected, rejected } of standings) this.#learn(trader, expected, rejected)
-    const isTaken = ({ trader, sequence }: Instruction): boolean => sequence < (this.#traders.get(trader)?.expected ?? 0)
+    const isTaken = ({ trader, sequence }: TraderInstruction): boolean => sequence < (this.#traders.get(trader)?.expected ?? 0)
     const left = (count: number): number => count - this.#waiting.slice(0, count).filter(isTaken).length
     const [sent, sentOnce] = [left(this.#sent), left(this.#sentOnce)]
     const before = this.#waiting.length

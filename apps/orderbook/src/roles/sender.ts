@@ -1,9 +1,9 @@
 import { abortable, type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { Consumer, Producer } from '@mosaik/node'
-import type { Instruction } from '../market/types.ts'
-import { MOST_SENT, type Report, type Sent } from './protocol.ts'
-import { ReadAhead, type Source } from './read-ahead.ts'
-import { Window } from './send-window.ts'
+import type { TraderInstruction } from '../market/types.ts'
+import { MAX_BATCH_ITEMS, type OrderBatch, type Report } from './protocol.ts'
+import { type AsyncSource, ReadAhead } from './read-ahead.ts'
+import { SendWindow } from './send-window.ts'
 
 export interface TraderTotals {
   /** Different instructions that this process has sent, or is about to: those of the source but `takenBefore`. */
@@ -23,22 +23,22 @@ export interface TraderTotals {
 export interface SenderOptions {
   readonly clock: Clock
   readonly client: string
-  readonly source: Source<Instruction>
+  readonly source: AsyncSource<TraderInstruction>
   /** Instructions per second. */
   readonly rate: number
-  readonly onSend: (instructions: readonly Instruction[]) => void
+  readonly onSend: (instructions: readonly TraderInstruction[]) => void
 }
 
 const WINDOW = 2_048
 const TICK_MS = 5
 /** Without any acknowledgement for so long, what waits is sent again. */
-const SILENCE_MS = 1_000
-const PATIENCE_MS = 60_000
+const RESEND_AFTER_MS = 1_000
+const ACK_TIMEOUT_MS = 60_000
 
 /** Sends what a source has, and again what was not acknowledged. */
-export class Sender {
+export class OrderSender {
   readonly #options: SenderOptions
-  readonly #window = new Window(WINDOW)
+  readonly #window = new SendWindow(WINDOW)
   /** The source has had something to send. */
   #hasWork = false
   #startedAt: number | undefined
@@ -61,7 +61,7 @@ export class Sender {
   }
 
   /** Until everything was acknowledged. Rejects with what the source throws, when everything before was. */
-  async send(orders: Producer<Sent>, signal: AbortSignal): Promise<void> {
+  async send(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     const { clock, client, onSend } = this.#options
     const source = new ReadAhead(this.#options.source, WINDOW)
     try {
@@ -76,7 +76,7 @@ export class Sender {
         this.#checkTakers(orders)
         this.#checkSilence()
         for (;;) {
-          const [asks, instructions] = [this.#window.asks(MOST_SENT), this.#window.next(MOST_SENT)]
+          const [asks, instructions] = [this.#window.asks(MAX_BATCH_ITEMS), this.#window.next(MAX_BATCH_ITEMS)]
           if (asks.length === 0 && instructions.length === 0) break
           onSend(instructions)
           await orders.send({ client, asks, instructions }, { signal })
@@ -101,13 +101,13 @@ export class Sender {
   }
 
   /** Rejects with `ERR_TIMEOUT` when something waits and nothing was acknowledged for too long, also when nobody takes orders. */
-  async watch(orders: Producer<Sent>, signal: AbortSignal): Promise<void> {
+  async watch(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await sleep(this.#options.clock, SILENCE_MS, { signal })
+      await sleep(this.#options.clock, RESEND_AFTER_MS, { signal })
       const waits = this.#window.waiting > 0 || (this.#hasWork && this.#startedAt === undefined)
-      if (!waits || this.#now - this.#progressAt <= PATIENCE_MS) continue
+      if (!waits || this.#now - this.#progressAt <= ACK_TIMEOUT_MS) continue
       const why = orders.consumers.length === 0 ? 'no matcher takes orders' : `${this.#window.waiting} instructions wait`
-      throw new MosaikError('ERR_TIMEOUT', `nothing was acknowledged for ${PATIENCE_MS / 1000} s: ${why}`)
+      throw new MosaikError('ERR_TIMEOUT', `nothing was acknowledged for ${ACK_TIMEOUT_MS / 1000} s: ${why}`)
     }
   }
 
@@ -120,7 +120,7 @@ export class Sender {
   }
 
   /** As many as are due by now, and were read, and as there is room for. */
-  #fill(source: ReadAhead<Instruction>): void {
+  #fill(source: ReadAhead<TraderInstruction>): void {
     const due = ((this.#now - (this.#startedAt as number)) / 1000) * this.#options.rate
     while (this.#sent < due && this.#window.room > 0) {
       const instruction = source.take()
@@ -131,7 +131,7 @@ export class Sender {
     }
   }
 
-  #checkTakers({ consumers }: Producer<Sent>): void {
+  #checkTakers({ consumers }: Producer<OrderBatch>): void {
     const takers = consumers.map(({ peerId }) => peerId).join()
     if (takers === '' || takers === this.#takers) return
     this.#takers = takers
@@ -140,7 +140,7 @@ export class Sender {
 
   #checkSilence(): void {
     if (this.#window.waiting === 0) return
-    if (this.#now - Math.max(this.#progressAt, this.#rewoundAt) > SILENCE_MS) this.#rewind()
+    if (this.#now - Math.max(this.#progressAt, this.#rewoundAt) > RESEND_AFTER_MS) this.#rewind()
   }
 
   #rewind(): void {

@@ -2,10 +2,10 @@ import { stat } from 'node:fs/promises'
 import { traderFlow } from '../orders/flow.ts'
 import { readOrders } from '../orders/read-orders.ts'
 import type { ReadOptions } from '../orders/read-orders.ts'
-import type { Instruction } from '../market/types.ts'
+import type { TraderInstruction } from '../market/types.ts'
 
 /** So many instructions of one trader by the model of the sample, see `traderFlow`. */
-export async function* generated(trader: string, seed: string, pairs: readonly string[], count: number): AsyncGenerator<Instruction> {
+export async function* generated(trader: string, seed: string, pairs: readonly string[], count: number): AsyncGenerator<TraderInstruction> {
   if (count === 0) return
   let left = count
   for (const { instruction } of traderFlow({ seed, traders: [trader], pairs }, trader)) {
@@ -24,7 +24,7 @@ export async function* heldAfter<T>(source: AsyncIterable<T>, count: number, goO
 }
 
 /** Those of a file, of whatever traders it names. */
-export async function* fromFile(file: string, options: ReadOptions): AsyncGenerator<Instruction> {
+export async function* fromFile(file: string, options: ReadOptions): AsyncGenerator<TraderInstruction> {
   for await (const { instruction } of readOrders(file, options)) yield instruction
 }
 

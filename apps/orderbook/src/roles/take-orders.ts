@@ -2,30 +2,30 @@ import { createWatch } from '@mosaik/core'
 import type { Consumer, Group, Producer } from '@mosaik/node'
 import { LIMITS } from '../market/limits.ts'
 import type { OrderBook } from '../market/order-book.ts'
-import type { Answer, Query } from '../market/queries.ts'
-import type { Command, Instruction, Reply } from '../market/types.ts'
-import { MOST_SENT } from './protocol.ts'
-import type { Emit, Report, Sent } from './protocol.ts'
+import type { MarketQuery, QueryResult } from '../market/queries.ts'
+import type { MarketCommand, MarketReply, TraderInstruction } from '../market/types.ts'
+import { MAX_BATCH_ITEMS } from './protocol.ts'
+import type { Emit, OrderBatch, Report } from './protocol.ts'
 
-export type Matchers = Group<Command, Query, Answer, Reply>
+export type Matchers = Group<MarketCommand, MarketQuery, QueryResult, MarketReply>
 
 export interface TakeOrders {
   readonly group: Matchers
   readonly book: OrderBook
-  readonly orders: Consumer<Sent>
+  readonly orders: Consumer<OrderBatch>
   readonly reports: Producer<Report>
   readonly emit: Emit
 }
 
 /** Commands that were given to the group and are not applied yet. */
-const UNDER_WAY = 8
+const MAX_IN_FLIGHT = 8
 /** No further datum is put into a command with more instructions and questions. */
-const ENOUGH = LIMITS.instructions / 4 - MOST_SENT
+const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 
 /** Puts what has come into commands, in its order, and tells the senders what was taken. Until the signal aborts. */
 export async function takeOrders({ group, book, orders, reports, emit }: TakeOrders, signal: AbortSignal): Promise<void> {
   const underWay = createWatch(0)
-  const carryOut = async (batch: readonly Sent[]): Promise<void> => {
+  const carryOut = async (batch: readonly OrderBatch[]): Promise<void> => {
     underWay.set(underWay.value + 1)
     try {
       const { reply } = await group.execute(commandOf(batch), { signal })
@@ -38,15 +38,15 @@ export async function takeOrders({ group, book, orders, reports, emit }: TakeOrd
     }
   }
   for (;;) {
-    await underWay.until((count) => count < UNDER_WAY, { signal })
+    await underWay.until((count) => count < MAX_IN_FLIGHT, { signal })
     void carryOut(await nextBatch(orders, signal))
   }
 }
 
-async function nextBatch(orders: Consumer<Sent>, signal: AbortSignal): Promise<readonly Sent[]> {
+async function nextBatch(orders: Consumer<OrderBatch>, signal: AbortSignal): Promise<readonly OrderBatch[]> {
   const batch = [await orders.receive({ signal })]
-  const sizeOf = ({ asks, instructions }: Sent): number => asks.length + instructions.length
-  for (let count = sizeOf(batch[0] as Sent); count < ENOUGH; count += sizeOf(batch.at(-1) as Sent)) {
+  const sizeOf = ({ asks, instructions }: OrderBatch): number => asks.length + instructions.length
+  for (let count = sizeOf(batch[0] as OrderBatch); count < FULL_COMMAND; count += sizeOf(batch.at(-1) as OrderBatch)) {
     const more = orders.tryReceive()
     if (!more.ok) break
     batch.push(more.datum)
@@ -54,12 +54,12 @@ async function nextBatch(orders: Consumer<Sent>, signal: AbortSignal): Promise<r
   return batch
 }
 
-function commandOf(batch: readonly Sent[]): readonly Instruction[] {
+function commandOf(batch: readonly OrderBatch[]): readonly TraderInstruction[] {
   return batch.flatMap(({ instructions }) => instructions)
 }
 
 /** One for each sender. How far traders are is read here after the command was applied, so it is what a majority has. */
-export function reportsOn(batch: readonly Sent[], reply: Reply, book: OrderBook): readonly Report[] {
+export function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
   const exceptions = new Map('refused' in reply ? [] : reply.exceptions.map((exception) => [exception.at, exception]))
   const reports = new Map<string, { traders: Set<string>; isGap: boolean; refused: Set<string> }>()
   let at = 0

@@ -1,24 +1,24 @@
 import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
-import type { Instruction } from '../market/types.ts'
+import type { TraderInstruction } from '../market/types.ts'
 import { Orders, Reports } from './protocol.ts'
 import type { Emit } from './protocol.ts'
-import type { Source } from './read-ahead.ts'
-import { Sender } from './sender.ts'
+import type { AsyncSource } from './read-ahead.ts'
+import { OrderSender } from './sender.ts'
 import type { TraderTotals } from './sender.ts'
 import { untilOneEnds } from './until-one-ends.ts'
 
 export interface TraderOptions {
   readonly network: Network
   /** Read once, to its end, up to 2 048 instructions ahead. See `generated` and `fromFile`. */
-  readonly source: Source<Instruction>
+  readonly source: AsyncSource<TraderInstruction>
   /** Instructions per second. Default: as fast as they are taken. */
   readonly rate?: number
   readonly signal: AbortSignal
   /** Gets `status` twice a second. */
   readonly emit: Emit
   /** Gets what is about to be sent, also what is sent again. */
-  readonly onSend?: (instructions: readonly Instruction[]) => void
+  readonly onSend?: (instructions: readonly TraderInstruction[]) => void
 }
 
 const STATUS_MS = 500
@@ -33,7 +33,7 @@ export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options
   const { clock } = network.discovery.endpoint
   const client = network.local.id
-  const sender = new Sender({ clock, client, source, rate, onSend })
+  const sender = new OrderSender({ clock, client, source, rate, onSend })
   await using orders = network.streams.produce(Orders)
   await using reports = network.streams.consume(Reports, { where: { client } })
   await untilOneEnds(

@@ -11,7 +11,7 @@ export interface Views extends AsyncDisposable {
   readonly prices: WriterOf<typeof LastPrices>
 }
 
-export interface Project {
+export interface UpdateViewsOptions {
   readonly clock: Clock
   readonly book: OrderBook
   readonly views: Views
@@ -39,7 +39,7 @@ export function openViews({ collections }: Network): Views {
  * Writes what differs from the book, absolute values only, 256 traders at a time. So it does not matter what a leader before this one has written,
  * not even when that arrives late: it differs, and is written again. Until the signal aborts.
  */
-export async function project({ clock, book, views, emit }: Project, signal: AbortSignal): Promise<void> {
+export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)
   let from = 0
   for (;;) {

@@ -6,8 +6,8 @@ import { createGzip, gunzip } from 'node:zlib'
 import { isUniqueId } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { CollectionState } from '../../monitor/index.ts'
-import { entryOf, type PackedItems, unpack } from '../collections/items.ts'
-import { HANDLING, type Kind } from '../collections/kinds.ts'
+import { decodeItem, type PackedItems, unpack } from '../collections/items.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
 
 const FORMAT = 1
 const MAGIC = 'mosaik-backup'
@@ -17,7 +17,7 @@ const MAX_UPDATE = 2 ** 30
 const GZIP = Buffer.of(0x1f, 0x8b)
 
 export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | 'group' | 'definition'> {
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   readonly version: { readonly lineage: string | undefined; readonly index: number }
   /** Whether the copy is that of one replica, which no majority has confirmed. */
   readonly isStale: boolean
@@ -78,11 +78,11 @@ function parse(body: Buffer): Backup {
 
 function checked(saved: SavedCollection): SavedCollection {
   const { id, kind, items, entries } = saved
-  if (!isUniqueId(id) || !Object.hasOwn(HANDLING, kind)) throw new RangeError('a collection has no id, or an unknown kind')
+  if (!isUniqueId(id) || !Object.hasOwn(KIND_ADAPTERS, kind)) throw new RangeError('a collection has no id, or an unknown kind')
   let count = 0
   let previous: Buffer | undefined
   for (const item of unpack(items)) {
-    entryOf(kind, item)
+    decodeItem(kind, item)
     if (previous !== undefined && previous.compare(item[0]) >= 0) throw new RangeError('keys are out of order')
     ;[previous] = item
     count++

@@ -1,16 +1,16 @@
 import type { Codec } from '@mosaik/core'
 import { type Collection, MosaikError } from '@mosaik/node'
-import type { Visit } from '../../connect.ts'
+import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { count, plural } from '../../terminal/units.ts'
-import { type Copy, copyCollection } from '../collections/copy.ts'
+import { formatCount, plural } from '../../terminal/units.ts'
+import { type CollectionCopy, copyCollection } from '../collections/copy.ts'
 import { definitionFor } from '../collections/find.ts'
-import { entryOf, pack, unpack } from '../collections/items.ts'
-import { HANDLING } from '../collections/kinds.ts'
+import { decodeItem, pack, unpack } from '../collections/items.ts'
+import { KIND_ADAPTERS } from '../collections/kinds.ts'
 import { openCollection } from '../collections/open.ts'
-import { countDifferences, type Differences, obstacleTo, replaceEntries, type Replacement } from '../collections/replace.ts'
+import { countDifferences, type Differences, replaceEntries, type Replacement, whyNotReplaceable } from '../collections/replace.ts'
 import type { Failure, SavedCollection } from './file.ts'
-import { lookAtGroups, titleOf } from './selection.ts'
+import { collectionTitle, refreshGroups } from './selection.ts'
 
 export interface RestoreOptions {
   /** Whether a collection that has entries may be changed. */
@@ -18,10 +18,10 @@ export interface RestoreOptions {
   readonly secrets: readonly string[]
   readonly signal: AbortSignal
   readonly onProgress: (title: string, done: number, total: number) => void
-  readonly onRestored: (saved: SavedCollection, result: Restored) => void
+  readonly onRestored: (saved: SavedCollection, result: RestoreResult) => void
 }
 
-export interface Restored extends Differences {
+export interface RestoreResult extends Differences {
   /** Entries that differ from the file afterwards, because others have written meanwhile. */
   readonly differing: number
   /** Whether the program defines the collection with other options than the saved one had. */
@@ -38,30 +38,34 @@ const OPAQUE_PRIORITY: Codec<unknown> = {
  * Makes the collections of the network equal to the saved ones. Rejects with `ERR_NOT_ALLOWED`, before the first write, unless all of them
  * can be restored; with `ERR_INTERRUPTED` after that.
  */
-export async function restoreCollections(seen: Visit, collections: readonly SavedCollection[], options: RestoreOptions): Promise<void> {
-  const overview = await lookAtGroups(seen, options.signal)
+export async function restoreCollections(
+  client: NetworkClient,
+  collections: readonly SavedCollection[],
+  options: RestoreOptions,
+): Promise<void> {
+  const overview = await refreshGroups(client, options.signal)
   const targets: (readonly [SavedCollection, CollectionState])[] = []
   const failures: Failure[] = []
   for (const saved of collections) {
     try {
       const target = targetOf(saved, collections, overview)
-      await compare(seen, saved, target, options)
+      await compare(client, saved, target, options)
       targets.push([saved, target])
     } catch (error) {
       options.signal.throwIfAborted()
-      failures.push({ title: titleOf(saved), reason: (error as Error).message })
+      failures.push({ title: collectionTitle(saved), reason: (error as Error).message })
     }
   }
   if (failures.length > 0) {
     const lines = failures.map(({ title, reason }) => `\n  ${title}: ${reason}`).join('')
-    const which = `${count(failures.length)} of ${plural(collections.length, 'collection')}`
+    const which = `${formatCount(failures.length)} of ${plural(collections.length, 'collection')}`
     throw new MosaikError('ERR_NOT_ALLOWED', `nothing was changed, since ${which} cannot be restored (--exclude NAME skips one):${lines}`)
   }
   for (const [done, [saved, target]] of targets.entries()) {
     try {
-      options.onRestored(saved, await restoreOne(seen, saved, target, options))
+      options.onRestored(saved, await restoreOne(client, saved, target, options))
     } catch (cause) {
-      const state = `${count(done)} of ${plural(targets.length, 'collection')} restored, and ${titleOf(saved)} perhaps in part`
+      const state = `${formatCount(done)} of ${plural(targets.length, 'collection')} restored, and ${collectionTitle(saved)} perhaps in part`
       throw new MosaikError('ERR_INTERRUPTED', `${state}: ${(cause as Error).message}. Repeat the restore with --replace`, { cause })
     }
   }
@@ -84,34 +88,42 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
 
 /** Reads the target, and rejects if it cannot or may not be replaced. */
 async function compare(
-  seen: Visit,
+  client: NetworkClient,
   { kind, items: wanted, entries }: SavedCollection,
   target: CollectionState,
   { replace, secrets, signal }: RestoreOptions,
 ): Promise<Replacement & Differences & { readonly secret: string | undefined }> {
-  const copy = await copyCollection(seen, target, { secrets, stale: false, signal })
+  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
   const replacement = { kind, current: copy.items, wanted }
-  const obstacle = obstacleTo(replacement, entries, target.definition.options.capacity)
+  const obstacle = whyNotReplaceable(replacement, entries, target.definition.options.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', obstacle)
   const { written, removed } = countDifferences(replacement)
   if (!replace && copy.count > 0 && written + removed > 0) {
     const has = plural(copy.count, 'entry', 'entries')
-    throw new MosaikError('ERR_NOT_ALLOWED', `it has ${has}; give --replace to write ${count(written)} and remove ${count(removed)}`)
+    throw new MosaikError(
+      'ERR_NOT_ALLOWED',
+      `it has ${has}; give --replace to write ${formatCount(written)} and remove ${formatCount(removed)}`,
+    )
   }
   return { ...replacement, written, removed, secret: copy.secret }
 }
 
 /** Compares again, since the first comparison may be minutes old. */
-async function restoreOne(seen: Visit, saved: SavedCollection, target: CollectionState, options: RestoreOptions): Promise<Restored> {
+async function restoreOne(
+  client: NetworkClient,
+  saved: SavedCollection,
+  target: CollectionState,
+  options: RestoreOptions,
+): Promise<RestoreResult> {
   const { secrets, signal } = options
-  const { written, removed, secret, ...replacement } = await compare(seen, saved, target, options)
+  const { written, removed, secret, ...replacement } = await compare(client, saved, target, options)
   const result = { written, removed, differing: 0, hasOtherOptions: target.group !== saved.group }
   if (written + removed === 0) return result
   const types = hasEncodedPriorities(replacement) ? { priority: OPAQUE_PRIORITY } : undefined
-  await using handle = await openCollection(seen, definitionFor(target, secret, target.name, types), options)
-  const onProgress = (done: number): void => options.onProgress(titleOf(saved), done, written + removed)
+  await using handle = await openCollection(client, definitionFor(target, secret, target.name, types), options)
+  const onProgress = (done: number): void => options.onProgress(collectionTitle(saved), done, written + removed)
   await replaceEntries(handle, replacement, { signal, onProgress })
-  const copy = await copyCollection(seen, target, { secrets, stale: false, signal })
+  const copy = await copyCollection(client, target, { secrets, stale: false, signal })
   const left = countDifferences({ ...replacement, current: copy.items })
   const differing = left.written + left.removed
   if (differing > 0 && (await isRefused(handle, copy, replacement, signal)))
@@ -125,16 +137,16 @@ async function restoreOne(seen: Visit, saved: SavedCollection, target: Collectio
 /** This node has no codecs and accepts every write. If it equals the file at a version at which a replica does not, the replicas have refused. */
 async function isRefused(
   handle: Collection<unknown>,
-  { lineage, index }: Copy,
+  { lineage, index }: CollectionCopy,
   { kind, wanted }: Replacement,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (lineage !== handle.version.lineage) return false
   await handle.when.reaches({ lineage, index }, { signal })
-  return handle.version.index === index && Buffer.compare(pack(kind, HANDLING[kind].entries(handle as never)), wanted) === 0
+  return handle.version.index === index && Buffer.compare(pack(kind, KIND_ADAPTERS[kind].entries(handle as never)), wanted) === 0
 }
 
 function hasEncodedPriorities({ kind, current, wanted }: Replacement): boolean {
   const [first] = unpack(wanted.length > 0 ? wanted : current)
-  return first !== undefined && entryOf(kind, first)['priority'] instanceof Uint8Array
+  return first !== undefined && decodeItem(kind, first)['priority'] instanceof Uint8Array
 }

@@ -1,25 +1,25 @@
-import type { Visit } from '../../connect.ts'
+import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
 import { copyCollection, type CopyOptions } from '../collections/copy.ts'
-import { HANDLING, type Kind } from '../collections/kinds.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
 import type { Backup, Failure, SavedCollection } from './file.ts'
-import { type Candidate, lookAtGroups, select, type Selection, titleOf } from './selection.ts'
+import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, select } from './selection.ts'
 
-export interface SaveOptions extends Selection, Omit<CopyOptions, 'onProgress'> {
+export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
   /** `staleFrom` names the replica of a stale copy. */
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }
 
 /** Copies the selected collections into memory, one after the other. Those that cannot be read are listed as missing. */
-export async function saveCollections(seen: Visit, options: SaveOptions): Promise<Backup> {
+export async function saveCollections(client: NetworkClient, options: SaveOptions): Promise<Backup> {
   const { signal, onProgress, onCopied } = options
-  const createdAt = new Date(seen.network.discovery.endpoint.clock.now()).toISOString()
-  const overview = await lookAtGroups(seen, signal)
+  const createdAt = new Date(client.network.discovery.endpoint.clock.now()).toISOString()
+  const overview = await refreshGroups(client, signal)
   const collections: SavedCollection[] = []
   const missing: Failure[] = []
   for (const candidate of select<CollectionState | Candidate>([...overview.collections, ...unreported(overview)], options)) {
-    const title = titleOf(candidate)
+    const title = collectionTitle(candidate)
     if (!('replicas' in candidate)) {
       missing.push({
         title,
@@ -28,11 +28,21 @@ export async function saveCollections(seen: Visit, options: SaveOptions): Promis
       continue
     }
     try {
-      const copy = await copyCollection(seen, candidate, { ...options, onProgress: (done, total) => onProgress(title, done, total) })
+      const copy = await copyCollection(client, candidate, { ...options, onProgress: (done, total) => onProgress(title, done, total) })
       const { id, name, kind, group, definition } = candidate
       const { lineage, index, count: entries, items, staleFrom } = copy
       const version = { lineage, index }
-      const saved = { name, kind: kind as Kind, id, group, definition, version, isStale: staleFrom !== undefined, entries, items }
+      const saved = {
+        name,
+        kind: kind as CollectionKindName,
+        id,
+        group,
+        definition,
+        version,
+        isStale: staleFrom !== undefined,
+        entries,
+        items,
+      }
       collections.push(saved)
       onCopied(saved, staleFrom)
     } catch (error) {
@@ -49,7 +59,7 @@ function unreported({ groups, collections, nodes }: Overview): readonly Candidat
   const kinds = new Map(nodes.flatMap(({ report }) => report?.groups ?? []).map(({ id, kind }) => [id, kind]))
   return groups.flatMap(({ id, name, kind: announced }) => {
     const kind = kinds.get(id) ?? (name === undefined ? undefined : announced)
-    const isCandidate = !described.has(id) && (kind === undefined || Object.hasOwn(HANDLING, kind))
+    const isCandidate = !described.has(id) && (kind === undefined || Object.hasOwn(KIND_ADAPTERS, kind))
     return isCandidate ? [{ name, kind: kind ?? 'group', group: id }] : []
   })
 }

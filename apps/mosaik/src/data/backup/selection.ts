@@ -1,18 +1,18 @@
 import { shortId, sleep } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
-import { isCalled, verbOf } from '../collections/find.ts'
+import { commandNameOf, isCalled } from '../collections/find.ts'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { similar } from '../../terminal/suggestions.ts'
-import { shown } from '../../terminal/text.ts'
-import type { Visit } from '../../connect.ts'
+import { suggestNames } from '../../terminal/suggestions.ts'
+import { sanitize } from '../../terminal/text.ts'
+import type { NetworkClient } from '../../connect.ts'
 
 /** Time that a running election or a busy node gets before a second and last look, ms. */
-const SECOND_LOOK_MS = 5_000
+const RETRY_DELAY_MS = 5_000
 /** Shortest beginning of a group id that selects a collection. */
 const MIN_PREFIX = 8
 
 /** Names of collections, or beginnings of their group ids. */
-export interface Selection {
+export interface CollectionFilter {
   readonly only: readonly string[]
   readonly exclude: readonly string[]
 }
@@ -21,28 +21,31 @@ export interface Selection {
 export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Partial<Pick<CollectionState, 'id' | 'definition'>>
 
 /** Throws `ERR_NOT_FOUND` if a word of `only` matches nothing. */
-export function select<T extends Candidate>(candidates: readonly T[], { only, exclude }: Selection): readonly T[] {
+export function select<T extends Candidate>(candidates: readonly T[], { only, exclude }: CollectionFilter): readonly T[] {
   const unknown = only.find((word) => !candidates.some((each) => matches(each, word)))
   if (unknown !== undefined) {
     const known = candidates.flatMap(({ name }) => name ?? [])
-    throw new MosaikError('ERR_NOT_FOUND', `--only: there is no collection ${JSON.stringify(shown(unknown))}${similar(unknown, known)}`)
+    throw new MosaikError(
+      'ERR_NOT_FOUND',
+      `--only: there is no collection ${JSON.stringify(sanitize(unknown))}${suggestNames(unknown, known)}`,
+    )
   }
   const isAmong = (each: T, words: readonly string[]): boolean => words.some((word) => matches(each, word))
   return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))
 }
 
 /** As in `map prices (version 2)`. A collection whose name is withheld is called by its group id. */
-export function titleOf({ kind, name, group, definition }: Candidate): string {
+export function collectionTitle({ kind, name, group, definition }: Candidate): string {
   const version = definition?.options.version
-  return shown(`${verbOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}`)
+  return sanitize(`${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}`)
 }
 
 /** Asks all members of groups for their reports; a second time if a group has no leader or no report. */
-export async function lookAtGroups({ lookout, network }: Visit, signal: AbortSignal): Promise<Overview> {
-  const look = (): Promise<Overview> => lookout.refresh({ signal, only: ({ groups }) => groups.size > 0 })
+export async function refreshGroups({ monitor, network }: NetworkClient, signal: AbortSignal): Promise<Overview> {
+  const look = (): Promise<Overview> => monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
   const first = await look()
   if (first.groups.every(({ health }) => health !== 'stopped' && health !== 'unknown')) return first
-  await sleep(network.discovery.endpoint.clock, SECOND_LOOK_MS, { signal })
+  await sleep(network.discovery.endpoint.clock, RETRY_DELAY_MS, { signal })
   return look()
 }
 

@@ -1,11 +1,11 @@
 import { deriveId, uniqueId } from '@mosaik/core'
 import { groupKey, MosaikError } from '@mosaik/node'
 import { type GroupStateCopy, readGroupState } from '@mosaik/raft'
-import type { Visit } from '../../connect.ts'
+import type { NetworkClient } from '../../connect.ts'
 import type { CollectionState, ReplicaState } from '../../monitor/index.ts'
 import { definitionFor } from './find.ts'
 import { pack } from './items.ts'
-import { HANDLING, type Kind } from './kinds.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 import { openCollection } from './open.ts'
 
 /** Replicas that are asked for a copy, one after the other, before the collection counts as unreadable. */
@@ -21,7 +21,7 @@ export interface CopyOptions {
 }
 
 /** A collection at one version. */
-export interface Copy extends GroupStateCopy {
+export interface CollectionCopy extends GroupStateCopy {
   /** Name of the replica, if no majority has confirmed the version. */
   readonly staleFrom?: string
   /** The secret that fitted. */
@@ -29,12 +29,12 @@ export interface Copy extends GroupStateCopy {
 }
 
 /** Copies the stored bytes of a collection from one replica. Rejects with an error whose message says why it cannot be read. */
-export async function copyCollection(seen: Visit, collection: CollectionState, options: CopyOptions): Promise<Copy> {
+export async function copyCollection(client: NetworkClient, collection: CollectionState, options: CopyOptions): Promise<CollectionCopy> {
   const { hasSecret, validators } = collection.definition
   if (validators > 0) throw new MosaikError('ERR_NOT_ALLOWED', 'its members need a ticket, which this program cannot have')
   for (const secret of hasSecret ? options.secrets : [undefined]) {
     try {
-      return await copyWith(seen, collection, secret, options)
+      return await copyWith(client, collection, secret, options)
     } catch (error) {
       if (!hasSecret || !MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
@@ -43,21 +43,26 @@ export async function copyCollection(seen: Visit, collection: CollectionState, o
   throw new MosaikError('ERR_NOT_ALLOWED', `it has ${which} secret; give it with --collection-secret`)
 }
 
-async function copyWith(seen: Visit, collection: CollectionState, secret: string | undefined, options: CopyOptions): Promise<Copy> {
+async function copyWith(
+  client: NetworkClient,
+  collection: CollectionState,
+  secret: string | undefined,
+  options: CopyOptions,
+): Promise<CollectionCopy> {
   const { signal, onProgress = () => {} } = options
   const { id, group } = collection
   const key = groupKey(secret === undefined ? deriveId(id, 'collection') : deriveId(uniqueId(secret), id))
   const read = ({ peerId: member }: ReplicaState, stale: boolean): Promise<GroupStateCopy> =>
-    readGroupState(seen.network.discovery.endpoint, { member, group, key, stale, signal, onProgress })
+    readGroupState(client.network.discovery.endpoint, { member, group, key, stale, signal, onProgress })
   const replicas = collection.replicas.toSorted((a, b) => b.version - a.version)
-  const state = seen.lookout.overview.value.groups.find((each) => each.id === group)
+  const state = client.monitor.overview.value.groups.find((each) => each.id === group)
   const isSplit = (state?.rivals.length ?? 0) > 1
   if (!isSplit && state?.health !== 'stopped') {
     try {
       const current = replicas.toSorted((a, b) => Number(b.isCurrent) - Number(a.isCurrent))
       return { ...(await firstOf(current, signal, (replica) => read(replica, false))), secret }
     } catch (error) {
-      if (MosaikError.is(error, 'ERR_NOT_SERVED')) return { ...(await observe(seen, collection, secret, signal)), secret }
+      if (MosaikError.is(error, 'ERR_NOT_SERVED')) return { ...(await observe(client, collection, secret, signal)), secret }
       if (!options.stale || signal.aborted || MosaikError.is(error, 'ERR_NOT_ALLOWED')) throw error
     }
   }
@@ -87,10 +92,15 @@ async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal
 }
 
 /** Members of older versions send their state only to other members, so this node joins as an observer. */
-async function observe(seen: Visit, collection: CollectionState, secret: string | undefined, signal: AbortSignal): Promise<GroupStateCopy> {
-  await using handle = await openCollection(seen, definitionFor(collection, secret, collection.name), { signal })
-  const kind = collection.kind as Kind
-  const entries = [...HANDLING[kind].entries(handle as never)]
+async function observe(
+  client: NetworkClient,
+  collection: CollectionState,
+  secret: string | undefined,
+  signal: AbortSignal,
+): Promise<GroupStateCopy> {
+  await using handle = await openCollection(client, definitionFor(collection, secret, collection.name), { signal })
+  const kind = collection.kind as CollectionKindName
+  const entries = [...KIND_ADAPTERS[kind].entries(handle as never)]
   // An observer without the owner's codec cannot order priorities, and drops every entry.
   if (kind === 'priority-queue' && entries.length === 0 && collection.size > 0)
     throw new MosaikError('ERR_NOT_SERVED', 'its priorities may have a codec, and its replicas are too old to send those; upgrade them')

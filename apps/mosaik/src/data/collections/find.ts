@@ -2,13 +2,13 @@ import { deriveId, shortId, uniqueId } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, MosaikError } from '@mosaik/node'
 import type { Collection, Definition } from '@mosaik/node'
 import type { CollectionState, Overview } from '../../monitor/index.ts'
-import { similar } from '../../terminal/suggestions.ts'
-import { shown } from '../../terminal/text.ts'
-import type { Kind } from './kinds.ts'
+import { suggestNames } from '../../terminal/suggestions.ts'
+import { sanitize } from '../../terminal/text.ts'
+import type { CollectionKindName } from './kinds.ts'
 
-export interface Wanted {
+export interface CollectionQuery {
   readonly name: string
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   /** The secret of its definition. */
   readonly secret: string | undefined
   /** The beginning of a group's id, to tell apart collections of one name. */
@@ -21,16 +21,16 @@ const DEFINE = { map: defineMap, vec: defineVec, set: defineSet, cell: defineCel
  * The collection of this name that a program of the network has open, defined as its owner did. Throws `ERR_NOT_FOUND`, and
  * `ERR_INVALID_OPTION` when it is of another kind, when there are several, or when this node cannot be a member.
  */
-export function definitionOf(wanted: Wanted, { collections }: Overview): Definition<unknown, unknown> {
+export function definitionOf(wanted: CollectionQuery, { collections }: Overview): Definition<unknown, unknown> {
   return definitionFor(findCollection(wanted, collections), wanted.secret, wanted.name)
 }
 
 /** Chooses as `definitionOf` does, and throws the same errors. */
-export function findCollection(wanted: Wanted, collections: readonly CollectionState[]): CollectionState {
+export function findCollection(wanted: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
   const { name, kind, secret } = wanted
   const found = choose(wanted, collections)
   const { hasSecret, validators } = found.definition
-  const title = `${kind} ${JSON.stringify(shown(name))}`
+  const title = `${kind} ${JSON.stringify(sanitize(name))}`
   if (validators > 0) throw refused(`members of the ${title} need a ticket, which this program cannot have; use a program of your own`)
   if (hasSecret && secret === undefined) throw refused(`the ${title} has a secret; give it with --collection-secret`)
   if (!hasSecret && secret !== undefined) throw refused(`the ${title} has no secret; leave out --collection-secret`)
@@ -45,11 +45,15 @@ export function definitionFor(
   types?: object,
 ): Definition<unknown, Collection<unknown>> {
   const options = { ...definition.options, ...(name === undefined && { version: undefined }), ...(secret !== undefined && { secret }) }
-  const define = DEFINE[kind as Kind] as (name: string, types: unknown, options: object) => Definition<unknown, Collection<unknown>>
+  const define = DEFINE[kind as CollectionKindName] as (
+    name: string,
+    types: unknown,
+    options: object,
+  ) => Definition<unknown, Collection<unknown>>
   return define(name ?? id, types, options)
 }
 
-function choose({ name, kind, group }: Wanted, collections: readonly CollectionState[]): CollectionState {
+function choose({ name, kind, group }: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
   const named = collections.filter((collection) => isCalled(collection, name))
   const fitting = named.filter((collection) => collection.kind === kind && (group === undefined || collection.group.startsWith(group)))
   const [found, ...others] = fitting
@@ -57,14 +61,14 @@ function choose({ name, kind, group }: Wanted, collections: readonly CollectionS
   if (found !== undefined) {
     const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
     throw refused(
-      `${fitting.length} collections are called ${JSON.stringify(shown(name))}, with different options; say which with --group: ${listed.join(', ')}`,
+      `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; say which with --group: ${listed.join(', ')}`,
     )
   }
   const [other] = named
   if (other !== undefined && group === undefined)
-    throw refused(`${JSON.stringify(shown(name))} is a ${other.kind}; use: mosaik ${verbOf(other.kind)} ${shown(name)} …`)
+    throw refused(`${JSON.stringify(sanitize(name))} is a ${other.kind}; use: mosaik ${commandNameOf(other.kind)} ${sanitize(name)} …`)
   const known = collections.filter((each) => each.kind === kind).flatMap((each) => each.name ?? [])
-  throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(shown(name))} open${similar(name, known)}`)
+  throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
 }
 
 /** The name is in the id, so that a collection is found whose nodes withhold it. */
@@ -74,7 +78,7 @@ export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'defin
   return id === (version === undefined ? plain : deriveId(plain, `v${version}`))
 }
 
-export function verbOf(kind: string): string {
+export function commandNameOf(kind: string): string {
   return kind === 'priority-queue' ? 'queue' : kind
 }
 

@@ -1,9 +1,9 @@
 /** Entries in their stored form: the snapshot items of docs/protocol/collections.md. This form needs none of the owner's types. */
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
-import type { Entry, Kind } from './kinds.ts'
+import type { CollectionEntry, CollectionKindName } from './kinds.ts'
 
-export type Item = readonly [key: Buffer, value: Buffer]
+export type StoredItem = readonly [key: Buffer, value: Buffer]
 
 /** Items in the order of their keys, each as key length (u32), value length (u32), key, value. */
 export type PackedItems = Uint8Array
@@ -12,7 +12,7 @@ const LENGTHS = 8
 const EMPTY = Buffer.alloc(0)
 
 /** Throws a `RangeError` if the bytes end inside an item. */
-export function* unpack(items: PackedItems): Generator<Item, undefined> {
+export function* unpack(items: PackedItems): Generator<StoredItem, undefined> {
   const bytes = Buffer.from(items.buffer, items.byteOffset, items.length)
   for (let at = 0; at < bytes.length;) {
     const middle = at + LENGTHS + bytes.readUInt32BE(at)
@@ -24,7 +24,7 @@ export function* unpack(items: PackedItems): Generator<Item, undefined> {
 }
 
 /** The entries of a vec must be in order; those of other kinds are sorted here. */
-export function pack(kind: Kind, entries: Iterable<Entry>): PackedItems {
+export function pack(kind: CollectionKindName, entries: Iterable<CollectionEntry>): PackedItems {
   const items = Array.from(entries, (entry, index) => itemOf(kind, entry, index)).sort(([a], [b]) => Buffer.compare(a, b))
   const bytes = Buffer.alloc(items.reduce((sum, [key, value]) => sum + LENGTHS + key.length + value.length, 0))
   let at = 0
@@ -38,7 +38,7 @@ export function pack(kind: Kind, entries: Iterable<Entry>): PackedItems {
 }
 
 /** Throws for bytes that are not an item of this kind. */
-export function entryOf(kind: Kind, [key, bytes]: Item): Entry {
+export function decodeItem(kind: CollectionKindName, [key, bytes]: StoredItem): CollectionEntry {
   if (kind === 'set') return { value: decodeKey(key) }
   const stored = decodeCanonical(bytes)
   if (kind === 'map') return { key: decodeKey(key), value: stored }
@@ -57,7 +57,7 @@ export function decodeKey(bytes: Buffer): CanonicalValue {
   return flipSign(double, double.readInt8() >= 0).readDoubleBE()
 }
 
-function itemOf(kind: Kind, { priority, key, value }: Entry, index: number): readonly [Uint8Array, Uint8Array] {
+function itemOf(kind: CollectionKindName, { priority, key, value }: CollectionEntry, index: number): readonly [Uint8Array, Uint8Array] {
   if (kind === 'set') return [encodeKey(value), EMPTY]
   const stored = canonicalPooled((kind === 'priority-queue' ? [priority, value] : value) as CanonicalValue)
   if (kind === 'cell' || kind === 'once') return [EMPTY, stored]

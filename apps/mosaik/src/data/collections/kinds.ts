@@ -9,33 +9,33 @@ import {
   type SetWriter,
   type VecWriter,
 } from '@mosaik/node'
-import { textOf, valueOf } from '../values.ts'
+import { displayText, valueOf } from '../values.ts'
 
 // prettier-ignore
 
-export type Kind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
+export type CollectionKindName = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
 /** An entry of a collection, its parts by the names of `fields`. */
-export type Entry = Readonly<Record<string, unknown>>
+export type CollectionEntry = Readonly<Record<string, unknown>>
 
 type Written = Promise<Committed<unknown>>
 
 /** How the verbs treat one kind of collection. `Handle` is its writer. Words are those of the command line. */
-export interface Handling<Handle> {
+export interface KindAdapter<Handle> {
   readonly fields: readonly string[]
   /** What `set`, `get` and `delete` take, for people. */
   readonly usage: { readonly set: string; readonly get: string; readonly delete: string }
-  entries(handle: Handle): Iterable<Entry>
+  entries(handle: Handle): Iterable<CollectionEntry>
   /** Undefined when it is not there. */
   get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
   set(handle: Handle, words: readonly string[]): Written
   /** Returns how many there were. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
   /** Adds the entries in one write. A single entry may be as deep and as large as with `set`; a list of them takes two more levels. */
-  add(handle: Handle, entries: readonly Entry[]): Written
+  add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }
 
-const map: Handling<MapWriter<unknown, unknown>> = {
+const map: KindAdapter<MapWriter<unknown, unknown>> = {
   fields: ['key', 'value'],
   usage: { set: 'KEY VALUE', get: 'KEY', delete: 'KEY…' },
   *entries(handle) {
@@ -50,7 +50,7 @@ const map: Handling<MapWriter<unknown, unknown>> = {
       : handle.extend(entries.map(({ key, value }) => [key, value])),
 }
 
-const vec: Handling<VecWriter<unknown>> = {
+const vec: KindAdapter<VecWriter<unknown>> = {
   fields: ['index', 'value'],
   usage: { set: 'INDEX VALUE (the length appends)', get: 'INDEX', delete: 'INDEX' },
   *entries(handle) {
@@ -76,7 +76,7 @@ const vec: Handling<VecWriter<unknown>> = {
   add: (handle, entries) => (entries.length === 1 ? handle.pushBack(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
 }
 
-const set: Handling<SetWriter<unknown>> = {
+const set: KindAdapter<SetWriter<unknown>> = {
   fields: ['value'],
   usage: { set: 'VALUE', get: 'VALUE', delete: 'VALUE…' },
   *entries(handle) {
@@ -91,7 +91,7 @@ const set: Handling<SetWriter<unknown>> = {
   add: (handle, entries) => (entries.length === 1 ? handle.insert(onlyOne(entries)) : handle.extend(entries.map(({ value }) => value))),
 }
 
-const cell: Handling<CellWriter<unknown>> = {
+const cell: KindAdapter<CellWriter<unknown>> = {
   fields: ['value'],
   usage: { set: 'VALUE', get: '', delete: '' },
   *entries(handle) {
@@ -103,7 +103,7 @@ const cell: Handling<CellWriter<unknown>> = {
   add: (handle, entries) => handle.write(onlyOne(entries)),
 }
 
-const once: Handling<OnceWriter<unknown>> = {
+const once: KindAdapter<OnceWriter<unknown>> = {
   fields: ['value'],
   usage: { set: 'VALUE', get: '', delete: '' },
   *entries(handle) {
@@ -115,7 +115,7 @@ const once: Handling<OnceWriter<unknown>> = {
   add: async (handle, entries) => writeOnce(handle, onlyOne(entries)),
 }
 
-const queue: Handling<Queue> = {
+const queue: KindAdapter<Queue> = {
   fields: ['priority', 'key', 'value'],
   usage: { set: 'PRIORITY KEY VALUE', get: 'KEY', delete: 'KEY…' },
   *entries(handle) {
@@ -133,7 +133,14 @@ const queue: Handling<Queue> = {
 }
 
 /** What the verbs do with a collection, by its kind. */
-export const HANDLING: Readonly<Record<Kind, Handling<never>>> = { map, vec, set, cell, once, 'priority-queue': queue }
+export const KIND_ADAPTERS: Readonly<Record<CollectionKindName, KindAdapter<never>>> = {
+  map,
+  vec,
+  set,
+  cell,
+  once,
+  'priority-queue': queue,
+}
 
 interface Keyed {
   has(key: unknown): boolean
@@ -169,7 +176,7 @@ function indexOf(word: string): number {
   return Number(word)
 }
 
-function onlyOne(entries: readonly Entry[]): unknown {
+function onlyOne(entries: readonly CollectionEntry[]): unknown {
   const [entry, ...others] = entries
   if (entry === undefined || others.length > 0) throw refused(`it holds one value, and ${entries.length} were given`)
   return entry['value']
@@ -177,7 +184,7 @@ function onlyOne(entries: readonly Entry[]): unknown {
 
 async function writeOnce(handle: OnceWriter<unknown>, value: unknown): Promise<Committed<boolean>> {
   const written = await handle.write(value)
-  if (!written.result) throw refused(`it has a value already, which stays: ${textOf(handle.get())}`)
+  if (!written.result) throw refused(`it has a value already, which stays: ${displayText(handle.get())}`)
   return written
 }
 

@@ -2,7 +2,7 @@ import type { Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { MosaikError } from '@mosaik/node'
 import type { Collection, Definition } from '@mosaik/node'
-import type { Visit } from '../../connect.ts'
+import type { NetworkClient } from '../../connect.ts'
 
 /** Time in which the collection must be online, ms. */
 const ONLINE_MS = 15_000
@@ -14,11 +14,11 @@ const FETCH_MS = 600_000
  * gives a group id that no node reports.
  */
 export async function joinCollection<Handle extends Collection<unknown>>(
-  { network, lookout }: Visit,
+  { network, monitor }: NetworkClient,
   definition: Definition<unknown, Handle>,
 ): Promise<Handle> {
   const handle = network.collections.writer(definition, { preference: 'observer' })
-  const { collections } = lookout.overview.value
+  const { collections } = monitor.overview.value
   const hasSecret = collections.some(({ id, definition: reported }) => id === handle.id && reported.hasSecret)
   if (!hasSecret || collections.some(({ group }) => group === handle.group.id)) return handle
   await handle.close()
@@ -27,15 +27,15 @@ export async function joinCollection<Handle extends Collection<unknown>>(
 
 /** Joins as `joinCollection` does, and waits for the whole state. Rejects with `ERR_OFFLINE`, which names the missing members, after 15 s without a leader. */
 export async function openCollection<Handle extends Collection<unknown>>(
-  seen: Visit,
+  client: NetworkClient,
   definition: Definition<unknown, Handle>,
   { signal }: Pick<Run, 'signal'>,
 ): Promise<Handle> {
-  const handle = await joinCollection(seen, definition)
+  const handle = await joinCollection(client, definition)
   const late = (): Error =>
     new MosaikError('ERR_OFFLINE', `it cannot be read or written now: ${handle.group.status().missing ?? 'its state is on its way'}`)
   const online = (ms: number): Promise<void> =>
-    deadline(seen.network.discovery.endpoint.clock, ms, (within) => handle.when.online({ signal: within }), late, { signal })
+    deadline(client.network.discovery.endpoint.clock, ms, (within) => handle.when.online({ signal: within }), late, { signal })
   try {
     await online(ONLINE_MS).catch((error: unknown) => {
       if (!MosaikError.is(error, 'ERR_OFFLINE') || handle.group.leader === undefined) throw error

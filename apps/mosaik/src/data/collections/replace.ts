@@ -1,13 +1,13 @@
 /** Makes a collection equal to given items by writing only the differences, so that readers of a map, set or queue keep seeing all other entries. */
 import { type CellWriter, type Collection, type MapWriter, MosaikError, type PriorityQueueReader, type VecWriter } from '@mosaik/node'
-import { decodeKey, entryOf, type Item, type PackedItems, unpack } from './items.ts'
-import { HANDLING, type Kind } from './kinds.ts'
+import { decodeItem, decodeKey, type PackedItems, type StoredItem, unpack } from './items.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 
 /** Limits of one write when an import or a replacement is split into several. */
 export const BATCH: { readonly bytes: number; readonly entries: number } = { bytes: 1024 * 1024, entries: 10_000 }
 
 export interface Replacement {
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   readonly current: PackedItems
   readonly wanted: PackedItems
 }
@@ -25,7 +25,7 @@ export function countDifferences(replacement: Replacement): Differences {
 }
 
 /** Why no write can make this replacement, if that is so. */
-export function obstacleTo({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
+export function whyNotReplaceable({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
   if (capacity !== undefined && count > capacity) return `it has a capacity of ${capacity}, and the file has ${count} entries`
   if (kind !== 'once' || current.length === 0 || Buffer.compare(current, wanted) === 0) return undefined
   return 'it has another value already, and a once keeps its value for ever'
@@ -39,18 +39,18 @@ export async function replaceEntries(
 ): Promise<void> {
   const { kind } = replacement
   let done = 0
-  const apply = async (change: keyof Differences, send: (items: readonly Item[]) => Promise<unknown>): Promise<void> => {
+  const apply = async (change: keyof Differences, send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> => {
     for (const batch of inBatches(itemsTo(change, replacement), change)) {
       signal.throwIfAborted()
       await sendOrSplit(batch, send)
       onProgress((done += batch.length))
     }
   }
-  const write = (): Promise<void> => apply('written', (items) => HANDLING[kind].add(handle as never, items.map((item) => entryOf(kind, item)))) // prettier-ignore
+  const write = (): Promise<void> => apply('written', (items) => KIND_ADAPTERS[kind].add(handle as never, items.map((item) => decodeItem(kind, item)))) // prettier-ignore
   const remove = (): Promise<void> => apply('removed', (items) => removeItems(handle, kind, items))
   if (kind === 'vec') {
     const [, first] = differences(replacement).next().value ?? []
-    if (first !== undefined) await (handle as VecWriter<unknown>).truncate(entryOf(kind, first)['index'] as number)
+    if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
     return write()
   }
   // A full queue evicts its lowest entry, which may be one that must stay.
@@ -59,28 +59,28 @@ export async function replaceEntries(
 }
 
 /** In the order of the keys. A vec is written again from its first difference on. */
-function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, Item], undefined> {
+function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
   let isRewriting = false
   while (old !== undefined || next !== undefined) {
     const order = old === undefined ? 1 : next === undefined ? -1 : Buffer.compare(old[0], next[0])
-    if (order < 0) yield ['removed', old as Item]
-    else if (order > 0 || isRewriting || !(old as Item)[1].equals((next as Item)[1])) {
+    if (order < 0) yield ['removed', old as StoredItem]
+    else if (order > 0 || isRewriting || !(old as StoredItem)[1].equals((next as StoredItem)[1])) {
       isRewriting = kind === 'vec'
-      yield ['written', next as Item]
+      yield ['written', next as StoredItem]
     }
     if (order <= 0) old = olds.next().value
     if (order >= 0) next = news.next().value
   }
 }
 
-function* itemsTo(wanted: keyof Differences, replacement: Replacement): Generator<Item> {
+function* itemsTo(wanted: keyof Differences, replacement: Replacement): Generator<StoredItem> {
   for (const [change, item] of differences(replacement)) if (change === wanted) yield item
 }
 
-function* inBatches(items: Iterable<Item>, change: keyof Differences): Generator<readonly Item[]> {
-  let batch: Item[] = []
+function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Generator<readonly StoredItem[]> {
+  let batch: StoredItem[] = []
   let bytes = 0
   for (const item of items) {
     const size = item[0].length + (change === 'written' ? item[1].length : 0)
@@ -96,7 +96,7 @@ function* inBatches(items: Iterable<Item>, change: keyof Differences): Generator
 }
 
 /** A list of entries takes two more levels than one entry, so a very deep value is refused unless it is sent alone. */
-async function sendOrSplit(items: readonly Item[], send: (items: readonly Item[]) => Promise<unknown>): Promise<void> {
+async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {
     await send(items)
   } catch (error) {
@@ -106,7 +106,7 @@ async function sendOrSplit(items: readonly Item[], send: (items: readonly Item[]
   }
 }
 
-function removeItems(handle: Collection<unknown>, kind: Kind, items: readonly Item[]): Promise<unknown> {
+function removeItems(handle: Collection<unknown>, kind: CollectionKindName, items: readonly StoredItem[]): Promise<unknown> {
   if (kind === 'cell') return (handle as CellWriter<unknown>).clear()
   const keyed = handle as MapWriter<unknown, unknown>
   const keys = items.map(([key]) => decodeKey(key))

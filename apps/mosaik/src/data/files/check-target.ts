@@ -1,14 +1,18 @@
 import type { Collection, PriorityQueueReader } from '@mosaik/node'
-import type { Entry } from '../collections/kinds.ts'
-import { quoted } from './check.ts'
+import type { CollectionEntry } from '../collections/kinds.ts'
+import { quotedValue } from './check.ts'
 import type { ReadEntries } from './read.ts'
-import { Refusal } from './line-error.ts'
+import { LineError } from './line-error.ts'
 
 /** Number of stored entries whose types are compared with those of the file. */
 const SAMPLE = 100
 
 /** A table does not say whether 7 is a number or text. Where the stored entries have one type, this refuses another. Throws `ERR_BAD_LINE`. */
-export function checkTypes({ file, entries, lines, types }: ReadEntries, stored: Iterable<Entry>, fields: readonly string[]): void {
+export function checkTypes(
+  { file, entries, lines, types }: ReadEntries,
+  stored: Iterable<CollectionEntry>,
+  fields: readonly string[],
+): void {
   if (types.size === 0) return
   const sample = Iterator.from(stored).take(SAMPLE).toArray()
   for (const field of fields) {
@@ -18,8 +22,8 @@ export function checkTypes({ file, entries, lines, types }: ReadEntries, stored:
     if (other === -1) continue
     const found = entries[other]?.[field]
     const help = type === 'string' ? '--text reads all cells as text' : 'correct the column, or import JSON, which is not compared'
-    const message = `${field} is ${quoted(found)}, ${nameOf(typeof found)}, and each stored ${field} is ${nameOf(type)}; ${help}`
-    throw new Refusal({ line: lines[other] as number }, message).in(file)
+    const message = `${field} is ${quotedValue(found)}, ${nameOf(typeof found)}, and each stored ${field} is ${nameOf(type)}; ${help}`
+    throw new LineError({ line: lines[other] as number }, message).in(file)
   }
 }
 
@@ -31,7 +35,7 @@ export function checkCapacity({ file, entries, lines }: ReadEntries, handle: Col
   const over = entries.findIndex(({ key }, i) => i >= skip && !queue.has(key) && --room < 0)
   if (over === -1) return
   const message = `the queue has ${queue.size} entries and a capacity of ${queue.capacity}, so this entry does not fit; remove some entries`
-  throw new Refusal({ line: lines[over] as number }, message).in(file)
+  throw new LineError({ line: lines[over] as number }, message).in(file)
 }
 
 function nameOf(type: string): string {

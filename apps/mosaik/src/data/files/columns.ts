@@ -1,15 +1,15 @@
 import { BOOLEAN, isPlainText, JSON_START, NUMBER } from './cells.ts'
 import { checkJson, isExact, valueAt } from './exact-json.ts'
-import { type Place, Refusal } from './line-error.ts'
+import { type FilePosition, LineError } from './line-error.ts'
 
 /** What the cells of a column are read as. */
 export type ColumnType = 'number' | 'number with a comma' | 'boolean' | 'JSON' | 'text'
 
-export interface Row extends Place {
+export interface TableRow extends FilePosition {
   readonly cells: readonly string[]
 }
 
-export interface Column {
+export interface CsvColumn {
   readonly name: string
   /** Position in the row. */
   readonly place: number
@@ -20,9 +20,9 @@ export interface Column {
   readonly separator: string
 }
 
-/** The type that all filled cells of the column have, so that 007 and 1E5 stay text. Throws a `Refusal` for an ambiguous number. */
-export function typeOf(column: Column, rows: readonly Row[]): ColumnType {
-  const textOf = ({ cells }: Row): string => (cells[column.place] as string).trim()
+/** The type that all filled cells of the column have, so that 007 and 1E5 stay text. Throws a `LineError` for an ambiguous number. */
+export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType {
+  const textOf = ({ cells }: TableRow): string => (cells[column.place] as string).trim()
   const filled = rows.filter((row) => row.cells[column.place] !== '')
   const all = (test: (text: string) => boolean): boolean => filled.every((row) => test(textOf(row)))
   const refuseAmbiguous = (mark: string): void => {
@@ -31,7 +31,7 @@ export function typeOf(column: Column, rows: readonly Row[]): ColumnType {
     if (first === undefined || !marked.every((row) => /^-?[1-9]\d{0,2}[.,]\d{3}$/.test(textOf(row)))) return
     const [whole, fraction] = [textOf(first).replace(mark, ''), textOf(first).replace(mark, '.')]
     const help = `write ${whole} or ${fraction}0, or keep the cells as text with --text`
-    throw new Refusal(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${Number(fraction)}; ${help}`)
+    throw new LineError(first, `${column.name} is ${textOf(first)}, which may mean ${whole} or ${Number(fraction)}; ${help}`)
   }
   if (filled.length === 0) return 'text'
   if (all((text) => isNumber(text, column))) {
@@ -48,8 +48,8 @@ export function typeOf(column: Column, rows: readonly Row[]): ColumnType {
   return isJson && !all((text) => text.startsWith('"')) ? 'JSON' : 'text'
 }
 
-/** The value of a cell, or undefined for an empty one. Throws a `Refusal` for JSON that cannot be read exactly. */
-export function cellValue(row: Row, column: Column, type: ColumnType): unknown {
+/** The value of a cell, or undefined for an empty one. Throws a `LineError` for JSON that cannot be read exactly. */
+export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): unknown {
   const cell = row.cells[column.place] as string
   if (cell === '') return undefined
   const text = cell.trim()
@@ -60,7 +60,7 @@ export function cellValue(row: Row, column: Column, type: ColumnType): unknown {
   return valueAt(row, JSON.parse(text))
 }
 
-function isNumber(text: string, { isKey, isExport }: Column): boolean {
+function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
   // Whether a long id is exact is chance, so ids are text. Version 0.1 exported ids of 16 digits in quotes, and only numbers without.
@@ -69,7 +69,7 @@ function isNumber(text: string, { isKey, isExport }: Column): boolean {
 }
 
 /** Quotes around text that an export would have written without them are part of the text. */
-function exportedValue(row: Row, cell: string): unknown {
+function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)
   if (json === undefined || (typeof json === 'string' && isPlainText(json))) return cell
   try {

@@ -1,5 +1,5 @@
 import { fromJson } from '../values.ts'
-import { type Place, Refusal, shortened } from './line-error.ts'
+import { excerpt, type FilePosition, LineError } from './line-error.ts'
 
 /** Far above the depth of any stored value, and below the depth at which recursion overflows the stack. */
 const MAX_DEPTH = 200
@@ -7,7 +7,7 @@ const NUMBER = /[\d.eE+-]+/y
 
 /**
  * Checks that `JSON.parse` loses nothing of this valid JSON: no digits, and no field whose name is repeated. Returns the line of each field of
- * a top-level object. Throws a `Refusal` with the line of the mistake.
+ * a top-level object. Throws a `LineError` with the line of the mistake.
  */
 export function checkJson(text: string, firstLine: number): ReadonlyMap<string, number> {
   let line = firstLine
@@ -15,7 +15,7 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
   /** For each open object, the lines of its fields. Arrays are undefined. */
   const open: (Map<string, number> | undefined)[] = []
   let isName = false
-  const refusal = (message: string): Refusal => new Refusal(line === firstLine ? { line, text } : { line }, message)
+  const refusal = (message: string): LineError => new LineError(line === firstLine ? { line, text } : { line }, message)
   for (let i = 0; i < text.length; i++) {
     const character = text.charAt(i)
     if (character === '"') {
@@ -24,7 +24,7 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
         const name = nameOf(text.slice(i, end + 1))
         const fields = open.at(-1) as Map<string, number>
         if (fields.has(name))
-          throw refusal(`${shortened(JSON.stringify(name))} is there twice, first in line ${fields.get(name)}; remove one`)
+          throw refusal(`${excerpt(JSON.stringify(name))} is there twice, first in line ${fields.get(name)}; remove one`)
         fields.set(name, line)
       }
       isName = false
@@ -38,19 +38,19 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
     else if (character === '-' || (character >= '0' && character <= '9')) {
       NUMBER.lastIndex = i
       const number = NUMBER.exec(text)?.[0] ?? character
-      if (!isExact(number)) throw refusal(inexact(shortened(number)))
+      if (!isExact(number)) throw refusal(inexact(excerpt(number)))
       i += number.length - 1
     } else if (character === '\r' || (character === '\n' && text.charAt(i - 1) !== '\r')) line++
   }
   return outermost ?? new Map()
 }
 
-/** Turns `{"$bigint": "7"}` and the like into their values. Throws a `Refusal`. */
-export function valueAt(place: Place, json: unknown): unknown {
+/** Turns `{"$bigint": "7"}` and the like into their values. Throws a `LineError`. */
+export function valueAt(place: FilePosition, json: unknown): unknown {
   try {
     return fromJson(json)
   } catch (error) {
-    throw new Refusal(place, (error as Error).message)
+    throw new LineError(place, (error as Error).message)
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Entry } from '../collections/kinds.ts'
+import type { CollectionEntry } from '../collections/kinds.ts'
 import { toJson } from '../values.ts'
 import { isPlainText, safeJson, safeJsonCell } from './cells.ts'
 import { writeOutput } from './output.ts'
@@ -10,7 +10,7 @@ export type Format = (typeof FORMATS)[number]
 const CHUNK = 65_536
 
 /** Yields the lines of a file from which `readEntries` reads the same entries. */
-export function* linesOf(entries: readonly Entry[], fields: readonly string[], format: Format): Generator<string> {
+export function* exportLines(entries: readonly CollectionEntry[], fields: readonly string[], format: Format): Generator<string> {
   if (format === 'jsonl') {
     for (const entry of entries)
       yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`

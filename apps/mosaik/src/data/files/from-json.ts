@@ -1,12 +1,12 @@
 import type { FileRecord } from '@mosaik/cli/files'
 import { checkJson, valueAt } from './exact-json.ts'
-import { Refusal } from './line-error.ts'
-import { findName, type Found, isWrapped, type Shape } from './shape.ts'
+import { LineError } from './line-error.ts'
+import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Makes an entry of each JSON value. As in a table, all entries get one shape. Throws a `Refusal`. */
-export function* fromRecords(records: readonly FileRecord[], shape: Shape): Generator<Found> {
+/** Makes an entry of each JSON value. As in a table, all entries get one shape. Throws a `LineError`. */
+export function* fromRecords(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   for (const { text, line } of records) checkJson(text, line)
   if (shape.fields.includes('key')) return yield* keyed(records, shape)
   const isExport = records.every(({ value }) => isObject(value) && isWrapped(Object.keys(value), shape))
@@ -17,21 +17,21 @@ export function* fromRecords(records: readonly FileRecord[], shape: Shape): Gene
 }
 
 /** Whether a file's only value is a whole map, such as `{"new-ui": true}`, rather than one entry, or one entry with a misspelt key. */
-export function isWholeMap(value: unknown, { key }: Shape): boolean {
+export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
   if (!isObject(value) || key !== 'key') return false
   const names = Object.keys(value)
   return findName(names, key) === undefined && !(names.includes('value') && names.length <= 2)
 }
 
-/** Makes an entry of each field of an object. Throws a `Refusal`. */
-export function* fromWholeMap({ text, line: firstLine, value }: FileRecord): Generator<Found> {
+/** Makes an entry of each field of an object. Throws a `LineError`. */
+export function* fromWholeMap({ text, line: firstLine, value }: FileRecord): Generator<LocatedEntry> {
   for (const [key, line] of checkJson(text, firstLine)) {
     const place = { line, text: JSON.stringify(key) }
     yield { place, entry: { key, value: valueAt(place, (value as Fields)[key]) } }
   }
 }
 
-function* keyed(records: readonly FileRecord[], shape: Shape): Generator<Found> {
+function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   const names = new Set<string>()
   let bare: FileRecord | undefined
   let valueless: FileRecord | undefined
@@ -42,12 +42,12 @@ function* keyed(records: readonly FileRecord[], shape: Shape): Generator<Found> 
     else if (rest.length === 1) bare ??= record
   }
   if (bare !== undefined && valueless !== undefined)
-    throw new Refusal(valueless, `value is missing, which line ${bare.line} has; give all entries the same fields`)
+    throw new LineError(valueless, `value is missing, which line ${bare.line} has; give all entries the same fields`)
   for (const record of records) {
     const { key, priority, rest } = split(record, shape)
     const read = (name: string): unknown => valueAt(record, (record.value as Fields)[name])
     const [only] = rest
-    if (only === undefined && names.size < 2) throw new Refusal(record, 'value is missing')
+    if (only === undefined && names.size < 2) throw new LineError(record, 'value is missing')
     const value = names.size < 2 ? read(only as string) : Object.fromEntries(rest.map((name) => [name, read(name)]))
     yield { place: record, entry: { ...(priority !== undefined && { priority: read(priority) }), key: read(key), value } }
   }
@@ -56,15 +56,15 @@ function* keyed(records: readonly FileRecord[], shape: Shape): Generator<Found> 
 /** The names of a record's fields, by their part in the entry. */
 function split(
   record: FileRecord,
-  shape: Shape,
+  shape: EntryShape,
 ): { readonly key: string; readonly priority: string | undefined; readonly rest: readonly string[] } {
-  if (!isObject(record.value)) throw new Refusal(record, `an entry is an object with ${shape.fields.join(', ')}`)
+  if (!isObject(record.value)) throw new LineError(record, `an entry is an object with ${shape.fields.join(', ')}`)
   const names = Object.keys(record.value)
   const key = findName(names, shape.key)
-  if (key === undefined) throw new Refusal(record, `${shape.key} is missing; --key names the field that has the keys`)
+  if (key === undefined) throw new LineError(record, `${shape.key} is missing; --key names the field that has the keys`)
   const isOrdered = shape.fields.includes('priority')
   const priority = isOrdered ? findName(names, 'priority') : undefined
-  if (isOrdered && priority === undefined) throw new Refusal(record, 'priority is missing')
+  if (isOrdered && priority === undefined) throw new LineError(record, 'priority is missing')
   return { key, priority, rest: names.filter((name) => name !== key && name !== priority) }
 }
 

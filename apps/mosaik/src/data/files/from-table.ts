@@ -1,56 +1,56 @@
 import { NUMBER } from './cells.ts'
-import { cellValue, type Column, type ColumnType, type Row, typeOf } from './columns.ts'
-import { Refusal, shortened } from './line-error.ts'
-import { findName, type Found, isWrapped, type Shape } from './shape.ts'
+import { cellValue, type ColumnType, type CsvColumn, type TableRow, typeOf } from './columns.ts'
+import { excerpt, LineError } from './line-error.ts'
+import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape.ts'
 
-export interface Table {
+export interface CsvTable {
   /** Cells of the header. A column without a name has the empty string. */
   readonly names: readonly string[]
   readonly separator: string
-  readonly rows: readonly Row[]
+  readonly rows: readonly TableRow[]
 }
 
 /** Throws for a header that is not one, or that repeats a name. */
 export function checkHeader(names: readonly string[]): void {
   if (names.every((name) => name === '' || NUMBER.test(name)))
     throw new Error('the first row must name the columns, and has only numbers; add a header such as value')
-  const seen = new Set<string>()
+  const client = new Set<string>()
   for (const name of names) {
-    if (name !== '' && seen.has(name)) throw new Error(`the column ${shortened(name)} is there twice; rename or remove one`)
-    seen.add(name)
+    if (name !== '' && client.has(name)) throw new Error(`the column ${excerpt(name)} is there twice; rename or remove one`)
+    client.add(name)
   }
 }
 
-/** The header alone decides the shape of the entries, and each column has one type. Throws a `Refusal`, also while `found` is read. */
+/** The header alone decides the shape of the entries, and each column has one type. Throws a `LineError`, also while `found` is read. */
 export function fromTable(
-  table: Table,
-  shape: Shape,
+  table: CsvTable,
+  shape: EntryShape,
   isText: boolean,
-): { readonly types: ReadonlyMap<string, ColumnType>; readonly found: Iterable<Found> } {
+): { readonly types: ReadonlyMap<string, ColumnType>; readonly found: Iterable<LocatedEntry> } {
   checkUnnamed(table)
   const { separator, rows } = table
   const names = table.names.filter((name) => name !== '')
   const parts = partsOf(names, shape)
   const isExport = names.every((name) => shape.fields.includes(name))
   const columns = table.names
-    .map((name, place): Column => ({ name, place, separator, isExport, isKey: name === parts.get('key') }))
+    .map((name, place): CsvColumn => ({ name, place, separator, isExport, isKey: name === parts.get('key') }))
     .filter(({ name }) => name !== '')
   const types = new Map(columns.map((column) => [column.name, isText ? 'text' : typeOf(column, rows)]))
-  const read = (row: Row, column: Column): unknown =>
+  const read = (row: TableRow, column: CsvColumn): unknown =>
     isText ? row.cells[column.place] : cellValue(row, column, types.get(column.name) ?? 'text')
   const own = shape.fields.flatMap((field) =>
     parts.has(field) ? [{ field, column: columns.find(({ name }) => name === parts.get(field)) }] : [],
   )
   const rest = columns.filter((column) => !own.some((part) => part.column === column))
-  function* found(): Generator<Found> {
+  function* found(): Generator<LocatedEntry> {
     for (const row of rows) {
       // A row may lack its last cells, but one without any separator is a footer, a comment, or a row with another separator.
       if (names.length > 1 && row.text?.includes(separator) === false)
-        throw new Refusal(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
+        throw new LineError(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
       for (const { field, column } of own) {
         const isEmpty = column === undefined || (row.cells[column.place] === '' && !(isText && field === 'value'))
-        if (isEmpty && field !== 'index') throw new Refusal(row, `${parts.get(field)} is missing`)
+        if (isEmpty && field !== 'index') throw new LineError(row, `${parts.get(field)} is missing`)
         if (!isEmpty) entry[field] = field === 'index' && isText ? Number(read(row, column)) : read(row, column)
       }
       if (!parts.has('value'))
@@ -64,7 +64,7 @@ export function fromTable(
 }
 
 /** The column for each part of an entry. Without one for `value`, the value is an object of the other columns. */
-function partsOf(names: readonly string[], shape: Shape): ReadonlyMap<string, string> {
+function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<string, string> {
   const { fields, key } = shape
   if (!fields.includes('key')) return new Map(isWrapped(names, shape) ? names.map((name) => [name, name]) : [])
   const parts = new Map([['key', findName(names, key) ?? key]])
@@ -75,11 +75,11 @@ function partsOf(names: readonly string[], shape: Shape): ReadonlyMap<string, st
 }
 
 /** A column without a name is not stored, so it must be empty, or be the row numbers that pandas and R write first. */
-function checkUnnamed({ names, rows }: Table): void {
+function checkUnnamed({ names, rows }: CsvTable): void {
   for (const [place, name] of names.entries()) {
     const row = name === '' ? rows.find(({ cells }) => cells[place] !== '') : undefined
     const first = row?.cells[place] === '0' ? 0 : 1
     if (row === undefined || (place === 0 && rows.every(({ cells }, i) => cells[0] === String(first + i)))) continue
-    throw new Refusal(row, `cell ${place + 1} is filled, and its column has no name; name the column in the header, or remove it`)
+    throw new LineError(row, `cell ${place + 1} is filled, and its column has no name; name the column in the header, or remove it`)
   }
 }

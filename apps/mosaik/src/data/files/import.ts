@@ -1,7 +1,7 @@
 import { type Collection, MosaikError } from '@mosaik/node'
 import { pack } from '../collections/items.ts'
-import { type Entry, type Handling, HANDLING, type Kind } from '../collections/kinds.ts'
-import { BATCH, countDifferences, type Differences, obstacleTo, replaceEntries } from '../collections/replace.ts'
+import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../collections/kinds.ts'
+import { BATCH, countDifferences, type Differences, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
 
 /** Encoded bytes up to which all entries are one write, and so are stored together or not at all. */
@@ -31,7 +31,7 @@ export function batchesOf(sizes: readonly number[]): readonly (readonly [from: n
  */
 export async function importEntries<Handle extends Collection<unknown>>(
   handle: Handle,
-  { add, fields }: Handling<Handle>,
+  { add, fields }: KindAdapter<Handle>,
   { entries, sizes }: Pick<Checked, 'entries' | 'sizes'>,
   { skip, signal, progress }: { readonly skip: number; readonly signal: AbortSignal; readonly progress: (written: number) => void },
 ): Promise<void> {
@@ -58,12 +58,12 @@ function interrupted(written: number, under: number, isList: boolean, cause: unk
 /** Makes the collection equal to the entries. Rejects with `ERR_NOT_ALLOWED` before the first write, and with `ERR_INTERRUPTED` after it. */
 export async function importReplacing(
   handle: Collection<unknown> & { readonly capacity?: number | undefined },
-  kind: Kind,
-  entries: readonly Entry[],
+  kind: CollectionKindName,
+  entries: readonly CollectionEntry[],
   { signal, progress }: { readonly signal: AbortSignal; readonly progress: (done: number, total: number) => void },
 ): Promise<Differences> {
-  const replacement = { kind, current: pack(kind, HANDLING[kind].entries(handle as never)), wanted: pack(kind, entries) }
-  const obstacle = obstacleTo(replacement, entries.length, handle.capacity)
+  const replacement = { kind, current: pack(kind, KIND_ADAPTERS[kind].entries(handle as never)), wanted: pack(kind, entries) }
+  const obstacle = whyNotReplaceable(replacement, entries.length, handle.capacity)
   if (obstacle !== undefined) throw new MosaikError('ERR_NOT_ALLOWED', `the collection cannot be replaced: ${obstacle}`)
   const { written, removed } = countDifferences(replacement)
   try {

@@ -3,7 +3,7 @@ import { MosaikError } from '@mosaik/node'
 const MAX_QUOTED = 80
 
 /** Where a file has an entry. */
-export interface Place {
+export interface FilePosition {
   /** From 1. */
   readonly line: number
   /** The entry's text, which messages quote. */
@@ -11,21 +11,21 @@ export interface Place {
 }
 
 /** The reason for refusing a file. It becomes an `ERR_BAD_LINE` where the file's name is known. */
-export class Refusal extends Error {
-  readonly place: Place
+export class LineError extends Error {
+  readonly place: FilePosition
 
-  constructor(place: Place, message: string) {
+  constructor(place: FilePosition, message: string) {
     super(message)
     this.place = place
   }
 
   in(file: string): MosaikError {
     const { line, text = '' } = this.place
-    const quoted = text === '' ? '' : `; in ${shortened(text).replaceAll(/\s*[\r\n]\s*/g, ' ')}`
+    const quoted = text === '' ? '' : `; in ${excerpt(text).replaceAll(/\s*[\r\n]\s*/g, ' ')}`
     return new MosaikError('ERR_BAD_LINE', `${file}:${line}: ${this.message}${quoted}`)
   }
 }
 
-export function shortened(text: string): string {
+export function excerpt(text: string): string {
   return text.length > MAX_QUOTED ? `${text.slice(0, MAX_QUOTED)}…` : text
 }

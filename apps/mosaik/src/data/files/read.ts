@@ -1,11 +1,11 @@
 import { type FileRecord, readRecords, type RecordRules } from '@mosaik/cli/files'
-import { HANDLING, type Kind } from '../collections/kinds.ts'
-import { type Checked, checkEntries, checkRoom } from './check.ts'
-import type { ColumnType, Row } from './columns.ts'
+import { type CollectionKindName, KIND_ADAPTERS } from '../collections/kinds.ts'
+import { type Checked, checkEntries, checkImportLimits } from './check.ts'
+import type { ColumnType, TableRow } from './columns.ts'
 import { fromRecords, fromWholeMap, isWholeMap } from './from-json.ts'
 import { checkHeader, fromTable } from './from-table.ts'
-import { Refusal } from './line-error.ts'
-import type { Shape } from './shape.ts'
+import { LineError } from './line-error.ts'
+import type { EntryShape } from './shape.ts'
 
 export interface ReadEntries extends Checked {
   readonly file: string
@@ -16,7 +16,7 @@ export interface ReadEntries extends Checked {
 }
 
 export interface ReadRules {
-  readonly kind: Kind
+  readonly kind: CollectionKindName
   /** Name of the column or JSON field with the keys. */
   readonly key: string
   /** Whether all cells of a table are text, whatever they look like. */
@@ -34,7 +34,7 @@ interface Contents {
   isWindows1252: boolean
   names: readonly string[]
   separator: string
-  readonly rows: Row[]
+  readonly rows: TableRow[]
   readonly records: FileRecord[]
 }
 
@@ -44,7 +44,7 @@ interface Contents {
  */
 export async function readEntries(file: string, rules: ReadRules): Promise<ReadEntries> {
   const { kind, key, isText } = rules
-  const shape = { fields: HANDLING[kind].fields, key }
+  const shape = { fields: KIND_ADAPTERS[kind].fields, key }
   try {
     const contents = await contentsOf(file, shape, rules)
     const { format, records, isWindows1252 } = contents
@@ -56,11 +56,11 @@ export async function readEntries(file: string, rules: ReadRules): Promise<ReadE
     const found = kind === 'map' && only !== undefined && isWholeMap(only.value, shape) ? fromWholeMap(only) : fromRecords(records, shape)
     return { file, types: new Map(), isWindows1252, ...checkEntries(found, kind) }
   } catch (error) {
-    throw error instanceof Refusal ? error.in(file) : error
+    throw error instanceof LineError ? error.in(file) : error
   }
 }
 
-async function contentsOf(file: string, { fields, key }: Shape, { kind, signal }: ReadRules): Promise<Contents> {
+async function contentsOf(file: string, { fields, key }: EntryShape, { kind, signal }: ReadRules): Promise<Contents> {
   const contents: Contents = { isWindows1252: false, names: [], separator: ',', rows: [], records: [] }
   const { rows, records } = contents
   const rules: RecordRules = {
@@ -81,8 +81,8 @@ async function contentsOf(file: string, { fields, key }: Shape, { kind, signal }
   }
   for await (const record of readRecords(file, rules)) {
     const { line, text, value } = record
-    if (value instanceof Error) throw new Refusal(record, value.message)
-    checkRoom(record, rows.length + records.length)
+    if (value instanceof Error) throw new LineError(record, value.message)
+    checkImportLimits(record, rows.length + records.length)
     if (contents.format === 'table') rows.push({ line, text, cells: Object.values(value as Record<string, string>) })
     else records.push(record)
   }

@@ -1,8 +1,8 @@
-import type { Entry } from '../collections/kinds.ts'
-import type { Place } from './line-error.ts'
+import type { CollectionEntry } from '../collections/kinds.ts'
+import type { FilePosition } from './line-error.ts'
 
 /** The entries that a file's records must become. */
-export interface Shape {
+export interface EntryShape {
   /** Parts of an entry in this kind of collection, such as `key` and `value`. */
   readonly fields: readonly string[]
   /** Name of the column or JSON field with the keys. */
@@ -10,9 +10,9 @@ export interface Shape {
 }
 
 /** An entry with its place in the file. */
-export interface Found {
-  readonly place: Place
-  readonly entry: Entry
+export interface LocatedEntry {
+  readonly place: FilePosition
+  readonly entry: CollectionEntry
 }
 
 /** Finds a name, preferably in the same letter case. */
@@ -21,6 +21,6 @@ export function findName(names: readonly string[], wanted: string): string | und
 }
 
 /** Whether these names are those of an exported entry without a key: `value`, and for a list perhaps `index`. */
-export function isWrapped(names: readonly string[], { fields }: Shape): boolean {
+export function isWrapped(names: readonly string[], { fields }: EntryShape): boolean {
   return names.includes('value') && names.every((name) => fields.includes(name))
 }
