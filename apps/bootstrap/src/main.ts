@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The program: starts a node, prints how to reach it, runs until SIGINT, SIGTERM or SIGHUP, and leaves gracefully within 5 s. */
+/**
+ * Starts a bootstrap node and prints its addresses. It runs until SIGINT, SIGTERM or SIGHUP, then leaves gracefully
+ * within 5 s.
+ */
 import { everyInterface, runProgram } from '@mosaik/cli'
 import type { Output, Run } from '@mosaik/cli'
 import type { Network } from '@mosaik/node'
@@ -14,7 +17,7 @@ async function main({ options, signal, output, connect }: Run<BootstrapProgramOp
     discovery: { dht: { bootstrap: options.peers.filter((peer) => /[/:]/.test(peer)), serve: true } },
   })
   output.say(`mosaik-bootstrap`)
-  output.say(`network  ${network.id}${options.networkId === undefined ? '  (random: give --network-id to join others)' : ''}`)
+  output.say(`network  ${network.id}${options.networkId === undefined ? '  (random: give --network-id to join an existing network)' : ''}`)
   output.say(`peer     ${network.local.id}`)
   output.say(`tags     ${options.tags.join(', ')}`)
   output.say(`relay    ${relays ? 'serving' : 'off'}`)
@@ -29,7 +32,7 @@ async function main({ options, signal, output, connect }: Run<BootstrapProgramOp
   }
 }
 
-/** Until it is asked to end. */
+/** Prints each peer that joins or leaves, until the signal aborts. */
 async function reportPeers({ discovery }: Network, output: Output, signal: AbortSignal): Promise<void> {
   for await (const event of discovery.events({ signal })) {
     const known = discovery.catalog.value.size

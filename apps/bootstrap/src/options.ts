@@ -1,23 +1,27 @@
 import { Option, parseProgram } from '@mosaik/cli'
 import type { CommandLine, ConnectionOptions } from '@mosaik/cli'
 
-/** What the command line and the environment ask for. */
+/** The options from the command line and the environment. */
 export interface BootstrapProgramOptions extends ConnectionOptions {
-  /** Serve as a circuit relay for nodes that cannot be dialled. Who is itself dialled through `relays` does not. */
+  /**
+   * Whether to serve as a circuit relay for nodes that cannot be dialled. Ignored if this node itself uses `relays`.
+   */
   readonly relay: boolean
 }
 
 export const commandLine: CommandLine = {
   name: 'mosaik-bootstrap',
   description:
-    'Runs a node that others dial first: it introduces peers to each other, answers DHT look-ups, and relays for those who cannot be dialled.',
-  flags: [new Option('--no-relay', 'do not relay for others')],
+    'Runs a node that others dial first: it introduces peers to each other, serves the DHT, and relays for nodes that cannot be dialled.',
+  flags: [new Option('--no-relay', 'do not relay for other nodes')],
   defaults: { tags: ['bootstrap'], listen: 'QUIC and TCP on every interface, free ports' },
 }
 
 /**
+ * Parses the command line and the environment.
+ *
  * @param argv arguments after the program's name
- * @throws CommanderError when they cannot be used; what is wrong has been printed on stderr
+ * @throws CommanderError if they are invalid; the reason has been printed on stderr
  */
 export function parseOptions(
   argv: readonly string[],

@@ -11,7 +11,7 @@ import { createNetwork, peerIdOf, randomId, secretKey, uniqueId } from '@mosaik/
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 
-// A process loads all sources before it says anything.
+// A process loads all sources before it prints anything.
 vi.setConfig({ testTimeout: 60_000 * TIME_FACTOR })
 const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const running: ChildProcessByStdio<null, Readable, Readable>[] = []
@@ -20,7 +20,7 @@ afterEach(() => {
   for (const child of running.splice(0)) child.kill('SIGKILL')
 })
 
-/** Starts the program and collects its first lines, up to the one that says that it runs. */
+/** Starts the program and collects its output up to the line "Running". */
 async function bootstrap(flags: readonly string[], env: Record<string, string> = {}) {
   const child = spawn(process.execPath, ['--conditions=@mosaik/source', PROGRAM, ...flags], {
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { parseOptions } from '../src/options.ts'
 
-/** Parses without leaving the process; gives what would have been printed on stderr. */
+/** Parses invalid arguments without exiting, and returns the text that would go to stderr. */
 function refused(argv: readonly string[], env: Record<string, string> = {}): string {
   let printed = ''
   expect(() =>

@@ -1,26 +1,29 @@
 import { defineMap, defineVec } from '@mosaik/node'
 import type { ConsensusOptions, Definition, MapReader, MapWriter, PeerId, VecReader, VecWriter } from '@mosaik/node'
 
-/** The history that late joiners see. */
+/** Number of messages kept in the history, which late joiners receive. */
 export const KEPT_MESSAGES = 1_000
 
 export interface ChatMessage {
-  /** The same wherever and however often it is said. */
+  /** Unique id. It stays the same if a message is delivered more than once. */
   readonly id: string
   readonly from: PeerId
   readonly name: string
   readonly text: string
-  /** By the clock of who said it, ms since the epoch. */
+  /** Time of sending, in ms since the epoch on the sender's clock. */
   readonly at: number
 }
 
-/** Others may run another program. */
+/** Checks a value's shape, because other members may run a different program. */
 export function isMessage(value: unknown): value is ChatMessage {
   const { id, from, name, text, at } = (value ?? {}) as Partial<Record<keyof ChatMessage, unknown>>
   return [id, from, name, text].every((part) => typeof part === 'string') && typeof at === 'number'
 }
 
-/** Who is listed, without what another program may have put beside them. */
+/**
+ * Returns the members' names by peer id. Entries of another shape, which a different program may have written, are left
+ * out.
+ */
 export function listPeople(people: People): ReadonlyMap<PeerId, string> {
   return new Map(Array.from(people.snapshot()).filter((entry) => entry.every((part: unknown) => typeof part === 'string')))
 }
@@ -33,7 +36,7 @@ export interface Definitions {
   readonly messages: Definition<VecReader<ChatMessage>, Messages>
 }
 
-/** Who is silent is missed after 2 s; where that leaves no majority, the others go on 5 s later. */
+/** A silent member is detected after 2 s. If that leaves no majority, the remaining members continue 5 s later. */
 const CONSENSUS: ConsensusOptions = {
   preset: 'fast',
   heartbeatInterval: 200,
@@ -44,7 +47,7 @@ const CONSENSUS: ConsensusOptions = {
   recoveryTimeout: '5s',
 }
 
-/** Only who knows the room's name finds it. */
+/** Returns a room's two collections. The room's name is their secret, so only nodes that know the name can join. */
 export function definitionsOf(room: string): Definitions {
   const options = { version: 1, secret: `mosaik-chat/${room}`, consensus: CONSENSUS }
   return {

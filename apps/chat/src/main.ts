@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program: enters a room, says what is typed, shows what others say, and leaves. */
+/** The chat program: enters a room, sends typed lines, and prints the messages of other members. */
 import { type Run, runProgram } from '@mosaik/cli'
 import { type ChatOptions, commandLine } from './options.ts'
 import { type ChatRoom, enterRoom } from './room.ts'
@@ -27,7 +27,10 @@ async function main({ options, signal, output, connect }: Run<ChatOptions>): Pro
   }
 }
 
-/** Until `/quit` (true), or the end of the input. Who is asked to end leaves what has been read and not yet said. */
+/**
+ * Sends input lines. Returns true on `/quit`, and false at the end of the input. If the signal aborts, lines that were
+ * read but not sent are dropped.
+ */
 async function converse({ lines }: ChatScreen, room: ChatRoom, viewer: Viewer, signal: AbortSignal): Promise<boolean> {
   while (!signal.aborted) {
     const { value, done } = await lines.next()

@@ -10,12 +10,12 @@ export interface ChatOptions {
 
 const MAX_ROOM = 200
 
-/** A text of one line. */
+/** Returns a parser for a flag whose value is one printable line of at most `limit` characters. */
 function text(limit: number): (value: string) => string {
   return (value) => {
     const given = value.trim()
     if (given === '' || printable(shortened(given, limit)) !== given) {
-      throw new InvalidArgumentError(`Give 1 to ${limit} characters, none of which controls a terminal.`)
+      throw new InvalidArgumentError(`Give 1 to ${limit} characters, without control characters.`)
     }
     return given
   }
@@ -23,10 +23,11 @@ function text(limit: number): (value: string) => string {
 
 export const commandLine: CommandLine = {
   name: 'mosaik-chat',
-  description: 'Group chat without a server. A line that is typed is a message; /who lists who is here, /quit leaves, /help says so.',
+  description:
+    'Group chat without a server. Each line that you type is a message. /who lists the members, /quit leaves, /help lists the commands.',
   flags: [
-    new Option('--room <room>', 'what to talk about: only who knows it takes part').argParser(text(MAX_ROOM)).makeOptionMandatory(),
-    new Option('--name <name>', 'what others call you').argParser(text(MAX_NAME_LENGTH)).makeOptionMandatory(),
+    new Option('--room <room>', 'name of the room; anyone who knows it can join').argParser(text(MAX_ROOM)).makeOptionMandatory(),
+    new Option('--name <name>', 'your name, as other members see it').argParser(text(MAX_NAME_LENGTH)).makeOptionMandatory(),
     new Option('--no-mdns', 'do not look for others on the local network'),
   ],
   defaults: { networkId: 'mosaik-chat', zeroConfig: 'lan' },

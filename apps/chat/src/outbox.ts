@@ -4,10 +4,13 @@ import { type ChatMessage, KEPT_MESSAGES, type Messages } from './definitions.ts
 import { mayFail } from './presence.ts'
 
 const IN_FLIGHT = 32
-/** That many writes at once against `IN_FLIGHT` of each who writes: what 16 add without a pause is still taken away. */
+/**
+ * Number of old messages removed at once. Each sender has up to `IN_FLIGHT` writes pending, so this keeps up with 16
+ * senders at full speed.
+ */
 const REMOVED_AT_A_TIME = 512
 
-/** What this node says, and what it does for the history of all. */
+/** Sends this node's messages, and trims the room's shared history. */
 export class MessageSender {
   readonly #messages: Messages
   readonly #author: { readonly from: PeerId; readonly name: string }
@@ -16,7 +19,7 @@ export class MessageSender {
   readonly #inFlight = new Set<Promise<void>>()
   #said = 0
 
-  /** @param life tells this run of the peer from its others */
+  /** @param incarnation a number that distinguishes this process from earlier ones with the same peer id */
   constructor(messages: Messages, author: { readonly from: PeerId; readonly name: string }, clock: Clock, incarnation: number) {
     this.#messages = messages
     this.#author = author
@@ -24,7 +27,10 @@ export class MessageSender {
     this.#incarnation = incarnation
   }
 
-  /** Says it after what was said before. Resolves at once, or when not too much is under way any more; `failed` hears why it has not arrived. */
+  /**
+   * Sends a message after all earlier ones. Resolves at once unless `IN_FLIGHT` messages are pending. Calls `failed` if
+   * the message could not be delivered.
+   */
   async say(text: string, failed: (error: Error) => void): Promise<void> {
     const id = `${this.#author.from}/${this.#incarnation}/${this.#said++}`
     const sending = this.#messages.pushBack({ id, ...this.#author, text, at: this.#clock.now() }).then(() => {}, failed)
@@ -33,17 +39,17 @@ export class MessageSender {
     if (this.#inFlight.size >= IN_FLIGHT) await Promise.race(this.#inFlight)
   }
 
-  /** Whether it was said here, in this life. */
+  /** Returns whether this process sent the message. */
   wasSaidHere({ id }: ChatMessage): boolean {
     return id.startsWith(`${this.#author.from}/${this.#incarnation}/`)
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when all pending messages have been delivered or have failed. */
   async settled(): Promise<void> {
     await Promise.all(this.#inFlight)
   }
 
-  /** Keeps the history bounded, however fast others write. Only one member does: who leads. */
+  /** Removes the oldest messages beyond `KEPT_MESSAGES`, however fast others write. Only the leader does this. */
   async trim(): Promise<void> {
     while (this.#messages.group.isLeader) {
       const excess = Math.min(this.#messages.length - KEPT_MESSAGES, REMOVED_AT_A_TIME)

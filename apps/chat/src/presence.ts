@@ -2,11 +2,14 @@ import { type Clock, MosaikError, sleep } from '@mosaik/core'
 import type { PeerId } from '@mosaik/node'
 import type { People } from './definitions.ts'
 
-/** Since the last bond with somebody. */
+/** Time without a bond after which a member is removed from the list, ms. */
 export const GONE_AFTER_MS = 3_000
 const TRY_AGAIN_MS = 500
 
-/** Keeps this node in the list until `signal` aborts, also when others thought that it was gone, or its history has lost. */
+/**
+ * Keeps this node in the member list until `signal` aborts. It adds itself again if it was removed as absent, or if a
+ * merge discarded its entry.
+ */
 export async function stayListed(people: People, me: PeerId, name: string, clock: Clock, signal: AbortSignal): Promise<void> {
   for (;;) {
     if (people.get(me) === name) await people.when.updated({ signal })
@@ -14,7 +17,9 @@ export async function stayListed(people: People, me: PeerId, name: string, clock
   }
 }
 
-/** Takes those off the list who have gone without a word. Only one member does: who leads, and therefore hears of all. */
+/**
+ * Removes members that vanished without leaving. Only the leader removes them, because it has a bond with every member.
+ */
 export class PresencePruner {
   readonly #absences = new AbsenceTracker()
   readonly #people: People
@@ -34,7 +39,7 @@ export class PresencePruner {
   }
 }
 
-/** False when a write has failed in a way that another try may mend; any other failure is thrown. */
+/** Awaits a write. Returns false if it failed but a retry may succeed, and throws any other failure. */
 export async function mayFail(write: Promise<unknown>): Promise<boolean> {
   try {
     await write
@@ -45,11 +50,11 @@ export async function mayFail(write: Promise<unknown>): Promise<boolean> {
   }
 }
 
-/** Who of the listed has not been there, and for how long. */
+/** Tracks how long each listed member has been absent. */
 export class AbsenceTracker {
   readonly #since = new Map<string, number>()
 
-  /** Those who have been away for `graceMs` or more, without a break that was looked at. `now` never steps back. */
+  /** Returns the listed peers that were absent at every call for at least `graceMs`. `now` must never decrease. */
   gone<Peer extends string>(listed: Iterable<Peer>, isThere: (peer: Peer) => boolean, now: number, graceMs: number): readonly Peer[] {
     const away = [...listed].filter((peer) => !isThere(peer))
     const known = new Set<string>(away)

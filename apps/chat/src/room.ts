@@ -9,28 +9,28 @@ const LEAVE_WITHIN_MS = 800
 
 export type RoomEvent =
   | { readonly type: 'joined' | 'left'; readonly peer: PeerId; readonly name: string }
-  /** `isHistory`: it was there before this node came. */
+  /** A message. `isHistory` is true if it was sent before this node joined. */
   | { readonly type: 'message'; readonly message: ChatMessage; readonly isHistory: boolean }
-  /** Its text may not have arrived. */
+  /** A message of this node that may not have been delivered. */
   | { readonly type: 'undelivered'; readonly text: string; readonly error: Error }
-  /** The history has been told, and this node is on the list. */
+  /** All earlier messages have been reported, and this node is in the member list. */
   | { readonly type: 'ready' }
 
-/** A place in a room. */
+/** This node's membership in a chat room. */
 export interface ChatRoom {
-  /** Who is there now, this node too: name by peer. */
+  /** Names of the current members by peer id, including this node. */
   readonly people: ReadonlyMap<PeerId, string>
-  /** Says it after what was said before; waits only while too much is under way. */
+  /** Sends a message after all earlier ones. Waits only while too many messages are pending. */
   say(text: string): Promise<void>
-  /** Resolves when all that was said has arrived, or has been told of as undelivered. */
+  /** Resolves when every sent message has been delivered or reported as undelivered. */
   settled(): Promise<void>
-  /** Rejects when it cannot go on; never resolves. */
+  /** Rejects if the room fails permanently. Never resolves. */
   readonly failed: Promise<never>
-  /** Takes this node off the list, within a second; the network is not closed. Idempotent. */
+  /** Removes this node from the member list, within a second. Does not close the network. Idempotent. */
   leave(): Promise<void>
 }
 
-/** Enters at once; `tell` hears what happens from then on. */
+/** Enters a room without waiting, and calls `notify` for each event from then on. */
 export function enterRoom(network: Network, room: string, name: string, notify: (event: RoomEvent) => void): ChatRoom {
   const definitions = definitionsOf(room)
   const people = network.collections.writer(definitions.people)
@@ -43,7 +43,7 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
   const left = new AbortController()
   const { signal } = left
 
-  // Each by itself: what waits for the group of the messages must not keep this node from taking the gone off the list.
+  // Each task has its own loop, so that a stalled message group does not delay the removal of absent members.
   const again = async (task: () => unknown): Promise<void> => {
     for (;;) {
       await sleep(clock, LOOK_EVERY_MS, { signal })
@@ -74,12 +74,12 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
       })
     }
   })
-  failed.catch(() => {}) // whoever waits for it hears of it
+  failed.catch(() => {}) // avoids an unhandled rejection; callers that await `failed` still get the error
 
   let leaving: Promise<void> | undefined
   const goodbye = async (): Promise<void> => {
     left.abort()
-    // Who cannot say it in time is missed by the others a little later.
+    // If this write times out, the other members remove this node a little later.
     if (people.isOnline) await mayFail(people.remove(me, { timeout: LEAVE_WITHIN_MS }))
   }
   return {
@@ -93,7 +93,9 @@ export function enterRoom(network: Network, room: string, name: string, notify: 
   }
 }
 
-/** Tells each thing that happens once, whatever the collections go through. */
+/**
+ * Turns changes of the two collections into room events. Each event is reported once, even across merges and resets.
+ */
 class RoomNotifier {
   readonly #people: People
   readonly #messages: Messages
@@ -127,7 +129,7 @@ class RoomNotifier {
 
   look(): void {
     if (!this.#hasBegun) return
-    // What is read while a history is left for another is neither of them.
+    // While this node switches to another lineage, the member list reflects neither lineage, so it is not reported.
     if (this.#people.isOnline && this.#people.has(this.#me)) this.#notifyPeople()
     this.#notifyMessages()
   }
@@ -146,7 +148,10 @@ class RoomNotifier {
   }
 }
 
-/** Tells which messages are new, however often it is shown the same history. Remembers that, and the last `limit` messages in any case. */
+/**
+ * Picks the new messages out of a history that is read repeatedly. It remembers the ids of the latest history, and at
+ * least the last `limit` ids.
+ */
 export class SeenMessages {
   readonly #ids = new Set<string>()
   readonly #limit: number
@@ -161,7 +166,7 @@ export class SeenMessages {
     for (const message of history) {
       if (!isMessage(message)) continue
       shown++
-      // Put back as the newest, so that nothing is forgotten that is shown again the next time.
+      // Re-inserting marks the id as the newest, so that ids still in the history are never evicted.
       const isNew = !this.#ids.delete(message.id)
       this.#ids.add(message.id)
       if (isNew) fresh.push(message)

@@ -1,21 +1,23 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline'
 import { printable } from '@mosaik/cli'
 
-/** Where lines are typed, and others come in between. */
+/** The terminal: reads typed lines, and prints incoming lines above the prompt. */
 export interface ChatScreen extends Disposable {
-  /** Ends with the input, which a terminal that is gone does too, or when the screen is closed. */
+  /** The input lines. They end when the input ends, the terminal disappears, or the screen is closed. */
   readonly lines: Pick<AsyncIterator<string, undefined>, 'next'>
-  /** Whether what is typed is seen where it is typed. */
+  /** Whether this is an interactive terminal, which already shows what the user types. */
   readonly isTerminal: boolean
-  /** What a terminal might obey shows as �. */
+  /** Prints a line. Control characters appear as �. */
   print(line: string): void
 }
 
 export type Stdio = Pick<NodeJS.Process, 'stdin' | 'stdout'>
 
 /**
- * @param write prints lines where there is no terminal
- * @param isForPeople what programs read has no prompt, on a terminal either
+ * Opens the standard input and output for chatting.
+ *
+ * @param write prints a line if there is no terminal
+ * @param isForPeople false if a program reads the output; there is then no prompt, even on a terminal
  */
 export function openScreen(write: (line: string) => void, isForPeople: boolean, { stdin, stdout }: Stdio = process): ChatScreen {
   const isTerminal = isForPeople && stdin.isTTY === true && stdout.isTTY === true
@@ -30,7 +32,7 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
   }
   const close = (): void => {
     if (!isOpen) return
-    // Before it closes: that sets the terminal back, which is one more error where there is none any more.
+    // The flag is cleared first. Closing resets the terminal, which emits another error if the terminal is gone.
     isOpen = false
     input.close()
   }
@@ -39,7 +41,7 @@ export function openScreen(write: (line: string) => void, isForPeople: boolean, 
     .on('line', prompt)
     .on('error', close)
     .once('close', closed)
-  stdin.on('error', () => {}) // heard above; once the input is closed nobody else listens
+  stdin.on('error', () => {}) // readline handles errors only until it closes; this listener catches later ones
   const above = (line: string): void => {
     moveCursor(stdout, 0, -input.getCursorPos().rows)
     cursorTo(stdout, 0)

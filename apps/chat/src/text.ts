@@ -1,16 +1,16 @@
 import { printable } from '@mosaik/cli'
 
-/** In UTF-16 units. */
+/** Maximum length of a message, in UTF-16 code units. */
 export const MAX_MESSAGE_LENGTH = 2_000
 export const MAX_NAME_LENGTH = 40
 
-/** The beginning of a text of somebody else: at most `limit` units. */
+/** Truncates text from another member to at most `limit` UTF-16 code units, and replaces tabs with spaces. */
 export function shortened(text: string, limit: number): string {
   const kept = text.length > limit ? `${text.slice(0, limit - 1)}…` : text
   return kept.replaceAll('\t', ' ')
 }
 
-/** A line as messages that are not too long, none of which ends within a character. */
+/** Splits a line into messages of at most `MAX_MESSAGE_LENGTH`, without splitting a surrogate pair. */
 export function piecesOf(line: string): readonly string[] {
   const pieces: string[] = []
   for (let rest = line.trim().toWellFormed(); rest !== '';) {
@@ -22,7 +22,7 @@ export function piecesOf(line: string): readonly string[] {
   return pieces
 }
 
-/** A name as it is shown: with the end of the id while somebody else has one that looks the same. */
+/** Returns a member's display name. The end of the peer id is appended if another member's name looks the same. */
 export function labelOf(peer: string, name: string, others: Iterable<readonly [peer: string, name: string]>): string {
   const shown = shownName(name)
   for (const [other, theirs] of others) if (other !== peer && shownName(theirs) === shown) return `${shown} (…${peer.slice(-6)})`

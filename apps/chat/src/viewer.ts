@@ -8,7 +8,7 @@ const SHOWN_OF_HISTORY = 50
 
 type People = ReadonlyMap<PeerId, string>
 
-/** Shows a room: lines for people, events for programs. */
+/** Displays a room's events, as text for people and as JSON events for programs. */
 export class Viewer {
   readonly #me: PeerId
   readonly #seesWhatItTypes: boolean
@@ -83,10 +83,15 @@ function line({ from, name, text, at }: ChatMessage, people: People): string {
   return `${time} ${labelOf(from, name, people)}: ${shortened(text, MAX_MESSAGE_LENGTH)}`
 }
 
-/** What cannot be dialled from another machine. A relay's own address is at the beginning of those through it. */
+/**
+ * Matches addresses that cannot be dialled from another machine. A relayed address starts with the relay's own, so this
+ * also covers local relays.
+ */
 const HERE = /^\/(?:ip4\/127\.|ip6\/::1\/|unix\/|memory\/)/
 
-/** What people are told who want others to join: lines, with an address for this machine and those for others. */
+/**
+ * Returns instructions for other people to join: one address for this machine, and all addresses for other machines.
+ */
 export function invitation(addresses: readonly string[]): readonly string[] {
   if (addresses.length === 0) return ['Others cannot join through this node: it does not listen']
   const [here] = addresses.filter((address) => HERE.test(address))

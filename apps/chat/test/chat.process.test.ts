@@ -19,7 +19,7 @@ afterEach(() => {
 
 type Event = Readonly<Record<string, unknown>> & { readonly event: string }
 
-/** A person at a terminal of its own, whose program tells events. */
+/** Starts a chat process for one person, with JSON events. */
 function person(name: string, network: string, peers: readonly string[]) {
   const flags = [
     '--room',
@@ -63,8 +63,8 @@ function person(name: string, network: string, peers: readonly string[]) {
 type Person = ReturnType<typeof person>
 
 /**
- * Others take off their list who has not said it himself, but not before `GONE_AFTER_MS` after his end: a time that no slow machine makes
- * shorter.
+ * Checks that a member removed itself from the list. The others would remove it no earlier than `GONE_AFTER_MS` after
+ * its exit, however slow the machine is.
  */
 async function leavesByHimself(name: string, one: Person, others: readonly Person[], ask: () => unknown): Promise<void> {
   const ended = one.exited.then((exit) => ({ exit, at: performance.now() }))
@@ -97,7 +97,7 @@ it('lets people talk, shows the history to who comes late, and forgets who leave
   ])
   await Promise.all([ann, bob].map(({ told }) => told('joined', { name: 'eve' })))
 
-  // What is piped into a program is said before it leaves.
+  // Piped input is sent before the program leaves.
   const said = Array.from({ length: 50 }, (_, n) => `line ${n}`)
   const dan = person('dan', network, peers)
   dan.child.stdin.end(`${said.join('\n')}\n`)
@@ -123,7 +123,7 @@ it('leaves at once when it is asked to, though much of its input is still to be 
   const ann = person('ann', network, [])
   const bob = person('bob', network, await addressesOf(ann))
   await Promise.all([ann.told('joined', { name: 'bob' }), bob.told('joined', { name: 'ann' })])
-  bob.child.stdin.on('error', () => {}) // it does not read all of it
+  bob.child.stdin.on('error', () => {}) // the program exits without reading all input
   bob.child.stdin.write(Array.from({ length: 50_000 }, (_, n) => `${n}\n`).join(''))
   await ann.told('message', { name: 'bob' })
 
@@ -136,7 +136,7 @@ it('takes himself off the list of all others when he is asked to end', async () 
   const peers = await addressesOf(ann)
   const people = [ann, person('bob', network, peers), person('eve', network, peers)]
   await Promise.all(people.flatMap(({ told }) => ['ann', 'bob', 'eve'].map((name) => told('joined', { name }))))
-  // The first leads, most likely: then the others have to find another leader, too.
+  // The first member is most likely the leader, so the others also have to elect a new one.
   const [first, ...others] = people
   await leavesByHimself('ann', first!, others, () => first!.child.kill('SIGTERM'))
 })

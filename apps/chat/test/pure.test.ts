@@ -72,7 +72,7 @@ describe('the history', () => {
     expect(seen.fresh(history)).toEqual(history)
     expect(seen.fresh(history)).toEqual([])
     expect(seen.fresh([...history.slice(1), message(6)])).toEqual([message(6)])
-    // What has left the history is forgotten.
+    // A message that has left the history is forgotten.
     expect(seen.fresh([message(1)])).toEqual([message(1)])
   })
 })

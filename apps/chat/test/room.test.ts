@@ -8,9 +8,9 @@ import { type ChatRoom, enterRoom, type RoomEvent } from '../src/room.ts'
 interface Person extends ChatRoom {
   readonly network: Network
   readonly told: RoomEvent[]
-  /** Names on the list, in order. */
+  /** Returns the names in the member list, sorted. */
   here(): string
-  /** All texts it has been told, those that were there before in brackets. */
+  /** Returns the texts of all messages received, with those from before joining in brackets. */
   texts(): string
 }
 

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { openScreen } from '../src/screen.ts'
 import type { Stdio } from '../src/screen.ts'
 
-/** A terminal; `hangUp` is what Node tells when it is gone. */
+/** Creates a fake terminal. `hangUp` emits the errors that Node emits when a terminal disappears. */
 function terminal() {
   const gone = new Error('EIO')
   let isGone = false

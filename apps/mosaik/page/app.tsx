@@ -84,7 +84,7 @@ function leadersOf(groups: PageState['groups']): ReadonlyMap<string, readonly st
   return leaders
 }
 
-/** What the map brings out: what is chosen, or what is searched for. */
+/** Returns the nodes and lines that the map highlights: those of the selection, or else those that match the search. */
 function focusOn(selection: Selection | undefined, { nodes, groups, streams, collections }: PageState, search: string): Focus | undefined {
   const [none, never] = [[], () => false]
   if (selection === undefined) {

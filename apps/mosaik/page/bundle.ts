@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import type { InputOptions, OutputOptions } from 'rolldown'
 
-/** How what the browser runs becomes one file. */
+/** The rolldown options that bundle the page into one file. */
 export const page: InputOptions & { readonly output: OutputOptions } = {
   input: join(import.meta.dirname, 'main.tsx'),
   platform: 'browser',
@@ -12,7 +12,7 @@ export const page: InputOptions & { readonly output: OutputOptions } = {
   output: { minify: true },
 }
 
-/** For a checkout, where nothing is built. */
+/** Bundles the page in memory. Used in a checkout, where nothing is built. */
 export async function bundlePage(): Promise<string> {
   const { output: options, ...input } = page
   await using bundle = await rolldown(input)

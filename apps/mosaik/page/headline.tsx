@@ -3,7 +3,7 @@ import type { PageState } from '../src/ui/types.ts'
 import { HOME, hrefOf } from './route.ts'
 import type { Tone } from './parts.tsx'
 
-/** The whole network in one line. */
+/** The top bar, which summarizes the network in one line. */
 export function Headline({ page, children }: { readonly page: PageState; readonly children: ComponentChildren }): VNode {
   const { network, nodes, groups, warnings, omitted, canWrite } = page
   const up = nodes.filter(({ status }) => status !== 'unreachable').length

@@ -1,12 +1,18 @@
-/** Values come as JSON in which `{"$bigint": "7"}` and its like stand for what JSON does not have. */
+/**
+ * Formats values for the page. They arrive as JSON, in which tagged objects such as `{"$bigint": "7"}` stand for types
+ * that JSON lacks.
+ */
 
-/** For reading, on one line: text as it is, everything else much as a program would write it. What was cut is no JSON, and stays as it came. */
+/**
+ * Formats a value on one line: text as it is, everything else like a JavaScript literal. A truncated value is not JSON
+ * and is returned unchanged.
+ */
 export function inlineText(json: string): string {
   const value = parsed(json)
   return value === undefined ? json : typeof value === 'string' ? value : written(value)
 }
 
-/** For editing: text as it is, everything else as JSON with lines and indentation. */
+/** Formats a value for editing: text as it is, everything else as indented JSON. */
 export function pretty(json: string): string {
   const value = parsed(json)
   if (value === undefined) return json

@@ -5,9 +5,9 @@ import type { Selection, SelectionKind } from './route.ts'
 
 export interface ListColumn<T> {
   readonly title: string
-  /** Stands on the right. */
+  /** Whether the column is right-aligned. */
   readonly isNumber?: boolean
-  /** Left out where there is little room. */
+  /** Whether the column is hidden when space is short. */
   readonly isExtra?: boolean
   readonly cell: (row: T) => ComponentChildren
 }
@@ -16,18 +16,18 @@ export interface ListProps<T> {
   readonly title: string
   readonly kind: SelectionKind
   readonly rows: readonly T[]
-  /** The first one is the name, which leads to the details. */
+  /** The columns. The first one is the name, which links to the details. */
   readonly columns: readonly ListColumn<T>[]
   readonly idOf: (row: T) => string
   readonly selection: Selection | undefined
-  /** What is said when there is nothing. */
+  /** The text to show if there are no rows. */
   readonly empty: string
 }
 
 const INITIAL_ROWS = 8
 const MAX_ROWS = 200
 
-/** A table whose rows can be chosen. Long ones begin short. */
+/** A table with selectable rows. A long table shows only its first rows until the user expands it. */
 export function List<T>({ title, kind, rows, columns, idOf, selection, empty }: ListProps<T>): VNode {
   const [isWhole, setWhole] = useState(false)
   const shown = rows.slice(0, isWhole ? MAX_ROWS : rows.length === INITIAL_ROWS + 1 ? INITIAL_ROWS + 1 : INITIAL_ROWS)

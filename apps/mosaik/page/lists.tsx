@@ -10,7 +10,7 @@ import type { Selection } from './route.ts'
 export interface ListsProps {
   readonly page: PageState
   readonly selection: Selection | undefined
-  /** What is searched for, in small letters. */
+  /** The search text, in lower case. */
   readonly search: string
 }
 
@@ -54,7 +54,7 @@ export function Lists({ page, selection, search }: ListsProps): VNode {
         columns={nodeColumns(now)}
         idOf={({ peerId }) => peerId}
         selection={selection}
-        empty="Nobody is there."
+        empty="No nodes."
       />
     </>
   )
@@ -80,7 +80,7 @@ function groupColumns(names: ReadonlyMap<string, string>): readonly ListColumn<G
   ]
 }
 
-/** Without those ends that are gone. */
+/** Returns the columns of the stream table. They leave out producers and consumers on the nodes in `gone`. */
 function streamColumns(gone: ReadonlySet<string>): readonly ListColumn<PageStream>[] {
   const there = (ends: PageStream['producers']): PageStream['producers'] => ends.filter(({ peerId }) => !gone.has(peerId))
   return [

@@ -1,14 +1,22 @@
 import { useEffect, useState } from 'preact/hooks'
 
-/** `lost`: the program does not answer, and is asked again. `locked`: it wants a token. `refused`: it says why in `message`. */
+/**
+ * The state of the connection to `mosaik ui`.
+ *
+ * - `lost`: the server does not respond, and the page keeps retrying.
+ * - `locked`: the server requires a token.
+ * - `refused`: the server reported an error, which is in `message`.
+ */
 export type ConnectionState = 'waiting' | 'live' | 'lost' | 'locked' | 'refused'
 
 export interface Live<T> {
-  /** The latest, also while the contact is lost, and of the path before this one until there is another. */
+  /**
+   * The latest value. It is kept while the connection is lost, and after a change of path until a new value arrives.
+   */
   readonly value: T | undefined
   readonly contact: ConnectionState
   readonly message: string | undefined
-  /** Nothing more will come. */
+  /** Whether the event stream has ended. */
   readonly isOver: boolean
 }
 
@@ -16,13 +24,13 @@ const NOTHING = { value: undefined, contact: 'waiting', message: undefined, isOv
 const AGAIN_MS = 2_000
 
 /**
- * Follows server-sent events of this name; `merge` makes one value of what came before and the new one. A window that nobody sees follows nothing: browsers allow
- * six connections to a server.
+ * Subscribes to the server-sent events with this name. `merge` combines the previous value with a new event. A hidden
+ * window disconnects, because browsers allow only six connections per server.
  */
 export function useLive<T, Event = T>(path: string | undefined, name: string, merge?: (before: T | undefined, event: Event) => T): Live<T> {
   const [live, setLive] = useState<Live<T>>(NOTHING)
   useEffect(() => {
-    // What was shown stays until there is something new, so that nothing jumps while somebody types.
+    // The old value stays until a new one arrives, so that the layout does not jump while the user types.
     setLive(({ value }) => ({ ...NOTHING, value }))
     if (path === undefined) return undefined
     let source: EventSource | undefined
@@ -48,12 +56,12 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
       )
       own.addEventListener('error', () => void lose(own))
     }
-    // The browser tries again by itself, unless it was refused.
+    // The browser reconnects by itself, unless the server refused the request.
     const lose = async (own: EventSource): Promise<void> => {
       const isRefused = own.readyState === EventSource.CLOSED
       const status = isRefused ? await statusOf() : 0
       if (isOver || own !== source) return
-      const isLocked = status === 401 // until the page is loaded again with a token
+      const isLocked = status === 401 // stays locked until the page is reloaded with a token
       setLive((before) => ({ ...before, contact: isLocked ? 'locked' : 'lost' }))
       if (isRefused && !isLocked) timer = setTimeout(begin, AGAIN_MS)
     }
@@ -77,7 +85,9 @@ export function useLive<T, Event = T>(path: string | undefined, name: string, me
   return live
 }
 
-/** An `EventSource` does not tell why it was refused. */
+/**
+ * Returns the HTTP status of a probe request, or 0 if it fails. An `EventSource` does not expose why it was refused.
+ */
 async function statusOf(): Promise<number> {
   try {
     return (await fetch('api/trend')).status
@@ -86,7 +96,7 @@ async function statusOf(): Promise<number> {
   }
 }
 
-/** Asks once, and again whenever `stamp` changes. */
+/** Fetches JSON from `path`, and again whenever `stamp` changes. */
 export function useFetch<T>(path: string, stamp: number): T | undefined {
   const [answer, setAnswer] = useState<{ readonly path: string; readonly value: T }>()
   useEffect(() => {
@@ -101,7 +111,7 @@ export function useFetch<T>(path: string, stamp: number): T | undefined {
   return answer?.path === path ? answer.value : undefined
 }
 
-/** Resolves with the answer; rejects with what the program says. */
+/** Posts JSON and resolves with the response. Rejects with the server's error message. */
 export async function post<T>(path: string, body: unknown): Promise<T> {
   const response = await fetch(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) })
   const answer = (await response.json()) as T & { readonly message?: string }
@@ -109,7 +119,7 @@ export async function post<T>(path: string, body: unknown): Promise<T> {
   return answer
 }
 
-/** The text, once nothing was typed for a moment. */
+/** Returns `text` once it has not changed for `ms` milliseconds. */
 export function useDebounced(text: string, ms = 200): string {
   const [settled, settle] = useState(text)
   useEffect(() => {

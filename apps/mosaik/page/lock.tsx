@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { post } from './live.ts'
 
-/** Asks for the token, where the page is not only for this machine. */
+/** Asks for the token, which the server requires unless it listens on loopback. */
 export function LoginForm(): VNode {
   const [problem, setProblem] = useState('')
   const open = async (event: SubmitEvent): Promise<void> => {

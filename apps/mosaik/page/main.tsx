@@ -1,4 +1,4 @@
-/** What runs in the browser. */
+/** The entry point of the page in the browser. */
 import { render } from 'preact'
 import { App } from './app.tsx'
 import { post } from './live.ts'
@@ -9,10 +9,10 @@ const sheet = new CSSStyleSheet()
 sheet.replaceSync(`${chart}\n${styles}`)
 document.adoptedStyleSheets = [sheet]
 
-// The address that `mosaik ui` prints holds the token, which nobody needs to see any longer.
+// The URL that `mosaik ui` prints contains the token. It is removed from the address bar and exchanged for a cookie.
 const [, token] = /^#token=(.+)$/.exec(location.hash) ?? []
 if (token !== undefined) {
   history.replaceState(null, '', '#/')
-  await post('api/session', { token }).catch(() => {}) // the page asks for another one
+  await post('api/session', { token }).catch(() => {}) // on failure, the login form asks for the token
 }
 render(<App />, document.body)

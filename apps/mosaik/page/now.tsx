@@ -5,7 +5,7 @@ import { Rates } from './rates.tsx'
 import { DetailsLink } from './parts.tsx'
 import { TimelineList } from './timeline.tsx'
 
-/** What stands beside the map while nothing is chosen: what needs attention, what happened, how much flows, and what was logged. */
+/** The side panel while nothing is selected: alerts, the timeline, stream rates and warnings. */
 export function Now({ page }: { readonly page: PageState }): VNode {
   return (
     <>

@@ -21,7 +21,7 @@ export function StatusLabel({ tone, children }: { readonly tone: Tone; readonly 
   )
 }
 
-/** Its name, or the beginning of its id where its nodes withhold that. */
+/** Returns the name, or a prefix of the id if the nodes withhold the name. */
 export function displayName({ name, id }: { readonly name: string | undefined; readonly id: string }): string {
   return name ?? `${id.slice(0, 10)}…`
 }
@@ -40,7 +40,7 @@ export function DetailsLink({
 
 const MAX_PIPS = 9
 
-/** One square for each voter, filled while it is up, and their number. */
+/** Shows one square per voter, filled if the voter is up, followed by the count. */
 export function Pips({ group: { voters, health } }: { readonly group: GroupState }): VNode {
   return (
     <span class="pips">

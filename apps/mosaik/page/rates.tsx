@@ -6,13 +6,13 @@ import { formatCount } from '../src/terminal/units.ts'
 import { useFetch } from './live.ts'
 
 const HEIGHT = 150
-/** Shorter while little is known. */
+/** Time span of the chart, in seconds. It grows from `least` to `most` as samples accumulate. */
 const SPAN_S = { least: 120, most: 600 }
 const TIME = new Intl.DateTimeFormat([], { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })
-/** The picture is older than its latest sample by at most this, and the chart need not move more often, ms. */
+/** Interval at which the chart fetches new samples, ms. The server does not sample more often. */
 const EVERY_MS = 2_000
 
-/** Items per second over the last ten minutes, and those that were lost in red. */
+/** Charts the items per second over the last ten minutes, with lost items in red. */
 export function Rates({ path, now }: { readonly path: string; readonly now: number }): VNode {
   const place = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | undefined>(undefined)
@@ -45,7 +45,7 @@ function spanOf(min: number, max: number): [number, number] {
 }
 
 function optionsFor(at: HTMLElement): uPlot.Options {
-  // A canvas knows no variables, and the colours change with the time of day.
+  // A canvas cannot use CSS variables, and the colour scheme can change, so each colour is resolved when it is drawn.
   const colour = (name: string) => () => {
     at.style.color = `var(--${name})`
     return getComputedStyle(at).color

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 
 export type SelectionKind = 'node' | 'group' | 'stream' | 'collection'
 
-/** What is looked at. It is in the address, so that it can be sent to others and the browser's way back works. */
+/** The selected item. It is stored in the URL, so that links can be shared and the browser's Back button works. */
 export interface Selection {
   readonly kind: SelectionKind
   readonly id: string

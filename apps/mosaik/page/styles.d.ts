@@ -1,4 +1,4 @@
-/** Bundled as text. */
+/** The bundler imports CSS files as text. */
 declare module '*.css' {
   const text: string
   export default text

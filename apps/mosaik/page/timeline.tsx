@@ -17,7 +17,7 @@ const TONES: Readonly<Record<PageState['timeline'][number]['type'], Tone | 'lead
   lost: 'bad',
 }
 
-/** Events, the latest first. A long list begins short. `now` is the server's time. */
+/** Lists events, the latest first. A long list is collapsed at first. `now` is the server's time. */
 export function TimelineList({ events, now }: { readonly events: PageState['timeline']; readonly now: number }): VNode {
   const [isWhole, setWhole] = useState(false)
   const shown = isWhole ? events : events.slice(0, FIRST)

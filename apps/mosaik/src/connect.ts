@@ -5,28 +5,31 @@ import { inspect, withRates } from '@mosaik/inspect'
 import { type Logger, MosaikError, type Network } from '@mosaik/node'
 import { createMonitor, type Monitor, VISITOR } from './monitor/index.ts'
 
-/** Somebody must have been found by then, ms. */
+/** Timeout for finding the first peer, ms. */
 const FIND_PEER_MS = 15_000
-/** The first node that is found has told by then whom it knows, ms. */
+/** Timeout for syncing the catalog with a peer, ms. */
 const SYNC_MS = 3_000
-/** Nodes that are asked at once; the first answer is enough. */
+/** Number of peers that the catalog is synced with in parallel. The first sync to finish is enough. */
 const SYNCED_PEERS = 3
 
-/** A network, seen by a node that takes no part in it. */
+/** The node that this program runs to access a network, with a monitor of that network. */
 export interface NetworkClient extends Disposable {
   readonly network: Network
   readonly monitor: Monitor
 }
 
 /**
- * How a visitor takes part. `looking`: nobody has it in the catalog, and it can only read reports. `acting`: it can also use streams and
- * collections, and others see it under a tag that the overview leaves out. `staying`: a node like any other.
+ * How this program's node appears to other nodes.
+ *
+ * - `looking`: it is in no other node's catalog, and can only read reports.
+ * - `acting`: it can also use streams and collections. It has the visitor tag, so overviews leave it out.
+ * - `staying`: it is an ordinary node.
  */
 type Visibility = 'looking' | 'acting' | 'staying'
 
 /**
- * Joins, and resolves when the catalog is here. Never votes, never founds. Rejects with `ERR_INVALID_OPTION` without a network's name, and
- * `ERR_UNREACHABLE` when nobody is found.
+ * Joins the network and resolves once the catalog has been synced. The node never votes and never bootstraps a group.
+ * Rejects with `ERR_INVALID_OPTION` if no network is named, and with `ERR_UNREACHABLE` if no peer is found.
  */
 export async function connectToNetwork(run: Run, part: Visibility): Promise<NetworkClient> {
   const network = await startCliNode(run, part)
@@ -34,7 +37,7 @@ export async function connectToNetwork(run: Run, part: Visibility): Promise<Netw
   return withMonitor(network)
 }
 
-/** The first half of a visit: a node, that may not know anybody yet. */
+/** Starts this program's node without waiting for peers. This is the first step of `connectToNetwork`. */
 export async function startCliNode({ options, connect, logger }: Run, part: Visibility): Promise<Network> {
   if (options.networkId === undefined) {
     throw new MosaikError(
@@ -57,11 +60,14 @@ export function withMonitor(network: Network): NetworkClient {
   return { network, monitor, [Symbol.dispose]: () => monitor[Symbol.dispose]() }
 }
 
-/** What the node of a visit has warned of so far, for the one case in which people need it. */
+/** The first warnings that each node has logged. They are shown only if no peer is found, which they may explain. */
 const warnings = new WeakMap<Network, readonly string[]>()
 const MAX_KEPT_WARNINGS = 3
 
-/** Warnings are for those who run a node. Who only looks sees them with `-v`. */
+/**
+ * Returns a logger that logs warnings at info level, visible with `-v`, and saves the first few in `heard`. A node's
+ * warnings matter to the operator of a service, rarely to a short-lived command.
+ */
 function demoteWarnings(logger: Logger, heard: string[]): Logger {
   return {
     ...logger,
@@ -73,14 +79,14 @@ function demoteWarnings(logger: Logger, heard: string[]): Logger {
   }
 }
 
-/** The second half: the catalog is here. Rejects with `ERR_UNREACHABLE` when nobody is found. */
+/** Waits for a first peer and syncs the catalog. Rejects with `ERR_UNREACHABLE` if no peer is found. */
 export async function waitForPeers(network: Network, { options, signal }: Pick<Run, 'options' | 'signal'>): Promise<void> {
   const { discovery } = network
   const { clock } = discovery.endpoint
   const nobody = (): Error =>
     new MosaikError(
       'ERR_UNREACHABLE',
-      `nobody was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another machine give an address with --peers, or look further with --zero-config lan; mosaik doctor ADDRESS says what is wrong${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
+      `no node was found in the network ${JSON.stringify(options.networkId)} within ${FIND_PEER_MS / 1000} s. Is the name right? On another machine give an address with --peers, or search further with --zero-config lan; mosaik doctor ADDRESS diagnoses the connection${(warnings.get(network) ?? []).map((each) => `\n${each}`).join('')}`,
     )
   const catalog = await deadline(
     clock,
@@ -91,7 +97,7 @@ export async function waitForPeers(network: Network, { options, signal }: Pick<R
       signal,
     },
   )
-  // Whoever is found first may have been found by itself: only a comparison brings all others.
+  // The first peer may have been discovered on its own. Only a catalog sync brings in all other nodes.
   const compared = [...catalog]
     .slice(0, SYNCED_PEERS)
     .map(({ peerId }) =>

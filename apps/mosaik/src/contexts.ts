@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path'
 import { MosaikError } from '@mosaik/node'
 import { suggestNames } from './terminal/suggestions.ts'
 
-/** Flags of a network by the names of their variables. */
+/** The saved connection flags of one network, keyed by the names of their environment variables. */
 export type Context = Readonly<Record<string, string>>
 
 export interface Contexts {
-  /** Used where no other one is named. */
+  /** Name of the context that applies when the command line and the environment name no network. */
   readonly current: string | undefined
   readonly contexts: Readonly<Record<string, Context>>
 }
@@ -27,7 +27,7 @@ function home(): string | undefined {
   try {
     return homedir()
   } catch {
-    return undefined // a user id without an account and without HOME, as is common in containers
+    return undefined // the user has no account and no HOME, as is common in containers
   }
 }
 
@@ -47,9 +47,9 @@ export function readContexts(file: string | undefined = contextsFile()): Context
       typeof value === 'object' && value !== null && Object.values(value).every((each) => typeof each === 'string')
     if (typeof contexts === 'object' && contexts !== null && Object.values(contexts).every(isContext)) return { current, contexts }
   } catch {
-    // It says what is wrong below.
+    // Invalid JSON gets the same error as a wrong shape, below.
   }
-  throw new MosaikError('ERR_INVALID_OPTION', `${file} does not hold saved contexts; remove it, or mend it`)
+  throw new MosaikError('ERR_INVALID_OPTION', `${file} does not hold saved contexts; remove or repair it`)
 }
 
 /**
@@ -69,7 +69,7 @@ export function writeContexts(contexts: Contexts, file: string | undefined = con
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Flags that a context keeps, with the variable of each. */
+/** The flags that a context saves, each with its environment variable. */
 const KEPT = {
   networkId: 'MOSAIK_NETWORK_ID',
   peers: 'MOSAIK_PEERS',
@@ -84,7 +84,7 @@ const KEPT = {
 /** Variables that may be printed. Every other one is withheld, also one that was added to the file by hand. */
 const PRINTABLE: ReadonlySet<string> = new Set([KEPT.networkId, KEPT.peers, KEPT.zeroConfig, KEPT.relays, KEPT.listen])
 
-/** Where `withContext` gets the saved contexts, and reports that the current one is unusable. */
+/** The source from which `withContext` reads saved contexts, and to which it reports an unusable current context. */
 export interface ContextSource {
   read(): Contexts
   warn(message: string): void
@@ -109,7 +109,7 @@ export function withoutSecrets(context: Context): Context {
   return Object.fromEntries(Object.entries(context).filter(([variable]) => PRINTABLE.has(variable)))
 }
 
-/** What the flags of a command line say of a network. */
+/** Builds a context from the connection flags of a parsed command line. */
 export function contextOf(options: Readonly<Record<string, unknown>>): Context {
   const given = Object.entries(KEPT).flatMap(([name, variable]) => {
     const value = options[name]
@@ -119,7 +119,10 @@ export function contextOf(options: Readonly<Record<string, unknown>>): Context {
   return Object.fromEntries(given) as Context
 }
 
-/** An unreadable file is only a warning here: a verb that needs a network fails afterwards, and `dht NAME` needs none. */
+/**
+ * Returns the current context. An unreadable file only causes a warning: a command that needs a network fails later,
+ * and `dht NAME` needs none.
+ */
 function currentOf(source: ContextSource): Context | undefined {
   try {
     const { current, contexts } = source.read()

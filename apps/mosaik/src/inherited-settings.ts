@@ -1,11 +1,14 @@
-/** Lets short-lived verbs run in a service's container, whose variables give the service's own ports, addresses and identity. */
+/**
+ * Lets short-lived commands run inside a service's container, where the environment holds the service's own ports,
+ * addresses and identity.
+ */
 import { networkOptionsOf } from '@mosaik/cli'
 import type { ProgramCommand, Run } from '@mosaik/cli'
 import { deadline } from '@mosaik/core'
 import { createNetwork, generateSecretKey, MosaikError, peerIdOf, secretKey } from '@mosaik/node'
 import { waitForPeers } from './connect.ts'
 
-/** Time for finding out whether a running node has the inherited identity, ms. */
+/** Timeout for finding out whether a running node already has the inherited identity, ms. */
 const PROBE_MS = 5_000
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -17,7 +20,10 @@ const FLAGS: Readonly<Record<Setting, RegExp>> = {
   secret: /^(--secret(=|$)|-[qv]*s)/,
 }
 
-/** The settings that come from a variable that all programs share: not from a flag, a context, or a variable of `mosaik` itself. */
+/**
+ * Returns the settings that come from a variable that all programs share, rather than from a flag, a context or a
+ * variable of `mosaik` itself.
+ */
 export function inheritedSettings(argv: readonly string[], given: Environment, withContext: Environment): ReadonlySet<Setting> {
   const flags = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   const isInherited = (setting: Setting): boolean => {
@@ -29,7 +35,7 @@ export function inheritedSettings(argv: readonly string[], given: Environment, w
   return new Set((Object.keys(FLAGS) as Setting[]).filter(isInherited))
 }
 
-/** The verb, with a node that gives up inherited settings where another node uses them. */
+/** Wraps a command so that its node drops inherited settings that another node is already using. */
 export function besideService(command: ProgramCommand, inherited: ReadonlySet<Setting>): ProgramCommand {
   return { ...command, main: (run) => command.main({ ...run, connect: (overrides) => connect(run, inherited, overrides) }) }
 }
@@ -38,7 +44,7 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
   const { options, logger } = run
   const identity = inherited.has('secret') && !(await isIdentityFree(run)) && { secretKey: generateSecretKey() }
   if (identity !== false) logger.info('MOSAIK_SECRET may be the identity of a running node; using a fresh one')
-  // An announced address leads to a fixed port.
+  // An announced address points to a fixed port, so it is dropped when this node listens on free ports.
   const unannounced = inherited.has('announce') && { announce: [] }
   try {
     return await run.connect({ ...identity, ...(options.listen.length === 0 && unannounced), ...overrides })
@@ -49,7 +55,10 @@ async function connect(run: Run, inherited: ReadonlySet<Setting>, overrides: Par
   }
 }
 
-/** Two nodes with one identity take each other's connections, so a hidden node with a fresh identity looks first. */
+/**
+ * Returns whether no running node has the inherited identity. Two nodes with one identity steal each other's
+ * connections, so a hidden node with a fresh identity does the check.
+ */
 async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   const { networkId, secret } = options
   if (networkId === undefined || secret === undefined) return true
@@ -66,7 +75,7 @@ async function isIdentityFree({ options, signal }: Run): Promise<boolean> {
   return !catalog.value.has(peerIdOf(secretKey(secret)))
 }
 
-/** The same interfaces and transports. A Unix socket has no free port, so loopback stands in for it. */
+/** Returns the same interfaces and transports with port 0. A Unix socket has no ports, so loopback TCP replaces it. */
 function onFreePorts(listen: readonly string[]): string[] {
   const free = listen.map((address) =>
     address.startsWith('/unix/') ? '/ip4/127.0.0.1/tcp/0' : address.replace(/\/(tcp|udp)\/\d+/, '/$1/0'),

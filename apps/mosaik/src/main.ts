@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program: shows what a running network does, and steers it. */
+/** The `mosaik` command, which inspects and operates a running network. */
 import { runProgram } from '@mosaik/cli'
 import { program } from './commands/index.ts'
 import { readContexts, withContext } from './contexts.ts'
@@ -10,7 +10,10 @@ const BAD_ARGUMENTS = 2
 const argv = process.argv.slice(2)
 const warn = (message: string): void => void process.stderr.write(`mosaik: ${message}\n`)
 
-/** Returns undefined, and prints the reason, when the context that is asked for cannot be used. */
+/**
+ * Returns the environment with the saved context applied. If that context cannot be used, prints the reason and returns
+ * undefined.
+ */
 function environment(): NodeJS.ProcessEnv | undefined {
   try {
     return { ...withContext({ read: readContexts, warn }, argv, process.env) }

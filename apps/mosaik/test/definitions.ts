@@ -1,7 +1,10 @@
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineStream, defineVec } from '@mosaik/node'
 import type { Network } from '@mosaik/node'
 
-/** Founded at once when three are there, and patient afterwards: elections on a busy machine are not what is tested. */
+/**
+ * The group bootstraps as soon as three members are present. Timeouts keep their long defaults, so that a busy machine
+ * causes no elections.
+ */
 const consensus = { bootstrapDelay: '200ms', minMembers: 3 } as const
 
 export const Prices = defineMap<string, number>('prices', undefined, { consensus, version: 2 })
@@ -13,7 +16,7 @@ export const Jobs = definePriorityQueue<number, string, string>('jobs', undefine
 export const Hidden = defineMap<string, string>('hidden', undefined, { consensus, secret: 'sesame' })
 export const Ticks = defineStream<{ symbol: string; n: number }>('ticks', undefined, { version: 3 })
 
-/** A collection of every kind, each with options of its own. */
+/** Opens one collection of every kind, each with different options. */
 export function openShop({ collections }: Network) {
   return {
     prices: collections.writer(Prices),

@@ -1,4 +1,4 @@
-/** What is seen and said of a market, beside what its processes say of themselves. */
+/** Compares the output of `mosaik` and its page for a running market with the events of the market's own processes. */
 import { createNetwork, type Network, randomId } from '@mosaik/node'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -75,7 +75,7 @@ describe('beside a market, the command shows what its processes say of themselve
     const streams = await run('ls', 'streams')
     const ends = { producers: [{ name: named(leader()) }], consumers: [{ name: 'observer' }] }
     expect(streams.find((stream) => stream['name'] === 'orderbook.fills')).toMatchObject(ends)
-    // The leader repeats how many fills there are, and sends those again that somebody asks for.
+    // The leader periodically announces the number of fills, and resends fills on request.
     const { fills } = observer.lastEvent('status')
     const items: { readonly next: number; readonly fills: readonly { readonly number: number }[] }[] = []
     const enough = new AbortController()
@@ -116,7 +116,9 @@ it('leadership of the market goes to the matcher that is named, and only with it
   await cluster.until('the named matcher to lead', () => cluster.leader === next)
 })
 
-/** The live page as it is in a browser. Undefined: there is none, which the test of the page says. */
+/**
+ * Opens the live page in a browser. Returns undefined if no browser is installed, which the page's own test reports.
+ */
 async function pageOf(): Promise<Page | undefined> {
   if (browser === undefined) return undefined
   const url = await new Promise<string>((resolve, reject) => {

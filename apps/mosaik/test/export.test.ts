@@ -33,7 +33,7 @@ const { value } = fc.letrec((tie) => ({
   ),
 }))
 
-/** How a cell is written and read depends on its column, so columns are of one type as well as mixed. */
+/** Generates both uniform and mixed columns, because a cell's encoding depends on its column. */
 function entriesOf(kind: CollectionKindName): fc.Arbitrary<CollectionEntry[]> {
   const keys = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.oneof(scalar, fc.array(text, { maxLength: 2 })))
   const values = fc.constantFrom<fc.Arbitrary<unknown>>(text, ordered, fc.boolean(), scalar, value)

@@ -5,7 +5,7 @@ import { readEntries, type ReadEntries, type ReadRules } from '../src/data/files
 
 export type ReadOptions = Partial<ReadRules> & { readonly name?: string }
 
-/** Reads this content as an import does. The default is a map, from a file whose name does not tell the format. */
+/** Reads this content as an import does. The default is a map, from a file whose name does not indicate the format. */
 export async function read(content: string | Uint8Array, { name = 'file', ...rules }: ReadOptions = {}): Promise<ReadEntries> {
   const directory = mkdtempSync(join(tmpdir(), 'mosaik-transfer-'))
   try {

@@ -135,7 +135,9 @@ describe('an import refuses, with the line,', () => {
   })
 
   it('an entry above the size of a write', async () => {
-    await expect(read(second(`"${'x'.repeat(2 ** 24)}"`))).rejects.toThrow(/:2: the entry has 16777231 bytes, and a write at most 16777216/)
+    await expect(read(second(`"${'x'.repeat(2 ** 24)}"`))).rejects.toThrow(
+      /:2: the entry has 16777231 bytes, but the limit of a write is 16777216/,
+    )
   })
 
   it('more entries than its limit', () => {
@@ -211,7 +213,7 @@ describe('a large import', () => {
   it('says after a failure what is written, and goes on there', async () => {
     const { writes, run } = writing({ at: 2, code: 'ERR_OFFLINE' })
     const written = batchesOf(sizes)[1]![1]
-    await expect(run()).rejects.toThrow(`${written} entries are written, the others are not; go on with --skip ${written}. no leader`)
+    await expect(run()).rejects.toThrow(`${written} entries are written, the others are not; continue with --skip ${written}. no leader`)
     writes.length = 0
     const again = writing()
     await again.run(written)

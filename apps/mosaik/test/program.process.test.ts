@@ -16,7 +16,7 @@ const nodes: Network[] = []
 let eve: ChildProcess
 let prices: MapWriter<string, number>
 
-/** They find the network by its name alone, as in a terminal. */
+/** Starts a program that finds the network by its name alone, as a user's would. */
 function start(file: string, ...argv: readonly string[]): ChildProcess {
   const env = { ...process.env, XDG_CONFIG_HOME: process.env['MOSAIK_MACHINE_DIR'], MOSAIK_NETWORK_ID: name, MOSAIK_LISTEN: listen }
   const path = fileURLToPath(new URL(file, import.meta.url))
@@ -30,7 +30,7 @@ beforeAll(async () => {
     nodes.push(await createNetwork(name, { listen: [listen], zeroConfig: 'machine', logger: false, discovery }))
   }
   prices = nodes.map(({ collections }) => collections.writer(Prices))[0] as typeof prices
-  await prices.when.online() // which takes three
+  await prices.when.online() // needs three members
 }, 60_000 * TIME_FACTOR)
 
 afterAll(async () => {
@@ -82,7 +82,7 @@ it(
     }
     expect(await untilRead('sub', 'ticks', '--json')).toEqual([0, ''])
     clearInterval(sending)
-    // More than a pipe holds.
+    // The output must exceed the pipe's buffer.
     await prices.extend(Array.from({ length: 20_000 }, (_, n) => [`item ${n}`, n] as const))
     expect(await untilRead('map', 'prices', 'export')).toEqual([0, ''])
   },

@@ -3,10 +3,10 @@ import type { PeerId } from '@mosaik/node'
 import type { CollectionReport, GroupReport, MemberReport, NodeReport, StreamReport, Traffic } from '@mosaik/inspect'
 import type { ObservedNode } from '../src/monitor/observed-node.ts'
 
-/** When all reports are made. */
+/** The time of all reports. */
 export const NOW: number = Date.parse('2026-01-31T12:00:00Z')
 const peers = new Map<string, PeerId>()
-/** The same for the same name. */
+/** Derives a stable peer id from a name. */
 export const peer = (name: string): PeerId => {
   const known = peers.get(name) ?? peerIdOf(secretKey(name))
   peers.set(name, known)
@@ -14,7 +14,7 @@ export const peer = (name: string): PeerId => {
 }
 export const traffic = (items: number, dropped = 0): Traffic => ({ items, bytes: items * 10, dropped })
 
-/** A node that has nothing but what is given. */
+/** Builds a node whose report is empty apart from the given parts. */
 export function observedNode(name: string, parts: Partial<NodeReport> = {}, facts: Partial<ObservedNode> = {}): ObservedNode {
   const peerId = peer(name)
   const node = { peerId, label: name, version: '1.0.0', mosaik: '0.1.0', startedAt: NOW - 60_000, platform: undefined, addresses: [] }
@@ -44,7 +44,7 @@ export function observedNode(name: string, parts: Partial<NodeReport> = {}, fact
   }
 }
 
-/** The same node while nobody reaches it. */
+/** Returns a copy of a node that has been unreachable for `ms`. */
 export function unreachable(node: ObservedNode, ms = 5_000): ObservedNode {
   return { ...node, unreachableSince: NOW - ms, report: undefined }
 }

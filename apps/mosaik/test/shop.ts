@@ -1,4 +1,4 @@
-/** A program for tests and for looking at: it shares prices, and sends ticks. */
+/** A sample program for tests and manual trials. It shares a map of prices and sends ticks. */
 import { Option, runProgram, wholeNumber } from '@mosaik/cli'
 import { sleep } from '@mosaik/core'
 import { fill, openShop, Prices, Ticks } from './definitions.ts'

@@ -8,16 +8,16 @@ import { program } from '../src/commands/index.ts'
 export type Value = Readonly<Record<string, unknown>>
 
 export interface TypedOptions {
-  /** The node that the verb uses, or a function that starts it. The caller closes it. */
+  /** The node that the command uses, or a function that starts it. The caller closes it. */
   readonly me: Network | ((...overrides: Parameters<Run['connect']>) => Promise<Network>)
   readonly network: string
   readonly signal?: AbortSignal
   readonly logger?: Logger
-  /** Gets each value as it is printed. */
+  /** Receives each value as it is printed. */
   readonly onValue?: (value: Value) => void
 }
 
-/** What a verb prints with `--json`. */
+/** Runs a command and returns the values that it prints with `--json`. */
 export async function typed(argv: readonly string[], { onValue, ...options }: TypedOptions): Promise<readonly Value[]> {
   const values: Value[] = []
   const output = createOutput({ quiet: false, json: true }, (text) => {
@@ -29,7 +29,7 @@ export async function typed(argv: readonly string[], { onValue, ...options }: Ty
   return values
 }
 
-/** Rejects as the verb does. */
+/** Runs a command, and rejects if it fails. */
 export async function run(
   argv: readonly string[],
   output: ReturnType<typeof createOutput>,

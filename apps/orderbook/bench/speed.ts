@@ -1,4 +1,7 @@
-/** What one core does: `node --conditions=@mosaik/source apps/orderbook/bench/speed.ts`. Prints the table that README.md has. */
+/**
+ * Measures the order book on one core and prints Markdown tables. Run
+ * `node --conditions=@mosaik/source apps/orderbook/bench/speed.ts`.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,21 +20,21 @@ const MANY = 1_000_000
 const BATCH = 500
 const ROUNDS = 3
 const VIEWED = 16
-const NO_CONTEXT = undefined as unknown as ApplyContext // it is not looked at
-/** Items that a group reads or installs in one turn of the event loop. */
+const NO_CONTEXT = undefined as unknown as ApplyContext // the order book ignores its context
+/** Number of snapshot items that a group reads or installs in one event-loop iteration. */
 const CHUNK = 2_000
 
 const row = (what: string, value: string): void => console.log(`| ${what} | ${value} |`)
 const perSecond = (count: number, ms: number): string => `${Math.round(count / ms)} k/s`
 const inMs = (ms: number): string => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 
-/** CPU time of this thread, ms: other programs do not count, nor do the helpers of the garbage collector. */
+/** Returns the CPU time of this thread in ms, which excludes other programs and the garbage collector's threads. */
 function now(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000
 }
 
-/** The best of some rounds, ms. What is made before a round is not measured. */
+/** Returns the shortest time of `ROUNDS` runs, in ms. `prepare` is not measured. */
 async function best<T>(prepare: () => T, work: (prepared: T) => unknown): Promise<number> {
   const times: number[] = []
   for (let round = 0; round < ROUNDS; round++) {
@@ -51,7 +54,10 @@ function applyAll(book: OrderBook, commands: readonly MarketCommand[]): void {
   for (const command of commands) book.apply(command, NO_CONTEXT)
 }
 
-/** As many traders, accounts, fills and open orders as there may be. Two neighbours trade twice with each other, then they only wait. */
+/**
+ * Returns a book with traders, accounts, fills and open orders at their limits. Neighbouring traders trade twice with
+ * each other; all later orders stay open.
+ */
 function fullBook(): OrderBook {
   const book = createOrderBook()
   const waiting = LIMITS.openOrders / LIMITS.traders

@@ -2,7 +2,7 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import { sampleText } from './sample.ts'
 
-// Whoever reads it meanwhile reads all of it.
+// The file is replaced by a rename, so that a concurrent reader never sees a part of it.
 const [aside, file] = [new URL('.orders.csv', import.meta.url), new URL('orders.csv', import.meta.url)]
 writeFileSync(aside, sampleText())
 renameSync(aside, file)

@@ -1,7 +1,7 @@
 import { CSV_HEADER, csvLine } from '../src/orders/columns.ts'
 import { flow, type FlowOptions } from '../src/orders/flow.ts'
 
-/** Stated in README.md, too. */
+/** The parameters of the sample. README.md states them too. */
 export const SAMPLE = {
   seed: 'mosaik orderbook sample 1',
   traders: Array.from({ length: 24 }, (_, i) => `trader-${String(i + 1).padStart(2, '0')}`),
@@ -10,7 +10,7 @@ export const SAMPLE = {
 
 export const SAMPLE_INSTRUCTIONS = 24_000
 
-/** The text of orders.csv. */
+/** Returns the contents of orders.csv. */
 export function sampleText(): string {
   const lines = flow(SAMPLE)
     .take(SAMPLE_INSTRUCTIONS)

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The program: a role of the market, or with `demo` all of them, as processes. */
+/** The order book program. It runs one role of the market or, with `demo`, all roles as child processes. */
 import { runProgram } from '@mosaik/cli'
 import { demoCommand } from './commands/demo.ts'
 import { matcherCommand } from './commands/matcher.ts'

@@ -43,7 +43,7 @@ function suite(name: string, create: () => OrderBook): void {
 }
 
 suite('order book', () => createOrderBook())
-// Small enough that everything is full before long.
+// The limits are small, so that the book soon reaches all of them.
 suite('full order book', () =>
   createOrderBook({ ...LIMITS, traders: 3, pairs: 2, accounts: 5, openOrders: 12, openOrdersOfTrader: 6, fillsKept: 16 }),
 )

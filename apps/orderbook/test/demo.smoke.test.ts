@@ -10,10 +10,10 @@ const PROGRAM = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const running: ChildProcess[] = []
 
 afterEach(() => {
-  for (const child of running.splice(0)) child.kill('SIGTERM') // it ends its own children
+  for (const child of running.splice(0)) child.kill('SIGTERM') // the demo stops its own children
 })
 
-/** Runs the demo to its end. `onPrint` sees everything that was printed so far. */
+/** Runs the demo to its end. `onPrint` receives everything printed so far. */
 async function demo(flags: readonly string[], onPrint: (printed: string, child: ChildProcess) => void = () => {}) {
   const child = spawn(process.execPath, ['--conditions=@mosaik/source', PROGRAM, 'demo', ...flags], { stdio: ['ignore', 'pipe', 'pipe'] })
   running.push(child)

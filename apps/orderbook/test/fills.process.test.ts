@@ -18,7 +18,7 @@ afterEach(async () => {
   vi.unstubAllEnvs()
 })
 
-/** A stage, and every fill that the process named `observer` tells. */
+/** Creates a cluster, and collects every fill that the process named `observer` prints. */
 function watchedStage(): { readonly cluster: DemoCluster; readonly fills: readonly Fill[] } {
   vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
   const fills: Fill[] = []
@@ -38,7 +38,7 @@ async function fillsOfTheSimpleEngine(): Promise<readonly Fill[]> {
   return engine.fills
 }
 
-// One trader: so there is only one order in which its instructions can be taken.
+// With a single trader, the instructions can be taken in only one order.
 it('processes make the fills of the simple engine when the leader is killed and a follower stands still', { timeout: WITHIN }, async () => {
   const expected = await fillsOfTheSimpleEngine()
   expect(expected.length).toBeGreaterThan(1_000)

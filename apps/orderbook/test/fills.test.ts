@@ -6,7 +6,10 @@ import { SAMPLE_INSTRUCTIONS } from '../sample/sample.ts'
 import { RandomFlow } from './random-flow.ts'
 import { Twin } from './twin.ts'
 
-/** A few ways through the same market: alone or in batches, without a break or from state to state. */
+/**
+ * Runs instructions through the machine and the simple engine: singly or in batches, and with or without snapshots in
+ * between.
+ */
 function play(instructions: readonly TraderInstruction[], flow: RandomFlow, { batch = 1, reinstalls = 0 } = {}): Twin {
   const twin = new Twin()
   for (let i = 0; i < instructions.length;) {
@@ -27,7 +30,7 @@ describe('fill by fill, as the simple engine has it', () => {
     expect(instructions).toHaveLength(SAMPLE_INSTRUCTIONS)
     const { fills, book } = play(instructions, new RandomFlow(seededPrng('batches')), { batch: 500 })
     expect(fills).toHaveLength(12_919)
-    const counts = { orders: 20_205, ordersFilled: 13_366, ordersCancelled: 1_954, ordersOpen: 4_885, rejected: 1_841 } // as its README says
+    const counts = { orders: 20_205, ordersFilled: 13_366, ordersCancelled: 1_954, ordersOpen: 4_885, rejected: 1_841 } // these are the counts in the sample's README
     expect(book.read({ type: 'totals' })).toMatchObject({ ...counts, duplicates: 0, gaps: 0, instructions: SAMPLE_INSTRUCTIONS })
   })
 

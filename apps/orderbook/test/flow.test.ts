@@ -13,7 +13,7 @@ function steps(options: Partial<typeof OPTIONS & { interval: number }> = {}): Fl
   return [...flow({ ...OPTIONS, ...options }).take(COUNT)]
 }
 
-/** -1 when there is none. */
+/** Returns the index of the first differing step, or -1 if there is none. */
 function firstDifference(one: readonly FlowStep[], other: readonly FlowStep[]): number {
   return one.findIndex((step, i) => !isDeepStrictEqual(step, other[i]))
 }

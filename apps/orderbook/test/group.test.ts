@@ -11,7 +11,7 @@ import { sameFills } from './twin.ts'
 
 const BATCH = 2
 
-/** An order book that tells what it was given. */
+/** Returns an order book that appends each instruction it applies to `history`. */
 function recorded(history: TraderInstruction[]): OrderBook {
   const book = createOrderBook()
   return {
@@ -23,7 +23,10 @@ function recorded(history: TraderInstruction[]): OrderBook {
   }
 }
 
-/** Sends until everything was taken, again and again what may have been: a call that ends without an answer may come to be later. */
+/**
+ * Sends until every instruction is taken. It resends after a call with an unknown outcome, which may still take effect
+ * later.
+ */
 async function trade(group: SimHandle<OrderBook>, own: readonly TraderInstruction[]): Promise<number> {
   let unknown = 0
   for (let next = 0; next < own.length;) {

@@ -6,7 +6,7 @@ import type { OrderBook } from '../src/market/order-book.ts'
 import type { Executed, Side, TraderInstruction } from '../src/market/types.ts'
 import { applyTo } from './twin.ts'
 
-/** Traders that count for themselves. */
+/** An order book with helpers that assign each trader's sequence numbers. */
 class Floor {
   readonly book: OrderBook
   readonly #next = new Map<string, number>()
@@ -23,7 +23,7 @@ class Floor {
     return this.#send({ type: 'cancel', trader, sequence: this.#sequence(trader), order })
   }
 
-  /** `price × quantity buyer seller`, in order. */
+  /** Returns the fills in order, each as `price × quantity buyer seller`. */
   fills(): string[] {
     const { fills } = this.book.fillsFrom(1)
     return fills.map(

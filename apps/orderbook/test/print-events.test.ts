@@ -5,7 +5,7 @@ import { printEvents } from '../src/commands/common.ts'
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
 afterEach(() => void vi.useRealTimers())
 
-/** What is printed of a leader that tells both twice a second, for so long. */
+/** Returns the lines printed for a leader that emits `status` and `streams` twice a second for `seconds`. */
 function leader(seconds: number, json: boolean): readonly string[] {
   const lines: string[] = []
   const emit = printEvents(createOutput({ quiet: false, json }, (line) => void lines.push(line)))

@@ -6,7 +6,10 @@ const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
 const PRICES = 6
 const LOTS = 9
 
-/** Instructions that get in each other's way: few traders, pairs, prices and lots, many cancels, some sent twice or too early. */
+/**
+ * Generates instructions that collide often: few traders, pairs, prices and lots, many cancels, and some sent twice or
+ * too early.
+ */
 export class RandomFlow {
   readonly #prng: Prng
   readonly #next = new Map<string, number>()
@@ -16,7 +19,10 @@ export class RandomFlow {
     this.#prng = prng
   }
 
-  /** `faults`: of 100 instructions so many are sent again, and as many with a sequence that nobody expects yet. */
+  /**
+   * Returns the next instruction. `faults` is the percentage of duplicates, and also of instructions that come too
+   * early.
+   */
   instruction(faults: number = 0): TraderInstruction {
     const chance = this.below(100)
     if (chance < faults && this.#sent.length > 0) return this.pick(this.#sent.slice(-50))
@@ -31,7 +37,7 @@ export class RandomFlow {
     return Array.from({ length: count }, () => this.instruction(faults))
   }
 
-  /** From 0 to below `end`. */
+  /** Returns a random integer from 0 to `end` − 1. */
   below(end: number): number {
     return Math.floor(this.#prng.float() * end)
   }

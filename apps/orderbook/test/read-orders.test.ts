@@ -21,7 +21,7 @@ function file(name: string, lines: readonly string[], end: string = '\n'): strin
   return path
 }
 
-/** What is read, by line, and what is wrong with the lines that are left out. */
+/** Reads a file, and returns the instructions with their lines and the errors of the skipped lines. */
 async function readAll(path: string): Promise<{ read: [line: number, instruction: TraderInstruction][]; bad: string[] }> {
   const bad: BadLineError[] = []
   const read: [number, TraderInstruction][] = []
@@ -170,7 +170,7 @@ describe('numbering', () => {
     ])
     expect(bad).toEqual([
       expect.stringContaining(':6: order is 7; no earlier line of this trader has this sequence'),
-      expect.stringContaining(':8: sequence is 21; this trader has had 21, and it must be above'),
+      expect.stringContaining(":8: sequence is 21; it must be above 21, this trader's previous sequence"),
       expect.stringContaining(':9: order is 4; no earlier line of this trader has this sequence'),
     ])
   })

@@ -19,7 +19,7 @@ const STOP = new Error('stop')
 
 type Fields = Record<string, unknown>
 
-/** A role that runs on a node, and the last that it has said of each kind. */
+/** A role that runs on a node, with its latest event of each name. */
 interface Running<T> {
   readonly node: Network
   readonly lastEvent: Map<string, Fields>
@@ -96,7 +96,10 @@ class Market {
   }
 }
 
-/** Once they stand still, positions are what the fills make of nothing, prices those of the last fills, and open orders those of a replica. */
+/**
+ * Waits for the views to settle, and checks that positions and prices match the fills, and that open orders match a
+ * replica.
+ */
 async function viewsAreRight(market: Market, { collections }: Network): Promise<void> {
   await using positions = collections.reader(Positions)
   await using prices = collections.reader(LastPrices)

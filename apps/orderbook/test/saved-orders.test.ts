@@ -27,7 +27,7 @@ async function read(name: string, content: string | Uint8Array): Promise<readonl
   return orders
 }
 
-/** As one line, without the path. */
+/** Returns the error for this file content, on one line and without the path. */
 async function refusal(content: string | Uint8Array, name = 'orders.csv'): Promise<string> {
   return read(name, content).then(
     (orders) => `read as ${JSON.stringify(orders)}`,
@@ -40,7 +40,7 @@ function utf16(text: string, isBigEndian = false): Buffer {
   return isBigEndian ? bytes.swap16() : bytes
 }
 
-/** One row with these cells for price, quantity and order. */
+/** Returns a file with one row that has these cells for price, quantity and order. */
 function priced(price: string, rest = '12,'): string {
   return `${HEADER}\nann,1,order,APPLE/EUR,buy,${price},${rest}\n`
 }
@@ -97,7 +97,7 @@ describe('a table is refused with the cause', () => {
     [
       'a decimal comma',
       priced('7,31', '12'),
-      /:2: order is "12", and only a cancel has one; a number that contains a comma must be in quotes; in ann,/,
+      /:2: order is "12", but only a cancel has one; a number that contains a comma must be in quotes; in ann,/,
     ],
     [
       'a decimal comma without the column order',

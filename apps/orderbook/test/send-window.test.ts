@@ -12,7 +12,7 @@ function standing(trader: string, expected: number, rejected = 0): TraderStandin
   return { trader, expected, rejected }
 }
 
-/** With these traders known, of whom nothing was taken before. */
+/** Creates a window in which these traders are known and have sent nothing yet. */
 function windowFor(size: number, ...traders: readonly string[]): SendWindow {
   const window = new SendWindow(size)
   window.acknowledge(traders.map((trader) => standing(trader, 1)))

@@ -1,6 +1,6 @@
 import type { Cancel, Fill, Order, OrderId, Side, TraderInstruction } from '../src/market/types.ts'
 
-/** An order that waits. `arrival`: how many orders came before it. */
+/** A resting order. `arrival` is the number of orders before it. */
 export interface Waiting {
   readonly trader: string
   readonly sequence: number
@@ -12,8 +12,8 @@ export interface Waiting {
 }
 
 /**
- * The market as one would explain it: a list of orders that wait, which is searched and sorted anew for each order. It shares nothing
- * with the machine but the types, and is what the machine is checked against.
+ * A naive reference implementation that the machine is checked against. It keeps one list of resting orders, which it
+ * searches and sorts for each new order. It shares only types with the machine.
  */
 export class SimpleEngine {
   readonly fills: Fill[] = []
@@ -21,7 +21,7 @@ export class SimpleEngine {
   readonly #taken = new Map<string, number>()
   #arrivals = 0
 
-  /** Answers in words what became of it. */
+  /** Executes an instruction and returns its outcome as text. */
   take(instruction: TraderInstruction): string {
     const { trader, sequence } = instruction
     const expected = (this.#taken.get(trader) ?? 0) + 1

@@ -4,17 +4,17 @@ import { DemoCluster } from '../src/demo/cluster.ts'
 import { number } from '../src/demo/summary.ts'
 import { silentView } from '../src/demo/view.ts'
 
-/** What one stage may take, ms. Matchers that start late on a busy machine vote after 10 s each. */
+/** Timeout for one cluster, ms. On a busy machine, each matcher that starts late can take 10 s to become a voter. */
 export const WITHIN: number = 120_000 * TIME_FACTOR
 
-/** For processes of a test: they show nothing, and `show` is given what they have said whenever that changes. */
+/** Creates a cluster that prints nothing. `show` receives its processes after each of their events. */
 export function createStage(network: string, show?: (children: readonly Child[]) => void): DemoCluster {
   const silent = silentView(process.stderr)
   const view = show === undefined ? silent : { ...silent, show }
   return new DemoCluster({ view, network, within: performance.now() + WITHIN, signal: new AbortController().signal })
 }
 
-/** The state of all matchers, when it is the same with so many instructions. */
+/** Waits until all matchers have the same state with this number of instructions, and returns that state. */
 export async function sameState(cluster: DemoCluster, instructions: number): Promise<ChildEvent> {
   const states = (): readonly ChildEvent[] => cluster.matchers.map(({ lastEvent }) => lastEvent('state'))
   const areOne = (): boolean => new Set(states().map(({ digest }) => digest)).size === 1

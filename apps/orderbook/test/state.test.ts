@@ -14,7 +14,7 @@ function order(trader: string, sequence: number, side: Side, price: number, quan
   return { type: 'order', trader, sequence, pair: 'A/B', side, price, quantity }
 }
 
-/** Ann has bought of bob; both still wait. */
+/** Returns a book in which ann has bought from bob, and both still have an open order. */
 function traded(): OrderBook {
   const book = createOrderBook()
   applyTo(book, [
@@ -34,7 +34,10 @@ function installed(items: readonly SnapshotItem[]): OrderBook {
   return book
 }
 
-/** Of a state in which one row of a kind is another. Undefined leaves it out. */
+/**
+ * Changes one snapshot row of the given kind, and restores that snapshot. If `change` returns undefined, the row is
+ * omitted.
+ */
 function tampered(kind: number, which: number, change: (row: CanonicalValue[]) => CanonicalValue[] | undefined): string[] {
   let seen = 0
   const items = [...traded().source().items()].flatMap(([key, value]): SnapshotItem[] => {
@@ -45,7 +48,7 @@ function tampered(kind: number, which: number, change: (row: CanonicalValue[]) =
   return installed(items).brokenSums()
 }
 
-/** The row with one field another. */
+/** Returns a function that replaces one field of a row. */
 function at(index: number, value: CanonicalValue): (row: CanonicalValue[]) => CanonicalValue[] {
   return (row) => row.with(index, value)
 }
@@ -72,7 +75,7 @@ describe('sums that are broken', () => {
     const items = [...traded().source().items()]
     const [bid] = items.filter(([key]) => key[0] === KIND.order) as [SnapshotItem]
     const key = Uint8Array.from(bid[0])
-    new DataView(key.buffer).setBigUint64(4, BigInt(MOST - price)) // instead of 10
+    new DataView(key.buffer).setBigUint64(4, BigInt(MOST - price)) // replaces the original price of 10
     const book = installed(items.map((item) => (item === bid ? [key, bid[1]] : item)))
     expect(book.brokenSums()).toContain(`A/B: somebody waits at ${price} for what is offered at 11`)
   })

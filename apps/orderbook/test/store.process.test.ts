@@ -16,7 +16,10 @@ afterEach(async () => {
   await rm(room, { recursive: true })
 })
 
-/** Three matchers with what they have stored, and a trader with so many instructions. Answers what the trader was told, and the state. */
+/**
+ * Starts three matchers on their stores, and a trader that sends `count` instructions. Returns the trader's totals and
+ * the state.
+ */
 async function market(count: number) {
   const cluster = createStage('orderbook-store-test')
   stages.push(cluster)

@@ -1,17 +1,17 @@
 import { Writable } from 'node:stream'
 
-/** A terminal that understands as much as the demo writes, and says what went wrong on it. */
+/** A terminal emulator that supports the escape codes of the demo, and counts drawing errors. */
 export class Terminal extends Writable {
   readonly isTTY: boolean
   columns: number
   rows: number
-  /** As it was written. */
+  /** The raw output. */
   text = ''
-  /** Every row that was not erased; the last `rows` of them are in sight. The cursor is in the last one. */
+  /** Every row that was not erased. The last `rows` of them are visible, and the cursor is in the last one. */
   lines: string[] = ['']
-  /** Lines that did not fit, and so took a row more. */
+  /** Number of lines that were too long and wrapped. */
   wraps = 0
-  /** Rows that were to be drawn anew, but had left the sight. */
+  /** Number of rows that the demo tried to redraw after they had scrolled out of view. */
   missed = 0
   #column = 0
 
@@ -23,12 +23,12 @@ export class Terminal extends Writable {
     Object.assign(this, { getColorDepth: () => (colours ? 8 : 1) })
   }
 
-  /** What createView takes. */
+  /** This terminal as the stream that `createView` takes. */
   get stream(): NodeJS.WriteStream {
     return this as unknown as NodeJS.WriteStream
   }
 
-  /** Rows that are too long are broken, as most terminals do it. */
+  /** Resizes the terminal and rewraps long rows, as most terminals do. */
   resize(columns: number, rows: number): void {
     Object.assign(this, { columns, rows })
     this.lines = this.lines.flatMap((line) => line.match(new RegExp(`.{1,${columns}}`, 'g')) ?? [''])
@@ -48,7 +48,7 @@ export class Terminal extends Writable {
     done()
   }
 
-  /** Nothing is left below: it is erased next. */
+  /** Moves the cursor up and drops the rows below it, which the demo always erases next. */
   #up(count: number): void {
     const most = Math.min(this.lines.length, this.rows) - 1
     this.missed += Math.max(0, count - most)

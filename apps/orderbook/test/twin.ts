@@ -5,15 +5,15 @@ import type { OrderBook } from '../src/market/order-book.ts'
 import type { Executed, Fill, MarketCommand, TraderInstruction } from '../src/market/types.ts'
 import { SimpleEngine } from './simple-engine.ts'
 
-const NO_CONTEXT = undefined as unknown as ApplyContext // it is not looked at
+const NO_CONTEXT = undefined as unknown as ApplyContext // the order book ignores its context
 
-/** The machine, behind its codec as in a group, and the simple engine with the same instructions. */
+/** Runs the same instructions through the machine, using its codec as a group does, and through the simple engine. */
 export class Twin {
   readonly simple = new SimpleEngine()
   book: OrderBook = createOrderBook()
   readonly fills: Fill[] = []
 
-  /** Hands both one batch, and compares what they say of each instruction. */
+  /** Applies one batch to both, and compares the outcome of each instruction. */
   apply(instructions: readonly TraderInstruction[]): void {
     const { taken, exceptions, fills } = applyTo(this.book, instructions)
     const told = instructions.map(() => 'taken')
@@ -26,7 +26,7 @@ export class Twin {
     strictEqual(this.fills.length, last)
   }
 
-  /** Goes on with a machine that was given the state of this one, through its items. */
+  /** Replaces the machine with a new one that is restored from its snapshot items. */
   reinstall(): void {
     const other = createOrderBook()
     const receiver = other.receiver()
@@ -35,7 +35,7 @@ export class Twin {
     this.book = other
   }
 
-  /** Every fill, every order that waits, every position. */
+  /** Compares every fill, resting order and position. */
   compare(): void {
     const { simple, book } = this
     sameFills(this.fills, simple.fills)
@@ -53,13 +53,13 @@ export class Twin {
   }
 }
 
-/** Fails with the first that is not the same: thousands of fills, all others by one, are not to be laid side by side. */
+/** Compares fills and fails at the first difference. A diff of thousands of shifted fills would be unreadable. */
 export function sameFills(fills: readonly Fill[], expected: readonly Fill[]): void {
   for (const [i, fill] of expected.entries()) deepStrictEqual(fills[i], fill)
   strictEqual(fills.length, expected.length)
 }
 
-/** One command, through the codecs of the machine. */
+/** Applies one command through the machine's codecs. */
 export function applyTo(book: OrderBook, command: MarketCommand): Executed {
   const codec = book.codecs?.command
   if (codec === undefined || !('encode' in codec)) throw new Error('an order book has a codec for its commands')

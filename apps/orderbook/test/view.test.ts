@@ -23,7 +23,7 @@ function child(name: string, lastEvent: Readonly<Record<string, ChildEvent>>, st
   }
 }
 
-/** The market after so many fills. */
+/** Returns the demo's processes after `fills` fills. */
 function market(fills: number): readonly Child[] {
   const top = { 'APPLE/EUR': { bid: 14_980, ask: 14_983 }, 'PEAR/EUR': { bid: 5_578 } }
   const matcher = { status: { isLeader: false, members: 4, instructions: 2 * fills } }
@@ -38,7 +38,7 @@ function market(fills: number): readonly Child[] {
   ]
 }
 
-/** Ten seconds of the demo, with things that happen; then whatever `meanwhile` does, and a last picture. */
+/** Plays ten seconds of the demo with some events, calls `meanwhile`, and draws a final time. */
 function demo(out: Terminal, meanwhile: () => void = () => {}, err: Terminal = out): void {
   const view = createView(out.stream, err.stream)
   view.say('begins')

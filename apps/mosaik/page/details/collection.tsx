@@ -8,7 +8,7 @@ import { DetailsLink, displayName, HEALTH, StatusLabel } from '../parts.tsx'
 import { FactList, Sheet } from './sheet.tsx'
 import { Entries } from './entries.tsx'
 
-/** Reading is copying the whole collection: more than this is asked for. */
+/** Number of entries above which the page asks before it opens a collection, because opening copies all of it. */
 const LARGE = 100_000
 
 export function CollectionDetails({ collection, page }: { readonly collection: CollectionState; readonly page: PageState }): VNode {
@@ -37,7 +37,7 @@ export function CollectionDetails({ collection, page }: { readonly collection: C
               </ul>
             </>
           ),
-          Beware: strangers.length === 0 ? undefined : 'another collection has this name and other options: the two never meet',
+          Beware: strangers.length === 0 ? undefined : 'another collection has this name but different options: the two share no data',
         }}
       />
       {definition.hasSecret || definition.validators > 0 ? (

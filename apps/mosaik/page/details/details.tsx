@@ -12,7 +12,7 @@ export interface DetailsProps {
   readonly selection: Selection
 }
 
-/** All about what is chosen. */
+/** Shows the details of the selected node, group, stream or collection. */
 export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): VNode {
   const { nodes, groups, streams, collections } = page
   if (kind === 'node') {
@@ -33,7 +33,7 @@ export function DetailsPanel({ page, selection: { kind, id } }: DetailsProps): V
 
 function Gone({ kind }: Pick<Selection, 'kind'>): VNode {
   return (
-    <Sheet kind={kind} title="Not there">
+    <Sheet kind={kind} title="Not found">
       <p class="empty">No node of the network knows this {kind} now.</p>
     </Sheet>
   )

@@ -3,20 +3,20 @@ import { useState } from 'preact/hooks'
 import { isCut, pretty } from '../json.ts'
 import { post } from '../live.ts'
 
-/** JSON by field. */
+/** An entry, as the JSON text of each field. */
 export type EntryFields = Readonly<Record<string, string>>
 
 export interface EditorProps {
   readonly group: string
   readonly kind: string
-  /** Undefined: a new one. */
+  /** The entry to edit, or undefined to add a new one. */
   readonly entry?: EntryFields
-  /** It is only looked at. */
+  /** Whether the entry is read-only. */
   readonly isFixed?: boolean
   readonly onDone: () => void
 }
 
-/** What is typed for a new entry, and of one that is there. */
+/** For each kind of collection: the fields to fill in for a new entry, and the editable fields of an existing one. */
 const TYPED: Readonly<Record<string, readonly [added: readonly string[], changed: readonly string[]]>> = {
   map: [['key', 'value'], ['value']],
   vec: [['value'], ['value']],
@@ -29,7 +29,7 @@ const TYPED: Readonly<Record<string, readonly [added: readonly string[], changed
   ],
 }
 
-/** `autofocus` counts only while nothing else has the focus. Given as a `ref`. */
+/** A `ref` callback that focuses a field. `autofocus` would work only while nothing else has the focus. */
 function focus(field: HTMLElement | null): void {
   field?.focus()
 }
@@ -40,7 +40,8 @@ export async function remove(group: string, old: readonly EntryFields[]): Promis
 
 export function Editor({ group, kind, entry, isFixed = false, onDone }: EditorProps): VNode {
   const [problem, setProblem] = useState('')
-  // What somebody else writes meanwhile must not take the place of what is typed; it is compared when this is saved.
+  // The entry is captured once, so that a concurrent write does not replace the user's input. Saving compares against
+  // this copy.
   const [old] = useState(entry)
   const [added = [], changed = []] = TYPED[kind] ?? []
   const fields = old === undefined ? added : changed

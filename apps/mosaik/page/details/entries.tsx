@@ -13,14 +13,14 @@ interface EntriesProps {
   readonly canWrite: boolean
 }
 
-/** Rows, and which of them have changed since those before. */
+/** The rows, with the keys of those that changed since the previous update. */
 interface Seen extends Rows {
   readonly changed: ReadonlySet<string>
 }
 
 const PAGE = 100
 
-/** What identifies an entry, of the fields of its kind. */
+/** Returns the field that identifies a row: its key or index, or else its first field. */
 export function rowKeyOf(fields: readonly string[], row: readonly string[]): string {
   const i = fields.findIndex((field) => field === 'key' || field === 'index')
   return row[Math.max(0, i)] ?? ''
@@ -32,12 +32,12 @@ function seen(before: Seen | undefined, rows: Rows): Seen {
   return { ...rows, changed: new Set(before === undefined ? [] : rows.rows.filter(isNew).map((row) => rowKeyOf(rows.fields, row))) }
 }
 
-/** The entries of a collection as they are now: searched, opened, and changed where that is allowed. */
+/** Shows a collection's entries live. The user can search and expand them, and edit them if writing is allowed. */
 export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
   const [find, setFind] = useState('')
   const [limit, setLimit] = useState(PAGE)
   const [opened, open] = useState<string>()
-  // Entries as they were when they were ticked: the server removes only those that are still the same.
+  // The ticked entries, as they were when ticked. The server removes only those that are unchanged.
   const [chosen, choose] = useState<ReadonlyMap<string, EntryFields>>(new Map())
   const [problem, setProblem] = useState('')
   const query = new URLSearchParams({ group, find: useDebounced(find), limit: String(limit) })
@@ -60,7 +60,7 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
       <div class="tools">
         <input
           type="search"
-          placeholder="Find, several at once"
+          placeholder="Find any of these words"
           aria-label="Find entries that have one of these words"
           value={find}
           onInput={(event) => setFind(event.currentTarget.value)}
@@ -75,7 +75,7 @@ export function Entries({ group, kind, canWrite }: EntriesProps): VNode {
         </p>
       )}
       {value === undefined && contact !== 'refused' && <p class="empty">Opening it …</p>}
-      {!isOnline && <p class="empty">Its group cannot be reached: this is what was last known.</p>}
+      {!isOnline && <p class="empty">Its group cannot be reached. These are the last known entries.</p>}
       {value !== undefined && rows.length === 0 && <p class="empty">{find === '' ? 'It is empty.' : 'No entry has any of these words.'}</p>}
       {rows.length > 0 && (
         <table>

@@ -7,7 +7,9 @@ function append(before: readonly string[] | undefined, item: unknown): readonly 
   return [...(before ?? []), JSON.stringify(item)]
 }
 
-/** The next ten items, when somebody asks for them: whoever looks is one more consumer for that moment. */
+/**
+ * Shows the next ten items of a stream on request. The server becomes an additional consumer until they have arrived.
+ */
 export function Peek({ id }: { readonly id: string }): VNode {
   const [round, setRound] = useState(0)
   const {

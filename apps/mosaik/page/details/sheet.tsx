@@ -28,7 +28,7 @@ export function Sheet({ kind, title, state, children }: SheetProps): VNode {
   )
 }
 
-/** Names and what they are, in pairs. Those that are undefined are left out. */
+/** Shows pairs of label and value. Pairs whose value is undefined are left out. */
 export function FactList({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }): VNode {
   return (
     <dl>
@@ -44,7 +44,7 @@ export function FactList({ facts }: { readonly facts: Readonly<Record<string, Co
   )
 }
 
-/** What needs attention about this. */
+/** Shows the alert about this node, group or stream, if there is one. */
 export function Cause({ page, kind, id }: { readonly page: PageState } & Selection): VNode | null {
   const notice = page.notices.find(({ about }) => about.kind === kind && about.id === id)
   if (notice === undefined) return null

@@ -64,7 +64,7 @@ export function StreamDetails({ stream, page }: { readonly stream: PageStream; r
           ))}
         </tbody>
       </table>
-      {edges.length === 0 && <p class="empty">{producers.length === 0 ? 'Nobody sends.' : 'Nobody listens.'}</p>}
+      {edges.length === 0 && <p class="empty">{producers.length === 0 ? 'No producers.' : 'No consumers.'}</p>}
       {name !== undefined && producers.length > 0 && <Peek id={id} />}
       {edges.length > MOST && <p class="empty">{edges.length - MOST} more, with less traffic.</p>}
     </Sheet>

@@ -1,26 +1,29 @@
 import { stemOf } from '../../src/monitor/observed-node.ts'
 import type { PageNode, PageStream } from '../../src/ui/types.ts'
 
-/** Nodes that stand together on the map, so that it stays readable and nobody moves when a leader changes. */
+/** Nodes that are drawn together on the map. Grouping keeps the map readable, and stable when a leader changes. */
 export interface NodeFamily {
   readonly id: string
-  /** What their labels have in common. Undefined where that is nothing. */
+  /** The common stem of the members' labels, or undefined if there is none. */
   readonly title: string | undefined
   readonly members: readonly FamilyMember[]
 }
 
 export interface FamilyMember {
   readonly node: PageNode
-  /** Its name, without the host where all nodes have the same. */
+  /** The node's name. The host is omitted if all nodes have the same one. */
   readonly name: string
-  /** What tells it apart from its family. */
+  /** The part of the name that distinguishes the node within its family. */
   readonly short: string
 }
 
-/** So many families, or single nodes, that do the same are one. */
+/** Number of families or single nodes with the same streams from which they are merged into one family. */
 const CROWD = 6
 
-/** Nodes whose labels begin alike, as `sensor-1` and `sensor-2` or `web@ann` and `web@bob`; and of many such families those that take part in the same streams. */
+/**
+ * Groups nodes whose labels have the same stem, such as `sensor-1` and `sensor-2`, or `web@ann` and `web@bob`. If many
+ * such families produce and consume the same streams, they are merged.
+ */
 export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStream[]): readonly NodeFamily[] {
   const host = commonHost(nodes)
   const byStem = Map.groupBy(nodes, ({ label }) => stemOf(label))
@@ -51,13 +54,13 @@ export function familiesOf(nodes: readonly PageNode[], streams: readonly PageStr
   ]
 }
 
-/** As in `@rack-7`, where every label ends so. */
+/** Returns the host suffix, such as `@rack-7`, if all labels end with the same one. */
 function commonHost(nodes: readonly PageNode[]): string | undefined {
   const hosts = new Set(nodes.map(({ label }) => /@.*$/.exec(label ?? '')?.[0]))
   return hosts.size === 1 ? [...hosts][0] : undefined
 }
 
-/** What each node sends and receives. */
+/** Returns a signature for each node of the streams that it produces and consumes. */
 function rolesOf(streams: readonly PageStream[]): ReadonlyMap<string, string> {
   const roles = new Map<string, string>()
   const add = (peer: string, does: string): unknown => roles.set(peer, `${roles.get(peer) ?? ''}${does}`)

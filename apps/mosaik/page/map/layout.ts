@@ -9,12 +9,12 @@ export interface Box {
   readonly height: number
 }
 
-/** How the nodes of a family are drawn: with their whole names, with what tells them apart, or as dots. */
+/** How a family's nodes are drawn: with full names, as tiles with short names, or as dots. */
 export type Style = 'names' | 'tiles' | 'dots'
 
 export interface PlacedNode extends Box {
   readonly member: FamilyMember
-  /** As much of its name as there is room for. */
+  /** The node's name, truncated to fit its box. */
   readonly text: string
 }
 
@@ -42,10 +42,13 @@ const NARROW = 600
 const NARROW_GAP = 48
 const ROW_GAP = 24
 const MAX_STRETCH = 2
-/** Of nodes that take part in no stream. */
+/** Minimum width available to the rows of nodes that are in no stream, in pixels. */
 const MIN_ROW_WIDTH = 640
 
-/** Streams run from left to right as far as they do; who takes part in none stands below. Columns stand apart as far as there is `room`. */
+/**
+ * Lays out families so that streams run from left to right where possible. Families without streams go below. Columns
+ * spread out to use the available width (`room`).
+ */
 export function layoutOf(families: readonly NodeFamily[], flows: readonly Flow[], measure: (text: string) => number, room: number): Layout {
   // All names have the same width, so that columns are straight.
   const named = families.filter(({ members }) => members.length <= MAX_NAMES).flatMap(({ members }) => members.map(({ name }) => name))
@@ -70,7 +73,7 @@ export function layoutOf(families: readonly NodeFamily[], flows: readonly Flow[]
   return withRest(placed, rest, Math.min(room, MIN_ROW_WIDTH))
 }
 
-/** Columns further apart, where there is room. */
+/** Moves the columns further apart if the available width allows it. */
 function spread(families: readonly PlacedFamily[], room: number): readonly PlacedFamily[] {
   const widest = Math.max(0, ...families.map(({ width }) => width))
   const last = Math.max(1, ...families.map(({ x }) => x))
@@ -78,7 +81,10 @@ function spread(families: readonly PlacedFamily[], room: number): readonly Place
   return families.map((family) => moved(family, family.x * (stretch - 1), 0))
 }
 
-/** Rows below the others, at most as wide. */
+/**
+ * Places the families without streams in rows below the others. The rows are as wide as the others, or `least` if that
+ * is more.
+ */
 function withRest(placed: readonly PlacedFamily[], rest: readonly PlacedFamily[], least: number): Layout {
   const sizeOf = (families: readonly PlacedFamily[]): { readonly width: number; readonly height: number } => ({
     width: Math.max(0, ...families.map((family) => family.x + family.width)),
@@ -97,7 +103,7 @@ function withRest(placed: readonly PlacedFamily[], rest: readonly PlacedFamily[]
   return { ...sizeOf(all), families: all }
 }
 
-/** The family at 0, 0. */
+/** Lays out one family, with its top left corner at the origin. */
 function sizedFamily(family: NodeFamily, measure: (text: string) => number, nameWidth: number): PlacedFamily {
   const { members, title } = family
   const style = members.length <= MAX_NAMES ? 'names' : members.length <= MAX_TILES ? 'tiles' : 'dots'
@@ -136,15 +142,16 @@ function moved(family: PlacedFamily, x: number, y: number): PlacedFamily {
   return { ...family, x: family.x + x, y: family.y + y, nodes: family.nodes.map((node) => ({ ...node, x: node.x + x, y: node.y + y })) }
 }
 
-/** Something flows from a family to another one. */
+/** An edge of the layout graph: items flow from one family to another. */
 export interface Flow {
   readonly from: string
   readonly to: string
 }
 
 /**
- * One for each two families between which something flows, the way of the streams that have most items in all: so those who do the same stand side by
- * side. What was known `before` stays: nobody moves because a stream pauses or turns.
+ * Returns one edge for each pair of families that exchange items. It points in the direction of the streams with the
+ * most items, so that families with the same role line up. Edges in `before` are kept, so that no node moves when a
+ * stream pauses or reverses.
  */
 export function flowsOf(families: readonly NodeFamily[], streams: readonly PageStream[], before: readonly Flow[]): readonly Flow[] {
   const homes = new Map(families.flatMap(({ id, members }) => members.map(({ node }) => [node.peerId, id] as const)))
@@ -170,7 +177,7 @@ const DIRECTIONS: Readonly<Record<string, readonly [x: number, y: number]>> = {
   ArrowDown: [0, 1],
 }
 
-/** The next node in the direction of an arrow key: near, and rather straight ahead than aside. */
+/** Returns the nearest node in the direction of an arrow key, preferring nodes straight ahead. */
 export function nextNode({ families }: Layout, from: string, key: string): string | undefined {
   const direction = DIRECTIONS[key]
   const all = families.flatMap(({ nodes }) => nodes)

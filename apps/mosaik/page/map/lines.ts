@@ -1,20 +1,20 @@
 import type { PageStream } from '../../src/ui/types.ts'
 import type { Box, Layout } from './layout.ts'
 
-/** What flows from one place of the map to another, of all streams. */
+/** A line on the map: the combined traffic of all streams from one box to another. */
 export interface StreamLine {
   readonly id: string
   readonly from: Box
   readonly to: Box
   readonly peers: ReadonlySet<string>
-  /** The one that drops most first, then the one with most items. */
+  /** The line's streams, sorted by dropped items and then by items, the highest first. */
   readonly streams: readonly { readonly id: string; readonly items: number; readonly dropped: number }[]
-  /** Per second. */
+  /** Items per second. `dropped` is also per second. */
   readonly items: number
   readonly dropped: number
 }
 
-/** Lines between nodes; a family that is drawn as tiles or dots is one place. */
+/** Returns the lines between nodes. A family that is drawn as tiles or dots counts as one box. */
 export function linesOf({ families }: Layout, streams: readonly PageStream[]): readonly StreamLine[] {
   const places = new Map<string, { readonly id: string; readonly box: Box }>()
   for (const { family, style, nodes, ...box } of families) {
@@ -54,7 +54,7 @@ export function linesOf({ families }: Layout, streams: readonly PageStream[]): r
   })).toSorted((a, b) => a.dropped - b.dropped)
 }
 
-/** Thick by rate: ten times as many items add as much again. */
+/** Returns the stroke width, which grows with the logarithm of the rate. */
 export function thicknessOf({ items }: StreamLine): number {
   return 1.25 + 1.1 * Math.log10(1 + items)
 }
@@ -67,7 +67,10 @@ export interface Drawing {
   readonly head: string
 }
 
-/** A curve from side to side, and its arrowhead. Both directions between two places have room side by side. */
+/**
+ * Returns the SVG paths of a line and its arrowhead. Lines in opposite directions are offset so that they do not
+ * overlap.
+ */
 export function drawingOf({ from, to }: StreamLine): Drawing {
   const [start, end] = [from.y + from.height / 2, to.y + to.height / 2]
   if (from.x + from.width < to.x) return curve(from.x + from.width, start - APART, to.x, end - APART, 1)
@@ -80,7 +83,10 @@ function curve(x1: number, y1: number, x2: number, y2: number, direction: 1 | -1
   return { path: `M${x1} ${y1}C${x1 + bend} ${y1} ${tip - bend} ${y2} ${tip} ${y2}`, head: headAt(x2, y2, direction) }
 }
 
-/** Within a column: down on the right, up on the left, and a loop where something flows within one place. */
+/**
+ * Draws a line within one column: downwards on the right, upwards on the left, or as a loop if both ends are the same
+ * box.
+ */
 function arc(from: Box, to: Box): Drawing {
   const isLoop = from === to
   const direction = isLoop || to.y > from.y ? 1 : -1

@@ -16,17 +16,17 @@ export interface MapProps {
   readonly streams: readonly PageStream[]
   /** Names of the groups that each leader leads. */
   readonly leaders: ReadonlyMap<string, readonly string[]>
-  /** What stands out. Undefined: nothing is chosen. */
+  /** The parts of the map to highlight, or undefined if nothing is selected. */
   readonly focus: Focus | undefined
 }
 
-/** What that which is chosen has to do with. */
+/** The nodes and lines that belong to the current selection. */
 export interface Focus {
   readonly peers: ReadonlySet<string>
   readonly hasLine: (line: StreamLine) => boolean
 }
 
-/** Smaller than this nobody reads it: then it scrolls. */
+/** Smallest scale at which the map is still readable. A map that needs less scrolls instead. */
 const LEAST_SCALE = 0.62
 const MARGIN = 34
 const STAR = 'M0-8 2.4-3.2 7.6-2.5 3.8 1.2 4.7 6.5 0 4-4.7 6.5-3.8 1.2-7.6-2.5-2.4-3.2z'
@@ -157,7 +157,7 @@ interface MapNodeProps extends PlacedNode {
   readonly node: PageNode
   readonly leads: readonly string[] | undefined
   readonly isFaint: boolean
-  /** The one that the tab key leads to. */
+  /** Whether this is the node that the Tab key focuses. */
   readonly isEntry: boolean
 }
 

@@ -20,30 +20,33 @@ interface Flags extends CollectionFilter {
 type BackupFlags = Flags & { readonly stale?: boolean }
 type RestoreFlags = Flags & { readonly replace?: boolean; readonly check?: boolean }
 
-/** Names and secrets may contain commas, so each needs a flag of its own. */
+/**
+ * Creates a flag that is given once per value. A comma-separated list would not work, because names and secrets may
+ * contain commas.
+ */
 const repeatable = (flags: string, description: string): Option =>
   new Option(flags, `${description}, repeatable`).argParser((word, all: readonly string[]) => [...all, word]).default([], 'none')
 
 const sharedFlags = (): readonly Option[] => [
-  repeatable('--only <name>', 'only this collection'),
-  repeatable('--exclude <name>', 'not this collection'),
+  repeatable('--only <name>', 'include only this collection'),
+  repeatable('--exclude <name>', 'skip this collection'),
   repeatable('--collection-secret <text>', 'a secret that collections are defined with'),
 ]
 
 export const backup: ProgramCommand<BackupFlags> = {
   name: 'backup',
-  description: 'Saves all collections to a file, each from one version. Fails if one of them cannot be saved.',
+  description: 'Saves a consistent copy of each collection to a file. Fails if one of them cannot be saved.',
   json: 'values',
-  operands: [new Argument('<file>', 'compressed with gzip; - for the standard output')],
-  flags: [...sharedFlags(), new Option('--stale', 'where a collection has no majority, save the best remaining copy')],
+  operands: [new Argument('<file>', 'gzip file to write; - for the standard output')],
+  flags: [...sharedFlags(), new Option('--stale', 'if a collection has no majority, save the best remaining copy')],
   main: (run) => failIfStopped(run, 'the backup was stopped, and no file was replaced', () => save(run)),
 }
 
 export const restore: ProgramCommand<RestoreFlags> = {
   name: 'restore',
-  description: 'Makes the collections of running programs equal to a backup.',
+  description: 'Restores a backup into the collections of running programs.',
   json: 'values',
-  operands: [new Argument('<file>', 'of mosaik backup; - for the standard input')],
+  operands: [new Argument('<file>', 'file written by mosaik backup; - for the standard input')],
   flags: [
     ...sharedFlags(),
     new Option('--replace', 'also change collections that have entries: overwrite them, and remove those that are not in the file'),
@@ -87,7 +90,10 @@ async function save(run: Run<BackupFlags>): Promise<void> {
   )
 }
 
-/** Returns where the backup is. An incomplete backup does not replace a file, which may be complete. */
+/**
+ * Writes the backup and returns its location. An incomplete backup never replaces an existing file, which may be
+ * complete.
+ */
 async function write(saved: Backup, given: string, signal: AbortSignal): Promise<string> {
   const isKept = given !== '-' && saved.missing.length > 0 && (await stat(given).catch(() => undefined))?.isFile() === true
   const file = given === '-' ? undefined : isKept ? `${given}.incomplete` : given
@@ -143,7 +149,10 @@ async function read(file: string, signal: AbortSignal): Promise<Backup> {
   return decodeBackup(stored, name)
 }
 
-/** Other verbs end with code 0 when they are asked to, which would make half a backup or restore look complete. */
+/**
+ * Runs `work`, and rejects with `ERR_INTERRUPTED` if a signal stops it. Other commands exit with code 0 on a signal,
+ * which would make half a backup or restore look complete.
+ */
 async function failIfStopped({ signal }: Run, message: string, work: () => Promise<void>): Promise<void> {
   try {
     await work()
@@ -158,7 +167,10 @@ interface Progress extends Disposable {
   finish(saved: SavedCollection, detail: string): void
 }
 
-/** On stderr: a line for each finished collection, and on a terminal a count for the current one. */
+/**
+ * Reports progress on stderr: one line for each finished collection and, on a terminal, a running count for the current
+ * one.
+ */
 function createProgress({ options, output }: Run): Progress {
   const line = progressLine(process.stderr, !output.isJson && !options.quiet)
   return {

@@ -5,7 +5,7 @@ import { startCliNode } from '../connect.ts'
 
 export const beacon: ProgramCommand = {
   name: 'beacon',
-  description: 'Runs a bare node: others can join through it, and `mosaik bench stream` measures the way to it.',
+  description: 'Runs a bare node. Other nodes can join through it, and `mosaik bench stream` measures throughput to it.',
   defaults: { tags: ['beacon'] },
   async main(run) {
     const { options, output, signal } = run

@@ -24,12 +24,12 @@ interface BenchFlags {
 export const bench: ProgramCommand<BenchFlags> = {
   name: 'bench',
   description:
-    'Measures this network: `stream` how much gets to each `mosaik beacon`, `write NAME` how fast a collection takes writes (none of which changes it).',
+    'Measures this network. `stream` measures throughput to each `mosaik beacon`. `write NAME` measures writes to a collection, without changing it.',
   json: 'values',
-  operands: [new Argument('<what>', 'what to measure').choices(WHAT), new Argument('[name]', 'of the collection')],
+  operands: [new Argument('<what>', 'what to measure').choices(WHAT), new Argument('[name]', 'name of the collection')],
   flags: [
-    new Option('--seconds <number>', 'how long').argParser(wholeNumber(1)).default(3),
-    new Option('--size <bytes>', 'of an item').argParser(wholeNumber(1)).default(1_024),
+    new Option('--seconds <number>', 'duration of the measurement').argParser(wholeNumber(1)).default(3),
+    new Option('--size <bytes>', 'size of a stream item').argParser(wholeNumber(1)).default(1_024),
     new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
   ],
   async main(run) {
@@ -43,7 +43,7 @@ async function benchStream({ network }: NetworkClient, run: Run<BenchFlags>): Pr
   const screen = createScreen(output, options)
   const beacons = [...network.discovery.catalog.value].filter((entry) => entry.hasTag('beacon') && entry.unreachableSince === undefined)
   if (beacons.length === 0) {
-    screen.note('no `mosaik beacon` runs in this network: two nodes of this machine are measured')
+    screen.note('no `mosaik beacon` runs in this network; measuring between two nodes on this machine')
     const other = await connect({
       dataDir: false,
       secretKey: generateSecretKey(),
@@ -67,7 +67,7 @@ async function drain(items: AsyncIterable<unknown>): Promise<void> {
   try {
     for await (const _ of items);
   } catch {
-    // The network has been closed.
+    // The network was closed, which ends the measurement.
   }
 }
 
@@ -85,6 +85,6 @@ async function benchWrite(client: NetworkClient, run: Run<BenchFlags>): Promise<
   const speed = await measureWrites(handle, kind, client.network.discovery.endpoint.clock, options.seconds * 1_000, signal)
   output.value({ what: 'write', name, ...speed, together: CONCURRENT_WRITES })
   const screen = createScreen(output, options)
-  screen.line(`one at a time: half within ${formatLatency(speed.median)}, 99 of 100 within ${formatLatency(speed.p99)}`)
+  screen.line(`one at a time: median ${formatLatency(speed.median)}, 99th percentile ${formatLatency(speed.p99)}`)
   screen.line(`${CONCURRENT_WRITES} at a time: ${formatCount(speed.perSecond)} writes per second`)
 }

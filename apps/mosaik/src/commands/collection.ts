@@ -23,7 +23,7 @@ interface Flags extends TransferFlags {
   readonly group?: string
 }
 
-/** What an action works with. */
+/** The open collection and the command line that an action works with. */
 interface ActionContext {
   readonly run: Run<Flags>
   readonly kind: CollectionKindName
@@ -36,11 +36,11 @@ const DESCRIPTIONS: Readonly<Record<CollectionKindName, string>> = {
   vec: 'Reads and writes a list',
   set: 'Reads and writes a Set',
   cell: 'Reads and writes a single value',
-  once: 'Reads or decides a value that is written once',
+  once: 'Reads or sets a value that can be written only once',
   'priority-queue': 'Reads and writes entries ordered by priority',
 }
 
-/** `mosaik map`, `mosaik vec` and so on. */
+/** One command for each kind of collection: `mosaik map`, `mosaik vec` and so on. */
 export const collectionCommands: readonly ProgramCommand<Flags>[] = Object.keys(KIND_ADAPTERS).map((kind) =>
   collectionCommand(kind as CollectionKindName),
 )
@@ -53,19 +53,19 @@ function collectionCommand(kind: CollectionKindName): ProgramCommand<Flags> {
     description: `${DESCRIPTIONS[kind]}: ${takes.join(', ')}.`,
     json: 'values',
     operands: [
-      new Argument('<name>', 'of the collection, as `mosaik ls collections` shows it'),
+      new Argument('<name>', 'name of the collection, as `mosaik ls collections` shows it'),
       new Argument('<action>', 'what to do').choices(actions),
-      new Argument('[words...]', 'values are JSON, or text'),
+      new Argument('[words...]', 'arguments of the action, as JSON or plain text'),
     ],
     flags: [
       new Option('--collection-secret <text>', 'the secret that the collection is defined with'),
-      new Option('--format <format>', 'of an export; default: by the name of the file, or jsonl').choices(FORMATS),
-      new Option('--key <column>', 'that has the keys of an import').default('key'),
-      new Option('--text', 'import cells of CSV as text, whatever they look like'),
-      new Option('--skip <number>', 'entries of an import that are written already').argParser(wholeNumber(0)).default(0),
-      new Option('--replace', 'an import also removes the entries that are not in the file'),
+      new Option('--format <format>', "format of an export; default: from the file's extension, or jsonl").choices(FORMATS),
+      new Option('--key <column>', 'column or field that holds the keys of an import').default('key'),
+      new Option('--text', 'import all CSV cells as text, even numbers'),
+      new Option('--skip <number>', 'number of entries to skip, to resume an interrupted import').argParser(wholeNumber(0)).default(0),
+      new Option('--replace', 'make an import also remove the entries that are not in the file'),
       new Option('--stale', 'without a majority, export the best remaining copy'),
-      new Option('--group <id>', 'beginning of its group id, where several collections have one name'),
+      new Option('--group <id>', 'prefix of the group id, if several collections have the same name'),
     ],
     async main(run) {
       const { name, action, words, collectionSecret: secret, group } = run.options
@@ -168,7 +168,7 @@ function usageOf(kind: CollectionKindName, action: Action): string {
   return { ...KIND_ADAPTERS[kind].usage, ls: '', watch: '', export: '[FILE]', import: '[FILE]', clear: '' }[action]
 }
 
-/** Before anything is connected. */
+/** Throws `ERR_INVALID_OPTION` unless the action has the right number of arguments. Runs before connecting. */
 function checkWords(kind: CollectionKindName, action: Action, words: readonly string[]): void {
   const usage = usageOf(kind, action)
   const wanted = usage.replace(/\s*\(.*/, '').split(' ').filter((word) => word !== '') // prettier-ignore

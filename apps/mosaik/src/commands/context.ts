@@ -16,7 +16,7 @@ export const context: ProgramCommand<ContextFlags> = {
   name: 'context',
   description: 'Saves the flags of a network under a name: save NAME --network-id …, use NAME, ls, delete NAME.',
   json: 'values',
-  operands: [new Argument('[action]', 'what to do').choices(ACTIONS).default('ls'), new Argument('[name]', 'of the context')],
+  operands: [new Argument('[action]', 'what to do').choices(ACTIONS).default('ls'), new Argument('[name]', 'name of the context')],
   async main({ options, output }) {
     const { action, name } = options
     const saved = readContexts()

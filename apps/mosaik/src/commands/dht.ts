@@ -10,16 +10,16 @@ interface DhtFlags {
   readonly seconds: number
 }
 
-/** Slots of a network in the Mainline DHT. */
+/** Number of keys (slots) that a network has in the Mainline DHT. */
 const SLOTS = 8
 
 export const dht: ProgramCommand<DhtFlags> = {
   name: 'dht',
   description:
-    'Shows where nodes that know only the name of a network meet, and who is found there. It looks as far as --zero-config allows, and in the table of --peers.',
+    'Shows the keys under which the nodes of a network find each other by its name, and the nodes found there. Searches as far as --zero-config allows, and in the DHT of --peers.',
   json: 'values',
-  operands: [new Argument('[name]', 'of the network; default: that of --network-id')],
-  flags: [new Option('--seconds <number>', 'how long to look').argParser(wholeNumber(0)).default(5)],
+  operands: [new Argument('[name]', 'name of the network; default: the value of --network-id')],
+  flags: [new Option('--seconds <number>', 'duration of the search').argParser(wholeNumber(0)).default(5)],
   async main({ options, output, signal, connect }) {
     const name = options.name ?? options.networkId
     if (name === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'which network? Give its name')
@@ -42,11 +42,11 @@ export const dht: ProgramCommand<DhtFlags> = {
       output.value({ addresses, state })
       screen.line(`${screen.paint(state === 'answers' ? 'green' : 'red', state.padEnd(16))}${addresses[0]}`)
     }
-    if (found === 0) screen.line(`nobody was found within ${options.seconds} s`)
+    if (found === 0) screen.line(`no node was found within ${options.seconds} s`)
   },
 }
 
-/** What the name of a network becomes in each place where its nodes meet. */
+/** Returns the key under which a network's nodes look for each other, for each discovery mechanism. */
 export function rendezvousKeysOf(network: NetworkId): readonly (readonly [place: string, key: string])[] {
   const slots = Array.from({ length: SLOTS }, (_, i) => {
     const key = publicKeyOf(peerIdOf(secretKey(deriveId(network, `mainline/slot/${i}`))))
@@ -66,7 +66,7 @@ interface FoundPeer {
   readonly state: 'answers' | 'does not answer' | 'secret differs'
 }
 
-/** Whoever shows up in that time, each node once, and whether it answers. */
+/** Searches for `ms` milliseconds, then yields each node that was found and whether it responds. */
 async function* search({ discovery }: Network, ms: number, signal: Run['signal']): AsyncGenerator<FoundPeer> {
   const { clock, rendezvous } = discovery.endpoint
   const met = new Map<string, Promise<FoundPeer>>()

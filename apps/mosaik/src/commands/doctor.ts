@@ -15,15 +15,15 @@ const MARKS = { ok: ['✓', 'green'], warning: ['!', 'yellow'], problem: ['✗',
 >
 const MEASURE_MS = 1_000
 const CHECK_WIDTH = 9
-/** The latest events are printed; `--json` has all. */
+/** Number of timeline events that are printed as text. `--json` prints all of them. */
 const EVENTS = 20
 
 export const doctor: ProgramCommand<{ readonly address?: string }> = {
   name: 'doctor',
   description:
-    'Looks for what is wrong with a network, or with the way to an address, says what to do, and lists recent events. Exit code 1 when there is a problem.',
+    'Diagnoses a network or the connection to an address, suggests fixes, and lists recent events. Exits with code 1 if there is a problem.',
   json: 'values',
-  operands: [new Argument('[address]', 'of a node that should be reachable')],
+  operands: [new Argument('[address]', 'address of a node that should be reachable')],
   async main(run) {
     const { options, signal, output } = run
     const screen = createScreen(output, options)
@@ -68,8 +68,8 @@ async function findsPeers(run: Pick<Run, 'options' | 'signal'>, network: Network
     run.signal.throwIfAborted()
     if (!MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
     const help =
-      'give the address of a node: mosaik doctor ADDRESS; it prints addresses when it starts, or with --json in the event `started`'
-    tell(checkSecretMismatch(network) ?? { check: 'nodes', verdict: 'problem', text: 'nobody was found by the name of the network', help })
+      'give the address of a node: mosaik doctor ADDRESS; a node prints its addresses when it starts, or with --json in the event `started`'
+    tell(checkSecretMismatch(network) ?? { check: 'nodes', verdict: 'problem', text: 'no node was found by the name of the network', help })
     return false
   }
 }

@@ -15,7 +15,10 @@ import { formatCount, formatDuration } from '../terminal/units.ts'
 import { HEALTH_COLOURS, nameIn, nameOrId } from './tables.ts'
 
 const ACTIONS = ['show', 'transfer', 'recover'] as const
-/** Nodes repeat their last report for a little more than 100 ms: a second look waits this long, or it would show the old leader. */
+/**
+ * Delay before polling again after a transfer or recovery, ms. Nodes cache their report for a little over 100 ms, so an
+ * earlier poll would show the old leader.
+ */
 const SAME_REPORT_MS = 400
 
 interface GroupFlags {
@@ -37,16 +40,19 @@ const MEMBERS: readonly TableColumn[] = [
 export const group: ProgramCommand<GroupFlags> = {
   name: 'group',
   description:
-    'Shows who leads a group, who is missing and how many more may fail. transfer hands leadership over, recover continues without lost disks.',
+    'Shows the leader and members of a group, and how many more voters may fail. `transfer` hands over leadership. `recover` continues without members whose disks are lost.',
   json: 'values',
   operands: [
-    new Argument('<name>', 'of the group or its collection, or the beginning of its id'),
+    new Argument('<name>', 'name of the group or its collection, or a prefix of the group id'),
     new Argument('[action]', 'what to do').choices(ACTIONS).default('show'),
-    new Argument('[node]', 'who is to lead after a transfer; default: the most advanced voter'),
+    new Argument('[node]', 'new leader for a transfer; default: the most advanced voter'),
   ],
   flags: [
     new Option('--collection-secret <text>', 'the secret that its collection is defined with'),
-    new Option('--group-secret <text>', 'what its members pass to groupKey(); needed to steer a group that is not a collection'),
+    new Option(
+      '--group-secret <text>',
+      'the text that its members pass to groupKey(); needed to transfer or recover a group that is not a collection',
+    ),
   ],
   async main(run) {
     const { options, output, signal } = run
@@ -64,9 +70,12 @@ export const group: ProgramCommand<GroupFlags> = {
   },
 }
 
-/** By name, or by the beginning of its id. Throws `ERR_NOT_FOUND` and `ERR_INVALID_OPTION`. */
+/**
+ * Finds a group by its name or by a prefix of its id. Throws `ERR_NOT_FOUND`, or `ERR_INVALID_OPTION` if several match.
+ */
 export function groupCalled(name: string, { groups, collections }: Overview): GroupState {
-  // A collection with a secret withholds its name, which is in its id all the same.
+  // A collection with a secret does not report its name, but its id is derived from the name, so it can still be
+  // matched.
   const held = new Set(collections.filter((each) => isCalled(each, name)).map(({ group: id }) => id))
   const named = groups.filter((each) => each.name === name || held.has(each.id))
   const found = named.length > 0 ? named : groups.filter(({ id }) => name.length >= 4 && id.startsWith(name))
@@ -88,9 +97,9 @@ function show(state: GroupState, { nodes }: Overview, { output, options }: Pick<
   const { kind, health, leader, term, committed, voters, mayLose, members } = state
   const verdict = {
     ok: `ok, ${mayLose} more may fail`,
-    'at-risk': 'at risk: with the next failure writes stop',
+    'at-risk': 'at risk: one more failure stops writes',
     stopped: mayLose < 0 ? `stopped: ${-mayLose} must come back` : 'stopped',
-    unknown: 'nobody in it gives a report',
+    unknown: 'no member has sent a report',
   }[health]
   screen.line(`${screen.paint('bold', nameOrId(state))}  ${sanitize(kind)}, ${screen.paint(HEALTH_COLOURS[health], verdict)}`)
   screen.line(`leader ${leader === undefined ? 'none' : nameIn(nodes, leader)}, term ${term}, ${formatCount(committed)} entries committed`)
@@ -123,7 +132,8 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   const to = options.action === 'transfer' && options.node !== undefined ? nodeCalled(options.node, overview) : undefined
   const collection = overview.collections.find((each) => each.group === state.id)
   if (collection === undefined) return askMember(run, client, state, to)
-  // A collection is joined by its definition, as an observer: that works with members of every version.
+  // For a collection, this node joins the group as an observer and acts itself. That works with members of every
+  // version.
   const wanted = {
     name: state.name ?? options.name,
     kind: collection.kind as CollectionKindName,
@@ -137,7 +147,10 @@ async function controlGroup(run: Run<GroupFlags>, client: NetworkClient, state: 
   await abortable(isRecovery ? handle.group.recover() : handle.group.transferLeadership(to), signal)
 }
 
-/** Only its programs have the state machine of such a group, so one of them has to act. */
+/**
+ * Asks a member to transfer or recover. This node cannot join a group that is not a collection, because it lacks the
+ * group's state machine.
+ */
 async function askMember(
   { options, signal }: Run<GroupFlags>,
   { network }: NetworkClient,
@@ -147,7 +160,7 @@ async function askMember(
   if (options.groupSecret === undefined) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `steering ${nameOrId(state)} needs its key; give what its members pass to groupKey() with --group-secret`,
+      `steering ${nameOrId(state)} needs its key; give the text that its members pass to groupKey() with --group-secret`,
     )
   }
   const present = state.members.filter(({ isReachable }) => isReachable)

@@ -30,7 +30,7 @@ const networkCommands: readonly ProgramCommand<never>[] = [
   beacon,
 ]
 
-/** Read by `withContext`, before all other flags. */
+/** Adds `--context` to a command. `withContext` reads that flag before all others are parsed. */
 const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
   ...(command as ProgramCommand),
   flags: [...(command.flags ?? []), new Option('--context <name>', 'saved network to use, see `mosaik context`')],
@@ -38,6 +38,6 @@ const withContextFlag = (command: ProgramCommand<never>): ProgramCommand => ({
 
 export const program: Extract<Program, { readonly commands: unknown }> = {
   name: 'mosaik',
-  description: 'See and steer a running network.',
+  description: 'Inspects and operates a running network.',
   commands: [...networkCommands.map(withContextFlag), context as ProgramCommand],
 }

@@ -20,7 +20,7 @@ import {
 const KINDS = ['nodes', 'streams', 'groups', 'collections'] as const
 type Kind = (typeof KINDS)[number]
 
-/** Streams are watched for so long, ms, to have rates. */
+/** Time over which stream rates are measured, ms. */
 const MEASURE_MS = 1_000
 
 export const ls: ProgramCommand<{ readonly what: Kind }> = {

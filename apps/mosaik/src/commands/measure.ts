@@ -15,7 +15,7 @@ import {
 } from '@mosaik/node'
 import type { CollectionKindName } from '../data/collections/kinds.ts'
 
-/** What beacons consume and throw away. */
+/** The stream that `mosaik bench stream` sends on. Beacons consume its items and discard them. */
 export const BENCH: StreamDef<Uint8Array> = defineStream<Uint8Array>('mosaik.bench')
 
 const CONNECT_MS = 10_000
@@ -33,8 +33,7 @@ export interface StreamSpeed {
 export async function measureStream({ streams, discovery }: Network, size: number, ms: number, signal: AbortSignal): Promise<StreamSpeed> {
   const { clock, prng } = discovery.endpoint
   await using producer = streams.produce(BENCH, { lagging: 'wait' })
-  const late = (): Error =>
-    new MosaikError('ERR_UNREACHABLE', `no beacon has connected within ${CONNECT_MS / 1000} s; look with mosaik doctor`)
+  const late = (): Error => new MosaikError('ERR_UNREACHABLE', `no beacon has connected within ${CONNECT_MS / 1000} s; run mosaik doctor`)
   await deadline(clock, CONNECT_MS, (within) => producer.when.online({ signal: within }), late, { signal })
   const item = prng.bytes(size)
   const begun = clock.monotonic()
@@ -43,27 +42,27 @@ export async function measureStream({ streams, discovery }: Network, size: numbe
     for (; clock.monotonic() - begun < ms; items++) await producer.send(item, { signal: within })
   }
   const stalled = (): Error =>
-    new MosaikError('ERR_UNREACHABLE', `a beacon has left or stopped reading after ${items} items; look with mosaik doctor`)
+    new MosaikError('ERR_UNREACHABLE', `a beacon has left or stopped reading after ${items} items; run mosaik doctor`)
   await deadline(clock, ms + STALL_MS, send, stalled, { signal })
   const seconds = (clock.monotonic() - begun) / 1_000
   return { consumers: producer.consumers.length, items, bytes: items * size, seconds }
 }
 
 export interface WriteSpeed {
-  /** One at a time, ms. */
+  /** Median latency of sequential writes, ms. */
   readonly median: number
-  /** Of a hundred, the slowest takes at least this, ms. */
+  /** The 99th percentile of the latency of sequential writes, ms. */
   readonly p99: number
-  /** With `together` under way. */
+  /** Throughput with `CONCURRENT_WRITES` writes in flight. */
   readonly perSecond: number
 }
 
-/** Writes that are under way at a time in the second half. */
+/** Number of writes in flight while throughput is measured. */
 export const CONCURRENT_WRITES = 64
-/** Nobody has this key. */
+/** A key that no real collection is expected to contain. */
 const UNUSED_KEY = 'mosaik.bench 5d0f7b1c'
 
-/** A write that goes through consensus like any other and changes nothing. */
+/** For each kind of collection, a write that goes through consensus but changes nothing. */
 const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promise<Committed<unknown>>>> = {
   map: (handle: MapWriter<unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
   vec: (handle: VecWriter<unknown>) => handle.truncate(Number.MAX_SAFE_INTEGER),
@@ -71,12 +70,15 @@ const NO_OP_WRITES: Readonly<Record<CollectionKindName, (handle: never) => Promi
   cell: (handle: CellWriter<unknown>) => handle.compareExchange(UNUSED_KEY, UNUSED_KEY),
   once: (handle: OnceWriter<unknown>) => {
     if (!handle.isEmpty) return handle.write(UNUSED_KEY)
-    throw new MosaikError('ERR_INVALID_OPTION', 'a once without a value cannot be measured: the first write would decide it')
+    throw new MosaikError('ERR_INVALID_OPTION', 'an empty once cannot be measured: the first write would set its value permanently')
   },
   'priority-queue': (handle: PriorityQueueWriter<number, unknown, unknown>) => handle.removeMany([UNUSED_KEY]),
 }
 
-/** Half of the time one write after the other, then many at once. */
+/**
+ * Measures latency with sequential writes for the first half of `ms`, and throughput with concurrent writes for the
+ * second half.
+ */
 export async function measureWrites(
   handle: Collection<unknown>,
   kind: CollectionKindName,

@@ -22,14 +22,17 @@ interface PubFlags {
 
 export const pub: ProgramCommand<PubFlags> = {
   name: 'pub',
-  description: 'Sends items to a stream: those of the command line, or a line of standard input each. Waits for its consumers.',
+  description: 'Sends items to a stream, from the arguments or one per line of standard input. Waits for the consumers first.',
   json: 'values',
-  operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it'), new Argument('[items...]', 'JSON, or text')],
+  operands: [
+    new Argument('<name>', 'name of the stream, as `mosaik ls streams` shows it'),
+    new Argument('[items...]', 'items, as JSON or plain text'),
+  ],
   flags: [
-    new Option('--count <number>', 'how often the items are sent').argParser(wholeNumber(1)).default(1),
-    new Option('--rate <number>', 'most items per second').argParser(wholeNumber(1)),
-    new Option('--wait', 'also where nobody has such a stream yet'),
-    new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
+    new Option('--count <number>', 'number of times to send the items').argParser(wholeNumber(1)).default(1),
+    new Option('--rate <number>', 'maximum items per second').argParser(wholeNumber(1)),
+    new Option('--wait', 'wait if no node has this stream yet'),
+    new Option('--stream-version <number>', "version of the stream's definition, if there are several").argParser(wholeNumber(0)),
   ],
   async main(run) {
     const { options, signal, output } = run
@@ -96,9 +99,15 @@ async function* typed({ signal }: Run): AsyncGenerator<unknown> {
   }
 }
 
-/** Longest wait for a consumer that a report shows, ms. It may never subscribe: it chooses its producers. */
+/**
+ * Longest wait for a consumer that appears in a node's report, ms. A consumer chooses its producers, so it may never
+ * subscribe.
+ */
 const KNOWN_MS = 5_000
-/** Wait for subscriptions that may exist, ms: `mosaik sub` gives no report, and the consumers of a node share one only if their `where` is equal. */
+/**
+ * Longest wait for subscriptions that cannot be predicted, ms. `mosaik sub` sends no report, and a node's consumers
+ * share a subscription only if their `where` is equal.
+ */
 const UNKNOWN_MS = 1_000
 const POLL_MS = 10
 

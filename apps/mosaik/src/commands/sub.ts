@@ -22,15 +22,15 @@ const RATE_MS = 1_000
 
 export const sub: ProgramCommand<SubFlags> = {
   name: 'sub',
-  description: 'Prints the items of a stream, a line of JSON each.',
+  description: 'Prints the items of a stream, one line of JSON per item.',
   json: 'values',
-  operands: [new Argument('<name>', 'of the stream, as `mosaik ls streams` shows it')],
+  operands: [new Argument('<name>', 'name of the stream, as `mosaik ls streams` shows it')],
   flags: [
-    new Option('--where <rule>', 'only items like symbol=ETH, symbol=ETH,BTC or price>=100, repeatable').argParser(whereFlag),
-    new Option('--count <number>', 'number of items after which it ends').argParser(wholeNumber(1)),
-    new Option('--rate', 'print how many there are each second, not the items'),
-    new Option('--wait', 'also where nobody has such a stream yet'),
-    new Option('--stream-version <number>', "of the stream's definition, where there are several").argParser(wholeNumber(0)),
+    new Option('--where <rule>', 'filter such as symbol=ETH, symbol=ETH,BTC or price>=100, repeatable').argParser(whereFlag),
+    new Option('--count <number>', 'exit after this number of items').argParser(wholeNumber(1)),
+    new Option('--rate', 'print the number of items per second instead of the items'),
+    new Option('--wait', 'wait if no node has this stream yet'),
+    new Option('--stream-version <number>', "version of the stream's definition, if there are several").argParser(wholeNumber(0)),
   ],
   async main(run) {
     const { options, signal, logger } = run
@@ -99,7 +99,7 @@ const RULE = /^([^=<>!]+)(>=|<=|=|>|<)(.*)$/s
 
 export type WhereRules = Readonly<Record<string, unknown>>
 
-/** Adds a rule like `symbol=ETH`, `symbol=ETH,BTC` or `price>=100` to those that were given. */
+/** Parses a rule such as `symbol=ETH`, `symbol=ETH,BTC` or `price>=100`, and adds it to the earlier `--where` rules. */
 export function whereFlag(text: string, others: WhereRules = {}): WhereRules {
   const [, field = '', operator = '', word = ''] = RULE.exec(text) ?? []
   if (field === '') throw new InvalidArgumentError('Give a field and its value, like symbol=ETH or price>=100.')

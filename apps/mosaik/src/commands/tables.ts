@@ -47,7 +47,7 @@ export const COLLECTION_COLUMNS: readonly TableColumn[] = [
   { title: 'OPTIONS', min: 8 },
 ]
 
-/** The network in one line: who is up, which groups need attention, warnings. */
+/** Summarizes the network in one line: the numbers of nodes, of groups and streams with problems, and of warnings. */
 export function headline({ nodes, groups, streams, warnings }: Overview, paint: Paint): string {
   const members = nodes.filter(({ isVisitor }) => !isVisitor)
   const gone = members.filter(({ status }) => status === 'unreachable').length
@@ -86,7 +86,7 @@ function stateOf({ status, unreachableSince, problem }: NodeState): Cell {
   }
 }
 
-/** Names of what it leads, produces and takes part in. */
+/** Lists the groups that a node leads or votes in, and the streams that it produces. */
 function offersOf({ peerId }: NodeState, { groups, streams }: Overview): string {
   const led = groups.filter(({ leader }) => leader === peerId).map(nameOrId)
   const produced = streams.filter(({ producers }) => producers.some((end) => end.peerId === peerId)).map(nameOrId)
@@ -139,7 +139,7 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
       ...flat(definition.options),
       ...(definition.hasSecret ? ['secret'] : []),
       ...(definition.validators > 0 ? ['tickets'] : []),
-      ...(strangers.length > 0 ? ['others have other options'] : []),
+      ...(strangers.length > 0 ? ['defined differently on other nodes'] : []),
     ]
     return [
       nameOrId(collection),
@@ -153,12 +153,12 @@ export function collectionRows({ collections, groups }: Overview): readonly Row[
   })
 }
 
-/** Names and values, also of what is within `consensus` and `sync`. */
+/** Flattens options into `name value` strings, including those nested in `consensus` and `sync`. */
 function flat(options: object): readonly string[] {
   return Object.entries(options).flatMap(([name, value]) => (typeof value === 'object' ? flat(value as object) : `${name} ${value}`))
 }
 
-/** Its name, or the beginning of its id. */
+/** Returns the name of a group, stream or collection, or a prefix of its id if the name is withheld. */
 export function nameOrId({ name, id }: Pick<GroupState, 'name'> & { readonly id: string }): string {
   return name === undefined ? id.slice(0, 10) : sanitize(name)
 }

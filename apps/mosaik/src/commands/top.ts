@@ -14,17 +14,17 @@ const SECTIONS = [
   [NODE_COLUMNS, nodeRows],
 ] as const
 const WARNINGS = 5
-/** Rows and columns of what is no terminal. */
+/** The width and height to use when the output is not a terminal. */
 const ENDLESS = Number.POSITIVE_INFINITY
 const MEASURE_MS = 1_000
 
 export const top: ProgramCommand<{ readonly interval: number; readonly count?: number }> = {
   name: 'top',
-  description: 'Shows the whole network live: streams with rates, groups, nodes, warnings. q ends it.',
+  description: 'Shows the whole network live: streams with rates, groups, nodes, warnings. Press q to quit.',
   json: 'values',
   flags: [
-    new Option('--interval <seconds>', 'between two pictures').argParser(wholeNumber(1)).default(1),
-    new Option('--count <number>', 'number of updates after which it ends').argParser(wholeNumber(1)),
+    new Option('--interval <seconds>', 'time between updates').argParser(wholeNumber(1)).default(1),
+    new Option('--count <number>', 'exit after this number of updates').argParser(wholeNumber(1)),
   ],
   async main(run) {
     const { options, output, signal } = run
@@ -32,7 +32,8 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
     const { monitor } = client
     const screen = createScreen(output, options)
     const isLive = process.stdout.isTTY && !output.isJson && !options.quiet
-    // Whoever looks sees something at once; whoever counts gets rates from the first picture on.
+    // The live screen appears at once. Other output waits for a measurement, so that its first update already has
+    // rates.
     if (!isLive) await monitor.refresh({ measure: MEASURE_MS, signal })
     const quit = new AbortController()
     const ended = AbortSignal.any([signal, quit.signal])
@@ -45,7 +46,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
       let [rounds, at] = [0, 0]
       for (let overview = monitor.overview.value; ; overview = await monitor.overview.changed({ signal: ended })) {
         draw()
-        if (overview.at === at) continue // the catalog has changed, and nobody was asked
+        if (overview.at === at) continue // only the catalog has changed; no poll has finished
         at = overview.at
         output.value(overview)
         if (!isLive) for (const line of renderScreen(overview, ENDLESS, ENDLESS, screen.paint)) screen.line(line)
@@ -61,7 +62,7 @@ export const top: ProgramCommand<{ readonly interval: number; readonly count?: n
   },
 }
 
-/** Everything in as many lines as there are rows: what needs attention stands first in each part. */
+/** Renders the overview in at most `rows` lines. Each section lists the entries that need attention first. */
 export function renderScreen(overview: Overview, width: number, rows: number, paint: Paint): readonly string[] {
   const warnings = overview.warnings.slice(0, WARNINGS).map(({ name, text, lastAt }) => {
     const line = `${formatDuration(Math.max(0, Date.now() - lastAt))} ago  ${sanitize(name)}: ${sanitize(text)}`
@@ -76,7 +77,7 @@ export function renderScreen(overview: Overview, width: number, rows: number, pa
   return fitted(blocks.filter((block) => block.length > 0), rows) // prettier-ignore
 }
 
-/** Shortens the longest blocks until all fit, and says how many lines are missing. */
+/** Shortens the longest blocks until all fit. A shortened block ends with the number of omitted lines. */
 function fitted(blocks: readonly (readonly string[])[], rows: number): readonly string[] {
   const heights = blocks.map(({ length }) => length)
   const needed = (): number => heights.reduce((a, b) => a + b, blocks.length - 1)

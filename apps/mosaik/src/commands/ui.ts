@@ -19,16 +19,18 @@ interface UiFlags {
   readonly write: boolean
 }
 
-/** Between two rounds of questions, while somebody looks and while nobody does, ms. */
+/** Polling intervals while a browser is connected (`WATCHED_MS`) and while none is (`UNWATCHED_MS`), ms. */
 const WATCHED_MS = 1_000
 const UNWATCHED_MS = 10_000
 
 export const ui: ProgramCommand<UiFlags> = {
   name: 'ui',
-  description: 'Serves a live page of the whole network, on this machine only unless told otherwise.',
+  description: 'Serves a live page of the whole network, by default only to this machine.',
   flags: [
-    new Option('--port <number>', 'where the page is; 0 for a free one').argParser(wholeNumber(0)).default(8080),
-    new Option('--host <address>', 'where it listens; beyond this machine it needs a token, which is printed').default('127.0.0.1'),
+    new Option('--port <number>', 'port to listen on; 0 for a free one').argParser(wholeNumber(0)).default(8080),
+    new Option('--host <address>', 'address to listen on; unless it is loopback, the page requires a token, which is printed').default(
+      '127.0.0.1',
+    ),
     new Option('--write', 'allow the page to change collections').default(false),
   ],
   async main(run) {
@@ -42,7 +44,7 @@ export const ui: ProgramCommand<UiFlags> = {
       async open(group) {
         const found = overview.value.collections.find((collection) => collection.group === group)
         if (found?.name === undefined)
-          throw new MosaikError('ERR_NOT_FOUND', 'its nodes withhold its name, without which it cannot be opened')
+          throw new MosaikError('ERR_NOT_FOUND', 'the collection cannot be opened, because its nodes withhold its name')
         const kind = found.kind as CollectionKindName
         const definition = definitionOf({ name: found.name, kind, group, secret: undefined }, overview.value)
         return { kind, handle: await openCollection(client, definition as Definition<unknown, Collection<unknown>>, { signal }) }
@@ -56,12 +58,12 @@ export const ui: ProgramCommand<UiFlags> = {
     output.event('listening', { url: server.url, canWrite: options.write })
     output.say(`open ${server.url}`)
     if (server.needsToken)
-      logger.warn('the page is sent as plain text, its token too; safer is: ssh -L %d:localhost:%d HOST', server.port, server.port)
+      logger.warn('the page and its token are sent unencrypted; a tunnel is safer: ssh -L %d:localhost:%d HOST', server.port, server.port)
     await refreshForever(monitor, trends, server.viewers, signal, clock)
   },
 }
 
-/** Asks all nodes again and again, less often while nobody looks. */
+/** Polls all nodes until the signal aborts. Polls less often while no browser is connected. */
 async function refreshForever(monitor: Monitor, trends: Trends, viewers: Watch<number>, signal: AbortSignal, clock: Clock): Promise<void> {
   for (;;) {
     trends.add(await monitor.refresh({ signal }))

@@ -5,12 +5,16 @@ import type { Overview } from '../monitor/index.ts'
 import { suggestNames } from '../terminal/suggestions.ts'
 import { sanitize } from '../terminal/text.ts'
 
-/** Versions of a definition that are tried: reports have the id, which each of them changes. */
+/**
+ * Highest stream version that is tried. Reports contain only the id, which is derived from name and version, so the
+ * version is found by search.
+ */
 const MAX_VERSION = 10_000
 
 /**
- * The stream of this name that a program of the network offers or consumes, of the same version. Throws `ERR_NOT_FOUND` unless it may be
- * `fresh`, and `ERR_INVALID_OPTION` for several versions.
+ * Returns the definition of the stream with this name, in the version that the network produces or consumes. Throws
+ * `ERR_NOT_FOUND` if no node has the stream and `isFresh` is false, and `ERR_INVALID_OPTION` if there are several
+ * versions.
  */
 export function streamOf(name: string, { streams }: Overview, given: number | undefined, isFresh: boolean): StreamDef<unknown> {
   const versions = given === undefined ? versionsOf(name, streams.map(({ id }) => id)) : [given] // prettier-ignore
@@ -18,21 +22,23 @@ export function streamOf(name: string, { streams }: Overview, given: number | un
     const listed = versions.map((version) => version ?? 'none').join(', ')
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `there are several versions of ${JSON.stringify(sanitize(name))}; say which with --stream-version: ${listed}`,
+      `there are several versions of ${JSON.stringify(sanitize(name))}; choose one with --stream-version: ${listed}`,
     )
   }
   if (versions.length === 0 && !isFresh) {
     const known = streams.flatMap((stream) => stream.name ?? [])
     throw new MosaikError(
       'ERR_NOT_FOUND',
-      `nobody has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (--wait: it may come later)`,
+      `no node has a stream ${JSON.stringify(sanitize(name))}${suggestNames(name, known)} (--wait waits for it)`,
     )
   }
   const [version] = versions
   return defineStream<unknown>(name, undefined, version === undefined ? {} : { version })
 }
 
-/** Which versions of this name are among the ids. Undefined stands for a definition without one. */
+/**
+ * Returns the versions of the named stream whose ids are in `ids`. Undefined stands for a definition without a version.
+ */
 export function versionsOf(name: string, ids: readonly StreamId[]): readonly (number | undefined)[] {
   const plain = uniqueId(name)
   const wanted = new Set<string>(ids)

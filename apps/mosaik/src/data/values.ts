@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/node'
 
-/** Typed arrays beside bytes that a value may hold. */
+/** The typed arrays that a value may contain, apart from `Uint8Array`. */
 const ARRAYS = {
   Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array, Float32Array, Float64Array, BigInt64Array, BigUint64Array,
 } // prettier-ignore
@@ -10,9 +10,10 @@ const INTEGER = /^-?\d+$/
 const ISO_DAY = /^(?:\d{4}|[+-]\d{6})-\d\d-(\d\d)(?=$|[T ])/
 
 /**
- * Any value of a stream or collection as JSON that says the same. What JSON does not have is an object with one field: `{"$bigint": "7"}`,
- * `{"$bytes": "base64"}`, `{"$date": "2026-01-31T12:00:00.000Z"}`, `{"$map": [[key, value]]}`, `{"$set": []}`, `{"$number": "NaN"}`,
- * `{"$undefined": true}`, `{"$Float64Array": []}`. An object that only looks like one of these is in `{"$object": …}`.
+ * Converts any value of a stream or collection to JSON without loss. A type that JSON lacks becomes an object with one
+ * field: `{"$bigint": "7"}`, `{"$bytes": "base64"}`, `{"$date": "2026-01-31T12:00:00.000Z"}`,
+ * `{"$map": [[key, value]]}`, `{"$set": []}`, `{"$number": "NaN"}`, `{"$undefined": true}`, `{"$Float64Array": []}`. An
+ * ordinary object that looks like one of these is wrapped in `{"$object": …}`.
  */
 export function toJson(value: unknown): unknown {
   switch (typeof value) {
@@ -29,7 +30,7 @@ export function toJson(value: unknown): unknown {
   }
 }
 
-/** The value that `toJson` was given. */
+/** Converts the result of `toJson` back to the original value. */
 export function fromJson(json: unknown): unknown {
   if (typeof json !== 'object' || json === null) return json
   if (Array.isArray(json)) return json.map(fromJson)
@@ -38,7 +39,9 @@ export function fromJson(json: unknown): unknown {
   return special === undefined ? fieldsFrom(json) : special.value
 }
 
-/** Reads JSON of people. Throws `ERR_INVALID_DATUM` for what is none, and for a number that would lose digits. */
+/**
+ * Parses JSON that a user typed. Throws `ERR_INVALID_DATUM` for invalid JSON, and for a number that would lose digits.
+ */
 export function parseJson(text: string): unknown {
   try {
     return fromJson(JSON.parse(text, exactNumbers))
@@ -48,7 +51,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** As people see it, and as it can be given back: text as it is, everything else as JSON. */
+/** Formats a value for display, in a form that is also accepted as input: text as it is, everything else as JSON. */
 export function displayText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(toJson(value))
 }
@@ -75,7 +78,10 @@ function fieldsFrom(json: object): object {
   return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, fromJson(item)]))
 }
 
-/** Undefined for an object that only begins like one of ours. */
+/**
+ * Decodes a tagged value such as `{"$bigint": "7"}`. Returns undefined for an ordinary object whose only field starts
+ * with `$`.
+ */
 function specialFrom(name: string, inner: unknown): { readonly value: unknown } | undefined {
   if (name === 'undefined' && inner === true) return { value: undefined }
   if (name === 'object' && typeof inner === 'object' && inner !== null) return { value: fieldsFrom(inner) }
@@ -114,26 +120,26 @@ function numberFrom(text: string): number {
 function bytesFrom(text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64')
   const digits = text.replaceAll(/[\s=]/g, '').length
-  // Node skips what is not base64, and stops at the first padding.
+  // Node.js skips characters that are not base64 and stops at the first padding, so the length must be checked.
   if (!/[^\w\s+/=-]/.test(text) && digits === Math.ceil((bytes.length * 4) / 3)) return new Uint8Array(bytes)
   throw new MosaikError('ERR_INVALID_DATUM', `$bytes is ${JSON.stringify(text.slice(0, 40))}; it must be base64, such as "aGk="`)
 }
 
 function dateFrom(text: string | null): Date {
   const date = new Date(text ?? Number.NaN)
-  // `Date` also takes 30 February, and guesses the month of 01/02/2026.
+  // The day is checked, because `Date` accepts 30 February and guesses the month of 01/02/2026.
   const [day = '', dayOfMonth] = ISO_DAY.exec(text ?? '') ?? []
   if (text !== null && (Number.isNaN(date.getTime()) || new Date(day).getUTCDate() !== Number(dayOfMonth)))
     throw new MosaikError('ERR_INVALID_DATUM', `${JSON.stringify(text)} is not a time like 2026-01-31T12:00:00Z`)
   return date
 }
 
-/** So many of the values that are there decide what a word means. */
+/** Number of existing values that are sampled to decide whether an argument is text. */
 const SAMPLE = 100
 
 /**
- * A word of the command line as a value: JSON where it is some, text otherwise. Where all values that are there are text, a word such as `7` is
- * text, too. Throws `ERR_INVALID_DATUM`.
+ * Converts a command-line argument to a value: JSON if it parses, otherwise text. If all existing values (`others`) are
+ * text, an argument such as `7` is text too. Throws `ERR_INVALID_DATUM`.
  */
 export function valueOf(word: string, others: Iterable<unknown> = []): unknown {
   const value = jsonOr(word)
@@ -151,7 +157,8 @@ function jsonOr(word: string): unknown {
   try {
     return parseJson(word)
   } catch (error) {
-    // Whoever begins an object means one; 12:30 and 10.0.0.1 are text.
+    // An argument that starts like an object, array or string must be valid JSON. Others, such as 12:30 and 10.0.0.1,
+    // are text.
     if (/^\s*[[{"]/.test(word) || (error as MosaikError).message.includes('digits')) throw error
     return word
   }

@@ -1,15 +1,16 @@
 import { formatDuration } from '../terminal/units.ts'
 import type { GroupState, MemberState } from './types.ts'
 
-/** A voter that lacks so many entries is slow, and not just a moment behind. */
+/** Lag in log entries above which a voter counts as slow rather than briefly behind. */
 const FAR_BEHIND = 10_000
-/** Voters, of which one may fail. */
+/** Smallest number of voters that tolerates one failure. */
 const MIN_SAFE_VOTERS = 3
 
 /**
- * What is wrong with a group and what helps, most urgent first; nothing for one that is well. Names in it are those of users.
+ * Returns sentences that describe a group's problems and their remedies, the most urgent first. A healthy group has
+ * none. The sentences contain names that users chose.
  *
- * @param now ms since the epoch
+ * @param now current time, ms since the epoch
  */
 export function groupAdvice(group: GroupState, now: number): readonly string[] {
   const { health, members, missing, rivals, voters } = group
@@ -25,25 +26,28 @@ export function groupAdvice(group: GroupState, now: number): readonly string[] {
   if (gone.length > 0) advice.push(`Start ${namesOf(gone)} again${sinceOf(gone, now)}.`)
   if (health === 'stopped' && gone.some(({ isDurable }) => isDurable !== false)) {
     advice.push(
-      'If their disks are lost for good, the others continue after: mosaik group NAME recover. What only those disks had is lost then.',
+      'If their disks are lost for good, the others continue after: mosaik group NAME recover. Writes that only those disks had are then lost.',
     )
   }
   if (health === 'at-risk' && learners.length === 0) {
     advice.push(
       gone.length > 0
-        ? 'Or start the program on another machine: a newcomer takes the place of a lost voter.'
+        ? 'Or start the program on another machine: a new member replaces a lost voter.'
         : `Start the program on ${voters.total === 1 ? 'two more machines' : 'another machine'}: with three voters one may fail.`,
     )
   }
   if (rivals.length > 0)
-    advice.push('Two leaders have histories of their own. They merge as soon as members of both reach each other: look for a firewall.')
+    advice.push('Two leaders have separate lineages. These merge as soon as members of both can connect: check the firewalls.')
   if (apart.length > 0)
-    advice.push(`${namesOf(apart)} is in the group and has no connection to the leader: look for a firewall, or a ticket that has expired.`)
-  if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: look at its disk, its CPU and its link.`)
+    advice.push(`${namesOf(apart)} is in the group but has no connection to the leader: check for a firewall or an expired ticket.`)
+  if (slow.length > 0) advice.push(`${namesOf(slow)} is far behind: check its disk, its CPU and its link.`)
   return advice
 }
 
-/** Voters that cannot be reached. Who has been given up is missed where there are too few: the latest, as others have taken the place of those before. */
+/**
+ * Returns the members that should be restarted: all unreachable voters and, if the group has too few voters, members
+ * that it has already removed. Of those, the most recently lost are chosen, because earlier ones have been replaced.
+ */
 function missingVoters({ health, members, voters }: GroupState): readonly MemberState[] {
   const away = members.filter(({ isReachable }) => !isReachable)
   const givenUp = away.filter(({ standing }) => standing === 'gone').toSorted((a, b) => (b.missingSince ?? 0) - (a.missingSince ?? 0))

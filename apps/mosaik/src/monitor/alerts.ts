@@ -4,24 +4,26 @@ import { groupAdvice } from './advice.ts'
 import { isDropping } from './streams.ts'
 import type { GroupState, MemberState, NodeState, Overview, StreamEdge, StreamState } from './types.ts'
 
-/** Something that a person should know of, in words. Names in it are those of users. */
+/** A problem that an operator should know about. Its texts contain names that users chose. */
 export interface Alert {
-  /** `critical`: something does not work. `warning`: it works, and the next failure ends that. */
+  /**
+   * `critical` means that something does not work. `warning` means that it works, but the next failure will stop it.
+   */
   readonly severity: 'critical' | 'warning'
   readonly about: { readonly kind: 'node' | 'group' | 'stream'; readonly id: string }
   readonly title: string
-  /** Why, and what helps. */
+  /** The cause and the remedy. */
   readonly text: string
 }
 
-/** More unreachable nodes than this make one notice. */
+/** Maximum number of unreachable nodes that get an alert each. More than this share one alert. */
 const NODES_NAMED = 3
-/** Of what helps a group, the most urgent; the group itself has all. */
+/** Number of sentences of advice in a group's alert. The group's details show all of them. */
 const ADVICE = 2
-/** An application that leaves so much of its queue unread is too slow. */
+/** Share of a consumer's queue above which its application counts as too slow. */
 const FULL = 0.5
 
-/** What needs attention at `now` (ms since the epoch), the worst first. */
+/** Returns the alerts at `now` (ms since the epoch), the most severe first. */
 export function listAlerts(overview: Overview, now: number): readonly Alert[] {
   const inNeed = overview.groups.filter(({ health, rivals }) => health === 'stopped' || health === 'at-risk' || rivals.length > 0)
   const named = new Set(inNeed.flatMap(({ members }) => members.filter(isAbsent).map(({ peerId }) => peerId)))
@@ -38,7 +40,10 @@ function isAbsent({ isReachable, standing }: MemberState): boolean {
   return !isReachable && (standing === 'voter' || standing === 'gone')
 }
 
-/** Groups with the same trouble for the same reason are one notice: a node is often in several. */
+/**
+ * Returns the alerts for groups. Groups with the same problem and cause share one alert, because a node is often in
+ * several groups.
+ */
 function groupAlerts(groups: readonly GroupState[], now: number): readonly Alert[] {
   const told = groups.map((group) => ({ group, text: groupAdvice(group, now).slice(0, ADVICE).join(' ') }))
   const alike = Map.groupBy(told, ({ group, text }) => `${group.health} ${text}`)
@@ -55,7 +60,7 @@ function troubleOf(who: string, { health, rivals }: GroupState): string {
   return rivals.length > 0 ? `Two leaders in ${who}` : `${who} may not lose another member`
 }
 
-/** The consumer that misses most, and whether it or the way to it is too slow. */
+/** Names the consumer that drops the most items, and states whether the consumer or its connection is too slow. */
 function streamAlert(stream: StreamState): Alert {
   const worst = stream.edges.toSorted((a, b) => droppedBy(b) - droppedBy(a))[0]
   const dropped = Math.max(stream.rate?.dropped ?? 0, ...stream.consumers.map(({ rate }) => rate?.dropped ?? 0))
@@ -66,9 +71,9 @@ function streamAlert(stream: StreamState): Alert {
   const waiting = worst.queued.consumer ?? 0
   const text =
     waiting > FULL * (consumer.bufferSize ?? Number.POSITIVE_INFINITY)
-      ? `${consumer.name} does not keep up: ${formatCount(waiting)} items wait there. Consume on more nodes, or only what is needed.`
+      ? `${consumer.name} does not keep up: ${formatCount(waiting)} items wait there. Consume on more nodes, or filter the stream.`
       : droppedBy(worst) === 0
-        ? 'A consumer was cut off, or skips items that do not fit its schema. Its log says which.'
+        ? 'A consumer was cut off, or skips items that do not fit its schema. Its log shows which.'
         : `The connection to ${consumer.name} is too slow for ${formatBytes(worst.rate?.bytes ?? 0)}/s.`
   return { severity: 'critical', about, title, text }
 }

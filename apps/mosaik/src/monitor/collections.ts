@@ -9,7 +9,10 @@ interface Replica {
   readonly report: CollectionReport
 }
 
-/** Every collection that a node has open. Those of one name with other options are collections of their own. */
+/**
+ * Returns the state of every collection that some node has open. Collections with the same name but different options
+ * are listed separately.
+ */
 export function collectionStates(
   observed: readonly ObservedNode[],
   groups: readonly GroupState[],
@@ -52,12 +55,15 @@ function replicaState({ by: { peerId }, report: { size, version, isCurrent } }: 
   return { peerId, name: nameOf(peerId), size, version: version.index, isCurrent }
 }
 
-/** Indexes of two histories cannot be compared, so the leader's own replica counts first. */
+/**
+ * Sorts the most advanced replica first. Indexes of different lineages are not comparable, so the caller prefers the
+ * leader's replica to this order.
+ */
 function byProgress({ report: a }: Replica, { report: b }: Replica): number {
   return Number(b.isCurrent) - Number(a.isCurrent) || b.version.index - a.version.index
 }
 
-/** The latest displaced values of a collection, one line each. */
+/** Describes the latest values that merges displaced from a collection, one line each. */
 export function displacedLines({ displaced }: CollectionState): readonly string[] {
   return (displaced?.latest ?? []).map(({ key, kept, value }) => {
     const cause = kept === undefined ? 'exceeded the capacity' : `gave way to ${kept}`

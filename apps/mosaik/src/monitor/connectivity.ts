@@ -4,16 +4,16 @@ import type { Network } from '@mosaik/node'
 import type { Finding } from './diagnose.ts'
 
 const HELP: Readonly<Record<string, string>> = {
-  ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the program there uses, letter by letter',
+  ERR_DIFFERENT_NETWORK: 'compare --network-id with the name that the other program uses, letter by letter',
   ERR_UNREACHABLE: 'is the process running, and does a firewall let this port in? QUIC needs UDP; try the /tcp/ address as well',
-  ERR_TIMEOUT: 'something answers too slowly, or nothing does: look at the process there, and at firewalls that drop packets',
+  ERR_TIMEOUT: 'the node responds too slowly or not at all: check its process, and firewalls that drop packets',
   ERR_CLOCK_SKEW: 'set the clocks of both machines by NTP',
   ERR_INVALID_OPTION: 'give an address as `mosaik-bootstrap` prints it, like /ip4/192.0.2.1/udp/4001/quic-v1',
   ERR_PROTOCOL: 'is it a node of Mosaik, and of a version that is still supported?',
 }
-const SECRET_HELP = 'use the secret of the program there, byte for byte; a secret read from a file may end in a newline'
+const SECRET_HELP = 'use the same secret as the other program, byte for byte; a secret read from a file may end in a newline'
 
-/** Whether somebody of this network is at an address. */
+/** Checks whether a node of this network responds at an address. */
 export async function checkAddress({ discovery }: Network, address: string, signal: AbortSignal): Promise<Finding> {
   const check = 'address'
   try {
@@ -33,7 +33,7 @@ export function checkSecretMismatch({ discovery }: Network): Finding | undefined
   return warning && { check: 'secret', verdict: 'problem', text: warning.text, help: SECRET_HELP }
 }
 
-/** Where this node can be reached. */
+/** Reports the transports that this node listens on, and from where it can be reached. */
 export function checkOwnPorts({ discovery, local }: Network): Finding {
   const { addresses } = local
   const isOnline = discovery.endpoint.online.value

@@ -2,24 +2,28 @@ import type { PeerId } from '@mosaik/node'
 import { formatBytes, formatCount, formatDuration, formatList, plural } from '../terminal/units.ts'
 import { groupAdvice, type GroupState, isDropping, type NodeState, type Overview } from './index.ts'
 
-/** One thing that was looked at. */
+/** The result of one check of `mosaik doctor`. */
 export interface Finding {
   readonly check: string
   readonly verdict: 'ok' | 'warning' | 'problem'
-  /** What was found, with texts of users in it. */
+  /** Description of the result. It may contain names and text that users chose. */
   readonly text: string
-  /** The next step. */
+  /** The suggested remedy. */
   readonly help?: string
 }
 
-/** Entries dated further in the future are refused. */
+/** Clock drift at which nodes reject a catalog entry as dated in the future, ms. */
 const MAX_DRIFT_MS = 10_000
 const NOTABLE_DRIFT_MS = 2_000
-/** Of a disk, or bytes, left. */
+/** Free space below which a disk is reported: as a share of its size (`problem`, `warning`), and in bytes. */
 const FULL = { problem: 0.03, warning: 0.1, bytes: 256 * 1024 ** 2 }
 const WARNINGS = 3
 
-/** Everything that the reports of a network tell of what is wrong, or may become so. @param now ms since the epoch */
+/**
+ * Checks the nodes' reports for current and imminent problems.
+ *
+ * @param now current time, ms since the epoch
+ */
 export function diagnose(overview: Overview, now: number): readonly Finding[] {
   const nodes = overview.nodes.filter(({ isVisitor }) => !isVisitor)
   return [
@@ -49,11 +53,11 @@ function reachability(nodes: readonly NodeState[], replaced: Overview['replaced'
       check,
       verdict: 'problem',
       text: `unreachable: ${formatList(items)}`,
-      help: 'start it again or replace it; if its process runs, look at its machine and its network',
+      help: 'start it again or replace it; if its process runs, check its machine and its network',
     }
   }
   if (silent.length > 0) {
-    const help = 'their event loop may be blocked, or a firewall lets others through and not this machine'
+    const help = 'their event loop may be blocked, or a firewall blocks only this machine'
     return { check, verdict: 'warning', text: `no answer to this node: ${formatList(silent.map(({ name }) => name))}`, help }
   }
   const replacements = replaced.length === 0 ? '' : `; ${formatList(replaced.map(({ name, by }) => `${by} has replaced ${name}`))}`
@@ -85,11 +89,14 @@ function versions(nodes: readonly NodeState[]): Finding {
     check: 'versions',
     verdict: 'warning',
     text: `Mosaik ${text.join('; ')}`,
-    help: 'they work together; finish the update all the same',
+    help: 'these versions are compatible, but finish the upgrade',
   }
 }
 
-/** Members whose options differ are in different groups, and wait for each other in vain. */
+/**
+ * Finds collections and groups whose options differ between nodes. Such nodes are in different groups and wait for each
+ * other forever.
+ */
 function options({ collections, groups: all }: Overview): readonly Finding[] {
   const split = Map.groupBy(
     collections.filter(({ strangers }) => strangers.length > 0),
@@ -100,7 +107,12 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
       ({ definition, replicas }) => `${JSON.stringify(definition.options)} on ${formatList(replicas.map(({ name }) => name))}`,
     )
     const text = `${variants[0]?.name ?? 'a collection'} is defined in ${variants.length} ways: ${items.join('; ')}`
-    return { check: 'options', verdict: 'problem', text, help: 'give all programs the same options: those that differ never meet' }
+    return {
+      check: 'options',
+      verdict: 'problem',
+      text,
+      help: 'give all programs the same options: programs with different options never share the collection',
+    }
   })
   const held = new Set(collections.map(({ group }) => group))
   const plain = Map.groupBy(all.filter(({ id, name }) => name !== undefined && !held.has(id)), ({ name }) => name) // prettier-ignore
@@ -112,7 +124,7 @@ function options({ collections, groups: all }: Overview): readonly Finding[] {
   return findings.length > 0 ? findings : [{ check: 'options', verdict: 'ok', text: 'every collection is defined in one way' }]
 }
 
-/** How nodes are connected: relays cost time, and libp2p's own TCP is slower under load than TLS and QUIC. */
+/** Checks how nodes are connected. Relays add latency, and libp2p's own TCP is slower under load than TLS and QUIC. */
 function linkRoutes(nodes: readonly NodeState[]): Finding {
   const names = new Map<PeerId, string>(nodes.map(({ peerId, name }) => [peerId, name]))
   const ends = nodes.flatMap(({ peerId: from, name, report }) => (report?.links ?? []).map((link) => ({ ...link, from, name })))
@@ -122,7 +134,7 @@ function linkRoutes(nodes: readonly NodeState[]): Finding {
   const relayed = links.filter(({ relay }) => relay !== undefined)
   if (relayed.length > 0) {
     const pairs = relayed.map(({ name, peerId }) => `${name} to ${names.get(peerId)}`)
-    const help = 'a direct way needs outbound UDP at both ends, or one of them with an open port'
+    const help = 'a direct connection needs outbound UDP at both ends, or an open port at one end'
     return { check: 'links', verdict: 'warning', text: `through a relay: ${formatList(pairs)}`, help }
   }
   const tcp = links.filter(({ transport, address }) => transport === 'tcp' && address?.includes('/tls') !== true).length
@@ -144,7 +156,7 @@ function disks(nodes: readonly NodeState[]): readonly Finding[] {
     if (part >= FULL.warning && free >= FULL.bytes) return []
     const verdict = part < FULL.problem || free < FULL.bytes ? 'problem' : 'warning'
     const text = `${name} has ${formatBytes(free)} of ${formatBytes(size)} left${path === undefined ? '' : ` at ${path}`}`
-    return [{ check: 'disks', verdict, text, help: 'make room: a member whose disk is full leaves its group' }]
+    return [{ check: 'disks', verdict, text, help: 'free some space: a member whose disk is full leaves its group' }]
   })
   return findings.length > 0 ? findings : [{ check: 'disks', verdict: 'ok', text: `${plural(all.length, 'disk')} with room` }]
 }
@@ -156,7 +168,7 @@ function groups(all: readonly GroupState[], now: number): readonly Finding[] {
   return ailing.map((group): Finding => {
     const { name, id, health, voters } = group
     const [help] = groupAdvice(group, now)
-    const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'may lose no voter' : 'has two histories'
+    const state = health === 'stopped' ? 'has stopped' : health === 'at-risk' ? 'may lose no voter' : 'has two lineages'
     return {
       check: 'groups',
       verdict: health === 'stopped' ? 'problem' : 'warning',

@@ -3,7 +3,7 @@ import type { GroupReport, MemberReport } from '@mosaik/inspect'
 import { byName, type NameOf, type ObservedNode } from './observed-node.ts'
 import type { GroupHealth, GroupState, MemberRole, MemberState } from './types.ts'
 
-/** What one member says of the group. */
+/** One member's report about a group. */
 interface MemberStatement {
   readonly by: ObservedNode
   readonly at: number
@@ -14,7 +14,10 @@ const BY_URGENCY: readonly GroupHealth[] = ['stopped', 'at-risk', 'unknown', 'ok
 const NO_ANSWER: ReadonlySet<string | undefined> = new Set(['ERR_UNREACHABLE', 'ERR_TIMEOUT'])
 const STANDINGS: readonly MemberRole[] = ['voter', 'learner', 'observer', 'apart', 'gone', 'unknown']
 
-/** Every group that a node is in, or says it is. `visitors` observe a group only while they read it, and are not listed as members. */
+/**
+ * Returns the state of every group that appears in a report or in the catalog. `visitors` observe a group only while
+ * they read it, so they are not listed as members.
+ */
 export function groupStates(observed: readonly ObservedNode[], nameOf: NameOf, visitors: ReadonlySet<PeerId>): readonly GroupState[] {
   const statements = new Map<GroupId, MemberStatement[]>()
   const claimed = new Map<GroupId, ObservedNode[]>()
@@ -53,7 +56,10 @@ function groupState(id: GroupId, statements: readonly MemberStatement[], claimed
   }
 }
 
-/** Who knows a leader before who knows none, then the higher term, then the leader itself, then who reaches most. */
+/**
+ * Sorts the most reliable report first. The criteria, in order: the member knows a leader, has the higher term, is the
+ * leader, reaches more voters, has applied more entries.
+ */
 function byAuthority({ report: a }: MemberStatement, { report: b }: MemberStatement): number {
   return (
     Number(b.leader !== undefined) - Number(a.leader !== undefined) ||
@@ -70,7 +76,10 @@ function healthOf(report: GroupReport | undefined): GroupHealth {
   return report.mayLose === 0 ? 'at-risk' : 'ok'
 }
 
-/** Leaders of different histories. In one history there is one, whatever an earlier one believes. */
+/**
+ * Returns the leader of each lineage if there are several lineages. Within one lineage only the highest term counts,
+ * even if an older leader still reports that role.
+ */
 function rivalsAmong(statements: readonly MemberStatement[]): readonly PeerId[] {
   const led = new Map<string | undefined, MemberStatement>()
   for (const statement of statements) {
@@ -94,12 +103,13 @@ function membersOf(
     const missingSince = isReachable ? undefined : (seen.get(peerId)?.unreachableSince ?? silentSince(member, authority))
     return { peerId, name: nameOf(peerId), standing, isLeader, isReachable, missingSince, lag, isDurable: durable.get(peerId) }
   })
-  // A long list is cut: who is not in it may be a member all the same.
+  // A report truncates a long member list. A node that is missing from a truncated list may still be a member.
   const isWhole = authority === undefined || authority.report.omittedMembers === 0
   const listed = new Set(members.map(({ peerId }) => peerId))
   const others = claimed.filter(({ peerId, isVisitor }) => isWhole && !isVisitor && !listed.has(peerId))
   for (const { peerId, unreachableSince, problem } of others) {
-    // The catalog can take seconds to show a loss. A node that answers neither the group nor this node is not merely apart.
+    // The catalog can take seconds to show a loss. A node that responds to neither the group nor this node counts as
+    // gone, not as apart.
     const isGone = unreachableSince !== undefined || (authority !== undefined && NO_ANSWER.has(problem?.code))
     members.push({
       peerId,

@@ -1,4 +1,7 @@
-/** What a whole network does at one moment, and how it is kept up to date. Knows nothing of terminals and pages. */
+/**
+ * Polls the nodes of a network and merges their reports into one overview. The terminal commands and the web page both
+ * build on it.
+ */
 export { groupAdvice } from './advice.ts'
 export { createMonitor, VISITOR } from './monitor.ts'
 export type { FetchReport, Monitor, MonitorOptions, RefreshOptions } from './monitor.ts'

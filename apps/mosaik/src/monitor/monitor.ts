@@ -5,47 +5,55 @@ import { buildOverview } from './overview.ts'
 import { type NodeEventLog, timelineOf } from './timeline.ts'
 import type { Overview, Problem } from './types.ts'
 
-/** Tag of those who look: others leave them out of their picture. */
+/** Tag of nodes that only inspect the network, such as `mosaik` itself. Overviews leave them out. */
 export const VISITOR: string = VISITOR_TAG
 
-/** Nodes that are asked at a time. */
+/** Maximum number of nodes that are polled at the same time. */
 const MAX_CONCURRENT_POLLS = 24
-/** A node that has not answered by then is left out of the round, ms. */
+/** Timeout for one node's report, ms. A node that misses it has no report in this round. */
 const POLL_TIMEOUT_MS = 3_000
-/** Changes of the catalog within this time make one picture, ms. */
+/** Time within which catalog changes are combined into one update of the overview, ms. */
 const DEBOUNCE_MS = 100
-/** Histories that are kept of nodes that no longer answer. The one that was received first is dropped. */
+/** Maximum number of event logs kept for nodes that no longer respond. The oldest log is dropped first. */
 const MAX_FORMER = 64
 
 export type FetchReport = (network: Inspectable, peer: PeerId, options: InspectOptions) => Promise<NodeReport>
 
 export interface MonitorOptions {
   readonly ask: FetchReport
-  /** Later of two reports of a node, with rates between them. */
+  /** Returns the later of two reports of a node, with rates calculated from their difference. */
   readonly compare: (before: NodeReport, after: NodeReport) => NodeReport
 }
 
 export interface RefreshOptions extends WaitOptions {
-  /** Let each node count for this long and give rates, ms, 100 to 10 000. Default: rates since the round before, if there was one. */
+  /**
+   * Time for which each node measures its rates, ms, from 100 to 10 000. By default, rates are calculated from the
+   * previous round, if there was one.
+   */
   readonly measure?: number
-  /** Whom to ask. Default: everyone who can be reached. Others keep no report. */
+  /** Selects the nodes to poll; the others have no report afterwards. By default, all reachable nodes are polled. */
   readonly only?: (node: Pick<ObservedNode, 'peerId' | 'groups' | 'streams'>) => boolean
 }
 
-/** Keeps a picture of the whole network that a node takes part in. */
+/** Maintains an overview of the whole network by polling its nodes. */
 export interface Monitor extends Disposable {
-  /** Changes with each round, and in between when the catalog does: nodes that come, leave, or cannot be reached. */
+  /**
+   * The current overview. It changes after each polling round, and in between when nodes join, leave or become
+   * unreachable.
+   */
   readonly overview: Watch<Overview>
   /**
-   * Asks all nodes, 24 at a time; each has 3 s beside `measure`. Rejects with the signal's reason, and with `ERR_CLOSED`; a node that fails
-   * says so in its state.
+   * Polls all nodes, 24 at a time. Each node has 3 s plus `measure` to respond; a node's failure is recorded in its
+   * `problem`. Rejects with the signal's reason, or with `ERR_CLOSED`.
    */
   refresh(options?: RefreshOptions): Promise<Overview>
-  /** Refreshes again and again, `pause` ms after each round, until the signal aborts or it is closed. Never rejects. */
+  /**
+   * Polls repeatedly, with `pause` ms between rounds, until the signal aborts or the monitor is closed. Never rejects.
+   */
   keepFresh(pause: number, options?: RefreshOptions): Promise<void>
 }
 
-/** What the last round has found of a node. */
+/** The result of polling one node in the latest round. */
 interface PollResult {
   readonly report?: NodeReport
   readonly problem?: Problem
@@ -90,7 +98,8 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
   }
 
   const find = async (peer: PeerId, measure: number | undefined, signal: AbortSignal): Promise<PollResult> => {
-    // Whoever asks a second time goes on looking: then round trips are measured again and again.
+    // The first round measures round trips once. A second round indicates a long-running command, so they are then
+    // measured continuously.
     const once = at === 0
     const late = (): Error => new MosaikError('ERR_TIMEOUT', `${peer} has not answered within ${POLL_TIMEOUT_MS} ms`)
     const options = measure === undefined ? {} : { measure }
@@ -151,7 +160,10 @@ export function createMonitor(network: Inspectable, { ask, compare }: MonitorOpt
   }
 }
 
-/** Keeps the latest history of each run of a node, so that a page that stays open still shows what replaced nodes have witnessed. */
+/**
+ * Keeps the latest event log of each incarnation of a node, so that an open page still shows events that replaced nodes
+ * reported.
+ */
 function keepEventLogs(eventLogs: Map<string, NodeEventLog>, found: ReadonlyMap<PeerId, PollResult>): void {
   for (const [peerId, { report, drift = 0 }] of found) {
     if (report?.history === undefined) continue
@@ -170,6 +182,6 @@ async function followCatalog({ catalog, endpoint }: Inspectable['discovery'], si
       draw()
     }
   } catch {
-    // Closed, or the network has ended.
+    // The monitor or the network was closed.
   }
 }

@@ -2,13 +2,13 @@ import type { GroupId, PeerId, StreamId, UniqueId } from '@mosaik/core'
 import type { NodeReport } from '@mosaik/inspect'
 import type { Problem } from './types.ts'
 
-/** All that is known of one node: what stands in the catalog, and its latest report. */
+/** Everything known about one node: its catalog entry and its latest report. */
 export interface ObservedNode {
   readonly peerId: PeerId
   readonly label: string | undefined
   readonly version: string | undefined
   readonly mosaik: string | undefined
-  /** Of its streams and groups. */
+  /** Names and kinds of the node's streams and groups, by id. */
   readonly names: ReadonlyMap<UniqueId, { readonly kind: string; readonly name: string }>
   readonly streams: ReadonlySet<StreamId>
   readonly groups: ReadonlySet<GroupId>
@@ -26,12 +26,12 @@ export type NameOf = (peer: PeerId) => string
 const TAIL = 6
 const collator = new Intl.Collator('en', { numeric: true })
 
-/** The end of an id: all peer ids begin alike. */
+/** Abbreviates a peer id to its last characters, because all peer ids start alike. */
 export function shortPeer(peer: PeerId): string {
   return `…${peer.slice(-TAIL)}`
 }
 
-/** A name for each node that no other one has, also for those that are only spoken of. */
+/** Returns a function that gives each peer a unique display name, including peers that are not in `observed`. */
 export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'>[]): NameOf {
   const count = new Map<string, number>()
   for (const { label } of observed) if (label !== undefined) count.set(label, (count.get(label) ?? 0) + 1)
@@ -42,13 +42,13 @@ export function namesOf(observed: readonly Pick<ObservedNode, 'peerId' | 'label'
   return (peer) => names.get(peer) ?? shortPeer(peer)
 }
 
-/** The label without host and number: the same for nodes that run the same program. */
+/** Returns a label without its host and number. Nodes that run the same program have the same stem. */
 export function stemOf(label = ''): string {
   const [program = ''] = label.split('@', 1)
   return program.replace(/[\s._#-]*\d+$/, '')
 }
 
-/** By name, those without one last. */
+/** Sorts by name, with unnamed items last. */
 export function byName(a: { readonly name: string | undefined }, b: { readonly name: string | undefined }): number {
   if (a.name === undefined || b.name === undefined) return Number(a.name === undefined) - Number(b.name === undefined)
   return collator.compare(a.name, b.name)

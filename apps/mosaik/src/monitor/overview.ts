@@ -7,12 +7,12 @@ import type { GroupState, NodeState, Overview } from './types.ts'
 import { warningsOf } from './warnings.ts'
 
 interface Viewpoint {
-  /** The node that looks. */
+  /** Peer id of the node that runs the monitor. */
   readonly me?: PeerId
   readonly timeline?: Overview['timeline']
 }
 
-/** One picture of the network out of what is known of each node. */
+/** Merges the information about all nodes into one overview of the network. */
 export function buildOverview(
   network: NetworkId,
   at: number,
@@ -46,7 +46,9 @@ function nodeState(observedNode: ObservedNode, nameOf: NameOf): NodeState {
   return { peerId, name: nameOf(peerId), status, ...facts }
 }
 
-/** A loss is noticed within this time, so a successor may have started this much earlier, ms. */
+/**
+ * Longest time until the loss of a node is detected, ms. A successor may have started this long before the detection.
+ */
 const DETECTION_MS = 10_000
 
 /**
@@ -78,12 +80,15 @@ export function findReplacements(
   return new Map([...successors].filter(([{ peerId }]) => !voters.has(peerId)))
 }
 
-/** By this machine's clock, if the node has answered. */
+/** Returns a node's start time, converted to this machine's clock if the drift is known. */
 function startOf({ startedAt, drift = 0 }: ObservedNode): number {
   return startedAt - drift
 }
 
-/** Nodes that started together with a short-lived one are not its successors. */
+/**
+ * Returns whether `other` started after `lost` was lost. The midpoint of the lost node's uptime excludes nodes that
+ * started together with a short-lived one.
+ */
 function startedAfterLoss(lost: ObservedNode, other: ObservedNode): boolean {
   const { startedAt, unreachableSince = 0 } = lost
   return other !== lost && startOf(other) > Math.max(unreachableSince - DETECTION_MS, (startedAt + unreachableSince) / 2)
@@ -93,7 +98,9 @@ function hasSameLabel(lost: ObservedNode, other: ObservedNode): boolean {
   return lost.label !== undefined && lost.label === other.label
 }
 
-/** Its label differs only in host and number, or it has all groups and streams of the lost node. */
+/**
+ * Returns whether the labels differ only in host and number, or `other` has all groups and streams of the lost node.
+ */
 function runsSameProgram({ label, groups, streams }: ObservedNode, other: ObservedNode): boolean {
   if (stemOf(label) !== '' && stemOf(label) === stemOf(other.label)) return true
   return groups.size + streams.size > 0 && groups.isSubsetOf(other.groups) && streams.isSubsetOf(other.streams)

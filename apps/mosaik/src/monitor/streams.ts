@@ -5,7 +5,7 @@ import type { StreamEdge, StreamEnd, StreamState } from './types.ts'
 
 type Role = StreamReport['role']
 
-/** Every stream that a node offers or consumes. */
+/** Returns the state of every stream that some node produces or consumes. */
 export function streamStates(observed: readonly ObservedNode[], nameOf: NameOf): readonly StreamState[] {
   const ids = new Set(observed.flatMap(({ streams, report }) => [...streams, ...(report?.streams ?? []).map(({ id }) => id)]))
   return [...ids]
@@ -13,7 +13,7 @@ export function streamStates(observed: readonly ObservedNode[], nameOf: NameOf):
     .toSorted((a, b) => Number(isDropping(b)) - Number(isDropping(a)) || byName(a, b))
 }
 
-/** A consumer misses items now. */
+/** Returns whether items are currently being dropped for any consumer of the stream. */
 export function isDropping({ rate, consumers }: StreamState): boolean {
   return (rate?.dropped ?? 0) > 0 || consumers.some((end) => (end.rate?.dropped ?? 0) > 0)
 }
@@ -29,7 +29,7 @@ function streamState(id: StreamId, observed: readonly ObservedNode[], nameOf: Na
   const reportsOf = (peer: PeerId, role: Role): readonly StreamReport[] =>
     ends.filter(({ by, end }) => by.peerId === peer && end.role === role).map(({ end }) => end)
   const peersIn = (role: Role): readonly PeerId[] => [...new Set(ends.filter(({ end }) => end.role === role).map(({ by }) => by.peerId))]
-  // An entry names the streams that its node offers, also where the node gives no report.
+  // A node's catalog entry lists the streams that it produces, so these are known even without a report.
   const offering = observed.filter(({ streams }) => streams.has(id)).map(({ peerId }) => peerId)
   const edges = edgesOf(ends)
   const consuming = edges.filter(({ isConnected }) => isConnected).map(({ to }) => to)
@@ -48,7 +48,7 @@ function streamState(id: StreamId, observed: readonly ObservedNode[], nameOf: Na
   }
 }
 
-/** A node may have several consumers of one stream. */
+/** Combines one node's reports for a stream, because a node may have several consumers of it. */
 function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf): StreamEnd {
   const [first] = reports
   return {
@@ -62,7 +62,10 @@ function endOf(peerId: PeerId, reports: readonly StreamReport[], nameOf: NameOf)
   }
 }
 
-/** Both ends tell of what flows between them: the producer is believed first. */
+/**
+ * Builds one edge per producer and consumer. Both ends report the traffic between them, and the producer's figures take
+ * precedence.
+ */
 function edgesOf(ends: readonly { readonly by: ObservedNode; readonly end: StreamReport }[]): readonly StreamEdge[] {
   const channels = new Map<string, { readonly from: PeerId; readonly to: PeerId; readonly said: Record<Role, ChannelReport[]> }>()
   for (const { by, end } of ends) {

@@ -4,11 +4,14 @@ import { formatList } from '../terminal/units.ts'
 import { byName, type NameOf, namesOf } from './observed-node.ts'
 import type { TimelineEvent } from './types.ts'
 
-/** The history of one node. */
+/** The recent events that one node has reported. */
 export interface NodeEventLog {
   readonly peerId: PeerId
   readonly label: string | undefined
-  /** When its report arrived, ms since the epoch by this machine's clock. The ages of its events count back from here. */
+  /**
+   * Arrival time of the node's report, in ms since the epoch on this machine's clock. The ages of the events count back
+   * from this time.
+   */
   readonly receivedAt: number
   readonly history: readonly HistoryEvent[]
 }
@@ -20,14 +23,17 @@ interface Fact<Event extends HistoryEvent = HistoryEvent> {
   readonly witnesses: Set<PeerId>
 }
 
-/** The timeline keeps the latest events. */
+/** Maximum number of events in the timeline. The latest ones are kept. */
 const MAX_EVENTS = 200
-/** Nodes notice the same loss or return within this time, ms. */
+/** Time within which reports of the same loss or return count as one event, ms. */
 const SAME_EVENT_MS = 30_000
-/** Similar events within this time are shown as one, ms: a node often leads many groups, and a partition hides many nodes. */
+/**
+ * Time within which similar events are combined, ms. A node often leads many groups, and a partition hides many nodes
+ * at once.
+ */
 const TOGETHER_MS = 5_000
 
-/** Merges the histories of nodes into one, the latest event first. */
+/** Merges the nodes' event logs into one timeline, the latest event first. */
 export function timelineOf(eventLogs: readonly NodeEventLog[]): readonly TimelineEvent[] {
   const reported = eventLogs
     .flatMap(({ peerId, receivedAt, history }) =>
@@ -51,7 +57,7 @@ function isAboutGroup(fact: Fact): fact is Fact<GroupEventReport> {
   return 'group' in fact.event
 }
 
-/** Events carry labels, since their nodes may have left the catalog. */
+/** Names peers by the labels that events carry, because those peers may have left the catalog. */
 function namesIn(eventLogs: readonly NodeEventLog[], reported: readonly Fact[]): NameOf {
   const labels = new Map<PeerId, string | undefined>()
   for (const { event } of reported) {
@@ -71,7 +77,8 @@ function nodeFacts(reported: readonly Fact<NodeEventReport>[]): readonly Fact[] 
       const last = facts.at(-1)
       const isSame = last?.event.type === type && report.at - last.at <= SAME_EVENT_MS
       if (isSame) for (const witness of report.witnesses) last.witnesses.add(witness)
-      // A run joins once, and a node that missed its goodbye reports a loss.
+      // Two reports are ignored: a second join of one incarnation, and a loss reported by a node that missed the peer's
+      // goodbye.
       else if (last === undefined || (type !== 'joined' && last.event.type !== 'left')) facts.push(report)
     }
     return facts
@@ -121,7 +128,7 @@ function combined(events: readonly Unworded[]): readonly Unworded[] {
   return all
 }
 
-/** Whether the same thing has happened twice to one group or node. */
+/** Returns whether the second event concerns a group or node that the first one already covers. */
 function overlap(first: Unworded, { groups: [group], nodes: [node] }: Unworded): boolean {
   return group === undefined ? first.nodes.some(({ peerId }) => peerId === node?.peerId) : first.groups.some(({ id }) => id === group.id)
 }

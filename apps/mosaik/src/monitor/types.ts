@@ -2,20 +2,26 @@ import type { GroupId, NetworkId, PeerId, StoreId, StreamId } from '@mosaik/core
 import type { CollectionDefinition, CollectionReport, HistoryEvent, NodeReport, Traffic, WarningReport } from '@mosaik/inspect'
 
 /**
- * A whole network at one moment, merged from what its nodes say of themselves. Immutable. Names, labels and texts are those of users:
- * printable, on one line, and never markup.
+ * The state of a whole network at one moment, merged from its nodes' reports. It is immutable. Names, labels and texts
+ * come from users; they are printable single lines and must never be treated as markup.
  */
 export interface Overview {
-  /** When the last round of questions ended, ms since the epoch. 0 before the first one. */
+  /** End of the latest polling round, ms since the epoch. It is 0 before the first round. */
   readonly at: number
   readonly network: NetworkId
-  /** Sorted by name, without the node that looks and without lost nodes that have been replaced. */
+  /** All nodes, sorted by name, except the monitoring node and lost nodes that have been replaced. */
   readonly nodes: readonly NodeState[]
-  /** Those that need attention first, then by name. So are streams and collections. */
+  /**
+   * All groups: those that need attention first, then by name. Streams are sorted the same way, and collections by
+   * name.
+   */
   readonly groups: readonly GroupState[]
   readonly streams: readonly StreamState[]
   readonly collections: readonly CollectionState[]
-  /** All nodes' warnings of the last hour, the latest first. Those about a wait for peers or a leader are left out once it has ended. */
+  /**
+   * All nodes' warnings of the last hour, the latest first. Warnings about waiting for peers or a leader are left out
+   * once the wait has ended.
+   */
   readonly warnings: readonly NodeWarning[]
   /** Names of lost nodes that are still in the catalog, and of the nodes that have replaced them. */
   readonly replaced: readonly { readonly name: string; readonly by: string }[]
@@ -24,89 +30,104 @@ export interface Overview {
 }
 
 export interface TimelineEvent {
-  /** When the first node noticed it, ms since the epoch by this machine's clock. */
+  /** Time at which the first node noticed the event, in ms since the epoch on this machine's clock. */
   readonly at: number
-  /** `founded` and `recovered` are forks. */
+  /** The kind of event. Both `founded` and `recovered` mean that the group forked. */
   readonly type: HistoryEvent['type']
   /** One sentence, with the names of nodes and groups. */
   readonly text: string
-  /** The nodes that it happened to. */
+  /** The nodes that the event happened to. */
   readonly nodes: readonly { readonly peerId: PeerId; readonly name: string }[]
-  /** Empty for events about nodes. */
+  /** The groups that the event concerns. Empty for events about nodes. */
   readonly groups: readonly { readonly id: GroupId; readonly name: string | undefined }[]
-  /** The nodes that reported it. */
+  /** The nodes that reported the event. */
   readonly seenBy: TimelineEvent['nodes']
 }
 
 /**
- * `up`: has answered. `silent`: in contact with others, but has given no report; `problem` says why. `unreachable`: nobody reaches it.
+ * The result of polling a node.
+ *
+ * - `up`: it has sent a report.
+ * - `silent`: other nodes reach it, but it has sent no report; `problem` gives the reason.
+ * - `unreachable`: no node can reach it.
  */
 export type NodeStatus = 'up' | 'silent' | 'unreachable'
 
 export interface NodeState {
   readonly peerId: PeerId
-  /** Its label, with the end of its peer id where others have the same label; that end alone where it has none. */
+  /**
+   * Display name: the node's label, plus the end of its peer id if the label is not unique. Without a label, only the
+   * end of the peer id.
+   */
   readonly name: string
   readonly status: NodeStatus
-  /** ms since the epoch. Undefined unless it is unreachable. */
+  /** Time since which the node has been unreachable, ms since the epoch. Undefined while it is reachable. */
   readonly unreachableSince: number | undefined
   readonly label: string | undefined
-  /** Of the program. */
+  /** Version of the node's program. */
   readonly version: string | undefined
-  /** Of Mosaik. */
+  /** Version of Mosaik that the node runs. */
   readonly mosaik: string | undefined
-  /** ms since the epoch, by its own clock. */
+  /** Start time of the node, in ms since the epoch on its own clock. */
   readonly startedAt: number
-  /** Round-trip time from the node that looks, ms. */
+  /** Round-trip time from the monitoring node, ms. */
   readonly rtt: number | undefined
-  /** How far its clock is ahead of this machine's, ms, give or take the round trip. */
+  /** Amount by which the node's clock is ahead of this machine's, ms. The error is up to one round trip. */
   readonly drift: number | undefined
-  /** Somebody who looks, as with the program `mosaik`. */
+  /** Whether the node only inspects the network, as the `mosaik` command does. */
   readonly isVisitor: boolean
-  /** Its latest one, from the last round. */
+  /** The node's report from the latest polling round. */
   readonly report: NodeReport | undefined
-  /** Why there is no report. */
+  /** The reason why the node has no report. */
   readonly problem: Problem | undefined
 }
 
 export interface Problem {
-  /** Of the error, as in `ERR_NOT_SERVED`. */
+  /** Error code, such as `ERR_NOT_SERVED`. */
   readonly code: string | undefined
   readonly message: string
 }
 
 /**
- * `ok`: another voter may fail. `at-risk`: with the next failure writes stop. `stopped`: no leader, or no majority. `unknown`: no member has
- * given a report.
+ * The health of a group.
+ *
+ * - `ok`: it tolerates the failure of another voter.
+ * - `at-risk`: one more failure stops writes.
+ * - `stopped`: it has no leader or no majority.
+ * - `unknown`: no member has sent a report.
  */
 export type GroupHealth = 'ok' | 'at-risk' | 'stopped' | 'unknown'
 
 export interface GroupState {
   readonly id: GroupId
-  /** Undefined where every member withholds it. */
+  /** Name of the group. Undefined if every member withholds it. */
   readonly name: string | undefined
-  /** `group`, or the kind of the collection that it holds, as in `map`. */
+  /** The kind of collection that the group holds, such as `map`, or `group` if it holds none. */
   readonly kind: string
   readonly health: GroupHealth
-  /** By the highest term that anybody reports. */
+  /** The leader in the highest term that any member reports. */
   readonly leader: PeerId | undefined
   readonly term: number
-  /** Log index up to which entries are committed, as the most advanced member knows. */
+  /** Highest commit index that any member reports. */
   readonly committed: number
   readonly voters: { readonly total: number; readonly up: number; readonly needed: number }
-  /** How many more voters may fail before writes stop. A negative number is how many must come back. */
+  /** Number of additional voters that may fail before writes stop. If negative, that many must come back. */
   readonly mayLose: number
-  /** Voters first. */
+  /** All members, voters first. */
   readonly members: readonly MemberState[]
-  /** While no leader is known: who is missing and what happens next, in the words of a member. */
+  /** A member's explanation of which members are missing and what happens next. Set only while no leader is known. */
   readonly missing: string | undefined
-  /** Leaders that have histories of their own, when there is more than one. */
+  /** The leader of each lineage if the group has forked; otherwise empty. */
   readonly rivals: readonly PeerId[]
 }
 
 /**
- * In the group, by the leader's report: `voter`, `learner`, `observer`. By the catalog only: `gone` was a member and cannot be reached, `apart` is
- * there and not connected to the leader, `unknown` where no member has given a report.
+ * A node's role in a group. `voter`, `learner` and `observer` come from the leader's report. The other roles are for
+ * nodes that only the catalog lists as members:
+ *
+ * - `gone`: the node is unreachable.
+ * - `apart`: the node is reachable, but not connected to the leader.
+ * - `unknown`: no member has sent a report.
  */
 export type MemberRole = 'voter' | 'learner' | 'observer' | 'gone' | 'apart' | 'unknown'
 
@@ -115,13 +136,13 @@ export interface MemberState {
   readonly name: string
   readonly standing: MemberRole
   readonly isLeader: boolean
-  /** From the leader; without one, from any member. */
+  /** Whether the leader can reach this member. Without a leader, another member's report is used. */
   readonly isReachable: boolean
-  /** ms since the epoch; undefined while it can be reached. */
+  /** Time since which the member has been unreachable, ms since the epoch. Undefined while it is reachable. */
   readonly missingSince: number | undefined
-  /** Entries that it lacks, by the leader's report. */
+  /** Number of log entries that the member lacks, according to the leader. */
   readonly lag: number | undefined
-  /** Whether it keeps the log on disk. Undefined without its report. */
+  /** Whether the member keeps its log on disk. Undefined if it has sent no report. */
   readonly isDurable: boolean | undefined
 }
 
@@ -131,9 +152,9 @@ export interface StreamState {
   readonly producers: readonly StreamEnd[]
   readonly consumers: readonly StreamEnd[]
   readonly edges: readonly StreamEdge[]
-  /** Of all producers. Undefined where none has given a report. */
+  /** Total traffic of all producers. Undefined if none has sent a report. */
   readonly total: Traffic | undefined
-  /** Of all producers, per second. Undefined before there are two rounds to compare. */
+  /** Traffic per second of all producers. Undefined until there are two polling rounds to compare. */
   readonly rate: Traffic | undefined
 }
 
@@ -143,20 +164,20 @@ export interface StreamEnd {
   readonly isOnline: boolean | undefined
   readonly total: Traffic | undefined
   readonly rate: Traffic | undefined
-  /** Items in its longest queue. */
+  /** Number of items in this node's longest queue for the stream. */
   readonly queued: number
-  /** Items that a queue holds at most. */
+  /** Capacity of each queue, in items. */
   readonly bufferSize: number | undefined
 }
 
-/** What flows from one node to another in a stream. */
+/** The traffic of one stream from one node to another. */
 export interface StreamEdge {
   readonly from: PeerId
   readonly to: PeerId
   readonly isConnected: boolean
   readonly total: Traffic
   readonly rate: Traffic | undefined
-  /** Items that wait at the producer, and at the consumer for its application. */
+  /** Number of items that wait at the producer to be sent, and at the consumer to be read. */
   readonly queued: { readonly producer: number | undefined; readonly consumer: number | undefined }
 }
 
@@ -164,17 +185,19 @@ export interface CollectionState {
   readonly id: StoreId
   readonly name: string | undefined
   readonly kind: string
-  /** Also in `groups`. */
+  /** Id of the group that holds the collection. That group is listed in `Overview.groups`. */
   readonly group: GroupId
-  /** Of the leader's replica; without one, of the most advanced. */
+  /** Number of entries in the leader's replica or, without a leader, in the most advanced replica. */
   readonly size: number
   readonly version: number
   readonly replicas: readonly ReplicaState[]
   /** Values that merges have displaced, from the replica that has seen most of them. */
   readonly displaced?: NonNullable<CollectionReport['displaced']>
-  /** What to give `defineMap` or a sibling beside the name. */
+  /** The options that reproduce the collection's definition when passed to `defineMap` or another define function. */
   readonly definition: CollectionDefinition
-  /** Groups of collections with the same name and other options: their members never meet. */
+  /**
+   * Groups of other collections with the same name but different options. Their members never connect to this group.
+   */
   readonly strangers: readonly GroupId[]
 }
 
@@ -188,6 +211,6 @@ export interface ReplicaState {
 
 export interface NodeWarning extends WarningReport {
   readonly peerId: PeerId
-  /** Of the node. */
+  /** Display name of the node that logged the warning. */
   readonly name: string
 }

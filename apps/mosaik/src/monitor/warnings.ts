@@ -2,11 +2,11 @@ import type { PeerId } from '@mosaik/core'
 import type { NameOf, ObservedNode } from './observed-node.ts'
 import type { NodeWarning } from './types.ts'
 
-/** Replicas log these when they start one after another, or while one of them is being replaced. */
+/** Warnings that replicas normally log while they start one after another, or while one of them is being replaced. */
 const FINDS_NO_PEER = /^(?:the bootstrap address \S+ cannot be reached|no other node of this network has been found)/
 const HAS_NO_LEADER = /^(?:group|collection) .* waits: /
 
-/** The warnings of all nodes, the latest first, without those about a wait that has ended. */
+/** Returns the warnings of all nodes, the latest first. Warnings about a wait that has since ended are left out. */
 export function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): readonly NodeWarning[] {
   const members = new Set(observed.filter(({ isVisitor }) => !isVisitor).map(({ peerId }) => peerId))
   const all = observed.flatMap(({ peerId, report }) => {
@@ -20,7 +20,7 @@ export function warningsOf(observed: readonly ObservedNode[], nameOf: NameOf): r
   return all.toSorted((a, b) => b.lastAt - a.lastAt)
 }
 
-/** Names in place of peer ids, and the beginning of other ids. */
+/** Replaces peer ids in a text with display names, and shortens other ids. */
 function readable(text: string, nameOf: NameOf): string {
   return text.replaceAll(/\b12D3Koo\w{45}\b/g, (peer) => nameOf(peer as PeerId)).replaceAll(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1…')
 }

@@ -1,24 +1,24 @@
-/** Another screen, no cursor, and no second row for what is wider than the first. */
+/** Escape codes that switch to the alternate screen, hide the cursor and turn off line wrapping. */
 const ENTER = '\u001B[?1049h\u001B[?25l\u001B[?7l'
 const LEAVE = '\u001B[?7h\u001B[?25h\u001B[?1049l'
 const HOME = '\u001B[H'
 const REST_OF_LINE = '\u001B[K'
 const REST_OF_SCREEN = '\u001B[J'
 
-/** A picture that fills the terminal, drawn anew in place; what was there before is back when it closes. */
+/** A display that fills the terminal and is redrawn in place. Disposing of it restores the previous contents. */
 export interface FullScreen extends Disposable {
-  /** Lines may have colours. What is beyond the last column or row is left out. */
+  /** Redraws the screen. Lines may contain colours. Text beyond the last column or row is cut off. */
   draw(lines: readonly string[]): void
 }
 
-/** @param onResize is called when the terminal has another size */
+/** Switches the terminal to a full-screen display. Calls `onResize` whenever the terminal's size changes. */
 export function openFullScreen(out: NodeJS.WriteStream, onResize: () => void): FullScreen {
   let isOpen = true
   out.write(ENTER)
   out.on('resize', onResize)
   return {
     draw: (lines) => {
-      // One write, so that nothing flickers.
+      // A single write prevents flicker.
       if (isOpen) out.write(HOME + lines.slice(0, out.rows || 24).map((line) => line + REST_OF_LINE).join('\n') + REST_OF_SCREEN) // prettier-ignore
     },
     [Symbol.dispose]: () => {
@@ -30,7 +30,10 @@ export function openFullScreen(out: NodeJS.WriteStream, onResize: () => void): F
   }
 }
 
-/** Calls `quit` for q, Escape and Ctrl+C, which a terminal no longer turns into a signal while keys are read. Returns what ends that. */
+/**
+ * Calls `quit` on q, Escape and Ctrl+C; in raw mode the terminal does not turn Ctrl+C into a signal. Returns a function
+ * that stops listening.
+ */
 export function onQuitKey(input: NodeJS.ReadStream, quit: () => void): () => void {
   if (!input.isTTY) return () => {}
   const listen = (data: Buffer): void => {

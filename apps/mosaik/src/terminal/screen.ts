@@ -2,24 +2,27 @@ import { styleText } from 'node:util'
 import type { Output } from '@mosaik/cli'
 import { type Cell, type Colour, type Paint, type TableColumn, tableOf } from './table.ts'
 
-/** Where people read: tables that fit, and colours where they are wanted. Says nothing with `--quiet` or `--json`. */
+/**
+ * Human-readable output, with tables that fit the terminal and optional colours. It prints nothing with `--quiet` or
+ * `--json`.
+ */
 export interface Screen {
-  /** Undefined unless it is a terminal. */
+  /** Width of the terminal in columns. Undefined if the output is not a terminal. */
   readonly width: number | undefined
   readonly paint: Paint
-  /** Text of the program, which may have colours. Texts of users in it must be `shown` first. */
+  /** Prints a line to stdout. It may contain colours, so text from users must pass through `sanitize` first. */
   line(text?: string): void
-  /** Beside the answer: to stderr, so that a pipe has only that. */
+  /** Prints a remark to stderr, so that a pipe receives only the result. */
   note(text: string): void
   table(columns: readonly TableColumn[], rows: readonly (readonly (Cell | string)[])[]): void
 }
 
-/** Where nothing is cut. */
+/** The width to use when the output is not a terminal: nothing is truncated. */
 const ENDLESS = Number.POSITIVE_INFINITY
 
 export function createScreen(output: Output, { quiet }: { readonly quiet: boolean }, out: NodeJS.WriteStream = process.stdout): Screen {
   const isRead = !output.isJson && !quiet
-  // Asks the stream whether it is a terminal, and the environment for NO_COLOR.
+  // `styleText` checks whether the stream is a terminal, and respects NO_COLOR.
   const paint = (colour: Colour, text: string): string => styleText(colour, text, { stream: out })
   const line = (text = ''): void => {
     if (isRead) out.write(`${text}\n`)
@@ -39,7 +42,7 @@ export function createScreen(output: Output, { quiet }: { readonly quiet: boolea
   }
 }
 
-/** One line that is replaced in place, on a terminal only. */
+/** A status line that is overwritten in place. It appears only on a terminal. */
 export interface ProgressLine extends Disposable {
   show(text: string): void
 }

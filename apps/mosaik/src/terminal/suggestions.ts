@@ -3,7 +3,10 @@ import { sanitize } from './text.ts'
 
 const LISTED = 5
 
-/** The rest of a sentence about a name that does not exist: which ones are most like it, or which there are. */
+/**
+ * Returns the ending for a "not found" message. It suggests the known names that resemble `name`, or else lists the
+ * known names.
+ */
 export function suggestNames(name: string, known: Iterable<string>): string {
   const all = [...new Set(known)]
   if (all.length === 0) return '; there is none at all'

@@ -2,7 +2,7 @@ import { padToWidth, truncateToWidth, widthOf } from './text.ts'
 
 export type Colour = 'green' | 'yellow' | 'red' | 'gray' | 'bold'
 
-/** Text that has its colour beside it, so that its width is known. */
+/** The text of a table cell. The colour is kept separately, so that the text's width can be measured. */
 export interface Cell {
   readonly text: string
   readonly colour?: Colour
@@ -11,18 +11,18 @@ export interface Cell {
 export interface TableColumn {
   readonly title: string
   readonly align?: 'right'
-  /** It may be cut down to so many columns. Default: never cut. */
+  /** Minimum width to which the column may be truncated. By default it is never truncated. */
   readonly min?: number
 }
 
-/** Applies a colour, or not. */
+/** Colours a text, or returns it unchanged if colours are off. */
 export type Paint = (colour: Colour, text: string) => string
 
 const GAP = '  '
 
 /**
- * Rows below a header, in lines of at most `width` columns: the widest cells that may be cut are, as far as needed. Columns in which no row
- * has anything are left out.
+ * Formats a header and rows as lines of at most `width` characters, truncating the widest columns that allow it.
+ * Columns that are empty in every row are left out.
  */
 export function tableOf(
   columns: readonly TableColumn[],
@@ -52,7 +52,7 @@ export function tableOf(
   return [line(columns.map(({ title }) => ({ text: title, colour: 'gray' }))), ...cells.map(line)]
 }
 
-/** Takes from the widest of those that may be cut until all have room. */
+/** Narrows the widest truncatable column, repeatedly, until all columns fit into `room`. */
 function fitted(widths: readonly number[], mins: readonly (number | undefined)[], room: number): readonly number[] {
   const fit = [...widths]
   let over = fit.reduce((a, b) => a + b, 0) - room

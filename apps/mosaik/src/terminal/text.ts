@@ -4,17 +4,17 @@ import stringWidth from 'string-width'
 const graphemes = new Intl.Segmenter()
 const ELLIPSIS = '…'
 
-/** Columns that a text takes on a terminal: wide characters take two, marks none. */
+/** Returns the number of terminal columns that a text occupies. Wide characters take two, and combining marks none. */
 export function widthOf(text: string): number {
   return stringWidth(text)
 }
 
-/** A text of users as one line that a terminal shows as it is. */
+/** Makes text from users safe to print: the result is one line without control characters. */
 export function sanitize(text: string): string {
   return printable(text).replaceAll('\t', ' ')
 }
 
-/** At most so many columns; what is cut off shows as an ellipsis. No character is cut in two. */
+/** Truncates text to at most `width` columns and marks the cut with an ellipsis. It never splits a character. */
 export function truncateToWidth(text: string, width: number): string {
   if (widthOf(text) <= width) return text
   let kept = ''
@@ -27,7 +27,7 @@ export function truncateToWidth(text: string, width: number): string {
   return width > 0 ? kept + ELLIPSIS : ''
 }
 
-/** Filled up with spaces. */
+/** Pads text with spaces to `width` columns. */
 export function padToWidth(text: string, width: number, side: 'left' | 'right' = 'right'): string {
   const spaces = ' '.repeat(Math.max(0, width - widthOf(text)))
   return side === 'right' ? text + spaces : spaces + text

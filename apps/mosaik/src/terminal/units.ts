@@ -5,7 +5,7 @@ const UNITS = [
   ['s', 1_000],
 ] as const
 
-/** The two largest units, as in `3 d 4 h`, and seconds alone below ten minutes' worth of them. */
+/** Formats a duration with its two largest units, such as `3 d 4 h`. */
 export function formatDuration(ms: number): string {
   const largest = UNITS.findIndex(([, size]) => ms >= size)
   if (largest === -1) return '0 s'
@@ -18,13 +18,13 @@ export function formatDuration(ms: number): string {
   return parts.filter((part) => part !== '').join(' ')
 }
 
-/** Of a round trip. */
+/** Formats a latency, with one decimal below 10 ms. */
 export function formatLatency(ms: number | undefined): string {
   if (ms === undefined) return '-'
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 }
 
-/** With thousands apart, as in `12 500`, and a decimal below ten unless it is whole. */
+/** Formats a number with spaces between thousands, such as `12 500`. A fraction below ten keeps one decimal. */
 export function formatCount(value: number): string {
   const rounded = value < 10 && !Number.isInteger(value) ? value.toFixed(1) : String(Math.round(value))
   return rounded.replaceAll(/\B(?=(?:\d{3})+(?!\d))/g, ' ')
@@ -35,19 +35,19 @@ export function formatBytes(value: number): string {
   return `${formatCount(value / 1024 ** power)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`
 }
 
-/** Local time, as in `14:03:59`. */
+/** Formats a timestamp as local time, such as `14:03:59`. */
 export function timeOfDay(at: number): string {
   return new Date(at).toTimeString().slice(0, 8)
 }
 
 const NAMED = 4
 
-/** The first four names, and the number of the others. */
+/** Joins the first four names, followed by the number of remaining ones. */
 export function formatList(names: readonly string[]): string {
   return names.length > NAMED ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} more` : names.join(', ')
 }
 
-/** As in `3 nodes`. */
+/** Formats an amount with its noun, such as `3 nodes`. */
 export function plural(amount: number, one: string, many: string = `${one}s`): string {
   return `${formatCount(amount)} ${amount === 1 ? one : many}`
 }

@@ -1,7 +1,10 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 
-/** Exempts a route from checks. `public`: its content is the same for every network. `login`: it checks the token itself. */
+/**
+ * Exempts a route from access checks. A `public` route has the same content for every network. The `login` route checks
+ * the token itself.
+ */
 export type Exemption = 'public' | 'login'
 
 export interface Incoming {
@@ -12,7 +15,10 @@ export interface Incoming {
 }
 
 export interface AccessRules {
-  /** Undefined: no token is needed, and the `Host` header must name a loopback address. */
+  /**
+   * The token that requests must present. If undefined, none is needed, but the `Host` header must name a loopback
+   * address.
+   */
   readonly token: string | undefined
   /** Name of the cookie that holds the token. Browsers share cookies among the ports of a host. */
   readonly cookie: string
@@ -24,12 +30,17 @@ export interface AccessDenial {
   readonly text: string
 }
 
-/** Values of `Sec-Fetch-Site` for the page itself, the address bar, and clients that are not browsers. */
+/**
+ * The values of `Sec-Fetch-Site` that come from the page itself, the address bar, and clients that are not browsers.
+ */
 const OWN: ReadonlySet<string | undefined> = new Set(['same-origin', 'none', undefined])
-/** Any port is accepted, because a tunnel has its own. DNS rebinding needs a name that the attacker controls. */
+/**
+ * Matches a loopback `Host` header, which defeats DNS rebinding: that attack needs a name that the attacker controls.
+ * Any port is accepted, because a tunnel has its own.
+ */
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])(?::\d{1,5})?$/
 
-/** The access check in front of all routes. Returns undefined when the request is allowed. */
+/** Checks a request before it reaches any route. Returns the reason for denying it, or undefined if it is allowed. */
 export function checkAccess({ method, headers, exemption }: Incoming, { token, cookie, canWrite }: AccessRules): AccessDenial | undefined {
   const { origin } = headers
   const host = headers.host?.toLowerCase() ?? ''
@@ -47,7 +58,7 @@ export function checkAccess({ method, headers, exemption }: Incoming, { token, c
   return undefined
 }
 
-/** Compares in constant time. */
+/** Compares a given value with the secret in constant time. */
 export function matchesSecret(given: string | undefined, secret: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   return given !== undefined && timingSafeEqual(digest(given), digest(secret))

@@ -4,7 +4,7 @@ import { type CollectionKindName, KIND_ADAPTERS, type KindAdapter } from '../dat
 
 export type Handle = Collection<unknown>
 
-/** A collection that is open, and how its kind is treated. */
+/** An open collection with the adapter for its kind. */
 export interface OpenCollection {
   readonly kind: CollectionKindName
   readonly handle: Handle
@@ -13,25 +13,28 @@ export interface OpenCollection {
 
 export interface CollectionCacheOptions {
   readonly clock: Clock
-  /** By the id of its group. */
+  /** Opens the collection that has this group id. */
   readonly open: (group: string) => Promise<{ readonly kind: CollectionKindName; readonly handle: Handle }>
 }
 
-/** Collections that windows look at, opened once for all of them. */
+/** Keeps collections open for browser windows. All windows share one handle per collection. */
 export interface CollectionCache extends AsyncDisposable {
-  /** Until it is disposed of. Rejects as opening it does, and with `ERR_TOO_LARGE` when too many are open. */
+  /**
+   * Opens a collection, or reuses it, and keeps it open until the result is disposed of. Rejects if opening fails, and
+   * with `ERR_TOO_LARGE` if too many collections are in use.
+   */
   acquire(group: string): Promise<Disposable & { readonly collection: OpenCollection }>
 }
 
-/** Open at a time: each is a copy of the whole state on this machine. */
+/** Maximum number of open collections. Each is a copy of the whole state on this machine. */
 const MAX_OPEN = 8
-/** Whoever comes back within this time finds it open, ms. */
+/** Time for which an unused collection stays open, ms. */
 const LINGER_MS = 20_000
 
 interface CacheEntry {
   readonly opening: Promise<OpenCollection>
   users: number
-  /** Stops the time until it is closed. */
+  /** Cancels the timer that would close the collection. */
   keep: () => void
 }
 

@@ -12,18 +12,18 @@ import type { CollectionKindName } from '../data/collections/kinds.ts'
 import { parseJson, toJson, valueOf } from '../data/values.ts'
 import type { OpenCollection } from './collection-cache.ts'
 
-/** An entry as `Rows` gives it: JSON by field. */
+/** An entry as the page displays it: the JSON text of each field. */
 export type DisplayedEntry = Readonly<Record<string, string>>
 
-/** What a person has done to a collection. */
+/** A change that a user made to a collection on the page. */
 export interface CollectionEdit {
-  /** Entries to remove, or the one that `put` takes the place of. */
+  /** The entries to remove, or the one entry that `put` replaces. */
   readonly old: readonly DisplayedEntry[]
-  /** What was typed, by field: JSON, or text. */
+  /** The user's input for each field, as JSON or plain text. */
   readonly put?: Readonly<Record<string, string>>
 }
 
-/** Reads what a window has sent. Throws `ERR_INVALID_OPTION`. */
+/** Validates the body of an edit request. Throws `ERR_INVALID_OPTION`. */
 export function editIn(body: unknown): CollectionEdit & { readonly group: string } {
   const { group, old, put } = (body ?? {}) as Partial<CollectionEdit & { readonly group: string }>
   const isEntry = (entry: unknown): boolean => typeof entry === 'object' && entry !== null && Object.values(entry).every((text) => typeof text === 'string') // prettier-ignore
@@ -36,7 +36,7 @@ type Fields = Readonly<Record<string, unknown>>
 type Queue = PriorityQueueWriter<number | string | bigint, unknown, unknown>
 
 interface Changes<Writer> {
-  /** Fields that `put` must have for a new entry. A replacement keeps the key and has the others. */
+  /** Fields that `put` must have for a new entry. A replacement needs all of them except the key. */
   readonly typed: readonly string[]
   add(handle: Writer, typed: Fields): Promise<Committed<unknown>>
   replace(handle: Writer, old: Fields, typed: Fields): Promise<Committed<unknown>>
@@ -47,8 +47,9 @@ interface Changes<Writer> {
 const latest = new WeakMap<object, Promise<unknown>>()
 
 /**
- * Writes an edit if the entries are still as they were shown, and returns the version. Rejects with `ERR_SUPERSEDED` when one has changed,
- * `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` for an unusable edit, and as writes do.
+ * Writes an edit if the entries are still as they were displayed, and returns the new version. Rejects with
+ * `ERR_SUPERSEDED` if an entry has changed, with `ERR_INVALID_OPTION` or `ERR_INVALID_DATUM` for an unusable edit, and
+ * with the errors of a write.
  */
 export async function writeEdit(open: OpenCollection, edit: CollectionEdit): Promise<{ readonly version: number }> {
   const run = (): Promise<Committed<unknown>> => apply(open, edit)
@@ -70,7 +71,7 @@ async function apply({ kind, handle, adapter }: OpenCollection, { old, put }: Co
   return changes.replace(handle, replaced, complete(typed, changes.typed.filter((field) => field !== 'key'))) // prettier-ignore
 }
 
-/** Number of entries that decide whether a word is text or a number. */
+/** Number of existing entries that are sampled to decide whether an input is text or a number. */
 const SAMPLE = 100
 
 const map: Changes<MapWriter<unknown, unknown>> = {
@@ -95,7 +96,10 @@ const set: Changes<SetWriter<unknown>> = {
   remove: (handle, old) => handle.removeMany(old.map(({ value }) => value)),
 }
 
-/** A list has no conditional write. The entry is compared before the write, and the write is undone if it has hit another value all the same. */
+/**
+ * A list has no conditional write. So the entry is compared before the write, and the write is undone if it still hit a
+ * different value.
+ */
 const vec: Changes<VecWriter<unknown>> = {
   typed: ['value'],
   add: (handle, { value }) => handle.pushBack(value),
@@ -104,7 +108,8 @@ const vec: Changes<VecWriter<unknown>> = {
     return keptOrUndone(await handle.set(index, value), old, (hit) => handle.set(index, hit))
   },
   remove: async (handle, [old, ...others]) => {
-    if (old === undefined || others.length > 0) return fail('ERR_INVALID_OPTION', 'remove one at a time: those behind it move up')
+    if (old === undefined || others.length > 0)
+      return fail('ERR_INVALID_OPTION', 'remove one at a time: each removal shifts the later items')
     const index = await indexOf(handle, old)
     return keptOrUndone(await handle.remove(index), old, (hit) => handle.insert(Math.min(index, handle.length), hit))
   },
@@ -120,11 +125,14 @@ const cell: Changes<CellWriter<unknown>> = {
 const once: Changes<OnceWriter<unknown>> = {
   typed: ['value'],
   add: async (handle, { value }) => checked(await handle.write(value)),
-  replace: () => fail('ERR_INVALID_OPTION', 'it keeps its first value for ever'),
-  remove: () => fail('ERR_INVALID_OPTION', 'it keeps its first value for ever'),
+  replace: () => fail('ERR_INVALID_OPTION', 'a once keeps its first value for ever'),
+  remove: () => fail('ERR_INVALID_OPTION', 'a once keeps its first value for ever'),
 }
 
-/** A queue compares values in the write itself. Priorities and absent keys are compared on this node, after a write has made it current. */
+/**
+ * A queue compares values in the write itself. Priorities and absent keys are compared on this node, after a no-op
+ * write has brought its replica up to date.
+ */
 const queue: Changes<Queue> = {
   typed: ['priority', 'key', 'value'],
   add: async (handle, { priority, key, value }) => {
@@ -156,7 +164,7 @@ async function removeEach(
   isAsShown: (entry: Fields) => boolean,
 ): Promise<Committed<unknown>> {
   const [probe = {}] = old
-  await exchange(probe, probe['value']) // changes nothing, and makes this node current
+  await exchange(probe, probe['value']) // a no-op write that brings this replica up to date
   if (!old.every(isAsShown)) changed()
   const written = await Promise.all(old.map((entry) => exchange(entry, undefined)))
   const kept = old.filter((_, i) => written[i]?.result !== true).map(({ key }) => textOf(key))
@@ -170,7 +178,7 @@ function isQueued(handle: Queue, { priority, key, value }: Fields): boolean {
 }
 
 async function indexOf(handle: VecWriter<unknown>, { index, value }: Fields): Promise<number> {
-  await handle.truncate(Number.MAX_SAFE_INTEGER) // changes nothing, and makes this node current
+  await handle.truncate(Number.MAX_SAFE_INTEGER) // a no-op write that brings this replica up to date
   return typeof index === 'number' && isEqual(handle.get(index), value) ? index : changed()
 }
 
@@ -188,7 +196,10 @@ async function keptOrUndone(
   )
 }
 
-/** No JSON text ends with an ellipsis, but a value that the page has truncated does. */
+/**
+ * Parses a displayed value, and throws if it was truncated. Only a truncated value ends with an ellipsis; valid JSON
+ * never does.
+ */
 function shownValue(json: string): unknown {
   if (json.endsWith('…')) fail('ERR_INVALID_DATUM', 'an entry is too long to be shown in full and cannot be compared; use the command line')
   return parseJson(json)
@@ -210,7 +221,7 @@ function checked(written: Committed<boolean>): Committed<boolean> {
 }
 
 function changed(): never {
-  return fail('ERR_SUPERSEDED', 'somebody has changed it meanwhile; nothing was written')
+  return fail('ERR_SUPERSEDED', 'somebody has changed the entry meanwhile; nothing was written')
 }
 
 function fail(code: 'ERR_SUPERSEDED' | 'ERR_ALREADY_EXISTS' | 'ERR_INVALID_OPTION' | 'ERR_INVALID_DATUM', message: string): never {

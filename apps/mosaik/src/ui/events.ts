@@ -5,13 +5,13 @@ import { MosaikError } from '@mosaik/node'
 
 export interface PageEvent {
   readonly name: string
-  /** What it says, as JSON. */
+  /** The event's payload, as JSON. */
   readonly json: string
 }
 
 /**
- * Sends server-sent events. The next one is asked for when the browser has room for it, so nothing piles up here. The last one is `end`, or
- * `problem` with what went wrong. Never rejects.
+ * Sends server-sent events with backpressure: the next event is requested only when the connection can take it. The
+ * last event is `end`, or `problem` with the error. Never rejects.
  */
 export async function sendEvents(response: ServerResponse, events: (signal: AbortSignal) => AsyncIterable<PageEvent>): Promise<void> {
   const left = new AbortController()
@@ -35,7 +35,10 @@ export function problemOf(error: unknown): { readonly message: string; readonly 
   return { message: error instanceof Error ? error.message : String(error), code: MosaikError.is(error) ? error.code : undefined }
 }
 
-/** The value of a watch, now and whenever it is another; those in between may be skipped. Ends with the watch; an abort rejects. */
+/**
+ * Yields the current value of a watch and then each new value, possibly skipping some. Ends when the watch closes, and
+ * rejects if the signal aborts.
+ */
 export async function* watchValues<T>(watch: Watch<T>, { signal }: WaitOptions): AsyncGenerator<T, void, undefined> {
   for (let seen: T | undefined; ;) {
     if (seen === watch.value) await watch.changed(signal === undefined ? {} : { signal })
@@ -44,7 +47,7 @@ export async function* watchValues<T>(watch: Watch<T>, { signal }: WaitOptions):
   }
 }
 
-/** Resolves with the first of these waits; the others are told to end. */
+/** Resolves when the first of the waits does, and then aborts the others. */
 export async function raceWaits(
   signal: AbortSignal | undefined,
   waits: (within: AbortSignal) => readonly Promise<unknown>[],

@@ -3,7 +3,10 @@ import type { Overview, StreamEdge } from '../monitor/index.ts'
 import type { Trends } from './trends.ts'
 import type { PageState } from './types.ts'
 
-/** Edges that drop, then those with most traffic, are kept. */
+/**
+ * Maximum number of stream edges sent to the page. Edges that drop items are kept first, then those with the most
+ * traffic.
+ */
 const MAX_EDGES = 4_000
 const MAX_WARNINGS = 100
 

@@ -8,12 +8,12 @@ import { toJson } from '../data/values.ts'
 import { truncated } from './rows.ts'
 
 const ITEMS = 10
-/** What comes later is not waited for, ms. */
+/** Timeout for each item, ms. */
 const ITEM_TIMEOUT_MS = 60_000
 
 /**
- * The next ten items of a stream as JSON; a long item becomes a JSON string with its beginning. This node is a consumer until then.
- * Rejects with `ERR_NOT_FOUND` when its nodes withhold its name, and `ERR_TIMEOUT`.
+ * Consumes the next ten items of a stream and yields them as JSON. A long item is truncated and becomes a JSON string.
+ * Rejects with `ERR_NOT_FOUND` if the nodes withhold the stream's name, and with `ERR_TIMEOUT`.
  */
 export async function* peek(
   { streams, discovery }: Network,
@@ -22,10 +22,11 @@ export async function* peek(
   { signal }: WaitOptions,
 ): AsyncGenerator<string, void, undefined> {
   const found = overview.streams.find((stream) => stream.id === id)
-  if (found?.name === undefined) throw new MosaikError('ERR_NOT_FOUND', 'its nodes withhold its name, without which it cannot be consumed')
+  if (found?.name === undefined)
+    throw new MosaikError('ERR_NOT_FOUND', 'the stream cannot be consumed, because its nodes withhold its name')
   const [version] = versionsOf(found.name, [found.id])
   await using consumer = streams.consume(defineStream(found.name, undefined, version === undefined ? {} : { version }))
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `nothing more has come within ${ITEM_TIMEOUT_MS / 1_000} s`)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `no further item arrived within ${ITEM_TIMEOUT_MS / 1_000} s`)
   const options = signal === undefined ? {} : { signal }
   for (let count = 0; count < ITEMS; count++) {
     const item = await deadline(discovery.endpoint.clock, ITEM_TIMEOUT_MS, (within) => consumer.receive({ signal: within }), late, options)

@@ -11,7 +11,7 @@ import { followRows, queryOf } from './rows.ts'
 import type { Trends } from './trends.ts'
 
 export interface OverviewSource {
-  /** As the page calls the network. */
+  /** Name of the network, as the page displays it. */
   readonly network: string
   readonly canWrite: boolean
   readonly overview: Watch<Overview>
@@ -19,10 +19,10 @@ export interface OverviewSource {
   readonly clock: Clock
 }
 
-/** What the page shows of the overview. */
+/** Returns the API handlers that only need the overview. */
 export function overviewHandlers({ network, canWrite, overview, trends, clock }: OverviewSource): Pick<ApiHandlers, 'events' | 'values'> {
   let drawn: { readonly of: Overview; readonly event: PageEvent } | undefined
-  /** The same for all who look. */
+  /** Serializes an overview once, and shares the result among all browsers. */
   const draw = (now: Overview): PageEvent => {
     if (drawn?.of === now) return drawn.event
     const page = pageStateOf(now, { network, canWrite, now: clock.now(), trends })
@@ -48,7 +48,7 @@ export interface NetworkSource {
   readonly cache: CollectionCache
 }
 
-/** What needs the network itself: items of streams, and collections. */
+/** Returns the API handlers that need the network itself: stream items, collection rows and edits. */
 export function networkHandlers({ network, overview, cache }: NetworkSource): Pick<ApiHandlers, 'events' | 'writes'> {
   const { clock } = network.discovery.endpoint
   return {

@@ -4,13 +4,13 @@ import { MosaikError } from '@mosaik/node'
 import { type AccessRules, checkAccess, type Exemption, matchesSecret } from './access.ts'
 import { type PageEvent, problemOf, sendEvents } from './events.ts'
 
-/** What the page may ask for, by the part of the path behind `/api/`. */
+/** The handlers of the page's API, keyed by the part of the path after `/api/`. */
 export interface ApiHandlers {
-  /** Each goes on until the browser leaves. */
+  /** Handlers of event streams. Each runs until the browser disconnects. */
   readonly events: Readonly<Record<string, (query: URLSearchParams, signal: AbortSignal) => AsyncIterable<PageEvent>>>
-  /** Undefined: there is no such thing. */
+  /** Handlers of GET requests. A result of undefined becomes a 404. */
   readonly values: Readonly<Record<string, (query: URLSearchParams) => unknown>>
-  /** Asked only where the page may write. */
+  /** Handlers of POST requests. They are called only if the page may write. */
   readonly writes: Readonly<Record<string, (body: unknown) => Promise<unknown>>>
 }
 
@@ -26,11 +26,14 @@ interface Route {
   serve(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): Promise<void> | void
 }
 
-/** Events are followed by so many at a time; a window takes two at most. */
+/** Maximum number of open event streams. A browser window uses at most two. */
 const MAX_VIEWERS = 100
 const MAX_BODY_BYTES = 2 ** 20
 
-/** No script but ours, no connection but to here, no frame around it, and no way from text to markup or code. */
+/**
+ * The Content Security Policy. It allows only this server's script and connections, forbids framing, and prevents text
+ * from becoming markup or code.
+ */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -112,7 +115,8 @@ function eventsRoute(events: ApiHandlers['events'][string], viewers: RouteContex
   return {
     async serve({ method }, response, query) {
       if (method === 'HEAD') return send(response, 200, 'text/event-stream', '')
-      if (viewers.value >= MAX_VIEWERS) return sendJson(response, 503, { message: `${MAX_VIEWERS} windows follow this network; close one` })
+      if (viewers.value >= MAX_VIEWERS)
+        return sendJson(response, 503, { message: `${MAX_VIEWERS} windows already show this network; close one` })
       viewers.set(viewers.value + 1)
       try {
         await sendEvents(response, (signal) => events(query, signal))
@@ -131,7 +135,7 @@ function withBody(serve: (body: unknown, response: ServerResponse) => Promise<vo
   }
 }
 
-/** Changes the token for a cookie, which scripts cannot read and other sites cannot use. */
+/** Exchanges the token for a cookie that scripts cannot read and other sites cannot use. */
 function logIn(response: ServerResponse, body: unknown, { token, cookie }: AccessRules): void {
   const given = (body as { readonly token?: unknown } | null)?.token
   if (token === undefined) return sendJson(response, 200, {})
@@ -140,7 +144,7 @@ function logIn(response: ServerResponse, body: unknown, { token, cookie }: Acces
   sendJson(response, 200, {})
 }
 
-/** Undefined when it is too large, or not JSON. */
+/** Reads a JSON request body. Returns undefined if it is too large or not JSON. */
 async function bodyOf(request: IncomingMessage): Promise<{ readonly value: unknown } | undefined> {
   const chunks: Buffer[] = []
   let size = 0

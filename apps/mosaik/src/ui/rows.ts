@@ -6,7 +6,10 @@ import type { OpenCollection } from './collection-cache.ts'
 import type { Rows } from './types.ts'
 
 export interface RowQuery {
-  /** Entries that have one of these in any field, whatever the case. None: all. */
+  /**
+   * Search words. An entry matches if any field contains one of them, ignoring case. If there are none, all entries
+   * match.
+   */
   readonly words: readonly string[]
   readonly limit: number
 }
@@ -15,10 +18,13 @@ const MAX_TEXT = 10_000
 const MAX_ROWS = 1_000
 const MAX_WORDS = 100
 
-/** It is read again at most so often, and never for more than a fifth of the time, ms. */
+/**
+ * Minimum pause between two scans of a collection, ms. `PAUSE_FACTOR` extends it, so that scanning takes at most a
+ * fifth of the time.
+ */
 const PAUSE_MS = 250
 const PAUSE_FACTOR = 4
-/** The node goes on with its own work after this, ms. */
+/** Time after which a scan yields to the event loop, ms. */
 const SLICE_MS = 8
 const ENTRIES_PER_CLOCK_CHECK = 64
 
@@ -28,7 +34,7 @@ export function queryOf(params: URLSearchParams): RowQuery {
   return { words: words.slice(0, MAX_WORDS), limit: Number.isInteger(limit) ? Math.min(MAX_ROWS, Math.max(1, limit)) : 100 }
 }
 
-/** What fits, now and after each change. Ends with the collection. */
+/** Yields the matching rows now and after each change, until the collection closes. */
 export async function* followRows(
   open: OpenCollection,
   query: RowQuery,
@@ -67,7 +73,10 @@ async function find({ handle, adapter }: OpenCollection, { words, limit }: RowQu
   return { fields, rows, found }
 }
 
-/** Cuts JSON after `MAX_TEXT` characters and appends an ellipsis. The result of a cut is not JSON: send it as a string. */
+/**
+ * Truncates JSON after `MAX_TEXT` characters and appends an ellipsis. A truncated result is not JSON, so send it as a
+ * string.
+ */
 export function truncated(json: string): string {
   return json.length > MAX_TEXT ? `${json.slice(0, MAX_TEXT).toWellFormed()}…` : json
 }

@@ -1,10 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-/** What a build puts beside this module. */
+/** Path of the page's bundle, which the build writes next to this module. */
 const BUILT = fileURLToPath(new URL('page.js', import.meta.url))
 
-/** The page's program. In a checkout, where nothing is built, it is bundled at the first call. */
+/**
+ * Returns a function that loads the page's script. In a checkout, where nothing is built, the first call bundles it.
+ */
 export function pageScript(): () => Promise<string> {
   let script: Promise<string> | undefined
   return () => (script ??= existsSync(BUILT) ? Promise.resolve(readFileSync(BUILT, 'utf8')) : bundled())

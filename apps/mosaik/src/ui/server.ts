@@ -8,20 +8,20 @@ import { type ApiHandlers, handlerOf } from './routes.ts'
 
 export interface UiOptions {
   readonly host: string
-  /** 0: a free one. */
+  /** Port to listen on; 0 picks a free one. */
   readonly port: number
   readonly canWrite: boolean
-  /** What runs in the browser. */
+  /** Loads the script that runs in the browser. */
   readonly script: () => Promise<string>
   readonly handlers: ApiHandlers
 }
 
 export interface UiServer extends AsyncDisposable {
-  /** To be opened by people. With the token, where one is needed. */
+  /** URL of the page. It includes the token if one is needed. */
   readonly url: string
   readonly port: number
   readonly needsToken: boolean
-  /** How many browsers follow something. */
+  /** Number of event streams that browsers have open. */
   readonly viewers: Watch<number>
 }
 
@@ -30,8 +30,8 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/
 const ANYWHERE: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 
 /**
- * Serves the page. On loopback whoever uses this machine may open it; elsewhere a token is needed, which is new with each start. Rejects with `ERR_INVALID_OPTION` when it
- * cannot listen there.
+ * Serves the page. On loopback, every user of this machine may open it. On other addresses it requires a token, which
+ * changes with each start. Rejects with `ERR_INVALID_OPTION` if the server cannot listen.
  */
 export async function serveUi({ host, port, canWrite, script, handlers }: UiOptions): Promise<UiServer> {
   const viewers = createWatch(0)
@@ -55,7 +55,7 @@ export async function serveUi({ host, port, canWrite, script, handlers }: UiOpti
   }
 }
 
-/** Resolves with the port. */
+/** Starts listening, and resolves with the bound port. */
 async function listen(server: Server, host: string, port: number): Promise<number> {
   try {
     await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, host, resolve))

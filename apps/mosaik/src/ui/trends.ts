@@ -2,19 +2,19 @@ import type { StreamId } from '@mosaik/core'
 import type { Overview } from '../monitor/index.ts'
 import type { Sample } from './types.ts'
 
-/** Rates of the last ten minutes: of each stream, and of all together. */
+/** The rates of the last ten minutes, for each stream and for all streams together. */
 export interface Trends {
   add(overview: Overview): void
-  /** The oldest first. Of all streams without an id. */
+  /** Returns a stream's samples, the oldest first. Without an id, returns the sums over all streams. */
   samples(stream?: StreamId): readonly Sample[]
-  /** Items per second of the last samples, the latest last. */
+  /** Returns the items per second of the latest samples, the oldest first. */
   recent(stream?: StreamId): readonly number[]
 }
 
 const EVERY_MS = 2_000
 const KEPT_MS = 600_000
 const RECENT = 30
-/** Streams beyond this have no trend. */
+/** Maximum number of streams that have a trend. */
 const MAX_STREAMS = 500
 const ALL = ''
 
@@ -33,7 +33,7 @@ export function createTrends(): Trends {
       const measured = streams.filter(({ rate }) => rate !== undefined)
       if (at < last + EVERY_MS || measured.length === 0) return
       last = at
-      // A stream whose producers are gone has no rate, and nothing flows.
+      // A stream whose producers are gone has no rate, which is recorded as zero.
       for (const { id, rate } of streams) if (rate !== undefined || kept.has(id)) put(id, { at, items: rate?.items ?? 0, dropped: rate?.dropped ?? 0 }) // prettier-ignore
       const sum = (of: 'items' | 'dropped'): number => measured.reduce((total, { rate }) => total + (rate?.[of] ?? 0), 0)
       put(ALL, { at, items: sum('items'), dropped: sum('dropped') })

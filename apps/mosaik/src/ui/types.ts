@@ -1,12 +1,17 @@
-/** What the server tells the page, as JSON. Names and values in it are those of users: text, never markup. */
+/**
+ * The JSON that the server sends to the page. Names and values in it come from users, and must never be treated as
+ * markup.
+ */
 import type { Alert } from '../monitor/alerts.ts'
 import type { CollectionState, GroupState, NodeState, NodeWarning, StreamState, TimelineEvent } from '../monitor/index.ts'
 
-/** A whole network at one moment. */
+/** The state of the whole network at one moment, as the page receives it. */
 export interface PageState {
-  /** When it was made, ms since the epoch. The page counts from here: the browser's clock may be another one. */
+  /**
+   * The server's time, ms since the epoch. The page calculates ages from it, because the browser's clock may differ.
+   */
   readonly now: number
-  /** As whoever started the page called the network. */
+  /** Name of the network, as given to `mosaik ui`. */
   readonly network: string
   readonly canWrite: boolean
   readonly notices: readonly Alert[]
@@ -15,40 +20,42 @@ export interface PageState {
   readonly streams: readonly PageStream[]
   readonly collections: readonly CollectionState[]
   readonly warnings: readonly NodeWarning[]
-  /** The latest event first. */
+  /** Recent events, the latest first. */
   readonly timeline: readonly Omit<TimelineEvent, 'seenBy'>[]
-  /** Items of all streams per second, as in `PageStream`. */
+  /** Recent items per second of all streams together, the oldest first. */
   readonly trend: readonly number[]
-  /** What is beyond the limits of a picture. */
+  /** Numbers of edges and warnings that were left out to limit the size. */
   readonly omitted: { readonly edges: number; readonly warnings: number }
 }
 
-/** Its report is asked for where it is looked at. */
+/** A node without its report. The page fetches the report when it shows the node's details. */
 export type PageNode = Omit<NodeState, 'report'>
 
 export interface PageStream extends StreamState {
-  /** Items per second lately, the latest last. */
+  /** Recent items per second, the oldest first. */
   readonly trend: readonly number[]
 }
 
-/** What a stream did at one moment. */
+/** The rates of a stream at one moment. */
 export interface Sample {
-  /** ms since the epoch. */
+  /** Time of the sample, ms since the epoch. */
   readonly at: number
-  /** Per second. */
+  /** Items per second. `dropped` is also per second. */
   readonly items: number
   readonly dropped: number
 }
 
-/** What a window shows of a collection. */
+/** The entries of a collection that a browser window displays. */
 export interface Rows {
-  /** As in `key` and `value`. */
+  /** Names of the columns, such as `key` and `value`. */
   readonly fields: readonly string[]
-  /** Each field of an entry as JSON. Longer ones than `MAX_TEXT` are cut, and end with an ellipsis. */
+  /**
+   * One row per entry, with each field as JSON. A field longer than `MAX_TEXT` is truncated and ends with an ellipsis.
+   */
   readonly rows: readonly (readonly string[])[]
-  /** Entries that fit, shown or not. */
+  /** Number of matching entries, including those beyond the limit. */
   readonly found: number
   readonly version: number
-  /** Otherwise it is what was last known. */
+  /** Whether the collection is online. If not, the rows are the last known state. */
   readonly isOnline: boolean
 }

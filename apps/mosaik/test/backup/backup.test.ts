@@ -8,7 +8,7 @@ import { decodeBackup, encodeBackup } from '../../src/data/backup/file.ts'
 import { FAST } from '../commands/collections.ts'
 import { inWorld } from './rig.ts'
 
-/** Its bytes order differently from its values. */
+/** A codec whose bytes sort differently from its values. */
 const decimal: Codec<number> = { encode: (n) => Buffer.from(String(n)), decode: (bytes) => Number(Buffer.from(bytes).toString()) }
 const deep = (levels: number): unknown => (levels === 0 ? 'core' : [deep(levels - 1)])
 const KEYS = ['', '\0', '\ufeffü', '7', 7, -1.5, 0, -Infinity, 7n, 2n ** 70n, null, new Date(5), Uint8Array.of(1), { a: [1] }, deep(30)]

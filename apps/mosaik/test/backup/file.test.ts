@@ -8,10 +8,10 @@ import { pack } from '../../src/data/collections/items.ts'
 
 const page = readFileSync(new URL('../../../../docs/protocol/backup.md', import.meta.url), 'utf8')
 const ID = 'ab'.repeat(32)
-/** The entry 'ETH' → 1 of a map. */
+/** The stored item for the map entry 'ETH' → 1, taken from the protocol page. */
 const ITEM = /^[0-9a-f ]{8,}$/m.exec(page)?.[0] ?? ''
 
-/** A file as docs/protocol/backup.md describes it, before compression. */
+/** Builds an uncompressed file as docs/protocol/backup.md describes it. */
 function fileOf(items: string, { format = 1, entries = 1 } = {}): Buffer {
   const bytes = Buffer.from(items.replaceAll(' ', ''), 'hex')
   const definition = { options: { version: 2 }, hasSecret: false, validators: 0 }
@@ -42,7 +42,7 @@ it('refuses every truncation and every changed byte', async () => {
 it.each([
   [gzipSync(plain).subarray(0, -1), 'f is truncated or corrupt'],
   [Buffer.alloc(0), 'f is empty'],
-  [Buffer.from('{"key":1,"value":2}\n'), 'an export is read by import'],
+  [Buffer.from('{"key":1,"value":2}\n'), 'to load an export, use import'],
   [fileOf(ITEM, { format: 2 }), 'has format 2'],
   [fileOf(ITEM, { entries: 2 }), '1 of 2 entries'],
   [fileOf(ITEM + ITEM, { entries: 2 }), 'out of order'],

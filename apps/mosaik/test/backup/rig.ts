@@ -1,4 +1,4 @@
-/** Backup and restore in the simulated world, without the files whose I/O virtual time would outrun. */
+/** Runs backup and restore in the simulated world. It uses no files, because virtual time would outrun their I/O. */
 import { sleep } from '@mosaik/core'
 import type { Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'

@@ -5,13 +5,13 @@ export const FAST = { consensus: 'fast' } as const
 
 export interface Owned {
   readonly handle: Collection<unknown>
-  /** The content, read through the library. */
+  /** Returns the content, read through the library. */
   content(): unknown
   /** Writes the one entry of the sample. */
   fill(): Promise<unknown>
 }
 
-/** A collection named `it` of one kind, and what the verbs do with its one entry. */
+/** A collection named `it` of one kind, with the command arguments and results for its single entry. */
 export interface Sample {
   open(network: Network): Owned
   /** The content with and without the entry. */
@@ -19,7 +19,7 @@ export interface Sample {
   readonly empty: unknown
   /** The entry as `ls` prints it. */
   readonly entry: Readonly<Record<string, unknown>>
-  /** Words that name the entry, and words that write it. */
+  /** The arguments that identify the entry (`key`), and those that write it (`words`). */
   readonly key: readonly string[]
   readonly words: readonly string[]
 }

@@ -10,7 +10,7 @@ import { VISITOR } from '../../src/monitor/index.ts'
 import { fill, openShop, Ticks } from '../definitions.ts'
 import { typed, type Value } from '../typed.ts'
 
-/** Only catches hangs. */
+/** This timeout only catches hangs. */
 const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
 const name = randomId()
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-verbs-'))
@@ -142,7 +142,7 @@ describe('streams', () => {
     const received = typed(['sub', 'ticks', '--count', '2'], { me, network: name, logger })
     await first.send({ symbol: 'ETH', n: 1 })
     await first.close()
-    await told('no node sends ticks to this node; still waiting, and mosaik ls shows who is there')
+    await told('no node sends ticks to this node; still waiting. mosaik ls lists the running nodes')
     await using second = nodes[1]!.streams.produce(Ticks, { lagging: 'wait' })
     await told('a node sends ticks now')
     await second.send({ symbol: 'ETH', n: 2 })

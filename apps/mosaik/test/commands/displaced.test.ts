@@ -12,7 +12,7 @@ import { NETWORK } from './scene.ts'
 
 const Stock = defineMap<string, number>('stock', undefined, FAST)
 
-/** Runs a verb with its output for people. */
+/** Runs a command with human-readable output. */
 function mosaik(command: string, me: Network, signal = new AbortController().signal): Promise<void> {
   return run(command.split(' '), createOutput({ quiet: false, json: false }), { me, network: NETWORK, signal })
 }
@@ -26,7 +26,10 @@ function captureOutput(): Disposable & { text(): string } {
   }
 }
 
-/** Two lineages write one key. That of the first node has more writes, so it continues. `merge` joins them. */
+/**
+ * Makes two lineages write the same key. The first node's lineage has more writes, so it survives. `merge` connects
+ * them.
+ */
 async function fork(world: SimWorld, names: boolean) {
   const node = (): Promise<Network> => world.node(NETWORK, { discovery: { about: { names } } })
   const [ann, bob, visitor] = [await node(), await node(), await node()]

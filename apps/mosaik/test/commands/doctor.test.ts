@@ -7,7 +7,7 @@ import { FAST } from './collections.ts'
 import { createScene, type Scene } from './scene.ts'
 
 const Stock = defineMap<string, number>('stock', undefined, FAST)
-/** Every node has noticed a crash by then, ms. */
+/** Time within which every node detects a crash, ms. */
 const NOTICED_MS = 12_000
 
 interface Replica {
@@ -17,7 +17,7 @@ interface Replica {
 
 interface Shop extends Scene {
   readonly world: SimWorld
-  /** ann leads. */
+  /** The three replicas. ann is the leader. */
   readonly replicas: readonly [ann: Replica, bob: Replica, eve: Replica]
   /** Opens the collection, and resolves when the node votes. */
   open(network: Network, disk: string): Promise<Replica>
@@ -26,7 +26,7 @@ interface Shop extends Scene {
 
 async function withShop(storage: 'memory' | 'disk', test: (shop: Shop) => Promise<void>): Promise<void> {
   await using world = simWorld({ seed: 1, lan: true })
-  // A node remembers no warnings with `silentLogger` itself.
+  // A node that is given `silentLogger` itself would record no warnings.
   const scene = createScene((name, discovery) => world.node(name, { discovery, logger: { ...silentLogger } }))
   const open: Shop['open'] = async (network, name) => {
     const disk = world.disk(name).mount({ clock: network.discovery.endpoint.clock })
@@ -139,7 +139,7 @@ it('a logged wait for peers or a leader is a complaint only while it lasts', () 
   withShop('disk', async ({ world, replicas: [ann, bob], node, open, doctor }) => {
     for (const { network } of [ann, bob]) world.crash(network)
     for (const name of ['ann', 'bob']) world.disk(name).cutPower()
-    const dan = await node('dan') // ann and bob are among its bootstrap addresses.
+    const dan = await node('dan') // ann and bob are among dan's bootstrap addresses.
     await sleep(world.clock, 2 * NOTICED_MS)
     expect(dan.discovery.endpoint.warnings?.()).toMatchObject([{ text: expect.stringContaining('bootstrap address') }])
     expect((await doctor()).complaints).toContainEqual(expect.stringContaining('stock waits'))

@@ -1,4 +1,4 @@
-/** The main case of each verb that needs a socket, or file I/O that virtual time would outrun. */
+/** The main test case of each command that needs a socket, or file I/O that virtual time would outrun. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineMap } from '@mosaik/node'

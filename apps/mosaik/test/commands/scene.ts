@@ -13,7 +13,7 @@ export interface Scene {
   mosaik(command: string | readonly string[], options?: CommandOptions): Promise<readonly Value[]>
   /** Starts a command that runs until it is stopped. */
   background(command: string, logger?: Logger): Background
-  /** Verbs that were run, like `group recover`. */
+  /** The commands that were run, such as `group recover`. */
   readonly ran: ReadonlySet<string>
 }
 
@@ -25,7 +25,7 @@ export interface Background extends AsyncDisposable {
 type CommandOptions = Pick<TypedOptions, 'signal' | 'logger' | 'onValue'>
 type Start = (network: string, discovery: NonNullable<NetworkOptions['discovery']>) => Promise<Network>
 
-/** Every verb of the command tree; a verb with a choice of actions gives one entry per action. */
+/** Every command of the program. A command with a choice of actions has one entry per action. */
 export const VERBS: readonly string[] = program.commands.flatMap(({ name, operands = [] }) =>
   operands.reduce(
     (verbs, { argChoices }) => argChoices?.flatMap((choice) => verbs.map((command) => `${command} ${choice}`)) ?? verbs,

@@ -1,4 +1,4 @@
-/** Verbs name a missing or wrong network secret as the cause. */
+/** Tests that commands name a missing or wrong network secret as the cause of a failure. */
 import { networkOptionsOf, parseProgram } from '@mosaik/cli'
 import { simWorld } from '@mosaik/node/testing'
 import { expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { typed, type TypedOptions, type Value } from '../typed.ts'
 
 const RIGHT = 'the secret of this test'
 
-/** Runs a verb on the local network of a node that has the secret. `ADDRESS` stands for that node's address. */
+/** Runs a command on the same local network as a node that has the secret. `ADDRESS` stands for that node's address. */
 async function mosaik(...words: readonly string[]): Promise<{ readonly values: readonly Value[]; readonly error: unknown }> {
   await using world = simWorld({ seed: 1, lan: true })
   const { local } = await world.node('shop', { secret: RIGHT })
@@ -23,7 +23,7 @@ it.each([
   [[], 'requires a network secret'],
   [['--network-secret', `not ${RIGHT}`], 'has a different network secret'],
 ])('doctor and ls with %j report that the node %s', async (flags, cause) => {
-  const finding = { verdict: 'problem', text: expect.stringContaining(cause), help: expect.stringContaining('use the secret') }
+  const finding = { verdict: 'problem', text: expect.stringContaining(cause), help: expect.stringContaining('use the same secret') }
   const { values } = await mosaik('doctor', 'ADDRESS', ...flags)
   expect(values.filter(({ verdict }) => verdict === 'problem')).toEqual([
     { check: 'address', ...finding },

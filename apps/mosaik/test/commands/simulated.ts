@@ -1,4 +1,4 @@
-/** The main case of each verb that runs in the simulated world. */
+/** The main test case of each command that can run in the simulated world. */
 import { sleep } from '@mosaik/core'
 import { defineMap, defineStream, fileLog, type MapWriter, type Network } from '@mosaik/node'
 import { simWorld, type SimWorld } from '@mosaik/node/testing'
@@ -24,7 +24,7 @@ interface Voter {
   readonly stock: MapWriter<string, number>
 }
 
-/** Three voters of one collection, each with its log on a disk. */
+/** Starts three voters of one collection, each with its log on a disk. */
 export async function voters({ node }: Scene, world: SimWorld): Promise<readonly [Voter, Voter, Voter]> {
   const voter = async (label: string): Promise<Voter> => {
     const network = await node(label)

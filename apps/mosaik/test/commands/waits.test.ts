@@ -1,4 +1,4 @@
-/** No verb waits for ever in silence: it ends with an error, or warns that it is still waiting. */
+/** Tests that no command waits forever in silence: it fails, or warns that it is still waiting. */
 import { format } from 'node:util'
 import { createWatch, silentLogger, sleep } from '@mosaik/core'
 import type { Logger } from '@mosaik/core'

@@ -8,7 +8,7 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome-stable', 'google-c
 
 export const NO_BROWSER = `none of ${NAMES.join(', ')} is on PATH`
 
-/** Of a browser that playwright can drive. Undefined: there is none on PATH. */
+/** Path of a browser that Playwright can drive, or undefined if there is none on PATH. */
 export const browserPath: string | undefined = (process.env['PATH'] ?? '')
   .split(delimiter)
   .flatMap((folder) => NAMES.map((name) => join(folder, name)))
@@ -23,13 +23,13 @@ function isProgram(path: string): boolean {
   }
 }
 
-/** It asks nobody but the page: without these flags it looks for updates and for its makers' hosts. */
+/** Launches the browser with flags that stop it from contacting update servers and its vendor's hosts. */
 export function launch(): Promise<Browser> {
   const args = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'] // prettier-ignore
   return chromium.launch({ executablePath: browserPath ?? '', args })
 }
 
-/** What a test waits for, ms; and the first page, for which the server bundles the script. */
+/** Timeouts in ms: for an ordinary wait, and for the first page load, during which the server bundles the script. */
 const [WITHIN_MS, FIRST_MS] = [10_000, 40_000].map((ms) => ms * TIME_FACTOR) as [number, number]
 
 export async function openPage(browser: Browser, url: string, prepare?: (page: Page) => void): Promise<Page> {

@@ -3,7 +3,7 @@ import type { Clock } from '@mosaik/core'
 import { expect, it } from 'vitest'
 import { createCollectionCache, type Handle } from '../../src/ui/collection-cache.ts'
 
-/** A shelf whose collections count how often they are opened and closed, and timers that go off when asked to. */
+/** Creates a cache whose collections count how often they are opened and closed, and whose timers fire on demand. */
 function shelfOf() {
   const timers = new Set<() => void>()
   const counts = { opened: 0, closed: 0 }

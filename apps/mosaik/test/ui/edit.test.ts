@@ -13,7 +13,9 @@ const List = defineVec<string>('list', undefined, FAST)
 const Queue = definePriorityQueue<number, string, string>('queue', undefined, FAST)
 const Mode = defineCell<string>('mode', undefined, FAST)
 const SUPERSEDED = { code: 'ERR_SUPERSEDED' }
-/** One way between the owner and the page, ms. The page's copy lags by as much behind each write of the owner. */
+/**
+ * One-way latency between the owner and the page, ms. The page's replica lags this far behind each write of the owner.
+ */
 const LATENCY = 20
 
 type Test<Writer> = (owner: Writer, edit: (edit: CollectionEdit) => Promise<unknown>, world: SimWorld) => Promise<void>

@@ -11,7 +11,7 @@ import { channel, NOW, peer, observedNode, stream, traffic } from '../reports.ts
 
 type Sends = Readonly<Record<string, readonly string[]>>
 
-/** Nodes with these labels, and who sends `ticks` to whom. */
+/** Builds the page state for nodes with these labels. `sends` defines which nodes send `ticks` to which. */
 function pictured(labels: readonly string[], sends: Sends = {}) {
   const nodes = labels.map((label) => {
     const peers = (sends[label] ?? []).map((to) => channel(to, { total: traffic(10), rate: traffic(2, to === 'slow' ? 1 : 0) }))

@@ -13,7 +13,7 @@ const LEADER = 'matcher-2'
 const MISSING_MS = 12_000
 const RUNNING_MS = 760_000
 
-/** Items per second, of 80 bytes. */
+/** Returns the traffic of `items` items per second, of 80 bytes each. */
 const rate = (items: number): Traffic => ({ items, bytes: 80 * items, dropped: 0 })
 
 function end(name: string, role: StreamReport['role'], peers: readonly string[], items: number): StreamReport {
@@ -21,7 +21,7 @@ function end(name: string, role: StreamReport['role'], peers: readonly string[],
   return stream(name, role, { ...each, rate: rate(items * peers.length), peers: peers.map((to) => channel(to, each)) })
 }
 
-/** The order book of `pnpm demo --ui`, seconds after its leader was killed. `flow` is how much is traded, about 1. */
+/** Returns the overview of `pnpm demo --ui` seconds after its leader was killed. `flow` scales the traffic. */
 export function marketAt(now: number, flow = 1): Overview {
   const [orders, reports, fills] = [100 * flow, 88 * flow, 60 * flow]
   const members = MATCHERS.map((name) => member(name, { isReachable: name !== 'matcher-1', lag: name === LEADER ? undefined : 0 }))

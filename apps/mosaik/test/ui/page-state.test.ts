@@ -10,7 +10,9 @@ import { channel, group, member, NOW, peer, observedNode, stream, traffic, unrea
 const look = (...nodes: readonly ObservedNode[]) => buildOverview(uniqueId('test'), NOW, nodes)
 const notices = (...nodes: readonly ObservedNode[]) => listAlerts(look(...nodes), NOW)
 
-/** A group of these, seen by its leader, the first; `missing` cannot be reached. */
+/**
+ * Builds a group report as its leader, the first of `names`, would send it. The members in `missing` are unreachable.
+ */
 function led(name: string, names: readonly string[], missing: readonly string[] = []) {
   const members = names.map((each) => member(each, { isReachable: !missing.includes(each) }))
   return group(name, { role: 'leader', leader: peer(names[0] as string), members })

@@ -9,11 +9,11 @@ import { Prices, Ticks } from '../definitions.ts'
 import { typed } from '../typed.ts'
 import { browserPath, launch, NO_BROWSER, openPage } from './browser.ts'
 
-/** Only catches hangs. */
+/** This timeout only catches hangs. */
 const EVENTUALLY = { timeout: 15_000 * TIME_FACTOR }
 const name = randomId()
 const LISTEN = '/ip4/127.0.0.1/udp/0/quic-v1'
-/** What markup would do, if it were any. */
+/** A string that would run code if the page treated it as markup. */
 const MARKUP = '<img src=x onerror="document.title=1">'
 
 const TITLE = 'the page in a browser'
@@ -101,7 +101,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await row(MARKUP).waitFor()
     await prices.insert('BTC', 61_000)
     await row('BTC').waitFor()
-    await page.getByPlaceholder('Find, several at once').fill('eth btc')
+    await page.getByPlaceholder('Find any of these words').fill('eth btc')
     await expect.poll(() => page.locator('.entries tbody tr').count(), EVENTUALLY).toBe(2)
     await page.getByRole('button', { name: 'ETH' }).click()
     await page.locator('textarea').fill('3300')
@@ -114,7 +114,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('textarea').fill('1')
     await prices.insert('BTC', 62_000)
     await page.getByRole('button', { name: 'Save' }).click()
-    await page.getByText('somebody has changed it meanwhile').waitFor()
+    await page.getByText('somebody has changed the entry meanwhile').waitFor()
     expect(prices.get('BTC')).toBe(62_000)
   })
 
@@ -124,7 +124,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await prices.insert('ETH', 3_400)
     await row('3400').waitFor()
     await page.getByRole('button', { name: 'Remove 2' }).click()
-    await page.getByText('somebody has changed it meanwhile').waitFor()
+    await page.getByText('somebody has changed the entry meanwhile').waitFor()
     expect([prices.get('BTC'), prices.get('ETH')]).toEqual([62_000, 3_400])
   })
 
@@ -155,7 +155,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
   })
 
   it('has broken none of its own rules', () => {
-    // The browser itself logs each refusal: here those of the two edits that came too late.
+    // The browser logs each refused request. These two are the edits that came too late.
     expect(complaints).toEqual(Array(2).fill(expect.stringContaining('400 (Bad Request)')))
   })
 })

@@ -1,4 +1,7 @@
-/** Draws the picture of the README: a market that has just lost a matcher. `node --conditions=@mosaik/source apps/mosaik/test/ui/screenshot.ts` */
+/**
+ * Renders the README's screenshot of a market that has just lost a matcher. Run
+ * `node --conditions=@mosaik/source apps/mosaik/test/ui/screenshot.ts`.
+ */
 import { fileURLToPath } from 'node:url'
 import { createWatch } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
@@ -21,5 +24,5 @@ await using browser = await launch()
 const page = await browser.newPage({ viewport: { width: 1280, height: 640 } })
 await page.goto(ui.url)
 await page.locator('.uplot').waitFor()
-await page.waitForLoadState('networkidle', { timeout: 3_000 }).catch(() => {}) // events never end
+await page.waitForLoadState('networkidle', { timeout: 3_000 }).catch(() => {}) // the event stream never ends, so this wait may time out
 await page.screenshot({ path: process.argv[2] ?? fileURLToPath(new URL('../../page.png', import.meta.url)) })

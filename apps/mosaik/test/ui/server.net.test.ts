@@ -138,7 +138,7 @@ function deskOf(parts: Partial<RouteContext['rules']>, viewers = 0): RouteContex
   return { rules: { token: undefined, cookie: 'mosaik-1', canWrite: false, ...parts }, script, handlers, viewers: createWatch(viewers) }
 }
 
-/** A server with other rules, which a test can have without leaving loopback. */
+/** Runs a loopback server with the given access rules, including those that otherwise apply only to other addresses. */
 async function withDesk(parts: Partial<RouteContext['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
   const handle = handlerOf(deskOf(parts, viewers))
   const server = createServer((asked, response) => void handle(asked, response)).listen(0, '127.0.0.1')
@@ -161,7 +161,8 @@ describe('elsewhere', () => {
 })
 
 describe('every method, on every route and on paths without a route,', () => {
-  // The routes of the real page, without a network behind them: a request that reaches one gets another status than the refusal.
+  // These are the real page's routes without a network behind them. A request that reaches one gets a different status
+  // than a refusal.
   const [shown, done] = [overviewHandlers({} as never), networkHandlers({ network: { discovery: { endpoint: {} } } } as never)]
   const all = { events: { ...shown.events, ...done.events }, values: shown.values, writes: done.writes }
   const routes = [...routesOf({ ...deskOf({}), handlers: all }).keys()]

@@ -2,10 +2,13 @@ import { type EventFields, list, Option, type Output } from '@mosaik/cli'
 import type { Emit } from '../roles/protocol.ts'
 
 const PRINT_EVERY_MS = 2_000
-/** What comes again and again. */
+/** Events that are emitted periodically. */
 const PERIODIC_EVENTS = ['status', 'streams']
 
-/** Events as they are with `--json`, and for people lines with what is short in them; `status` and `streams` every other second each. */
+/**
+ * Returns an emitter that prints every event with `--json`. Otherwise it prints one line with the event's scalar
+ * fields, and periodic events at most every two seconds.
+ */
 export function printEvents(output: Output): Emit {
   const saidAt = new Map<string, number>()
   return (event, fields = {}) => {
@@ -21,10 +24,10 @@ export function printEvents(output: Output): Emit {
   }
 }
 
-/** Those of the sample. */
+/** The default pairs, which also occur in the sample file. */
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
 
-/** Each call makes a new one. */
+/** Creates a new `--pairs` flag with this description. */
 export function pairsFlag(what: string): Option {
   return new Option('--pairs <names>', what).argParser((value: string) => list(value)).default(PAIRS, PAIRS.join(','))
 }

@@ -5,12 +5,12 @@ import { openMarket } from '../demo/open-market.ts'
 import { type Result, runScenario } from '../demo/scenario.ts'
 import { createView, silentView } from '../demo/view.ts'
 
-/** Generous: on an idle machine it takes half of it. */
+/** Timeout for the whole demo, ms. An idle machine needs about half of it. */
 const WITHIN_MS = 55_000
 
-/** Until the page is there. */
+/** Timeout for starting the market and its page with `--ui`, ms. */
 const OPENS_WITHIN_MS = 180_000
-/** Of a market that nobody waits for. */
+/** Maximum instructions per second of each trader with `--ui`, where the market runs indefinitely. */
 const MAX_UI_RATE = 100
 
 interface DemoFlags {
@@ -22,19 +22,19 @@ interface DemoFlags {
 
 export const demoCommand: ProgramCommand<DemoFlags> = {
   name: 'demo',
-  description: 'Starts a whole market on this machine, kills its leader, and adds everything up.',
+  description: 'Starts a whole market on this machine, kills its leader, and checks that no order was lost.',
   flags: [
-    new Option('--count <number>', 'instructions of each of the two traders').argParser(wholeNumber(1)).default(6_000),
-    new Option('--rate <number>', 'instructions per second of each').argParser(wholeNumber(1)).default(600),
-    new Option('--seed <text>', 'decides what is generated').default('mosaik'),
+    new Option('--count <number>', 'number of instructions that each of the two traders sends').argParser(wholeNumber(1)).default(6_000),
+    new Option('--rate <number>', 'instructions per second of each trader').argParser(wholeNumber(1)).default(600),
+    new Option('--seed <text>', 'seed of the generated orders').default('mosaik'),
     new Option(
       '--ui',
-      `show the market on a live page until you press Ctrl+C, with at most ${MAX_UI_RATE} instructions per second of each`,
+      `show the market on a live page until you press Ctrl+C, with at most ${MAX_UI_RATE} instructions per second per trader`,
     ).default(false),
   ],
   main: async ({ options, signal, output }) => {
     const view = output.isJson || options.quiet ? silentView(process.stderr) : createView(process.stdout, process.stderr)
-    // A name of its own: processes of another demo on this machine would take part.
+    // The default network name is random, so that another demo on this machine does not join this one.
     const cluster = new DemoCluster({
       view,
       network: options.networkId ?? (options.ui ? `market-${randomId().slice(0, 4)}` : randomId()),

@@ -12,16 +12,16 @@ interface MatcherFlags {
 
 export const matcherCommand: ProgramCommand<MatcherFlags> = {
   name: 'matcher',
-  description: 'Keeps the book with the other matchers, and while it leads takes orders and publishes fills. Start three.',
+  description: 'Replicates the order book with the other matchers. The leader takes orders and publishes fills. Start three.',
   flags: [
-    new Option('--store <directory>', 'keep the book there; in memory when absent. Needs --secret: what is stored belongs to this node'),
-    new Option('--check', 'add up the whole book whenever it stands still; not for a large one').default(false),
+    new Option('--store <directory>', 'store the book in this directory instead of in memory; needs --secret'),
+    new Option('--check', 'verify the whole book whenever it is idle; slow for a large book').default(false),
   ],
   defaults: { tags: ['matcher'] },
   main: async ({ connect, signal, output, options }) => {
     const { store, secret, check } = options
     if (store !== undefined && secret === undefined) {
-      throw new MosaikError('ERR_INVALID_OPTION', '--store needs --secret: what is stored belongs to this node')
+      throw new MosaikError('ERR_INVALID_OPTION', '--store needs --secret, because a stored log belongs to one node identity')
     }
     const { network } = await connect()
     const storage = store !== undefined && { storage: fileLog(store) }

@@ -5,8 +5,8 @@ import { pairsFlag, printEvents } from './common.ts'
 
 export const observerCommand: ProgramCommand<{ readonly pairs: readonly string[]; readonly fills: boolean }> = {
   name: 'observer',
-  description: 'Sees all fills, best and last prices, and positions.',
-  flags: [pairsFlag('whose best prices are told'), new Option('--fills', 'tell each fill').default(false)],
+  description: 'Shows all fills, best and last prices, and positions.',
+  flags: [pairsFlag('pairs whose best prices are shown'), new Option('--fills', 'print each fill').default(false)],
   defaults: { tags: ['observer'] },
   main: async ({ connect, signal, output, options }) => {
     const { network } = await connect()

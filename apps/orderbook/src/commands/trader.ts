@@ -22,18 +22,18 @@ interface TraderFlags {
 
 export const traderCommand: ProgramCommand<TraderFlags> = {
   name: 'trader',
-  description: 'Sends orders until each was taken, generated ones or those of a file.',
+  description: 'Sends generated orders, or those of a file, and retries until each is acknowledged.',
   flags: [
-    new Option('--name <text>', 'of the trader whose orders are generated').default('trader-1'),
-    new Option('--seed <text>', 'decides what is generated').default('mosaik'),
-    pairsFlag('of what is generated'),
-    new Option('--count <number>', 'how many instructions are generated').argParser(wholeNumber(0)).default(1_000),
-    new Option('--rate <number>', 'instructions per second; as fast as they are taken when absent').argParser(wholeNumber(1)),
+    new Option('--name <text>', 'name of the trader whose orders are generated').default('trader-1'),
+    new Option('--seed <text>', 'seed of the generated orders').default('mosaik'),
+    pairsFlag('pairs of the generated orders'),
+    new Option('--count <number>', 'number of instructions to generate').argParser(wholeNumber(0)).default(1_000),
+    new Option('--rate <number>', 'instructions per second; default: as fast as the market accepts them').argParser(wholeNumber(1)),
     new Option('--hold-after <number>', 'pause after this number of generated instructions until standard input ends')
       .argParser(wholeNumber(0))
       .conflicts('orders'),
-    new Option('--orders <file>', 'send what this file has, CSV or JSON lines, in place of generated orders'),
-    new Option('--bad <what>', 'on a line that is not an order: stop, or skip it').choices(['skip', 'fail']).default('fail'),
+    new Option('--orders <file>', 'send the orders in this CSV or JSON file instead of generated ones'),
+    new Option('--bad <what>', 'what to do with a line that is not an order').choices(['skip', 'fail']).default('fail'),
   ],
   defaults: { tags: ['trader'] },
   main: async ({ connect, signal, output, logger, options }) => {
@@ -48,7 +48,7 @@ export const traderCommand: ProgramCommand<TraderFlags> = {
   },
 }
 
-/** Orders of a file have names of their own. */
+/** Validates `--name` and `--pairs`. They apply only to generated orders; a file has its own names. */
 function checkGenerated({ name, pairs }: TraderFlags): void {
   if (pairs.length === 0) throw new MosaikError('ERR_INVALID_OPTION', '--pairs names no pair; give one or more, such as APPLE/EUR,PEAR/EUR')
   try {
@@ -76,6 +76,6 @@ async function endOfInput(signal: AbortSignal): Promise<void> {
   try {
     await finished(process.stdin.resume(), { signal, writable: false })
   } finally {
-    process.stdin.pause() // or it keeps the process alive
+    process.stdin.pause() // otherwise stdin keeps the process alive
   }
 }

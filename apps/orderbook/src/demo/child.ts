@@ -7,33 +7,34 @@ import { createInterface } from 'node:readline'
 
 export type ChildEvent = Readonly<Record<string, unknown>>
 
-/** `failed` is whoever ends without having been asked, or not well. */
+/** The state of a child process. `failed` means that it exited unexpectedly or with an error. */
 export type ChildState = 'running' | 'stopped' | 'killed' | 'done' | 'failed'
 
-/** A program of the demo in a process of its own, and the last that it said with each event. */
+/** One child process of the demo. `lastEvent` returns the latest JSON event with a given name that it has printed. */
 export interface Child {
   readonly name: string
   readonly pid: number
   readonly state: ChildState
   lastEvent(event: string): ChildEvent
-  /** No goodbye. */
+  /** Kills the process with SIGKILL and waits for it to exit. */
   kill(): Promise<void>
-  /** It stands still, and goes on. */
+  /** Suspends the process with SIGSTOP until `resume` is called. */
   pause(): void
   resume(): void
-  /** Ends its standard input, which a trader with `--hold-after` waits for. */
+  /** Closes the process's standard input, which a trader with `--hold-after` waits for. */
   release(): void
-  /** Waits until it has ended, asked to or by itself. */
+  /** Sends SIGTERM unless the process has already exited, and waits for it to exit. */
   leave(): Promise<void>
 }
 
-/** Where Node keeps compiled modules: all load the same. */
+/** Directory of Node's compile cache. All children load the same modules. */
 const CACHE = join(tmpdir(), 'node-compile-cache')
 const NOTHING: ChildEvent = {}
 
 /**
- * Starts a program with `--json`. `onChange` is called after each line, and at its end; `onWarning` with each line on stderr. It is in a process group of its own: Ctrl+C is for the
- * demo, and that decides.
+ * Starts a program with `--json`. Calls `onChange` after each event and when the process exits, and `onWarning` with
+ * each line of stderr. The child has its own process group, so Ctrl+C reaches only the demo, which then stops its
+ * children.
  */
 export function startChild(name: string, command: readonly string[], onChange: () => void, onWarning: (line: string) => void): Child {
   const child = spawn(process.execPath, [...process.execArgv, ...command, '--json'], {
@@ -87,7 +88,7 @@ export function startChild(name: string, command: readonly string[], onChange: (
   }
 }
 
-/** Of a line on stdout; whatever else is printed there has none. */
+/** Parses a line of stdout as an event. Returns undefined if it is not a JSON object. */
 function fieldsOf(line: string): ChildEvent | undefined {
   try {
     const fields: unknown = JSON.parse(line)
@@ -97,7 +98,7 @@ function fieldsOf(line: string): ChildEvent | undefined {
   }
 }
 
-/** Or has never begun. */
+/** Returns whether the process has exited or never started. */
 function hasEnded(child: ChildProcess): boolean {
   return child.pid === undefined || child.exitCode !== null || child.signalCode !== null
 }

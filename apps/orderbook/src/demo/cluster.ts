@@ -6,14 +6,14 @@ import type { DemoView } from './view.ts'
 
 export interface DemoClusterOptions {
   readonly view: DemoView
-  /** Of the network. */
+  /** Name of the network. */
   readonly network: string
-  /** Everything must have happened within so many ms. */
+  /** Deadline for all waits, in ms since the start of this process. */
   readonly within: number
   readonly signal: AbortSignal
 }
 
-/** In the package `mosaik` the programs are files side by side. */
+/** In the bundled package `mosaik`, all programs are files in one directory. */
 const isBundled = import.meta.url.endsWith('/orderbook.js')
 const isSource = import.meta.url.endsWith('.ts')
 const [BOOTSTRAP, ORDERBOOK, MOSAIK] = (
@@ -25,7 +25,7 @@ const [BOOTSTRAP, ORDERBOOK, MOSAIK] = (
 ).map((path) => fileURLToPath(new URL(path, import.meta.url))) as [string, string, string]
 const LOOPBACK = ['--listen', '/ip4/127.0.0.1/udp/0/quic-v1', '--listen', '/ip4/127.0.0.1/tcp/0/tls']
 
-/** The processes of the demo, and what is waited for. */
+/** Starts and stops the demo's processes, and waits for conditions on their events. */
 export class DemoCluster {
   readonly children: Child[] = []
   readonly #options: DemoClusterOptions
@@ -37,7 +37,7 @@ export class DemoCluster {
     this.#options = options
   }
 
-  /** The node that all others are given the address of. */
+  /** Starts the bootstrap node, whose address all later processes receive. Resolves with that address. */
   async bootstrap(): Promise<string> {
     const child = this.#start('bootstrap', [BOOTSTRAP], ['--no-relay'])
     await this.until('the bootstrap process to listen', () => Array.isArray(child.lastEvent('started')['addresses']))
@@ -58,7 +58,7 @@ export class DemoCluster {
     return this.#start(name, [ORDERBOOK, role], ['--peers', this.#address, ...flags])
   }
 
-  /** Those that are not killed. */
+  /** The matchers that have not been killed. */
   get matchers(): readonly Child[] {
     return this.children.filter(({ name, state }) => name.startsWith('matcher') && state !== 'killed')
   }
@@ -71,7 +71,10 @@ export class DemoCluster {
     this.#options.view.say(line)
   }
 
-  /** Resolves with the ms that it took; rejects with what was waited for. Asked whenever a process says something. */
+  /**
+   * Waits until `condition` holds, checking after each event of any process. Resolves with the elapsed ms. Rejects with
+   * an error that names `what` if a process fails, the signal aborts or the deadline passes.
+   */
   until(what: string, condition: () => boolean): Promise<number> {
     const { signal, within } = this.#options
     const begun = performance.now()
@@ -86,17 +89,17 @@ export class DemoCluster {
       const check = (): void => {
         const failed = this.children.find(({ state }) => state === 'failed')
         if (condition()) done(() => resolve(Math.round(performance.now() - begun)))
-        else if (failed !== undefined) fail(`${failed.name} ended by itself`)
+        else if (failed !== undefined) fail(`${failed.name} exited unexpectedly`)
         else if (signal.aborted) fail('interrupted')
       }
-      const timer = setTimeout(() => fail(`${within / 1000} s are over`), Math.max(0, within - performance.now()))
+      const timer = setTimeout(() => fail(`timed out after ${within / 1000} s`), Math.max(0, within - performance.now()))
       this.#checks.add(check)
       signal.addEventListener('abort', check)
       check()
     })
   }
 
-  /** Asks all that run to end well, the bootstrap process last, and waits for them. */
+  /** Shuts down all running processes gracefully, the bootstrap node last, and waits for them. */
   async leave(): Promise<void> {
     const { signal } = this.#options
     await abortable(this.#askAllToLeave(), signal).catch((error: unknown) => {

@@ -9,16 +9,16 @@ export interface OpenMarketOptions {
   readonly signal: AbortSignal
 }
 
-/** More than anybody waits for. */
+/** A number of instructions so large that the traders never finish. */
 const ENDLESS = 1_000_000_000
 const MATCHERS = 3
-/** From one loss to the next, and until another matcher takes the place of the lost one, ms. */
+/** Time between kills of the leader (`CALM_MS`), and until a new matcher replaces the killed one (`MISSING_MS`), ms. */
 const CALM_MS = 40_000
 const MISSING_MS = 20_000
 
 /**
- * A market with its live page that goes on until it is interrupted: now and then the leader is killed, and another matcher joins. Whoever tries it may kill
- * processes, too. Rejects when the signal aborts.
+ * Runs a market with its live page. Periodically, the leader is killed and a new matcher joins. The user may kill
+ * processes too. Runs until the signal aborts, and then rejects.
  */
 export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: OpenMarketOptions): Promise<void> {
   await cluster.bootstrap()
@@ -30,7 +30,7 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
   for (let last = MATCHERS; ;) {
     await pause(CALM_MS, undefined, { signal })
     const { leader } = cluster
-    // Never the second of two: that would end the market.
+    // Only a complete group loses its leader. Killing one of two matchers would stop the market.
     if (leader !== undefined && isWhole(leader)) {
       await leader.kill()
       cluster.say(`killed ${leader.name}, the leader; another matcher joins in ${MISSING_MS / 1000} s`)
@@ -41,8 +41,8 @@ export async function openMarket(cluster: DemoCluster, { rate, seed, signal }: O
   }
 }
 
-/** Nobody is a member who is no longer there. */
+/** Returns whether the group has all its voters and no stale members. */
 function isWhole({ lastEvent }: Child): boolean {
   const { voters, members } = lastEvent('status')
-  return voters === MATCHERS && members === MATCHERS + 1 // the observer
+  return voters === MATCHERS && members === MATCHERS + 1 // the extra member is the observer
 }

@@ -3,29 +3,35 @@ import type { DemoCluster } from './cluster.ts'
 import { failedChecks, type FinalEvents, number, type Sums, sumsOf } from './summary.ts'
 
 export interface ScenarioOptions {
-  /** Instructions of each of the two traders. */
+  /** Number of instructions that each of the two traders sends. */
   readonly count: number
-  /** Instructions per second of each. */
+  /** Instructions per second of each trader. */
   readonly rate: number
   readonly seed: string
 }
 
-/** How it ended. */
+/** The result of the demo. */
 export interface Result {
   readonly sums: Sums
-  /** Sums that do not hold. None: all is well. */
+  /** Descriptions of the checks that failed. Empty if all passed. */
   readonly broken: readonly string[]
-  /** ms from SIGKILL until another matcher led, and until the next fill was seen. */
+  /** Time from the SIGKILL until a new leader was elected, and until the next fill arrived, ms. */
   readonly failover: { readonly leader: number; readonly fills: number }
-  /** Instructions per second, from the first until all were acknowledged: the kill is in it. */
+  /** Instructions per second, from the first one until all were acknowledged. This includes the failover. */
   readonly throughput: number
 }
 
 const PAUSE_MS = 1_000
-/** Traders send this share of their instructions before another matcher leads, at most: on a busy machine they would be done before the kill. */
+/**
+ * Maximum share of their instructions that traders send before the failover. Otherwise they might finish before the
+ * kill on a busy machine.
+ */
 const EARLY_SHARE = 0.7
 
-/** Three matchers, two traders and an observer; a follower stands still, the leader is killed, another matcher joins; then everything is added up. */
+/**
+ * Runs three matchers, two traders and an observer. Pauses a follower, kills the leader, adds a new matcher, and
+ * finally checks the totals.
+ */
 export async function runScenario(cluster: DemoCluster, { count, rate, seed }: ScenarioOptions): Promise<Result> {
   cluster.say(`bootstrap listens at ${await cluster.bootstrap()}`)
   for (const i of [1, 2, 3]) cluster.start(`matcher-${i}`, 'matcher', '--check')
@@ -53,7 +59,7 @@ export async function runScenario(cluster: DemoCluster, { count, rate, seed }: S
   cluster.say(`all ${all} instructions are acknowledged`)
   const outcome = await settled(cluster, traders, observer, all)
   await cluster.leave()
-  const badly = cluster.children.filter(({ state }) => state === 'failed').map(({ name }) => `${name} did not end well`)
+  const badly = cluster.children.filter(({ state }) => state === 'failed').map(({ name }) => `${name} did not exit cleanly`)
   return { sums: sumsOf(outcome), broken: [...failedChecks(outcome), ...badly], failover, throughput }
 }
 
@@ -84,7 +90,7 @@ async function killLeader(cluster: DemoCluster, observer: Child, traders: readon
   return { leader: led, fills }
 }
 
-/** Two of three voters are a majority: nobody notices. */
+/** Suspends one follower for a second. The other two voters are a majority, so the market continues. */
 async function pauseFollower(cluster: DemoCluster): Promise<void> {
   const leader = await leaderOf(cluster)
   const follower = cluster.matchers.find((matcher) => matcher !== leader) as Child
@@ -103,7 +109,10 @@ async function join(cluster: DemoCluster, taken: () => number): Promise<void> {
   cluster.say(`matcher-4 has joined and caught up with ${goal} instructions after ${ms} ms`)
 }
 
-/** Until nothing happens any more, or it is late: then the sums say what is missing. */
+/**
+ * Waits until all matchers and the observer agree, and returns their final events. After a timeout it returns them
+ * anyway, and the checks show what is missing.
+ */
 async function settled(cluster: DemoCluster, traders: readonly Child[], observer: Child, all: number): Promise<FinalEvents> {
   const outcome = (): FinalEvents => ({
     traders: traders.map(({ lastEvent }) => lastEvent('totals')),

@@ -1,14 +1,14 @@
 import type { Child, ChildState } from './child.ts'
 import { number } from './summary.ts'
 
-/** A part of a line that is not broken. */
+/** A piece of a status line that is never split across lines. */
 export interface StatusItem {
   readonly text: string
-  /** Of the process that it is about. */
+  /** State of the process that the item describes, which determines its colour. */
   readonly state?: ChildState
 }
 
-/** Its items are written with `ITEM_GAP` between them. */
+/** A line of items, printed with `ITEM_GAP` between them. */
 export type StatusLine = readonly StatusItem[]
 
 export const ITEM_GAP = '  '
@@ -33,14 +33,14 @@ function factsOf(children: readonly Child[], rateOf: (fills: number) => number):
 }
 
 /**
- * The market in few words, the best prices of each pair, and the processes, in lines of at most so many characters; what says most comes
- * first. `rateOf` is told how many fills there are.
+ * Returns the status display in lines of at most `width` characters: a summary, the best prices of each pair, then the
+ * processes. `rateOf` converts the total number of fills to a rate.
  */
 export function statusLinesOf(children: readonly Child[], rateOf: (fills: number) => number, width: number): readonly StatusLine[] {
   const states = children.map(({ name, state }) => ({ text: `${name} ${state}`, state }))
   return [
     ...fitted(factsOf(children, rateOf), width),
-    ...pairsOf(children).flatMap((pair) => fitted(pair, width).slice(0, 1)), // the last price has room, or is left out
+    ...pairsOf(children).flatMap((pair) => fitted(pair, width).slice(0, 1)), // one line per pair; items that do not fit are dropped
     ...fitted(states, width),
   ]
 }
@@ -60,7 +60,7 @@ function observed(children: readonly Child[]): Readonly<Record<string, unknown>>
   return children.find(({ name }) => name === 'observer')?.lastEvent('status') ?? {}
 }
 
-/** As many items to a line as there is room for; one that is longer than a line is cut. */
+/** Wraps items into lines of at most `width` characters. An item that is longer than a line is truncated. */
 function fitted(items: StatusLine, width: number): readonly StatusLine[] {
   const lines: StatusItem[][] = []
   let left = 0

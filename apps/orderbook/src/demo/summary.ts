@@ -1,16 +1,16 @@
 import type { ChildEvent } from './child.ts'
 
-/** What the processes said at the end. */
+/** The last events that the processes printed. */
 export interface FinalEvents {
-  /** `totals` of each trader. */
+  /** The `totals` event of each trader. */
   readonly traders: readonly ChildEvent[]
-  /** `state` of each matcher that lives. */
+  /** The `state` event of each surviving matcher. */
   readonly matchers: readonly ChildEvent[]
-  /** The observer's last `status`. */
+  /** The observer's last `status` event. */
   readonly observer: ChildEvent
 }
 
-/** What is added up, and what it comes to. */
+/** The totals that the demo compares at the end. */
 export interface Sums {
   readonly sent: number
   readonly accepted: number
@@ -21,13 +21,13 @@ export interface Sums {
   readonly rejected: number
   readonly fills: number
   readonly fillsSeen: number
-  /** Lots and ticks that changed hands, by the fills on the stream, as text: they outgrow 2⁵³. */
+  /** Lots and ticks traded, according to the fills on the stream. They are strings, because they can exceed 2⁵³. */
   readonly lotsSeen: string
   readonly notionalSeen: string
-  /** Matchers whose state was compared, and how many different ones there are. */
+  /** Number of matchers whose state was compared. `states` is the number of distinct states among them. */
   readonly replicas: number
   readonly states: number
-  /** Instructions that were sent once more, and were not taken once more. */
+  /** Number of instructions that were sent again. The market applied each only once. */
   readonly repeated: number
 }
 
@@ -52,7 +52,7 @@ export function sumsOf({ traders, matchers, observer }: FinalEvents): Sums {
   }
 }
 
-/** Sums that do not hold, in words. */
+/** Returns a description of each consistency check that fails. */
 export function failedChecks(outcome: FinalEvents): string[] {
   const { sent, accepted, orders, open, filled, cancelled, rejected, fills, fillsSeen, lotsSeen, notionalSeen, replicas, states } =
     sumsOf(outcome)

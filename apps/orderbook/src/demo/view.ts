@@ -2,20 +2,20 @@ import { styleText } from 'node:util'
 import type { Child, ChildState } from './child.ts'
 import { ITEM_GAP, type StatusItem, type StatusLine, statusLinesOf } from './status-lines.ts'
 
-/** What the demo shows: a picture that is drawn anew on a terminal, and printed now and then anywhere else. */
+/** The demo's output. Its status display is redrawn in place on a terminal, and printed periodically elsewhere. */
 export interface DemoView {
-  /** One thing that happened; it stays visible. */
+  /** Prints a line about an event, which stays visible. */
   say(line: string): void
-  /** What a process has to complain about: it goes to stderr. */
+  /** Prints a warning from a child process to stderr. */
   warn(line: string): void
-  /** Shows the processes as they are now. */
+  /** Updates the status display with the current state of the processes. */
   show(children: readonly Child[]): void
   end(): void
 }
 
 const PLAIN_EVERY_MS = 2_000
 const REDRAW_MS = 100
-/** Of a terminal that does not know its own. */
+/** The size to assume if the terminal does not report one. */
 const USUAL = { columns: 80, rows: 24 }
 const COLOURS = { running: 'green', stopped: 'yellow', killed: 'red', done: 'gray', failed: 'red' } as const satisfies Record<
   ChildState,
@@ -26,12 +26,12 @@ export function createView(out: NodeJS.WriteStream, err: NodeJS.WritableStream):
   return out.isTTY ? liveView(out, err) : plainView(out, err)
 }
 
-/** Shows nothing but complaints. */
+/** Returns a view that prints only warnings. */
 export function silentView(err: NodeJS.WritableStream): DemoView {
   return { say: () => {}, warn: (line) => void err.write(`${line}\n`), show: () => {}, end: () => {} }
 }
 
-/** Fills per second, over the last second or so. */
+/** Returns a function that converts a running total of fills to fills per second, over about the last second. */
 function createRate(): (fills: number) => number {
   let last = { at: performance.now(), fills: 0, rate: 0 }
   return (fills) => {
@@ -73,14 +73,19 @@ function liveView(out: NodeJS.WriteStream, err: NodeJS.WritableStream): DemoView
   let hasEnded = false
   const size = (): typeof USUAL => ({ columns: out.columns || USUAL.columns, rows: out.rows || USUAL.rows })
   const styled = ({ text, state }: StatusItem): string => (state === undefined ? text : styleText(COLOURS[state], text, { stream: out }))
-  /** Back to where the picture begins, which takes more rows when the terminal has become narrower than its lines. */
+  /**
+   * Returns escape codes that erase the status display. Its lines take more rows if the terminal has become narrower.
+   */
   const erase = (): string => {
     const { columns } = size()
     const rows = drawn.reduce((sum, width) => sum + Math.max(1, Math.ceil(width / columns)), 0)
     drawn = []
     return `\r${rows > 0 ? `\u001B[${rows}A` : ''}\u001B[0J`
   }
-  /** One write, so that nothing flickers; what is to stay goes above. The cursor needs a column and a row for itself. */
+  /**
+   * Redraws in a single write to prevent flicker, with the permanent text `above` first. One column and one row stay
+   * free for the cursor.
+   */
   const draw = (above = ''): void => {
     clearTimeout(timer)
     timer = undefined

@@ -1,28 +1,31 @@
 import sorted from 'sorted-btree'
 import type { Side } from './types.ts'
 
-/** What decides who is served first: the price, then who came first. */
+/** The priority of an order: the better price first, then the earlier arrival. */
 export interface PriceTime {
   readonly price: number
-  /** No two orders of a book have the same. */
+  /** Position in the order of arrival. It is unique within a book. */
   readonly arrival: number
 }
 
-/** All that waits at one price. */
+/** The sum of all resting orders at one price. */
 export interface PriceLevel {
   readonly price: number
   readonly lots: bigint
   readonly orders: number
 }
 
-/** Orders with their lots as they were, best first, whatever becomes of the book. */
+/** An immutable snapshot of one side's orders and their remaining lots, the best first. */
 export interface BookSideView<O extends PriceTime> {
   readonly size: number
-  /** From a place on, or from the best. */
+  /** Iterates from the given priority, or from the best order. */
   entries(from?: PriceTime): IterableIterator<[order: O, lots: number]>
 }
 
-/** One side of a pair's book: orders that wait, with the lots that are left of each, best first. Everything takes O(log n). */
+/**
+ * The buy or sell side of one pair: its resting orders with their remaining lots, the best first. Operations take O(log
+ * n).
+ */
 export class BookSide<O extends PriceTime> {
   readonly #orders: SortedMap<PriceTime, number>
   readonly #levels = new Map<number, { lots: bigint; orders: number }>()
@@ -31,12 +34,12 @@ export class BookSide<O extends PriceTime> {
     this.#orders = createSortedMap<PriceTime, number>(side === 'buy' ? highestFirst : lowestFirst)
   }
 
-  /** Who is served next. */
+  /** Returns the order that is matched next. */
   best(): O | undefined {
     return this.#orders.minKey() as O | undefined
   }
 
-  /** Lots that are left of an order that is there. */
+  /** Returns the remaining lots of a resting order. */
   lotsOf(order: O): number {
     return this.#orders.get(order) ?? 0
   }
@@ -52,7 +55,7 @@ export class BookSide<O extends PriceTime> {
     }
   }
 
-  /** Takes lots from an order, and with the last of them the order. */
+  /** Takes `lots` from an order, leaving `left`. Removes the order if nothing is left. */
   take(order: O, lots: number, left: number): void {
     const level = this.#levels.get(order.price) as { lots: bigint; orders: number }
     level.lots -= BigInt(lots)
@@ -64,13 +67,13 @@ export class BookSide<O extends PriceTime> {
     if (--level.orders === 0) this.#levels.delete(order.price)
   }
 
-  /** O(1). */
+  /** Takes a snapshot of this side in O(1). */
   view(): BookSideView<O> {
     const orders = this.#orders.clone()
     return { size: orders.size, entries: (from) => orders.entries(from) as IterableIterator<[O, number]> }
   }
 
-  /** The best prices. O(count · log n), however many orders wait there. */
+  /** Returns the `count` best price levels. Takes O(count · log n), however many orders each level has. */
   levels(count: number): PriceLevel[] {
     const levels: PriceLevel[] = []
     let place = this.#orders.minKey()
@@ -92,10 +95,13 @@ function highestFirst(a: PriceTime, b: PriceTime): number {
   return b.price - a.price || a.arrival - b.arrival
 }
 
-/** A clone costs nothing: what is changed later is copied then. */
+/** A copy-on-write B-tree, so cloning it takes constant time. */
 export type SortedMap<K, V> = sorted.default<K, V>
 
-/** It is published as CommonJS: Node hands out all exports as the default one, some bundlers and test runners the default of them. */
+/**
+ * `sorted-btree` is CommonJS. Node's default import is the whole exports object, while some bundlers and test runners
+ * give the class itself.
+ */
 const { default: BTree = sorted as unknown as typeof sorted.default } = sorted as Partial<typeof sorted>
 const NODE_SIZE = 64
 

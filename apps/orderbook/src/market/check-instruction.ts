@@ -4,8 +4,8 @@ import type { TraderInstruction } from './types.ts'
 const NAME = /^[\w.:@/-]{1,64}$/
 
 /**
- * The value itself, once it is certain that it is an instruction. Throws `ERR_INVALID_ORDER`, which names the first field that is wrong,
- * what it is and what it may be. Fields that an instruction has none of are not looked at.
+ * Returns the value if it is a valid instruction. Otherwise throws `ERR_INVALID_ORDER`, which names the first invalid
+ * field, its value and the allowed values. Unknown fields are ignored.
  */
 export function checkInstruction(value: unknown): TraderInstruction {
   if (typeof value !== 'object' || value === null) throw mistake('an instruction', value, 'an object')
@@ -27,7 +27,7 @@ export function checkInstruction(value: unknown): TraderInstruction {
   return instruction
 }
 
-/** Throws `ERR_INVALID_ORDER` for what cannot name a trader or a pair. */
+/** Throws `ERR_INVALID_ORDER` unless the value is a valid name for a trader or a pair. */
 export function checkMarketName(field: string, value: unknown): asserts value is string {
   if (typeof value !== 'string' || !NAME.test(value)) throw mistake(field, value, '1 to 64 ASCII letters, digits and . _ : @ / -')
 }

@@ -6,9 +6,9 @@ import type { MarketCommand, TraderInstruction } from './types.ts'
 const plain = cbor<unknown>()
 
 /**
- * On the wire an order is `[trader, sequence, pair, isSell, price, quantity]`, a cancel `[trader, sequence, order]`. Encoding throws
- * `ERR_INVALID_DATUM` for what is no command, before anything is sent. What arrives and is none is decoded as such, and never throws:
- * every member turns it down alike.
+ * Returns the codec of commands. An order is encoded as `[trader, sequence, pair, isSell, price, quantity]`, and a
+ * cancel as `[trader, sequence, order]`. Encoding an invalid command throws `ERR_INVALID_DATUM` before anything is
+ * sent. Decoding never throws: invalid bytes become `{ refused }`, which every member rejects in the same way.
  */
 export function commandCodec(mostInstructions: number): Codec<MarketCommand> {
   const checkCount = (count: number): void => {

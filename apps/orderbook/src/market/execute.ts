@@ -4,7 +4,7 @@ import type { Cancel, Exception, Executed, InstructionOutcome, Order, OrderId, R
 
 const TAKEN: InstructionOutcome = { outcome: 'taken' }
 
-/** Carries out instructions in their order. Never throws for what `checkInstruction` has let through. */
+/** Executes instructions in order. Never throws for instructions that passed `checkInstruction`. */
 export function execute(market: Market, instructions: readonly TraderInstruction[]): Executed {
   const first = market.fills.count + 1
   const exceptions: Exception[] = []
@@ -16,7 +16,10 @@ export function execute(market: Market, instructions: readonly TraderInstruction
   return { taken: instructions.length - exceptions.length, exceptions, fills: last < first ? null : [first, last] }
 }
 
-/** Each sequence of a trader is taken once, in order, whether or not the book can do what it says. */
+/**
+ * Executes one instruction. Each sequence number of a trader is consumed once and in order, even if the instruction is
+ * rejected.
+ */
 function take(market: Market, instruction: TraderInstruction): InstructionOutcome {
   const { sequence } = instruction
   const known = market.traderByName.get(instruction.trader)
@@ -77,7 +80,10 @@ function accountFor(market: Market, trader: Trader, name: string): Account | Rej
   return addAccount(market, trader, known ?? addPair(market, name))
 }
 
-/** Trades with whoever waits, best first, the trader itself not excepted. Answers the lots that are left. */
+/**
+ * Matches an incoming order against resting orders, the best first, including the trader's own. Returns the unfilled
+ * lots.
+ */
 function match(market: Market, taker: Resting, quantity: number): number {
   const others = taker.account.pair[taker.side === 'buy' ? 'sell' : 'buy']
   let left = quantity
@@ -98,7 +104,7 @@ function accepts({ side, price: limit }: Resting, price: number): boolean {
   return side === 'buy' ? price <= limit : price >= limit
 }
 
-/** At the price of who waited. */
+/** Records a fill at the price of the resting order. */
 function settle({ fills }: Market, maker: Resting, taker: Resting, quantity: number): void {
   const { price } = maker
   const [buyer, seller] = taker.side === 'buy' ? [taker, maker] : [maker, taker]

@@ -11,8 +11,8 @@ interface Open {
 const NONE: Open = { orders: 0, lots: 0n }
 
 /**
- * Every sum that must hold and does not, in words; none in a market that is sound. Looks at every order that is open: for tests, and
- * for a last look before a program ends.
+ * Checks the market's accounting invariants and returns a description of each violation. It visits every open order, so
+ * it is meant for tests and for a final check.
  */
 export function brokenSums(market: Market): string[] {
   const broken: string[] = []

@@ -1,17 +1,19 @@
-/** What a book holds at most. Whoever comes beyond it is turned down, see `Rejection`. */
+/** The size limits of an order book. An instruction that would exceed one is rejected; see `Rejection`. */
 export interface MarketLimits {
-  /** Names that have ever sent an instruction; they are remembered for ever. */
+  /** Maximum number of traders. A trader that has sent an instruction is remembered forever. */
   readonly traders: number
-  /** Pairs that an order has ever been taken for. */
+  /** Maximum number of pairs that have ever had an order. */
   readonly pairs: number
-  /** Traders with the pairs that they have ever had an order in. */
+  /** Maximum number of accounts. A trader has one account for each pair in which it has ever had an order. */
   readonly accounts: number
   readonly openOrders: number
-  /** Also counts for an order that would be filled at once. */
+  /**
+   * Maximum number of open orders per trader. At this limit, even an order that would be filled at once is rejected.
+   */
   readonly openOrdersOfTrader: number
-  /** The newest fills are kept, to be read again. */
+  /** Number of the newest fills that are kept so that they can be read again. */
   readonly fillsKept: number
-  /** Of a command. */
+  /** Maximum number of instructions in one command. */
   readonly instructions: number
 }
 

@@ -3,10 +3,10 @@ import type { MarketLimits } from './limits.ts'
 import type { Fill, OrderId, Side } from './types.ts'
 
 export interface Trader {
-  /** In the order of their first instructions, from 0. */
+  /** Index of the trader, from 0, in the order of the traders' first instructions. */
   readonly number: number
   readonly name: string
-  /** The sequence that is expected. */
+  /** The next sequence number expected from this trader. */
   next: number
   rejected: number
   readonly accounts: Map<TradingPair, Account>
@@ -14,27 +14,30 @@ export interface Trader {
 }
 
 export interface TradingPair {
-  /** In the order of their first orders, from 0. */
+  /** Index of the pair, from 0, in the order of the pairs' first orders. */
   readonly number: number
   readonly name: string
   readonly buy: BookSide<Resting>
   readonly sell: BookSide<Resting>
 }
 
-/** What a trader has done in a pair. Counts are safe integers, sums of lots and ticks bigints. Nothing ever decreases. */
+/**
+ * Running totals of one trader in one pair. Counts are safe integers, and sums of lots and ticks are bigints. No total
+ * ever decreases.
+ */
 export interface AccountTotals {
   orders: number
-  /** Orders without a lot left. */
+  /** Number of orders that were filled completely. */
   filled: number
-  /** Orders taken out of the book before that. */
+  /** Number of orders that were cancelled before they were filled completely. */
   cancelled: number
-  /** Two for a fill with oneself. */
+  /** Number of fills. A trade with oneself counts twice. */
   fills: number
   lotsOrdered: bigint
   lotsBought: bigint
   lotsSold: bigint
   lotsCancelled: bigint
-  /** Price times quantity of what was bought. */
+  /** Sum of price times quantity over all purchases, in ticks. */
   paid: bigint
   received: bigint
 }
@@ -45,24 +48,24 @@ export interface Account {
   readonly tally: AccountTotals
 }
 
-/** An order in the book. How many lots are left of it, its side knows. */
+/** An order that rests in the book. Its `BookSide` stores the remaining lots. */
 export interface Resting extends PriceTime {
   readonly account: Account
   readonly id: OrderId
   readonly side: Side
 }
 
-/** All that a machine knows. */
+/** The complete state of the order book's state machine. */
 export interface Market {
   readonly limits: MarketLimits
   readonly traders: Trader[]
   readonly traderByName: Map<string, Trader>
   readonly pairs: TradingPair[]
   readonly pairByName: Map<string, TradingPair>
-  /** In the order of their first orders. */
+  /** All accounts, in the order of their first orders. */
   readonly accounts: Account[]
   readonly fills: FillRing
-  /** Orders that were ever taken, those that were filled at once among them: each has its place in time. */
+  /** Number of orders ever accepted, including those filled at once. It supplies each order's `arrival`. */
   arrivals: number
   openOrders: number
   duplicates: number
@@ -106,7 +109,7 @@ export function addAccount({ accounts }: Market, trader: Trader, pair: TradingPa
   return account
 }
 
-/** Lets an order wait with so many lots. */
+/** Adds an order to the book with `lots` remaining. */
 export function addResting(market: Market, order: Resting, lots: number): void {
   const { trader, pair } = order.account
   pair[order.side].add(order, lots)
@@ -114,7 +117,7 @@ export function addResting(market: Market, order: Resting, lots: number): void {
   market.openOrders++
 }
 
-/** Takes lots from an order that waits, and with the last of them the order. */
+/** Takes `lots` from a resting order, leaving `left`. Removes the order if nothing is left. */
 export function takeFromResting(market: Market, order: Resting, lots: number, left: number): void {
   const { trader, pair } = order.account
   pair[order.side].take(order, lots, left)
@@ -138,10 +141,12 @@ function emptyTally(): AccountTotals {
   }
 }
 
-/** The orders of one trader that wait, by their sequences. */
+/** The resting orders of one trader, by sequence number. */
 export class OpenOrders {
   #bySequence = new Map<number, Resting>()
-  /** Above all that were ever added. While orders come as they were sent, the Map is in their order by itself. */
+  /**
+   * One more than the highest sequence ever added. As long as orders are added in sequence, the Map needs no sorting.
+   */
   #next = 0
   #isInOrder = true
 
@@ -164,9 +169,9 @@ export class OpenOrders {
     this.#bySequence.delete(sequence)
   }
 
-  /** So many, in the order of their sequences, from one on. */
+  /** Returns up to `limit` orders in sequence order, starting at `sequence`. */
   from(sequence: number, limit: number): Resting[] {
-    if (!this.#isInOrder) this.#sort() // a snapshot has brought them in the order of the book
+    if (!this.#isInOrder) this.#sort() // a snapshot adds orders by price, not by sequence
     return this.#bySequence
       .values()
       .filter(({ id }) => id.sequence >= sequence)
@@ -180,9 +185,9 @@ export class OpenOrders {
   }
 }
 
-/** The newest fills. */
+/** A ring buffer of the newest fills. */
 export class FillRing {
-  /** All that were ever made, which is the number of the last one. */
+  /** Number of fills ever made, which is also the number of the latest fill. */
   count = 0
   readonly #fills: Fill[] = []
   readonly #kept: number
@@ -191,23 +196,23 @@ export class FillRing {
     this.#kept = kept
   }
 
-  /** The number of the oldest that is kept; of the next one while there is none. */
+  /** Number of the oldest fill that is kept, or of the next fill if there is none yet. */
   get first(): number {
     return Math.max(1, this.count - this.#kept + 1)
   }
 
-  /** Of the next number. */
+  /** Appends a new fill, which must have the next number. */
   add(fill: Fill): void {
     this.count = fill.number
     this.put(fill)
   }
 
-  /** Of a number that `count` has room for. */
+  /** Stores a fill without changing `count`. Its number must be within the kept range. */
   put(fill: Fill): void {
     this.#fills[(fill.number - 1) % this.#kept] = fill
   }
 
-  /** Up to `limit` that follow each other. O(limit). */
+  /** Returns up to `limit` consecutive fills, starting at `number` or the oldest one kept. Takes O(limit). */
   from(number: number, limit: number): Fill[] {
     const start = Math.max(this.first, number)
     const found: Fill[] = []

@@ -10,21 +10,25 @@ import { receiverOf } from './snapshot-install.ts'
 import { sourceOf } from './snapshot.ts'
 import type { MarketCommand, MarketReply } from './types.ts'
 
-/** The market as a state machine: what a group of matchers replicates. */
+/** The market as the state machine that a group of matchers replicates. */
 export interface OrderBook extends KeyedStateMachine<MarketCommand, MarketQuery, QueryResult, MarketReply> {
-  /** As a query, of what has been applied here. */
+  /** Runs a query against this member's local state. */
   read<Q extends MarketQuery>(query: Q): QueryResults[Q['type']]
-  /** Fills from a number on, as the query `fills`. Who publishes reads here what a leader before it may not have published. */
+  /**
+   * Returns fills starting at `number`, like the query `fills`. A new leader reads from it the fills that the previous
+   * leader may not have published.
+   */
   fillsFrom(number: number, limit?: number): FillPage
-  /** Names of traders in the order of their first instructions, from a place on, from 0. */
+  /** Returns up to `limit` trader names in the order of their first instructions, starting at index `from`. */
   traders(from: number, limit: number): string[]
-  /** Sums that must hold and do not, in words. O(open orders). */
+  /** Returns a description of each violated accounting invariant. Takes O(open orders). */
   brokenSums(): string[]
 }
 
 /**
- * Limits, up to the default ones, are a part of the machine's name, and so of the group's id: members with others never meet. Throws `ERR_INVALID_OPTION` for
- * limits that are none.
+ * Creates an empty order book. The limits may not exceed the defaults. They are part of the machine's name and thus of
+ * the group's id, so members with different limits form different groups. Throws `ERR_INVALID_OPTION` for an invalid
+ * limit.
  */
 export function createOrderBook(limits: MarketLimits = LIMITS): OrderBook {
   const values = (Object.keys(LIMITS) as (keyof MarketLimits)[]).map((name) =>

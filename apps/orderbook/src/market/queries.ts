@@ -3,34 +3,37 @@ import type { Market } from './market.ts'
 import { marketTotals, type MarketTotals, type Position, positionOf, traderTotals, type TradingTotals } from './totals.ts'
 import type { Fill, Side } from './types.ts'
 
-/** Items that one answer has at most. */
+/** Maximum number of items in the result of a query. */
 export const MAX_RESULT_ITEMS = 4_096
 
-/** `limit`, `levels`: default and at most `MAX_RESULT_ITEMS`. A pair or a trader that nobody has seen is one that has nothing. */
+/**
+ * A query of the order book. `limit` and `levels` default to `MAX_RESULT_ITEMS`, which is also their maximum. An
+ * unknown pair or trader is treated as empty.
+ */
 export type MarketQuery =
   | { readonly type: 'top'; readonly pair: string; readonly levels?: number }
-  /** Of a trader, from a sequence on (default 1), by sequence. */
+  /** A trader's open orders in sequence order, starting at the sequence `from` (default 1). */
   | { readonly type: 'open'; readonly trader: string; readonly from?: number; readonly limit?: number }
   | { readonly type: 'positions'; readonly trader: string }
-  /** Of the whole book. */
+  /** The totals of the whole book. */
   | { readonly type: 'totals' }
   /** The totals of one trader. */
   | { readonly type: 'trader'; readonly trader: string }
-  /** How far a trader is. */
+  /** A trader's next expected sequence and number of rejected instructions. */
   | { readonly type: 'standing'; readonly trader: string }
-  /** From a number on, or the oldest that is kept. */
+  /** Fills starting at the number `from`, or at the oldest one that is kept. */
   | { readonly type: 'fills'; readonly from: number; readonly limit?: number }
 
-/** The best prices of a pair with what waits there, best first. */
+/** The best price levels of a pair, the best first. */
 export interface Top {
   readonly bids: readonly PriceLevel[]
   readonly asks: readonly PriceLevel[]
 }
 
 export interface TraderProgress {
-  /** The sequence that is expected next. Everything below it was taken, once. */
+  /** The next expected sequence. Every lower one has been processed exactly once. */
   readonly expected: number
-  /** How many of those were turned down. */
+  /** Number of the trader's instructions that were rejected. */
   readonly rejected: number
 }
 
@@ -39,25 +42,25 @@ export interface OpenOrder {
   readonly pair: string
   readonly side: Side
   readonly price: number
-  /** Lots that are left. */
+  /** Remaining lots. */
   readonly left: number
 }
 
 export interface FillPage {
   readonly fills: readonly Fill[]
-  /** The oldest that is kept: what was asked for before it is gone. */
+  /** Number of the oldest fill that is kept. Earlier fills can no longer be read. */
   readonly first: number
-  /** The number that the next fill to be made will have. */
+  /** Number that the next fill will have. */
   readonly next: number
 }
 
-/** What each query answers. */
+/** The result type of each query. */
 export interface QueryResults {
   readonly top: Top
   readonly open: readonly OpenOrder[]
   readonly positions: readonly Position[]
   readonly totals: MarketTotals
-  /** Null when nobody has seen it. */
+  /** The trader's totals, or null for an unknown trader. */
   readonly trader: TradingTotals | null
   readonly standing: TraderProgress
   readonly fills: FillPage

@@ -26,7 +26,7 @@ type FillRow = [
   pair: number, price: number, quantity: number, buyer: number, buyerSequence: number, seller: number, sellerSequence: number, taker: Side,
 ] // prettier-ignore
 
-/** Builds another market aside. `replace` gets it when it is whole. */
+/** Returns a receiver that builds a new market from snapshot items, and passes it to `replace` on commit. */
 export function receiverOf(limits: MarketLimits, replace: (market: Market) => void): SnapshotReceiver {
   const market = createMarket(limits)
   return {

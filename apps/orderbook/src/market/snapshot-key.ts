@@ -1,14 +1,14 @@
 import type { PriceTime } from './book-side.ts'
 import type { Side } from './types.ts'
 
-/** The first byte of a key: what the item is. In this order each item finds what it speaks of. */
+/** The first byte of a snapshot key, which gives the kind of item. Items refer only to kinds that sort before them. */
 export const KIND = { market: 0, trader: 1, account: 2, order: 3, fill: 4 } as const
 
 const MAX_PRICE = Number.MAX_SAFE_INTEGER
 const LONGEST = 20
 const ORDER = { pair: 1, side: 3, price: 4, arrival: 12 } as const
 
-/** Where an order stands. */
+/** The position of an order in the market: pair, side, price and arrival. */
 export interface OrderPlace extends PriceTime {
   readonly pair: number
   readonly side: Side
@@ -16,7 +16,7 @@ export interface OrderPlace extends PriceTime {
 
 export const MARKET_KEY: Uint8Array = Uint8Array.of(KIND.market)
 
-/** Of the items of a kind that are numbered. */
+/** Returns the key of a trader, account or fill, which are identified by number. */
 export function numberedKey(kind: number, number: number): Uint8Array {
   const key = Buffer.alloc(9)
   key[0] = kind
@@ -28,7 +28,7 @@ export function numberOfKey(key: Uint8Array): number {
   return Number(view(key).getBigUint64(1))
 }
 
-/** The order of these keys is that of the books: the best first, then who came first. */
+/** Returns the key of an order. Keys sort as the book does: the best price first, then the earliest arrival. */
 export function orderKey({ pair, side, price, arrival }: OrderPlace): Uint8Array {
   const key = Buffer.alloc(LONGEST)
   key[0] = KIND.order
@@ -51,7 +51,10 @@ export function placeOfKey(key: Uint8Array): OrderPlace {
   }
 }
 
-/** As long as any key: what is missing is zero, and what is too much is left out, so it is not above the one given. */
+/**
+ * Pads a key with zeros, or truncates it, to the longest key length. Seeking from the result skips no key at or after
+ * the given one.
+ */
 export function padKey(key: Uint8Array): Uint8Array {
   const full = new Uint8Array(LONGEST)
   full.set(key.subarray(0, LONGEST))

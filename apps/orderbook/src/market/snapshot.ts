@@ -6,14 +6,17 @@ import { KIND, MARKET_KEY, numberedKey, numberOfKey, orderKey, padKey, placeOfKe
 import type { OrderPlace } from './snapshot-key.ts'
 import type { Fill, Side } from './types.ts'
 
-/** A state as it was, whatever the market does next. What may be large is shared with it; what is small is copied. */
+/**
+ * An immutable view of the market at one moment. Large parts are shared with the live market, and small parts are
+ * copied.
+ */
 interface View {
   readonly head: Uint8Array
   readonly traders: readonly (readonly [name: string, next: number, rejected: number])[]
   readonly accounts: readonly (readonly [trader: number, pair: number, tally: AccountTotals])[]
   readonly books: readonly Readonly<Record<Side, BookSideView<Resting>>>[]
   readonly fills: readonly Fill[]
-  /** Numbers of traders and pairs never change. */
+  /** Looks up the index of a trader or pair in the live market, which is safe because indexes never change. */
   readonly numberOf: (name: string, of: 'trader' | 'pair') => number
 }
 
@@ -21,7 +24,10 @@ const SIDES = ['buy', 'sell'] as const // in the order of their keys
 
 type Items = Iterable<SnapshotItem>
 
-/** The state in items, see `KIND`. O(traders + accounts + fills kept) to take, some 20 ms at the limits, however many orders are open. */
+/**
+ * Returns the state as snapshot items; see `KIND`. Takes O(traders + accounts + fills kept), about 20 ms at the limits,
+ * however many orders are open.
+ */
 export function sourceOf(market: Market): SnapshotSource {
   const view = viewOf(market)
   const orders = view.books.reduce((sum, { buy, sell }) => sum + buy.size + sell.size, 0)
@@ -56,7 +62,7 @@ function* itemsFrom(view: View, from: Uint8Array): Generator<SnapshotItem, void,
   }
 }
 
-/** Of a list whose numbers begin with `first`. */
+/** Yields the items of a list whose elements are numbered from `first`, starting at the key `start`. */
 function* numbered<T>(
   kind: number,
   list: readonly T[],

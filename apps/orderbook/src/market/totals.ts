@@ -1,11 +1,11 @@
 import type { Account, Market, Trader } from './market.ts'
 
-/** What was done, of one trader or of all. Lots and values are bigints: they outgrow 2⁵³. */
+/** The totals of one trader or of the whole market. Lots and values are bigints, because they can exceed 2⁵³. */
 export interface TradingTotals {
-  /** Instructions that were taken: orders, cancels, and those that were rejected. */
+  /** Number of instructions processed: orders, cancels and rejected ones. */
   readonly instructions: number
   readonly orders: number
-  /** Orders in the book, without a lot left, and taken out of the book before that. The last is also the number of cancels. */
+  /** Numbers of orders that are open, completely filled, and cancelled. The last is also the number of cancels. */
   readonly ordersOpen: number
   readonly ordersFilled: number
   readonly ordersCancelled: number
@@ -15,31 +15,33 @@ export interface TradingTotals {
   readonly lotsBought: bigint
   readonly lotsSold: bigint
   readonly lotsCancelled: bigint
-  /** Of one trader: a fill with oneself is two. Of all: each fill once. */
+  /**
+   * Number of fills. For one trader, a trade with oneself counts twice. For the whole market, each fill counts once.
+   */
   readonly fills: number
-  /** Price times quantity of these fills, in ticks. */
+  /** Sum of price times quantity over those fills, in ticks. */
   readonly notional: bigint
 }
 
-/** Of the whole book, for ever. */
+/** The totals of the whole book since it was created. */
 export interface MarketTotals extends TradingTotals {
-  /** Instructions that came again, or too early, and were ignored. */
+  /** Numbers of instructions that were ignored because they were repeated (`duplicates`) or came too early (`gaps`). */
   readonly duplicates: number
   readonly gaps: number
   readonly traders: number
   readonly pairs: number
 }
 
-/** What a trader has of a pair, by its fills. Over all traders both add up to 0. */
+/** A trader's net position in a pair. Over all traders, both `base` and `quote` add up to 0. */
 export interface Position {
   readonly pair: string
-  /** Lots bought less lots sold. */
+  /** Lots bought minus lots sold. */
   readonly base: bigint
-  /** Received less paid, in ticks. */
+  /** Ticks received minus ticks paid. */
   readonly quote: bigint
 }
 
-/** O(accounts). */
+/** Adds up the whole market in O(accounts). */
 export function marketTotals({ traders, accounts, pairs, fills, openOrders, duplicates, gaps }: Market): MarketTotals {
   const sums = totalsOf(traders, accounts)
   const both = { ordersOpen: openOrders, fills: fills.count, notional: sums.notional / 2n }
@@ -54,7 +56,7 @@ export function positionOf({ pair, tally }: Account): Position {
   return { pair: pair.name, base: tally.lotsBought - tally.lotsSold, quote: tally.received - tally.paid }
 }
 
-/** `fills` and `notional` count both sides of each fill. */
+/** Adds up the given traders and accounts. `fills` and `notional` count both sides of each fill. */
 export function totalsOf(traders: Iterable<Trader>, accounts: Iterable<Account>): TradingTotals {
   let [instructions, rejected, orders, filled, cancelled, fills] = [0, 0, 0, 0, 0, 0]
   let [ordered, bought, sold, lotsCancelled, notional] = [0n, 0n, 0n, 0n, 0n]

@@ -1,67 +1,68 @@
-/** Whether somebody wants to have the first of a pair, or to give it away. */
+/** Whether an order buys or sells the first asset of a pair. */
 export type Side = 'buy' | 'sell'
 
-/** Names an instruction for ever: a trader counts its instructions, orders and cancels alike, from 1. */
+/** The permanent id of an instruction. Each trader numbers its orders and cancels in one sequence, from 1. */
 export interface OrderId {
-  /** 1 to 64 ASCII letters, digits and `. _ : @ / -`. */
+  /** Name of the trader: 1 to 64 ASCII letters, digits and `. _ : @ / -`. */
   readonly trader: string
-  /** From 1 to 2⁵³ − 1, without gaps. */
+  /** Sequence number, from 1 to 2⁵³ − 1, without gaps. */
   readonly sequence: number
 }
 
-/** A limit order: so many lots at this price or a better one. What is not filled at once waits in the book. */
+/** A limit order for `quantity` lots at `price` or better. Lots that are not filled at once rest in the book. */
 export interface Order extends OrderId {
   readonly type: 'order'
-  /** As the name of a trader. */
+  /** Name of the pair. The same rules apply as for a trader's name. */
   readonly pair: string
   readonly side: Side
-  /** Of one lot, in ticks: 1 to 2⁵³ − 1. */
+  /** Price of one lot in ticks, from 1 to 2⁵³ − 1. */
   readonly price: number
-  /** In lots: 1 to 2⁵³ − 1. */
+  /** Number of lots, from 1 to 2⁵³ − 1. */
   readonly quantity: number
 }
 
-/** Takes what is left of an own order out of the book. */
+/** An instruction that removes the rest of one of the trader's own orders from the book. */
 export interface Cancel extends OrderId {
   readonly type: 'cancel'
-  /** The sequence of that order. */
+  /** Sequence number of the order to cancel. */
   readonly order: number
 }
 
 export type TraderInstruction = Order | Cancel
 
-/** Lots that have changed hands, at the price of the order that was waiting. */
+/** A trade between two orders, at the price of the resting one. */
 export interface Fill {
-  /** 1, 2, 3 … over all pairs. */
+  /** Number of the fill, counted from 1 across all pairs. */
   readonly number: number
   readonly pair: string
   readonly price: number
   readonly quantity: number
   readonly buyer: OrderId
   readonly seller: OrderId
-  /** Whose order came last and found the other waiting. */
+  /** The side of the incoming order, which matched the resting one. */
   readonly taker: Side
 }
 
-/** What a member has sent that is no command, and why. Nothing of it is done. */
+/** An invalid command that a member sent, with the reason. No part of it is executed. */
 export interface Refused {
   readonly refused: string
 }
 
-/** Instructions of any traders, carried out in their order. At most `LIMITS.instructions`. */
+/** A list of instructions from any traders, executed in order. It has at most `LIMITS.instructions`. */
 export type MarketCommand = readonly TraderInstruction[] | Refused
 
 /**
- * Why an instruction was turned down. It has its sequence nevertheless, and is counted; but a trader for whom there is no room
- * (`trader-limit`) has no sequence yet.
+ * The reason why an instruction was rejected. A rejected instruction still consumes its sequence number and is counted.
+ * The exception is `trader-limit`, because that trader has no sequence yet.
  *
- * `no-such-order`: a cancel of what is not, or no longer, in the book. The others: one of `LIMITS` is reached.
+ * `no-such-order` is a cancel of an order that is not in the book. All other reasons mean that one of `LIMITS` was
+ * reached.
  */
 export type Rejection = 'no-such-order' | 'trader-limit' | 'pair-limit' | 'account-limit' | 'open-limit' | 'trader-open-limit'
 
 /**
- * What became of one instruction. `duplicate`: one with this sequence was taken before, and this one is ignored. `gap`: one before it
- * is missing, and it is ignored, too: the trader sends again from `expected` on.
+ * The outcome of one instruction. A `duplicate` is ignored because its sequence was already processed. A `gap` is
+ * ignored because an earlier instruction is missing; the trader resends from `expected`.
  */
 export type InstructionOutcome =
   | { readonly outcome: 'taken' }
@@ -69,15 +70,15 @@ export type InstructionOutcome =
   | { readonly outcome: 'gap'; readonly expected: number }
   | { readonly outcome: 'rejected'; readonly why: Rejection }
 
-/** An instruction that was not taken, by its place in the command, from 0. */
+/** An instruction whose outcome was not `taken`. `at` is its index in the command, from 0. */
 export type Exception = Exclude<InstructionOutcome, { outcome: 'taken' }> & { readonly at: number }
 
 export interface Executed {
-  /** Instructions that were taken: all but the exceptions. */
+  /** Number of instructions that were taken, which is all but the exceptions. */
   readonly taken: number
-  /** In the order of the command. */
+  /** The instructions that were not taken, in command order. */
   readonly exceptions: readonly Exception[]
-  /** Numbers of the first and the last fill that the command has made; null when it has made none. */
+  /** Numbers of the first and last fill that the command produced, or null if it produced none. */
   readonly fills: readonly [first: number, last: number] | null
 }
 

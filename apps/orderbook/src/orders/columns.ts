@@ -3,22 +3,23 @@ import { MosaikError } from '@mosaik/core'
 import { checkInstruction } from '../market/check-instruction.ts'
 import type { TraderInstruction } from '../market/types.ts'
 
-/** What an instruction has in a file. */
+/** The columns or JSON fields of an instruction in a file. */
 export const COLUMNS = ['trader', 'sequence', 'type', 'pair', 'side', 'price', 'quantity', 'order'] as const
 export type OrderColumn = (typeof COLUMNS)[number]
 
-/** Values as a file has them: text, or what JSON makes of them. */
+/** The raw values of one row: text from CSV, or parsed JSON values. */
 export type Values = Readonly<Partial<Record<OrderColumn, unknown>>>
 
 const NAMES: ReadonlySet<string> = new Set(COLUMNS)
 const WORDS: ReadonlySet<string> = new Set(['order', 'cancel', 'buy', 'sell'])
 const DIGITS = /^\d{1,16}$/
-/** Digits with a separator between thousands or without, and a fraction of zeros or none. */
+/** Matches a whole number with optional thousands separators and an optional fraction of zeros. */
 const WRITTEN = /^(\d{1,3}(?:([ \u00a0\u2009\u202f'’.,])\d{3})(?:\2\d{3})*|\d+)(?:([.,])0+)?$/
 const SCIENTIFIC = /^(\d)(?:[.,](\d+))?e\+?(\d{1,2})$/i
 
 /**
- * Which of these names is which column, in any letter case; one in small letters wins. Throws `ERR_INVALID_ORDER` where two names fit.
+ * Returns the position of each known column in a header. Letter case is ignored, but an exact lower-case name wins.
+ * Throws `ERR_INVALID_ORDER` if two names match one column.
  */
 export function columnPositions(names: readonly string[]): ReadonlyMap<OrderColumn, number> {
   const lower = names.map((name) => name.trim().toLowerCase())
@@ -32,7 +33,7 @@ export function columnPositions(names: readonly string[]): ReadonlyMap<OrderColu
   return places
 }
 
-/** What an object of a file says under the names of the columns, in any letter case; others are ignored. Throws `ERR_INVALID_ORDER`. */
+/** Picks the known columns from a record, ignoring letter case and other fields. Throws `ERR_INVALID_ORDER`. */
 export function columnValuesOf(value: unknown): Values {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw invalidOrder('not a JSON object')
   const names = Object.keys(value)
@@ -42,7 +43,10 @@ export function columnValuesOf(value: unknown): Values {
   return values
 }
 
-/** The instruction that people, spreadsheets and programs mean by these values. Throws `ERR_INVALID_ORDER`, also for what may mean two numbers. */
+/**
+ * Converts raw values to an instruction, accepting the notations that people and spreadsheets use. Throws
+ * `ERR_INVALID_ORDER` for invalid values and ambiguous numbers.
+ */
 export function instructionOf(values: Values): TraderInstruction {
   const type = wordOf(values.type)
   const trader = nameOf(values.trader)
@@ -61,13 +65,13 @@ function wordOf(value: unknown): unknown {
   return WORDS.has(word) ? word : text || undefined
 }
 
-/** A trader may be called 1001, which JSON has as a number. */
+/** Converts a value to a name. JSON may give a name such as 1001 as a number. */
 function nameOf(value: unknown): unknown {
   if (Number.isSafeInteger(value)) return String(value)
   return typeof value === 'string' ? plainText(value) || undefined : value
 }
 
-/** East Asian keyboards type letters and digits in full width. */
+/** Trims text and normalizes the full-width letters and digits that East Asian keyboards produce. */
 function plainText(value: string): string {
   return value.normalize('NFKC').trim()
 }
@@ -87,7 +91,10 @@ function numberOf(column: OrderColumn, value: unknown): unknown {
   return Number.isSafeInteger(number) && (mark === undefined || mark !== separator) ? number : text
 }
 
-/** 7.31E+02 is 731, but 7.3E+02 may have been any number from 725 to 735 before a spreadsheet shortened it. */
+/**
+ * Parses scientific notation if it has all digits. 7.31E+02 is 731, but a spreadsheet may have rounded 7.3E+02 from any
+ * number between 725 and 735.
+ */
 function scientific(column: OrderColumn, text: string): unknown {
   const [, first = '', decimals = '', exponent = ''] = SCIENTIFIC.exec(text) ?? []
   if (first === '') return text === '' ? undefined : text
@@ -103,21 +110,21 @@ export function invalidOrder(message: string): MosaikError {
   return new MosaikError('ERR_INVALID_ORDER', message)
 }
 
-/** Rows of one instruction each, below a row that names the columns; others are ignored. */
+/** The rules for reading a CSV file: a header, then one instruction per row. Unknown columns are ignored. */
 export const TABLE: RecordRules = {
   required: COLUMNS.filter((column) => column !== 'order'),
   columns: columnPositions,
-  // In a row of commas 7,31 is two cells, and moves those after it.
+  // In a comma-separated row, an unquoted 7,31 is two cells and shifts a value into the `order` column.
   check: ({ type = '', order = '' }, separator) => {
     if (separator !== ',' || type.trim().toLowerCase() !== 'order' || /^\s*0?\s*$/.test(order)) return undefined
-    return invalidOrder(`order is ${JSON.stringify(order)}, and only a cancel has one; a number that contains a comma must be in quotes`)
+    return invalidOrder(`order is ${JSON.stringify(order)}, but only a cancel has one; a number that contains a comma must be in quotes`)
   },
 }
 
-/** The header of `csvLine`. */
+/** The header row for the lines that `csvLine` returns. */
 export const CSV_HEADER: string = COLUMNS.join(',')
 
-/** Throws `ERR_INVALID_ORDER`. */
+/** Formats an instruction as a CSV row. Throws `ERR_INVALID_ORDER` if it is invalid. */
 export function csvLine(instruction: TraderInstruction): string {
   const fields: Partial<Record<string, unknown>> = { ...checkInstruction(instruction) }
   return COLUMNS.map((column) => fields[column] ?? '').join(',')

@@ -2,7 +2,7 @@ import { check, type Prng, seededPrng } from '@mosaik/core'
 import type { TraderInstruction } from '../market/types.ts'
 
 export interface FlowOptions {
-  /** Decides everything. */
+  /** The random seed, which determines the whole flow. */
   readonly seed: string
   readonly traders: readonly string[]
   readonly pairs: readonly string[]
@@ -11,31 +11,36 @@ export interface FlowOptions {
 }
 
 export interface FlowStep {
-  /** Logical ms, never decreasing. */
+  /** Logical time of the instruction, ms. It never decreases. */
   readonly at: number
   readonly instruction: TraderInstruction
 }
 
 const CANCELS = 0.16
-/** Own orders that a trader thinks of cancelling: its newest. */
+/** Number of a trader's newest orders that are candidates for a cancel. */
 const REMEMBERED = 64
-/** That a price goes another tick away from the one before. Its mean is 5 ticks. */
+/** Probability of stopping at each tick when a price moves away from the start. The mean distance is 5 ticks. */
 const NEARER = 1 / 6
-/** Ticks on the other side of the middle where prices begin. */
+/** Number of ticks across the mid price at which an order's price starts. */
 const EAGER = 2
-/** Lots by the number of heads of eight coins: roughly a log-normal distribution, in whole numbers. */
+/**
+ * Lot sizes, indexed by the number of heads in eight coin flips. This approximates a log-normal distribution with
+ * integers.
+ */
 const LOTS = [1, 2, 3, 5, 8, 13, 20, 30, 50] as const
 
 /**
- * What traders send, without end: each decides by itself, so that their flows can be made apart, on any machine, and are those of
- * `flow` put in order. Only whole numbers and comparisons of uniform ones go in, so the same seed is the same flow everywhere.
+ * Generates one trader's instructions without end. Traders are independent, so their flows can be generated on separate
+ * machines; `flow` merges the same flows. Only integers and comparisons of uniform random numbers are used, so a seed
+ * gives the same flow everywhere.
  *
- * - Time goes in ms; in each of them an instruction comes with the probability 1 / interval (Poisson arrivals, in whole ms).
- * - 16 of 100 instructions cancel one of the newest 64 own orders that were not cancelled yet, each as likely; it may be filled already.
- * - Others are orders in any pair, to buy or to sell, each as likely. The price begins 2 ticks beyond the middle and moves away from there
- *   by a geometric number of ticks with the mean 5; about 3 of 10 find somebody to trade with at once.
- * - The middle of each pair is a random walk, see `MidPrice`.
- * - Lots are those of `LOTS`, and up to as many more.
+ * - In each logical ms, an instruction arrives with probability 1 / interval (Poisson arrivals).
+ * - 16 % of instructions cancel one of the trader's newest 64 uncancelled orders, chosen uniformly. That order may
+ *   already be filled.
+ * - The rest are orders with a uniformly chosen pair and side. The price starts 2 ticks across the mid price and moves
+ *   back by a geometric number of ticks with mean 5. About 30 % of orders trade at once.
+ * - The mid price of each pair is a random walk; see `MidPrice`.
+ * - The quantity is a value of `LOTS`, plus a random amount below that value.
  */
 export function* traderFlow({ seed, pairs, interval = 200 }: FlowOptions, trader: string): Generator<FlowStep, never, undefined> {
   check.integer('interval', interval, { min: 1 })
@@ -60,7 +65,7 @@ export function* traderFlow({ seed, pairs, interval = 200 }: FlowOptions, trader
   }
 }
 
-/** The flows of all traders, in the order of their times; of the same ms, in the order of `traders`. O(traders) for each. */
+/** Merges the flows of all traders by time; ties follow the order of `traders`. Each step takes O(traders). */
 export function* flow(options: FlowOptions): Generator<FlowStep, never, undefined> {
   const flows = options.traders.map((trader) => traderFlow(options, trader))
   const next = flows.map((each) => each.next().value)
@@ -79,7 +84,7 @@ function lots(prng: Prng): number {
   return least + below(prng, least)
 }
 
-/** How often something with this probability does not happen before it does. */
+/** Draws from a geometric distribution: the number of failures before the first success. */
 function geometric(prng: Prng, probability: number): number {
   let misses = 0
   while (prng.float() >= probability) misses++
@@ -94,8 +99,8 @@ const STEP = 100
 const LOWEST = 100
 
 /**
- * What a pair is worth, in ticks, over logical time: it begins anywhere from 5 000 to 14 999 and every 100 ms goes up or down by one tick
- * with a probability of 1/8 each. It never falls below 100.
+ * The mid price of a pair in ticks, as a random walk over logical time. It starts between 5 000 and 14 999. Every 100
+ * ms it moves up or down by one tick, with probability 1/8 each. It never falls below 100.
  */
 export class MidPrice {
   readonly #prng: Prng
@@ -107,7 +112,7 @@ export class MidPrice {
     this.#price = 5_000 + Math.floor(this.#prng.float() * 10_000)
   }
 
-  /** At a time that is not before the last one asked for, ms. */
+  /** Returns the price at a logical time in ms. The time must not decrease between calls. */
   at(time: number): number {
     for (; (this.#steps + 1) * STEP <= time; this.#steps++) {
       const chance = this.#prng.uint32() >>> 29

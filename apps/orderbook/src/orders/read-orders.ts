@@ -5,19 +5,22 @@ import { columnValuesOf, instructionOf, invalidOrder, TABLE } from './columns.ts
 
 const MAX_QUOTED = 100
 
-/** Of the first line that is no instruction the reading ends (`fail`, the default), or such lines are told and left out. */
+/**
+ * Options for reading. With `onBad: 'fail'`, the default, the first invalid line throws. With `'skip'`, invalid lines
+ * are passed to `onSkip` and left out.
+ */
 export type ReadOptions = { readonly signal?: AbortSignal } & (
   | { readonly onBad?: 'fail' }
   | { readonly onBad: 'skip'; readonly onSkip: (bad: BadLineError) => void }
 )
 
-/** A line that is no instruction (`ERR_BAD_LINE`). The message begins with `file:line: `. */
+/** The error for a line that is not a valid instruction (`ERR_BAD_LINE`). The message starts with `file:line: `. */
 export class BadLineError extends MosaikError {
   readonly file: string
-  /** From 1. */
+  /** Line number, from 1. */
   readonly line: number
 
-  /** @param text what the line says, for the message */
+  /** @param text the text of the line, which the message quotes */
   constructor(file: string, line: number, cause: unknown, text = '') {
     const quoted = text === '' ? '' : `; in ${text.length > MAX_QUOTED ? `${text.slice(0, MAX_QUOTED)}…` : text}`
     const message = `${cause instanceof Error ? cause.message : String(cause)}${quoted}`
@@ -34,9 +37,11 @@ export interface ReadOrder {
 }
 
 /**
- * The instructions of a file, in their order, however large it is: CSV, or JSON if its name or its first line says so. Sequences are numbered
- * anew for each trader, see `Numbering`. Throws `BadLineError`, also with `skip` where nothing after the line can be read, such as for a
- * missing header; what the file system throws; and `AbortError`. A pipe is read as it is written.
+ * Streams the instructions of a file in order. The file is CSV, or JSON if its name or first line indicates that. Each
+ * trader's sequences are renumbered; see `Numbering`. A pipe is read as it is written.
+ *
+ * Throws `BadLineError`, file system errors and `AbortError`. Even with `skip`, it throws `BadLineError` if the rest of
+ * the file cannot be read, as with a missing header.
  */
 export async function* readOrders(file: string, options: ReadOptions = {}): AsyncGenerator<ReadOrder, void, undefined> {
   const numbering = new Numbering()
@@ -57,7 +62,7 @@ function numbered(file: string, { line, text, value }: FileRecord, numbering: Nu
   }
 }
 
-/** Numbers of a file that follow each other, and what the first of them has become. */
+/** A run of consecutive sequence numbers in a file. It starts at `from`, which is renumbered to `to`. */
 interface Run {
   readonly from: number
   readonly to: number
@@ -65,19 +70,23 @@ interface Run {
 }
 
 /**
- * Numbers the instructions of each trader anew, 1, 2, 3 …, since the machine takes no sequence after a missing one: a file may have
- * gaps, and a line that was skipped leaves one. The same file always gets the same numbers. Remembers each trader and each gap.
+ * Renumbers each trader's instructions 1, 2, 3 …, because the order book accepts nothing after a missing sequence. A
+ * file may have gaps, and a skipped line leaves one. The same file always gets the same numbers. Memory grows with the
+ * number of traders and gaps.
  */
 export class Numbering {
   readonly #traders = new Map<string, { taken: number; readonly runs: Run[] }>()
 
-  /** Throws `ERR_INVALID_ORDER` for a sequence that is not above the last one, and for a cancel of what was not in the file. */
+  /**
+   * Returns the instruction with its new numbers. Throws `ERR_INVALID_ORDER` if its sequence does not increase, or if
+   * it cancels an order that is not in the file.
+   */
   take(instruction: TraderInstruction): TraderInstruction {
     const trader = this.#traders.get(instruction.trader) ?? { taken: 0, runs: [] }
     const last = trader.runs.at(-1)
     const next = last === undefined ? 1 : last.from + last.length
     if (instruction.sequence < next)
-      throw invalidOrder(`sequence is ${instruction.sequence}; this trader has had ${next - 1}, and it must be above`)
+      throw invalidOrder(`sequence is ${instruction.sequence}; it must be above ${next - 1}, this trader's previous sequence`)
     const order = instruction.type === 'cancel' ? renumbered(trader.runs, instruction.order) : undefined
     const sequence = ++trader.taken
     if (last !== undefined && instruction.sequence === next) last.length++

@@ -10,13 +10,22 @@ import { openViews, updateViews, type Views } from './views.ts'
 
 export interface MatcherOptions {
   readonly network: Network
-  /** Asks it to leave. */
+  /** Stops the matcher when it aborts. */
   readonly signal: AbortSignal
-  /** Where the log is kept, so that the book outlives all matchers; it belongs to this node's key. Default: in memory. */
+  /**
+   * Storage for the log, so that the book survives a restart of all matchers. It belongs to this node's key. Default:
+   * in memory.
+   */
   readonly storage?: LogStore
-  /** Adds up the whole book whenever it stands still: O(state) in one go, seconds for a large book. For demonstrations and tests. Default: no. */
+  /**
+   * Whether to verify the whole book whenever it is idle. That blocks for O(state), seconds for a large book, so it is
+   * meant for demos and tests. Default: false.
+   */
   readonly isChecked?: boolean
-  /** Gets `leading` and `following` when that changes, `status` twice a second, beside it `streams` while it leads, and `state` after each check. */
+  /**
+   * Receives the events `leading` and `following` on a change of role, `status` twice a second, `streams` twice a
+   * second while leading, and `state` after each check.
+   */
   readonly emit: Emit
 }
 
@@ -29,8 +38,8 @@ interface Matcher extends MatcherOptions {
 const STATUS_MS = 500
 
 /**
- * One of the members that hold the book. While it leads it also takes orders, publishes fills and keeps the views up to date. Runs until the
- * signal aborts, and rejects with its reason, or with what ended the group on this node.
+ * Runs one voting member of the group that holds the book. While it leads, it also takes orders, publishes fills and
+ * updates the views. Runs until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runMatcher(options: MatcherOptions): Promise<void> {
   const { network, signal, storage } = options
@@ -57,7 +66,7 @@ async function leadWheneverElected(matcher: Matcher, signal: AbortSignal): Promi
   }
 }
 
-/** Until it is the leader no more. */
+/** Performs the leader's tasks until this member loses leadership. */
 async function lead({ network, book, group, views, emit }: Matcher, signal: AbortSignal): Promise<void> {
   const { streams } = network
   const { clock } = network.discovery.endpoint
@@ -91,7 +100,7 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
     const members = group.members.value
     const voters = members.filter(({ standing }) => standing === 'voter').length
     emit('status', { leader, isLeader, term, members: members.length, voters, instructions, open: ordersOpen, fills })
-    const changes = instructions + duplicates + gaps // what is ignored is counted, and so a part of the state
+    const changes = instructions + duplicates + gaps // ignored instructions are counted, so they change the state too
     if (isChecked && changes === before && changes !== checked) {
       emit('state', { ...totals, digest: digestOf(book), broken: book.brokenSums() })
       checked = changes
@@ -101,7 +110,7 @@ async function emitStatus({ network, book, group, emit, isChecked = false }: Mat
   }
 }
 
-/** Of the whole state: equal on members that have the same. O(state). */
+/** Hashes the whole state in O(state). Members with the same state get the same digest. */
 export function digestOf(book: OrderBook): string {
   const hash = createHash('sha256')
   const length = Buffer.alloc(4)

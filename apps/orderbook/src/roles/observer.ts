@@ -17,23 +17,26 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface ObserverOptions {
   readonly network: Network
-  /** Pairs whose best prices are told. */
+  /** The pairs whose best prices are reported. */
   readonly pairs: readonly string[]
   readonly signal: AbortSignal
-  /** Gets `status` ten times a second, and `lost` with how many when fills are kept by nobody any more. */
+  /**
+   * Receives the event `status` ten times a second, and `lost` with the number of missed fills that no matcher keeps
+   * any more.
+   */
   readonly emit: Emit
-  /** Each fill, once and in order. */
+  /** Receives each fill exactly once and in order. */
   readonly onFills?: (fills: readonly Fill[]) => void
 }
 
 const STATUS_MS = 100
 const CHECK_MS = 50
-/** A question is asked again after so long. */
+/** Time before a request for missing fills is repeated, ms. */
 const ASK_MS = 500
 
 /**
- * Sees all fills on their stream, best prices in a replica of the book, and what the views say. Runs until the signal aborts, and rejects with its reason, or with
- * what ended the group on this node.
+ * Runs an observer, which reads fills from their stream, best prices from a replica of the book, and the views. Runs
+ * until the signal aborts or the group fails on this node, and rejects with that reason.
  */
 export async function runObserver(options: ObserverOptions): Promise<void> {
   const { network, signal } = options
@@ -90,7 +93,7 @@ async function receiveFills(
   }
 }
 
-/** For what has been published elsewhere, or by a leader that is no more. */
+/** Asks the leader to resend fills that this observer missed, for example those that a previous leader published. */
 async function requestMissingFills(
   clock: Clock,
   log: FillLog,
@@ -101,7 +104,7 @@ async function requestMissingFills(
     await sleep(clock, CHECK_MS, { signal })
     if (!log.isBehind) continue
     const from = log.next
-    await sleep(clock, CHECK_MS, { signal }) // they may be under way
+    await sleep(clock, CHECK_MS, { signal }) // the missing fills may still be in transit
     if (log.next !== from) continue
     if (replayRequests.trySend({ from }).ok) await sleep(clock, ASK_MS, { signal })
   }
@@ -115,28 +118,28 @@ function topOf(book: OrderBook, pairs: readonly string[]): Record<string, unknow
   return Object.fromEntries(best)
 }
 
-/** What came of a publication. */
+/** The result of passing one batch of fills to a `FillLog`. */
 export interface Taken {
   /** Fills that were not seen before. */
   readonly fresh: readonly Fill[]
-  /** Fills that nobody keeps any more: they will never be seen. */
+  /** Number of missed fills that no matcher keeps any more. They will never arrive. */
   readonly lost: number
 }
 
-/** Sees each fill once and in order, however often and in whatever pieces it is published. */
+/** Deduplicates and orders fills, so that each is seen once however often and in whatever batches it is published. */
 export class FillLog {
-  /** Number of the fill that is seen next. */
+  /** Number of the next fill expected. */
   next = 1
   seen = 0
   lost = 0
-  /** Of the fills that were seen: lots, and price times quantity in ticks. */
+  /** Sums over all fills seen: lots, and price times quantity in ticks. */
   lots = 0n
   notional = 0n
-  /** Fills that came again. */
+  /** Number of duplicate fills received. */
   repeated = 0
   #published = 1
 
-  /** Fills have been made that are neither seen nor lost. */
+  /** Whether the leader has announced fills that were neither received nor lost. */
   get isBehind(): boolean {
     return this.#published > this.next
   }

@@ -9,16 +9,16 @@ import type { OpenOrder, TraderProgress } from '../market/queries.ts'
 import type { Position } from '../market/totals.ts'
 import type { Fill, TraderInstruction } from '../market/types.ts'
 
-/** Instructions, or questions, that a trader process sends at once, at most. */
+/** Maximum number of instructions in one batch, and also of its `asks`. */
 export const MAX_BATCH_ITEMS = 64
 
-/** What a trader process sends. It may speak for several traders of the market. */
+/** A batch from a trader process to the leader. One process may act for several traders. */
 export interface OrderBatch {
-  /** Who is to hear what became of it. */
+  /** Id of the sending process, to which the leader addresses its report. */
   readonly client: string
-  /** Traders that it will speak for and knows nothing of yet: it is told how far they are. At most `MAX_BATCH_ITEMS`. */
+  /** Traders whose next expected sequence the process needs before it sends for them. At most `MAX_BATCH_ITEMS`. */
   readonly asks: readonly string[]
-  /** At most `MAX_BATCH_ITEMS`. */
+  /** The instructions, at most `MAX_BATCH_ITEMS`. */
   readonly instructions: readonly TraderInstruction[]
 }
 
@@ -26,36 +26,36 @@ export interface TraderStanding extends TraderProgress {
   readonly trader: string
 }
 
-/** What the leader says to a trader process. Cumulative: a later one says all that an earlier one did. */
+/** The leader's acknowledgement to a trader process. Reports are cumulative, so a later one makes up for a lost one. */
 export interface Report {
   readonly client: string
-  /** Of each trader that the process has just spoken or asked for. */
+  /** The progress of each trader that the process has just sent instructions for or asked about. */
   readonly standings: readonly TraderStanding[]
-  /** Something came too early: send again from what is expected. */
+  /** Whether an instruction arrived too early. The process must then resend from the expected sequence. */
   readonly isGap: boolean
-  /** Traders that the market has no room for. */
+  /** Traders that were refused because the market has reached its limit of traders. */
   readonly refused: readonly string[]
 }
 
-/** What the leader publishes: fills that follow each other, or none, to say how many there are. */
+/** Consecutive fills that the leader publishes. An empty batch only announces how many fills exist. */
 export interface FillBatch {
   readonly fills: readonly Fill[]
-  /** Number of the oldest fill that can be had again. */
+  /** Number of the oldest fill that can still be resent. */
   readonly first: number
-  /** Number that the next fill to be made will have. */
+  /** Number that the next fill will have. */
   readonly next: number
 }
 
-/** What an observer asks the leader for: fills from a number on, once more. */
+/** An observer's request that the leader resend fills, starting at the number `from`. */
 export interface ReplayRequest {
   readonly from: number
 }
 
-/** Safe integers, as `z.int()` has them. */
+/** `z.int()` accepts only safe integers. */
 const POSITIVE = z.int().check(z.minimum(1))
 const COUNT = z.int().check(z.minimum(0))
 
-/** Who leads consumes `Orders` and `ReplayRequests`, and produces `Reports` and `Fills`. */
+/** The leader consumes `Orders` and `ReplayRequests`, and produces `Reports` and `Fills`. */
 export const Orders: StreamDef<OrderBatch> = defineStream<OrderBatch>('orderbook.orders', sentCodec())
 export const Reports: StreamDef<Report> = defineStream<Report>('orderbook.reports', checkedOnReceipt(reportSchema()))
 export const Fills: StreamDef<FillBatch> = defineStream<FillBatch>('orderbook.fills', checkedOnReceipt(publishedSchema()))
@@ -65,8 +65,8 @@ export const ReplayRequests: StreamDef<ReplayRequest> = defineStream<ReplayReque
 )
 
 /**
- * No matcher founds a market alone, and none goes on without a majority: what was acknowledged stays. They take a second to find each
- * other first, also on a machine that does much else, so that there is one market.
+ * No matcher bootstraps a market alone or continues without a majority, so acknowledged orders are never lost. Matchers
+ * wait a second before bootstrapping, so that they find each other and form one market even on a busy machine.
  */
 export const CONSENSUS: ConsensusOptions = { preset: 'fast', minMembers: 2, bootstrapDelay: '1s', recoveryTimeout: 'never' }
 
@@ -77,7 +77,7 @@ export function marketKey(): GroupKey {
 /** The newest price of each pair, with the number of the fill that made it. */
 export type Prices = Readonly<Record<string, { readonly price: number; readonly fill: number }>>
 
-/** What a trader has in the book: how many orders, and the oldest of them. */
+/** A trader's open orders in the view `Open`: their number, and the oldest of them. */
 export interface OpenOrdersView {
   readonly count: number
   readonly oldest: readonly OpenOrder[]
@@ -96,10 +96,13 @@ export const Open: Definition<MapReader<string, OpenOrdersView>, MapWriter<strin
   VIEW,
 )
 
-/** Says something that happened, with a stable name. */
+/** Reports an event. Event names are stable. */
 export type Emit = (event: string, fields?: Readonly<Record<string, unknown>>) => void
 
-/** `[client, asks, command]`: instructions travel as in the group's log, and are checked at both ends. */
+/**
+ * Encodes a batch as `[client, asks, command]`. The instructions use the same encoding as in the group's log, and both
+ * ends validate them.
+ */
 function sentCodec(): Codec<OrderBatch> {
   const command = commandCodec(MAX_BATCH_ITEMS)
   const plain = cbor<readonly [string, readonly string[], Uint8Array]>()
@@ -109,16 +112,19 @@ function sentCodec(): Codec<OrderBatch> {
       const [client, asks, packed] = plain.decode(bytes)
       const instructions = command.decode(packed)
       if ('refused' in instructions) throw new MosaikError('ERR_INVALID_DATUM', instructions.refused)
-      if (typeof client !== 'string') throw new MosaikError('ERR_INVALID_DATUM', 'a client is text')
+      if (typeof client !== 'string') throw new MosaikError('ERR_INVALID_DATUM', 'client must be text')
       if (!Array.isArray(asks) || asks.length > MAX_BATCH_ITEMS)
-        throw new MosaikError('ERR_INVALID_DATUM', `${MAX_BATCH_ITEMS} questions are allowed`)
+        throw new MosaikError('ERR_INVALID_DATUM', `asks must be a list of at most ${MAX_BATCH_ITEMS} traders`)
       for (const trader of asks) checkMarketName('trader', trader)
       return { client, asks, instructions }
     },
   }
 }
 
-/** A schema alone would also check what is sent, which for fills costs as much again as all else of sending them. */
+/**
+ * Returns a codec that validates only when decoding. A plain schema would also validate when sending, which doubles the
+ * cost of sending fills.
+ */
 function checkedOnReceipt<T>(schema: z.ZodMiniType<T>): Codec<T> {
   const plain = cbor<T>()
   return {
@@ -133,7 +139,7 @@ function reportSchema() {
   return z.object({ client: z.string(), standings: z.readonly(z.array(standing)), isGap: z.boolean(), refused: names })
 }
 
-/** Fills that do not follow each other would be asked for without end. */
+/** The schema requires consecutive fills. Otherwise an observer would request the missing ones forever. */
 function publishedSchema() {
   const id = z.object({ trader: z.string(), sequence: POSITIVE })
   const fill = z.object({

@@ -15,12 +15,15 @@ export interface PublishFills {
 }
 
 const MAX_FILLS_PER_BATCH = 256
-/** How often it is said how many fills there are, when there are no new ones: who misses the last ones learns it by that. */
+/**
+ * Interval at which the leader announces the number of fills even if there are no new ones, ms. This is how an observer
+ * notices that it missed the last ones.
+ */
 const REMINDER_MS = 200
 
 /**
- * Publishes each fill that is made from now on, and those before it from where somebody asks. What the leader before this one has not
- * published, those who miss it ask for. Until the signal aborts.
+ * Publishes each new fill until the signal aborts. Earlier fills, including those that the previous leader did not
+ * publish, are sent when an observer requests them.
  */
 export async function publishFills({ clock, group, book, fills, replayRequests }: PublishFills, signal: AbortSignal): Promise<void> {
   let from = book.fillsFrom(Number.MAX_SAFE_INTEGER).next
@@ -49,7 +52,7 @@ export async function publishFills({ clock, group, book, fills, replayRequests }
         const seen = news.value
         const found = book.fillsFrom(from, MAX_FILLS_PER_BATCH)
         if (found.fills.length > 0 || isReminderDue) {
-          from = (found.fills.at(-1)?.number ?? from - 1) + 1 // before the wait: somebody may ask meanwhile
+          from = (found.fills.at(-1)?.number ?? from - 1) + 1 // set before the wait, during which a request may lower it
           isReminderDue = false
           await fills.send(found, { signal: over })
         }

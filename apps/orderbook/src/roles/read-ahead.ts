@@ -1,11 +1,11 @@
 import { createFifo } from '@mosaik/core'
 
-/** Begins to read, once, and ends when the signal aborts. */
+/** A function that starts reading items. It is called once, and the items end when the signal aborts. */
 export type AsyncSource<T> = (signal: AbortSignal) => AsyncIterable<T>
 
-/** Reads a source ahead of who takes from it: who has other things to do does not wait for a source that stalls. */
+/** Buffers items from a source in the background, so that the caller never blocks on a source that stalls. */
 export class ReadAhead<T> {
-  /** Something was read, or nothing will be. */
+  /** Resolves when the first item has been read, or the source has ended or failed. */
   readonly begun: Promise<void>
   readonly #size: number
   readonly #read = createFifo<T>()
@@ -13,7 +13,7 @@ export class ReadAhead<T> {
   #end: { readonly error?: unknown } | undefined
   #goOn = (): void => {}
 
-  /** At most `size` are read ahead. */
+  /** Starts reading, and buffers at most `size` items. */
   constructor(source: AsyncSource<T>, size: number) {
     this.#size = size
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -21,21 +21,23 @@ export class ReadAhead<T> {
     void this.#pump(source, resolve)
   }
 
-  /** The next one, if it was read already. */
+  /** Returns the next buffered item, or undefined if there is none yet. */
   take(): T | undefined {
     const item = this.#read.shift()
     if (this.#read.length <= this.#size / 2) this.#goOn()
     return item
   }
 
-  /** Everything was taken. Throws what the source has failed with when everything before that was taken. */
+  /**
+   * Returns whether the source has ended and the buffer is empty. If the source failed, throws its error at that point.
+   */
   isOver(): boolean {
     if (this.#end === undefined || this.#read.length > 0) return false
     if ('error' in this.#end) throw this.#end.error
     return true
   }
 
-  /** Reads no more. */
+  /** Stops reading from the source. */
   stop(): void {
     this.#control.abort()
     this.#goOn()

@@ -1,21 +1,29 @@
 import type { TraderInstruction } from '../market/types.ts'
 import type { TraderStanding } from './protocol.ts'
 
-/** What was not acknowledged yet, in its order: as much as is needed to send it again. */
+/** The unacknowledged instructions, kept in order so that they can be resent. */
 export class SendWindow {
   #waiting: TraderInstruction[] = []
   readonly #size: number
-  /** How many of those that wait have been sent since the last rewind, and ever. */
+  /**
+   * Number of waiting instructions that have been sent since the last rewind (`#sent`), and at least once
+   * (`#sentOnce`).
+   */
   #sent = 0
   #sentOnce = 0
-  /** Of each trader that is known: how far it is, and how many were turned down before anything was sent for it. */
+  /**
+   * The progress of each known trader. `rejectedBefore` counts its rejections from before this process sent anything.
+   */
   readonly #traders = new Map<string, { expected: number; rejected: number; readonly rejectedBefore: number }>()
-  /** Traders of those that wait who are not known yet, and whether they have been asked for since the last rewind. */
+  /**
+   * Traders with waiting instructions whose progress is unknown, and whether it has been requested since the last
+   * rewind.
+   */
   readonly #unknown = new Map<string, { isAsked: boolean }>()
-  /** Instructions that were sent once more. */
+  /** Number of instructions that were sent again. */
   repeated = 0
   acknowledged = 0
-  /** Instructions that had been taken when they were to be sent for the first time. */
+  /** Number of instructions that the market had already taken before this process first tried to send them. */
   takenBefore = 0
 
   constructor(size: number) {
@@ -30,12 +38,12 @@ export class SendWindow {
     return this.#size - this.#waiting.length
   }
 
-  /** Instructions of these traders that were turned down, since the first was sent. */
+  /** Number of these traders' instructions that were rejected since this process started sending. */
   get rejected(): number {
     return this.#traders.values().reduce((sum, { rejected, rejectedBefore }) => sum + rejected - rejectedBefore, 0)
   }
 
-  /** Needs room. */
+  /** Adds an instruction. The caller must check `room` first. */
   add(instruction: TraderInstruction): void {
     const { trader, sequence } = instruction
     const known = this.#traders.get(trader)
@@ -44,7 +52,10 @@ export class SendWindow {
     if (known === undefined && !this.#unknown.has(trader)) this.#unknown.set(trader, { isAsked: false })
   }
 
-  /** Traders to be asked for, at most so many: nothing is sent before it is known what was taken already. */
+  /**
+   * Returns up to `most` traders whose progress must be requested. Nothing is sent for a trader until its progress is
+   * known.
+   */
   asks(most: number): readonly string[] {
     const asks = this.#unknown.entries().filter(([, { isAsked }]) => !isAsked).take(most) // prettier-ignore
     return Array.from(asks, ([trader, unknown]) => {
@@ -53,7 +64,7 @@ export class SendWindow {
     })
   }
 
-  /** The next ones to be sent, at most so many, up to the first whose trader is not known. */
+  /** Returns up to `most` instructions to send next. It stops at the first one whose trader's progress is unknown. */
   next(most: number): readonly TraderInstruction[] {
     let batch = this.#waiting.slice(this.#sent, this.#sent + most)
     const stop = this.#unknown.size === 0 ? -1 : batch.findIndex(({ trader }) => this.#unknown.has(trader))
@@ -65,7 +76,7 @@ export class SendWindow {
     return batch
   }
 
-  /** Of each trader everything below its sequence was taken. Answers how many wait no more. */
+  /** Removes all instructions below each trader's expected sequence, and returns their number. */
   acknowledge(standings: Iterable<TraderStanding>): number {
     for (const { trader, expected, rejected } of standings) this.#learn(trader, expected, rejected)
     const isTaken = ({ trader, sequence }: TraderInstruction): boolean => sequence < (this.#traders.get(trader)?.expected ?? 0)
@@ -81,7 +92,7 @@ export class SendWindow {
     return taken
   }
 
-  /** Everything that waits is sent again, and who is not known is asked for again. */
+  /** Marks all waiting instructions, and all requests for a trader's progress, to be sent again. */
   rewind(): void {
     this.#sent = 0
     for (const unknown of this.#unknown.values()) unknown.isAsked = false

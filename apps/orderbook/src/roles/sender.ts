@@ -6,17 +6,22 @@ import { type AsyncSource, ReadAhead } from './read-ahead.ts'
 import { SendWindow } from './send-window.ts'
 
 export interface TraderTotals {
-  /** Different instructions that this process has sent, or is about to: those of the source but `takenBefore`. */
+  /** Number of distinct instructions that this process has sent or is about to send. It excludes `takenBefore`. */
   readonly sent: number
-  /** Of these, taken by the market, once each. */
+  /** Number of sent instructions that the market has acknowledged. */
   readonly acknowledged: number
-  /** Of these, taken and turned down: cancels of what did not wait any more, and orders beyond a limit. */
+  /**
+   * Number of acknowledged instructions that were rejected: cancels of orders no longer in the book, and orders beyond
+   * a limit.
+   */
   readonly rejected: number
-  /** Instructions of the source that were not sent: the market has had ones with their trader and sequence before. */
+  /**
+   * Number of instructions that were not sent, because the market already had one with the same trader and sequence.
+   */
   readonly takenBefore: number
-  /** Instructions that were sent once more. */
+  /** Number of instructions that were sent again. */
   readonly repeated: number
-  /** From the first instruction on. */
+  /** Time since sending began, in seconds. */
   readonly seconds: number
 }
 
@@ -31,23 +36,26 @@ export interface SenderOptions {
 
 const WINDOW = 2_048
 const TICK_MS = 5
-/** Without any acknowledgement for so long, what waits is sent again. */
+/** Time without any acknowledgement after which waiting instructions are resent, ms. */
 const RESEND_AFTER_MS = 1_000
 const ACK_TIMEOUT_MS = 60_000
 
-/** Sends what a source has, and again what was not acknowledged. */
+/** Sends a source's instructions, and resends those that are not acknowledged. */
 export class OrderSender {
   readonly #options: SenderOptions
   readonly #window = new SendWindow(WINDOW)
-  /** The source has had something to send. */
+  /** Whether the source has produced at least one instruction. */
   #hasWork = false
   #startedAt: number | undefined
   #progressAt = 0
   #rewoundAt = 0
   #read = 0
-  /** Who takes orders. Somebody else has not got what waits. */
+  /** Peer ids of the matchers that consume orders. When they change, the new leader lacks the waiting instructions. */
   #takers = ''
-  /** What was expected when the last gap was told. What was under way then is told to be too early, too. */
+  /**
+   * The expected sequences in the last report of a gap. Batches that were already in flight report the same gap, which
+   * must not cause another rewind.
+   */
   #gap = ''
 
   constructor(options: SenderOptions) {
@@ -60,12 +68,15 @@ export class OrderSender {
     return { sent: this.#sent, acknowledged, rejected, takenBefore, repeated, seconds: Math.round(seconds * 1000) / 1000 }
   }
 
-  /** Until everything was acknowledged. Rejects with what the source throws, when everything before was. */
+  /**
+   * Sends until every instruction is acknowledged. If the source throws, rejects with its error once all earlier
+   * instructions are acknowledged.
+   */
   async send(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     const { clock, client, onSend } = this.#options
     const source = new ReadAhead(this.#options.source, WINDOW)
     try {
-      await abortable(source.begun, signal) // a source that cannot be read is told at once, also where there is no market
+      await abortable(source.begun, signal) // an unreadable source fails at once, even if no market is running
       this.#progressAt = this.#rewoundAt = this.#now
       this.#hasWork = !source.isOver()
       if (!this.#hasWork) return
@@ -100,7 +111,10 @@ export class OrderSender {
     }
   }
 
-  /** Rejects with `ERR_TIMEOUT` when something waits and nothing was acknowledged for too long, also when nobody takes orders. */
+  /**
+   * Rejects with `ERR_TIMEOUT` if instructions wait for `ACK_TIMEOUT_MS` without any acknowledgement, including when no
+   * matcher takes orders.
+   */
   async watch(orders: Producer<OrderBatch>, signal: AbortSignal): Promise<void> {
     for (;;) {
       await sleep(this.#options.clock, RESEND_AFTER_MS, { signal })
@@ -119,7 +133,7 @@ export class OrderSender {
     return this.#read - this.#window.takenBefore
   }
 
-  /** As many as are due by now, and were read, and as there is room for. */
+  /** Moves instructions from the source into the window, as far as the rate and the window's room allow. */
   #fill(source: ReadAhead<TraderInstruction>): void {
     const due = ((this.#now - (this.#startedAt as number)) / 1000) * this.#options.rate
     while (this.#sent < due && this.#window.room > 0) {

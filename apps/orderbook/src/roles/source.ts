@@ -4,7 +4,7 @@ import { readOrders } from '../orders/read-orders.ts'
 import type { ReadOptions } from '../orders/read-orders.ts'
 import type { TraderInstruction } from '../market/types.ts'
 
-/** So many instructions of one trader by the model of the sample, see `traderFlow`. */
+/** Generates `count` instructions of one trader, with the same model as the sample; see `traderFlow`. */
 export async function* generated(trader: string, seed: string, pairs: readonly string[], count: number): AsyncGenerator<TraderInstruction> {
   if (count === 0) return
   let left = count
@@ -23,14 +23,14 @@ export async function* heldAfter<T>(source: AsyncIterable<T>, count: number, goO
   }
 }
 
-/** Those of a file, of whatever traders it names. */
+/** Yields the instructions of a file, for all traders in it. */
 export async function* fromFile(file: string, options: ReadOptions): AsyncGenerator<TraderInstruction> {
   for await (const { instruction } of readOrders(file, options)) yield instruction
 }
 
 /**
- * Reads a whole file without sending any of it, so that a mistake at its end is found before its beginning is sent. Throws as `readOrders`
- * does. A pipe can be read only once and is not touched.
+ * Validates a whole file without sending it, so that a mistake at its end is found before its beginning is sent. Throws
+ * as `readOrders` does. A pipe is skipped, because it can be read only once.
  */
 export async function checkFile(file: string, signal: AbortSignal): Promise<void> {
   const found = await stat(file)

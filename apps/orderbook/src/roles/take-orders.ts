@@ -17,21 +17,24 @@ export interface TakeOrders {
   readonly emit: Emit
 }
 
-/** Commands that were given to the group and are not applied yet. */
+/** Maximum number of commands that have been proposed but not yet applied. */
 const MAX_IN_FLIGHT = 8
-/** No further datum is put into a command with more instructions and questions. */
+/** Number of instructions and `asks` at which a command takes no further batch. */
 const FULL_COMMAND = LIMITS.instructions / 4 - MAX_BATCH_ITEMS
 
-/** Puts what has come into commands, in its order, and tells the senders what was taken. Until the signal aborts. */
+/**
+ * Combines incoming batches into commands, in order, and reports the results to their senders. Runs until the signal
+ * aborts.
+ */
 export async function takeOrders({ group, book, orders, reports, emit }: TakeOrders, signal: AbortSignal): Promise<void> {
   const underWay = createWatch(0)
   const carryOut = async (batch: readonly OrderBatch[]): Promise<void> => {
     underWay.set(underWay.value + 1)
     try {
       const { reply } = await group.execute(commandOf(batch), { signal })
-      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // who misses one asks by sending again
+      for (const report of reportsOn(batch, reply, book)) reports.trySend(report) // a sender that misses its report resends
     } catch (error) {
-      // Whoever sent it hears nothing, and sends it again.
+      // The senders get no report, so they will resend.
       if (error !== signal.reason) emit('unanswered', { reason: error instanceof Error ? error.message : String(error) })
     } finally {
       underWay.set(underWay.value - 1)
@@ -58,7 +61,10 @@ function commandOf(batch: readonly OrderBatch[]): readonly TraderInstruction[] {
   return batch.flatMap(({ instructions }) => instructions)
 }
 
-/** One for each sender. How far traders are is read here after the command was applied, so it is what a majority has. */
+/**
+ * Builds one report per sender. It reads the traders' progress after the command was applied, so it reports only
+ * committed state.
+ */
 export function reportsOn(batch: readonly OrderBatch[], reply: MarketReply, book: OrderBook): readonly Report[] {
   const exceptions = new Map('refused' in reply ? [] : reply.exceptions.map((exception) => [exception.at, exception]))
   const reports = new Map<string, { traders: Set<string>; isGap: boolean; refused: Set<string> }>()

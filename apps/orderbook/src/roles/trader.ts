@@ -10,24 +10,28 @@ import { untilOneEnds } from './until-one-ends.ts'
 
 export interface TraderOptions {
   readonly network: Network
-  /** Read once, to its end, up to 2 048 instructions ahead. See `generated` and `fromFile`. */
+  /**
+   * The instructions to send. The source is read once, up to 2 048 instructions ahead. See `generated` and `fromFile`.
+   */
   readonly source: AsyncSource<TraderInstruction>
-  /** Instructions per second. Default: as fast as they are taken. */
+  /** Instructions per second. Default: as fast as the market accepts them. */
   readonly rate?: number
   readonly signal: AbortSignal
-  /** Gets `status` twice a second. */
+  /** Receives the event `status` twice a second. */
   readonly emit: Emit
-  /** Gets what is about to be sent, also what is sent again. */
+  /** Receives each batch just before it is sent, including resent ones. */
   readonly onSend?: (instructions: readonly TraderInstruction[]) => void
 }
 
 const STATUS_MS = 500
 
 /**
- * Sends each instruction until it was taken, which happens once, however often it is sent. Resolves when all were. What the market has had
- * before, by trader and sequence, is counted and not sent. Rejects with what the source throws, when everything before that was taken; with
- * `ERR_TIMEOUT` when something waits and nothing was acknowledged for 60 s; with `ERR_TRADER_LIMIT` when there is no room for a trader; and
- * with the signal's reason.
+ * Sends each instruction until the market acknowledges it; the market applies it only once. Resolves when all are
+ * acknowledged. Instructions whose trader and sequence the market already has are counted and not sent.
+ *
+ * Rejects with the source's error once all earlier instructions are acknowledged, with `ERR_TIMEOUT` after 60 s of
+ * waiting without any acknowledgement, with `ERR_TRADER_LIMIT` if the market cannot take another trader, and with the
+ * signal's reason.
  */
 export async function runTrader(options: TraderOptions): Promise<TraderTotals> {
   const { network, source, rate = Number.POSITIVE_INFINITY, signal, emit, onSend = () => {} } = options

@@ -3,8 +3,8 @@ type Task = (signal: AbortSignal) => Promise<void>
 const ENDED = new Error('another task has ended')
 
 /**
- * Runs tasks side by side until one of them ends, or `signal` aborts; then the others are told to end, and waited for. Rejects with
- * what a task failed with, or with the signal's reason.
+ * Runs tasks concurrently until one of them ends or `signal` aborts, then aborts the others and waits for them. Rejects
+ * with the first task failure, or with the signal's reason.
  */
 export async function untilOneEnds(signal: AbortSignal, ...tasks: readonly Task[]): Promise<void> {
   const over = new AbortController()

@@ -4,7 +4,7 @@ import type { Network, WriterOf } from '@mosaik/node'
 import type { OrderBook } from '../market/order-book.ts'
 import { type Emit, LastPrices, Open, Positions, type Prices } from './protocol.ts'
 
-/** What everyone may read of the market without being a matcher. */
+/** Collections derived from the order book, which any node can read without being a matcher. */
 export interface Views extends AsyncDisposable {
   readonly positions: WriterOf<typeof Positions>
   readonly open: WriterOf<typeof Open>
@@ -19,12 +19,14 @@ export interface UpdateViewsOptions {
 }
 
 const EVERY_MS = 100
-/** Traders that are looked at each time. */
+/** Number of traders whose views are checked in each round. */
 const TRADERS = 256
-/** Open orders that are shown of a trader. */
+/** Maximum number of open orders listed per trader. */
 const SHOWN = 16
 
-/** A matcher keeps them open whether or not it leads: it holds what they say. */
+/**
+ * Opens the views as a writer. Every matcher keeps them open, leader or not, because the matchers are their replicas.
+ */
 export function openViews({ collections }: Network): Views {
   const [positions, open, prices] = [collections.writer(Positions), collections.writer(Open), collections.writer(LastPrices)]
   return {
@@ -36,8 +38,8 @@ export function openViews({ collections }: Network): Views {
 }
 
 /**
- * Writes what differs from the book, absolute values only, 256 traders at a time. So it does not matter what a leader before this one has written,
- * not even when that arrives late: it differs, and is written again. Until the signal aborts.
+ * Keeps the views equal to the book until the signal aborts, checking 256 traders per round. It writes absolute values
+ * wherever a view differs, so even a late write from a previous leader is corrected.
  */
 export async function updateViews({ clock, book, views, emit }: UpdateViewsOptions, signal: AbortSignal): Promise<void> {
   const prices = new PricesSoFar(book)
@@ -76,14 +78,20 @@ function openOf(book: OrderBook, { open }: Views, traders: readonly string[], si
   return changed.length === 0 ? [] : [open.extend(changed, { signal })]
 }
 
-/** Replaces what was seen here: an older leader that still writes does not see what this one has written. */
+/**
+ * Updates the prices with compare-and-exchange, so that an old leader with a stale copy cannot overwrite the new
+ * leader's write.
+ */
 function pricesOf(prices: PricesSoFar, views: Views, signal: AbortSignal): Writes {
   const before = views.prices.get()
   const now = prices.with(before)
   return isDeepStrictEqual(before, now) ? [] : [views.prices.compareExchange(before, now, { signal })]
 }
 
-/** The newest price of each pair, as far as fills are kept, and what the Cell says of older ones. */
+/**
+ * Tracks the newest price of each pair from the fills that are kept. For pairs with only older fills, the Cell's value
+ * is retained.
+ */
 class PricesSoFar {
   readonly #book: OrderBook
   readonly #prices = new Map<string, Prices[string]>()
@@ -102,6 +110,6 @@ class PricesSoFar {
     }
     const now = new Map(Object.entries(before))
     for (const [pair, price] of this.#prices) if (price.fill >= (now.get(pair)?.fill ?? 0)) now.set(pair, price)
-    return Object.fromEntries(now) // which takes any name, '__proto__' too
+    return Object.fromEntries(now) // `fromEntries` is safe for any pair name, even '__proto__'
   }
 }

@@ -1,4 +1,4 @@
-/** The backup file, as docs/protocol/backup.md describes it. */
+/** Encodes and decodes the backup file. docs/protocol/backup.md describes the format. */
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
@@ -19,7 +19,7 @@ const GZIP = Buffer.of(0x1f, 0x8b)
 export interface SavedCollection extends Pick<CollectionState, 'id' | 'name' | 'group' | 'definition'> {
   readonly kind: CollectionKindName
   readonly version: { readonly lineage: string | undefined; readonly index: number }
-  /** Whether the copy is that of one replica, which no majority has confirmed. */
+  /** Whether the copy comes from a single replica, at a version that no majority has confirmed. */
   readonly isStale: boolean
   readonly entries: number
   readonly items: PackedItems
@@ -32,7 +32,7 @@ export interface Failure {
 }
 
 export interface Backup {
-  /** ISO 8601. */
+  /** Time at which the backup started, in ISO 8601. */
   readonly createdAt: string
   readonly collections: readonly SavedCollection[]
   readonly missing: readonly Failure[]
@@ -49,7 +49,10 @@ export function encodeBackup(backup: Backup): AsyncIterable<Uint8Array> {
   return Readable.from([...parts, hashOf(parts)]).pipe(createGzip())
 }
 
-/** Checks the whole file, which may have been decompressed or compressed again. Throws `ERR_INVALID_DATUM`, naming it as `file`. */
+/**
+ * Verifies and decodes a backup, which may have been decompressed or compressed a second time. Throws
+ * `ERR_INVALID_DATUM`, with `file` as the name in the message.
+ */
 export async function decodeBackup(stored: Buffer, file: string): Promise<Backup> {
   const refused = (why: string): Error => new MosaikError('ERR_INVALID_DATUM', `${file} ${why}`)
   const damaged = (why: string): Error => refused(`is truncated or corrupt (${why}); nothing was changed. Use another copy of the backup`)
@@ -57,7 +60,7 @@ export async function decodeBackup(stored: Buffer, file: string): Promise<Backup
     .then(decompress)
     .catch((error: Error) => Promise.reject(damaged(error.message)))
   const [line, format] = new RegExp(`^${MAGIC} (\\d+)\n`).exec(bytes.toString('latin1', 0, 32)) ?? []
-  if (line === undefined) throw refused(bytes.length === 0 ? 'is empty' : 'is not a file of mosaik backup; an export is read by import')
+  if (line === undefined) throw refused(bytes.length === 0 ? 'is empty' : 'is not a file of mosaik backup; to load an export, use import')
   if (Number(format) !== FORMAT) throw refused(`has format ${format}, and this program reads format ${FORMAT}; use a newer mosaik`)
   const body = bytes.subarray(0, -HASH_BYTES)
   if (!hashOf([body]).equals(bytes.subarray(-HASH_BYTES))) throw damaged('its checksum does not match')

@@ -22,21 +22,24 @@ export interface RestoreOptions {
 }
 
 export interface RestoreResult extends Differences {
-  /** Entries that differ from the file afterwards, because others have written meanwhile. */
+  /** Number of entries that differ from the file after the restore, because other nodes wrote meanwhile. */
   readonly differing: number
-  /** Whether the program defines the collection with other options than the saved one had. */
+  /** Whether the running program defines the collection with options that differ from the saved ones. */
   readonly hasOtherOptions: boolean
 }
 
-/** Lets a replica hold priorities that the owner's codec has encoded. Only the owner's replicas order them correctly. */
+/**
+ * A codec that lets this node's replica hold priorities encoded by the owner's codec. Only the owner's replicas order
+ * them correctly.
+ */
 const OPAQUE_PRIORITY: Codec<unknown> = {
   encode: (priority) => (typeof priority === 'string' ? Buffer.from(priority, 'hex') : (priority as Uint8Array)),
   decode: (bytes) => Buffer.from(bytes).toString('hex'),
 }
 
 /**
- * Makes the collections of the network equal to the saved ones. Rejects with `ERR_NOT_ALLOWED`, before the first write, unless all of them
- * can be restored; with `ERR_INTERRUPTED` after that.
+ * Makes the network's collections equal to the saved ones. Rejects with `ERR_NOT_ALLOWED` before the first write unless
+ * all of them can be restored. A later failure rejects with `ERR_INTERRUPTED`.
  */
 export async function restoreCollections(
   client: NetworkClient,
@@ -71,7 +74,10 @@ export async function restoreCollections(
   }
 }
 
-/** The open collection with the same definition, or else the only one with the same name, version and kind. */
+/**
+ * Finds the collection to restore into: the open one with the same definition, or else the only one with the same name,
+ * version and kind.
+ */
 function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { collections }: Overview): CollectionState {
   const isNamesake = ({ id, kind }: Pick<CollectionState, 'id' | 'kind'>): boolean => id === saved.id && kind === saved.kind
   const namesakes = collections.filter(isNamesake)
@@ -86,7 +92,7 @@ function targetOf(saved: SavedCollection, all: readonly SavedCollection[], { col
   return target
 }
 
-/** Reads the target, and rejects if it cannot or may not be replaced. */
+/** Copies the target and compares it with the saved collection. Rejects if the target cannot or may not be replaced. */
 async function compare(
   client: NetworkClient,
   { kind, items: wanted, entries }: SavedCollection,
@@ -108,7 +114,7 @@ async function compare(
   return { ...replacement, written, removed, secret: copy.secret }
 }
 
-/** Compares again, since the first comparison may be minutes old. */
+/** Restores one collection. It repeats the comparison, because the first one may be minutes old. */
 async function restoreOne(
   client: NetworkClient,
   saved: SavedCollection,
@@ -134,7 +140,10 @@ async function restoreOne(
   return { ...result, differing }
 }
 
-/** This node has no codecs and accepts every write. If it equals the file at a version at which a replica does not, the replicas have refused. */
+/**
+ * Returns whether the program's replicas rejected restored entries. This node has no codecs and accepts every write. So
+ * if its copy equals the file at a version at which a replica's copy does not, that replica rejected writes.
+ */
 async function isRefused(
   handle: Collection<unknown>,
   { lineage, index }: CollectionCopy,

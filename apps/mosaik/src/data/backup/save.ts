@@ -7,7 +7,7 @@ import { type Candidate, type CollectionFilter, collectionTitle, refreshGroups, 
 
 export interface SaveOptions extends CollectionFilter, Omit<CopyOptions, 'onProgress'> {
   readonly onProgress: (title: string, done: number, total: number) => void
-  /** `staleFrom` names the replica of a stale copy. */
+  /** Called after each collection. If the copy is stale, `staleFrom` is the name of the replica that it came from. */
   readonly onCopied: (saved: SavedCollection, staleFrom: string | undefined) => void
 }
 
@@ -53,7 +53,7 @@ export async function saveCollections(client: NetworkClient, options: SaveOption
   return { createdAt, collections, missing }
 }
 
-/** Groups that hold a collection, or may hold one, of which no node has given the definition. */
+/** Returns the groups that hold or may hold a collection whose definition no node has reported. */
 function unreported({ groups, collections, nodes }: Overview): readonly Candidate[] {
   const described = new Set(collections.map(({ group }) => group))
   const kinds = new Map(nodes.flatMap(({ report }) => report?.groups ?? []).map(({ id, kind }) => [id, kind]))

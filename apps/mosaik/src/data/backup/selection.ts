@@ -6,12 +6,12 @@ import { suggestNames } from '../../terminal/suggestions.ts'
 import { sanitize } from '../../terminal/text.ts'
 import type { NetworkClient } from '../../connect.ts'
 
-/** Time that a running election or a busy node gets before a second and last look, ms. */
+/** Delay before the only retry of a poll, ms. It gives an election time to finish and a busy node time to respond. */
 const RETRY_DELAY_MS = 5_000
-/** Shortest beginning of a group id that selects a collection. */
+/** Minimum length of a group id prefix that selects a collection. */
 const MIN_PREFIX = 8
 
-/** Names of collections, or beginnings of their group ids. */
+/** The values of `--only` and `--exclude`: collection names or prefixes of group ids. */
 export interface CollectionFilter {
   readonly only: readonly string[]
   readonly exclude: readonly string[]
@@ -20,7 +20,7 @@ export interface CollectionFilter {
 /** A collection, or a group that may hold one. */
 export type Candidate = Pick<CollectionState, 'name' | 'kind' | 'group'> & Partial<Pick<CollectionState, 'id' | 'definition'>>
 
-/** Throws `ERR_NOT_FOUND` if a word of `only` matches nothing. */
+/** Returns the candidates that pass the filter. Throws `ERR_NOT_FOUND` if a value of `only` matches nothing. */
 export function select<T extends Candidate>(candidates: readonly T[], { only, exclude }: CollectionFilter): readonly T[] {
   const unknown = only.find((word) => !candidates.some((each) => matches(each, word)))
   if (unknown !== undefined) {
@@ -34,13 +34,13 @@ export function select<T extends Candidate>(candidates: readonly T[], { only, ex
   return candidates.filter((each) => (only.length === 0 || isAmong(each, only)) && !isAmong(each, exclude))
 }
 
-/** As in `map prices (version 2)`. A collection whose name is withheld is called by its group id. */
+/** Returns a title such as `map prices (version 2)`. If the name is withheld, the group id replaces it. */
 export function collectionTitle({ kind, name, group, definition }: Candidate): string {
   const version = definition?.options.version
   return sanitize(`${commandNameOf(kind)} ${name ?? shortId(group)}${version === undefined ? '' : ` (version ${version})`}`)
 }
 
-/** Asks all members of groups for their reports; a second time if a group has no leader or no report. */
+/** Polls all nodes that are in a group. Polls once more if a group has no leader or no report. */
 export async function refreshGroups({ monitor, network }: NetworkClient, signal: AbortSignal): Promise<Overview> {
   const look = (): Promise<Overview> => monitor.refresh({ signal, only: ({ groups }) => groups.size > 0 })
   const first = await look()

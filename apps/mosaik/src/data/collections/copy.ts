@@ -8,23 +8,23 @@ import { pack } from './items.ts'
 import { type CollectionKindName, KIND_ADAPTERS } from './kinds.ts'
 import { openCollection } from './open.ts'
 
-/** Replicas that are asked for a copy, one after the other, before the collection counts as unreadable. */
+/** Number of replicas that are asked for a copy, one after the other, before the collection counts as unreadable. */
 const TRIES = 3
 
 export interface CopyOptions {
   /** Secrets to try, if the collection has one. */
   readonly secrets: readonly string[]
-  /** Whether the most advanced replica may stand in when no majority confirms a version. */
+  /** Whether to copy from the most advanced replica if no majority confirms a version. */
   readonly stale: boolean
   readonly signal: AbortSignal
   readonly onProgress?: (received: number, count: number) => void
 }
 
-/** A collection at one version. */
+/** The contents of a collection at one version. */
 export interface CollectionCopy extends GroupStateCopy {
-  /** Name of the replica, if no majority has confirmed the version. */
+  /** Name of the replica that the copy came from. Set only if no majority has confirmed the version. */
   readonly staleFrom?: string
-  /** The secret that fitted. */
+  /** The secret that opened the collection, if it has one. */
   readonly secret: string | undefined
 }
 
@@ -77,7 +77,7 @@ async function copyWith(
   })
 }
 
-/** The result of the first replica that gives one, or the error of the first replica. */
+/** Tries up to `TRIES` replicas in order and returns the first result. If all fail, throws the first error. */
 async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal, read: (replica: ReplicaState) => Promise<T>): Promise<T> {
   const errors: unknown[] = []
   for (const replica of replicas.slice(0, TRIES)) {
@@ -91,7 +91,9 @@ async function firstOf<T>(replicas: readonly ReplicaState[], signal: AbortSignal
   throw errors[0]
 }
 
-/** Members of older versions send their state only to other members, so this node joins as an observer. */
+/**
+ * Copies a collection by joining it as an observer. Members of older versions send their state only to other members.
+ */
 async function observe(
   client: NetworkClient,
   collection: CollectionState,

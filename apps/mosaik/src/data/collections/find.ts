@@ -9,23 +9,24 @@ import type { CollectionKindName } from './kinds.ts'
 export interface CollectionQuery {
   readonly name: string
   readonly kind: CollectionKindName
-  /** The secret of its definition. */
+  /** Secret that the collection is defined with. */
   readonly secret: string | undefined
-  /** The beginning of a group's id, to tell apart collections of one name. */
+  /** Prefix of the group id, which distinguishes collections with the same name. */
   readonly group: string | undefined
 }
 
 const DEFINE = { map: defineMap, vec: defineVec, set: defineSet, cell: defineCell, once: defineOnce, 'priority-queue': definePriorityQueue }
 
 /**
- * The collection of this name that a program of the network has open, defined as its owner did. Throws `ERR_NOT_FOUND`, and
- * `ERR_INVALID_OPTION` when it is of another kind, when there are several, or when this node cannot be a member.
+ * Finds a collection that a program in the network has open, and returns the same definition as that program uses.
+ * Throws `ERR_NOT_FOUND` if there is none. Throws `ERR_INVALID_OPTION` if it is of another kind, if several match, or
+ * if this node cannot be a member.
  */
 export function definitionOf(wanted: CollectionQuery, { collections }: Overview): Definition<unknown, unknown> {
   return definitionFor(findCollection(wanted, collections), wanted.secret, wanted.name)
 }
 
-/** Chooses as `definitionOf` does, and throws the same errors. */
+/** Finds a collection as `definitionOf` does, with the same errors, but returns its reported state. */
 export function findCollection(wanted: CollectionQuery, collections: readonly CollectionState[]): CollectionState {
   const { name, kind, secret } = wanted
   const found = choose(wanted, collections)
@@ -37,7 +38,10 @@ export function findCollection(wanted: CollectionQuery, collections: readonly Co
   return found
 }
 
-/** The definition of a reported collection. Without a name, the id serves as one: it includes the version. */
+/**
+ * Builds the definition of a reported collection. If the name is unknown, the id is used instead; the id already
+ * includes the version.
+ */
 export function definitionFor(
   { id, kind, definition }: CollectionState,
   secret: string | undefined,
@@ -61,7 +65,7 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   if (found !== undefined) {
     const listed = fitting.map((each) => `${shortId(each.group)} (${each.size} entries, ${JSON.stringify(each.definition.options)})`)
     throw refused(
-      `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; say which with --group: ${listed.join(', ')}`,
+      `${fitting.length} collections are called ${JSON.stringify(sanitize(name))}, with different options; choose one with --group: ${listed.join(', ')}`,
     )
   }
   const [other] = named
@@ -71,7 +75,10 @@ function choose({ name, kind, group }: CollectionQuery, collections: readonly Co
   throw new MosaikError('ERR_NOT_FOUND', `no program has a ${kind} ${JSON.stringify(sanitize(name))} open${suggestNames(name, known)}`)
 }
 
-/** The name is in the id, so that a collection is found whose nodes withhold it. */
+/**
+ * Returns whether a collection has this name. It compares the id, which is derived from the name, so it also works if
+ * nodes withhold the name.
+ */
 export function isCalled({ id, definition }: Pick<CollectionState, 'id' | 'definition'>, name: string): boolean {
   const { version } = definition.options
   const plain = uniqueId(name)

@@ -1,17 +1,20 @@
-/** Entries in their stored form: the snapshot items of docs/protocol/collections.md. This form needs none of the owner's types. */
+/**
+ * Converts entries to and from their stored form, the snapshot items of docs/protocol/collections.md. That form is
+ * independent of the application's types.
+ */
 import { canonicalPooled, decodeCanonical } from '@mosaik/core'
 import type { CanonicalValue } from '@mosaik/core'
 import type { CollectionEntry, CollectionKindName } from './kinds.ts'
 
 export type StoredItem = readonly [key: Buffer, value: Buffer]
 
-/** Items in the order of their keys, each as key length (u32), value length (u32), key, value. */
+/** A sequence of items sorted by key. Each item is: key length (u32), value length (u32), key, value. */
 export type PackedItems = Uint8Array
 
 const LENGTHS = 8
 const EMPTY = Buffer.alloc(0)
 
-/** Throws a `RangeError` if the bytes end inside an item. */
+/** Yields the items one by one. Throws a `RangeError` if the bytes end inside an item. */
 export function* unpack(items: PackedItems): Generator<StoredItem, undefined> {
   const bytes = Buffer.from(items.buffer, items.byteOffset, items.length)
   for (let at = 0; at < bytes.length;) {
@@ -23,7 +26,7 @@ export function* unpack(items: PackedItems): Generator<StoredItem, undefined> {
   }
 }
 
-/** The entries of a vec must be in order; those of other kinds are sorted here. */
+/** Encodes entries as packed items. The entries of a vec must already be in order; other kinds are sorted by key. */
 export function pack(kind: CollectionKindName, entries: Iterable<CollectionEntry>): PackedItems {
   const items = Array.from(entries, (entry, index) => itemOf(kind, entry, index)).sort(([a], [b]) => Buffer.compare(a, b))
   const bytes = Buffer.alloc(items.reduce((sum, [key, value]) => sum + LENGTHS + key.length + value.length, 0))
@@ -37,7 +40,7 @@ export function pack(kind: CollectionKindName, entries: Iterable<CollectionEntry
   return bytes
 }
 
-/** Throws for bytes that are not an item of this kind. */
+/** Decodes a stored item into an entry. Throws if the bytes are not an item of this kind of collection. */
 export function decodeItem(kind: CollectionKindName, [key, bytes]: StoredItem): CollectionEntry {
   if (kind === 'set') return { value: decodeKey(key) }
   const stored = decodeCanonical(bytes)
@@ -75,7 +78,7 @@ function encodeKey(key: unknown): Uint8Array {
   return Buffer.concat([Buffer.from('n'), flipSign(double, key < 0)])
 }
 
-/** Converts between a double and the bytes that sort as it does, in both directions. */
+/** Converts a double's bytes to a form that sorts bytewise in numeric order, or back. Changes the buffer in place. */
 function flipSign(double: Buffer, isNegative: boolean): Buffer {
   for (let i = 0; i < (isNegative ? 8 : 1); i++) double[i] = (double[i] as number) ^ (isNegative ? 0xff : 0x80)
   return double

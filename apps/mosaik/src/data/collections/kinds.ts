@@ -15,23 +15,29 @@ import { displayText, valueOf } from '../values.ts'
 
 export type CollectionKindName = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
-/** An entry of a collection, its parts by the names of `fields`. */
+/** An entry of a collection. Its property names are the `fields` of the collection's adapter. */
 export type CollectionEntry = Readonly<Record<string, unknown>>
 
 type Written = Promise<Committed<unknown>>
 
-/** How the verbs treat one kind of collection. `Handle` is its writer. Words are those of the command line. */
+/**
+ * Implements the command-line actions for one kind of collection. `Handle` is the collection's writer, and `words` are
+ * the action's arguments.
+ */
 export interface KindAdapter<Handle> {
   readonly fields: readonly string[]
-  /** What `set`, `get` and `delete` take, for people. */
+  /** The arguments of `set`, `get` and `delete`, as help texts show them. */
   readonly usage: { readonly set: string; readonly get: string; readonly delete: string }
   entries(handle: Handle): Iterable<CollectionEntry>
-  /** Undefined when it is not there. */
+  /** Returns the value that `words` identify, or undefined if there is none. */
   get(handle: Handle, words: readonly string[]): { readonly value: unknown } | undefined
   set(handle: Handle, words: readonly string[]): Written
-  /** Returns how many there were. */
+  /** Deletes the entries that `words` identify, and returns how many existed. */
   delete(handle: Handle, words: readonly string[]): Promise<number>
-  /** Adds the entries in one write. A single entry may be as deep and as large as with `set`; a list of them takes two more levels. */
+  /**
+   * Adds the entries in one write. A single entry may be as deeply nested and as large as with `set`. A list of entries
+   * uses two more levels of nesting.
+   */
   add(handle: Handle, entries: readonly CollectionEntry[]): Written
 }
 
@@ -63,11 +69,11 @@ const vec: KindAdapter<VecWriter<unknown>> = {
     const value = valueOf(text, handle)
     if (index === handle.length) return handle.pushBack(value)
     if (handle.at(index) === undefined)
-      throw refused(`there is no ${index}: the list has ${handle.length} items; ${handle.length} appends one`)
+      throw refused(`there is no index ${index}: the list has ${handle.length} items; ${handle.length} appends one`)
     return handle.set(index < 0 ? handle.length + index : index, value)
   },
   delete: async (handle, [word = '', ...others]) => {
-    if (others.length > 0) throw refused('give one index: those behind it change with each that is removed')
+    if (others.length > 0) throw refused('give only one index: each removal shifts the later items')
     const index = indexOf(word)
     if (handle.at(index) === undefined) return 0
     await handle.remove(index < 0 ? handle.length + index : index)
@@ -132,7 +138,7 @@ const queue: KindAdapter<Queue> = {
   },
 }
 
-/** What the verbs do with a collection, by its kind. */
+/** The adapter for each kind of collection. */
 export const KIND_ADAPTERS: Readonly<Record<CollectionKindName, KindAdapter<never>>> = {
   map,
   vec,
@@ -147,7 +153,10 @@ interface Keyed {
   keys(): Iterable<unknown>
 }
 
-/** The key that a word names: one that is there, or a new one of the same type as the others. */
+/**
+ * Converts an argument to a key: an existing key if one matches, otherwise a new key of the same type as the existing
+ * ones.
+ */
 function keyIn(handle: Keyed, word: string): unknown {
   const value = valueOf(word)
   return value !== word && !handle.has(value) && handle.has(word) ? word : valueOf(word, handle.keys())
@@ -178,13 +187,13 @@ function indexOf(word: string): number {
 
 function onlyOne(entries: readonly CollectionEntry[]): unknown {
   const [entry, ...others] = entries
-  if (entry === undefined || others.length > 0) throw refused(`it holds one value, and ${entries.length} were given`)
+  if (entry === undefined || others.length > 0) throw refused(`the collection holds one value, but ${entries.length} were given`)
   return entry['value']
 }
 
 async function writeOnce(handle: OnceWriter<unknown>, value: unknown): Promise<Committed<boolean>> {
   const written = await handle.write(value)
-  if (!written.result) throw refused(`it has a value already, which stays: ${displayText(handle.get())}`)
+  if (!written.result) throw refused(`the once has a value already, which cannot change: ${displayText(handle.get())}`)
   return written
 }
 

@@ -4,14 +4,14 @@ import { MosaikError } from '@mosaik/node'
 import type { Collection, Definition } from '@mosaik/node'
 import type { NetworkClient } from '../../connect.ts'
 
-/** Time in which the collection must be online, ms. */
+/** Timeout for a collection to come online, ms. */
 const ONLINE_MS = 15_000
-/** The same while a leader is known, so that a large state has time to arrive. */
+/** Additional timeout if a leader is known, so that a large state has time to arrive, ms. */
 const FETCH_MS = 600_000
 
 /**
- * Joins a collection of the visit's overview as an observer, which never votes. Rejects with `ERR_NOT_ALLOWED` for a wrong secret, which
- * gives a group id that no node reports.
+ * Joins a collection from the client's overview as an observer, which never votes. Rejects with `ERR_NOT_ALLOWED` if
+ * the secret is wrong: a wrong secret yields a group id that no node reports.
  */
 export async function joinCollection<Handle extends Collection<unknown>>(
   { network, monitor }: NetworkClient,
@@ -33,7 +33,10 @@ export async function openCollection<Handle extends Collection<unknown>>(
 ): Promise<Handle> {
   const handle = await joinCollection(client, definition)
   const late = (): Error =>
-    new MosaikError('ERR_OFFLINE', `it cannot be read or written now: ${handle.group.status().missing ?? 'its state is on its way'}`)
+    new MosaikError(
+      'ERR_OFFLINE',
+      `the collection cannot be read or written now: ${handle.group.status().missing ?? 'its state is still being transferred'}`,
+    )
   const online = (ms: number): Promise<void> =>
     deadline(client.network.discovery.endpoint.clock, ms, (within) => handle.when.online({ signal: within }), late, { signal })
   try {

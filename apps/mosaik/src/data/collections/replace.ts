@@ -24,14 +24,17 @@ export function countDifferences(replacement: Replacement): Differences {
   return counts
 }
 
-/** Why no write can make this replacement, if that is so. */
+/** Returns the reason why no sequence of writes can perform this replacement, or undefined if it is possible. */
 export function whyNotReplaceable({ kind, current, wanted }: Replacement, count: number, capacity: number | undefined): string | undefined {
   if (capacity !== undefined && count > capacity) return `it has a capacity of ${capacity}, and the file has ${count} entries`
   if (kind !== 'once' || current.length === 0 || Buffer.compare(current, wanted) === 0) return undefined
   return 'it has another value already, and a once keeps its value for ever'
 }
 
-/** Reports the number of entries written or removed so far to `onProgress`. After a failure, a new replacement continues the work. */
+/**
+ * Writes the differences, and reports the number of entries written or removed so far to `onProgress`. After a failure,
+ * a new replacement continues the work.
+ */
 export async function replaceEntries(
   handle: Collection<unknown>,
   replacement: Replacement,
@@ -53,12 +56,12 @@ export async function replaceEntries(
     if (first !== undefined) await (handle as VecWriter<unknown>).truncate(decodeItem(kind, first)['index'] as number)
     return write()
   }
-  // A full queue evicts its lowest entry, which may be one that must stay.
+  // A bounded queue removes first. When full, it evicts its lowest entry, which may be one that must stay.
   const isBounded = kind === 'priority-queue' && (handle as PriorityQueueReader<number, unknown, unknown>).capacity !== undefined
   for (const step of isBounded ? [remove, write] : [write, remove]) await step()
 }
 
-/** In the order of the keys. A vec is written again from its first difference on. */
+/** Yields the items to write and to remove, in key order. A vec is rewritten from its first difference to its end. */
 function* differences({ kind, current, wanted }: Replacement): Generator<readonly [keyof Differences, StoredItem], undefined> {
   const [olds, news] = [unpack(current), unpack(wanted)]
   let [old, next] = [olds.next().value, news.next().value]
@@ -95,7 +98,10 @@ function* inBatches(items: Iterable<StoredItem>, change: keyof Differences): Gen
   if (batch.length > 0) yield batch
 }
 
-/** A list of entries takes two more levels than one entry, so a very deep value is refused unless it is sent alone. */
+/**
+ * Sends the items, and halves the batch if it is rejected. A list of entries adds two levels of nesting, so a very deep
+ * value is accepted only when sent alone.
+ */
 async function sendOrSplit(items: readonly StoredItem[], send: (items: readonly StoredItem[]) => Promise<unknown>): Promise<void> {
   try {
     await send(items)

@@ -7,7 +7,10 @@ import { LineError } from './line-error.ts'
 /** Number of stored entries whose types are compared with those of the file. */
 const SAMPLE = 100
 
-/** A table does not say whether 7 is a number or text. Where the stored entries have one type, this refuses another. Throws `ERR_BAD_LINE`. */
+/**
+ * Throws `ERR_BAD_LINE` if all sampled entries of the collection have one type in a field and the file has another. The
+ * check exists because a table does not show whether 7 is a number or text.
+ */
 export function checkTypes(
   { file, entries, lines, types }: ReadEntries,
   stored: Iterable<CollectionEntry>,
@@ -27,7 +30,7 @@ export function checkTypes(
   }
 }
 
-/** A full queue drops its lowest entry without an error, so this refuses a file that would overfill one. Throws `ERR_BAD_LINE`. */
+/** Throws `ERR_BAD_LINE` if the file would overfill a queue. A full queue would silently drop its lowest entry. */
 export function checkCapacity({ file, entries, lines }: ReadEntries, handle: Collection<unknown>, skip: number): void {
   const queue = handle as PriorityQueueReader<number, unknown, unknown>
   if (queue.capacity === undefined) return

@@ -5,29 +5,35 @@ import { toJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 import type { LocatedEntry } from './shape.ts'
 
-/** Entries that a collection of their kind can store. The arrays have one item per entry. */
+/** Entries that have passed all checks. The arrays have one item per entry. */
 export interface Checked {
   readonly entries: readonly CollectionEntry[]
   readonly lines: readonly number[]
-  /** Encoded bytes. `Infinity` for an entry that is too deep to share a write with others. */
+  /**
+   * Encoded size of each entry in bytes. `Infinity` marks an entry that is too deeply nested to share a write with
+   * others.
+   */
   readonly sizes: readonly number[]
-  /** Number of omitted repetitions of a set's values. */
+  /** Number of duplicate values that were left out. Only a set allows duplicates in its file. */
   readonly repeated: number
 }
 
 export const MAX_IMPORT_ENTRIES = 5_000_000
-/** Encoded bytes of one write to a group. */
+/** Maximum encoded size of one write to a group, in bytes. */
 const MAX_WRITE = 16 * 1024 * 1024
-/** Levels of a value in a write of one entry. */
+/** Maximum nesting depth of a value that is written on its own. */
 const MAX_DEPTH = 30
-/** Share of the heap that an import may fill. The rest is for the collection. */
+/** Share of the heap that the file's entries may fill. The rest is reserved for the collection. */
 const MAX_HEAP = 0.6
-/** The method that writes one entry. Its name counts towards `MAX_WRITE`. */
+/** For each kind, the name of the method that writes one entry. The name counts towards `MAX_WRITE`. */
 const METHODS: Readonly<Record<CollectionKindName, string>> = {
   map: 'insert', vec: 'pushBack', set: 'insert', cell: 'write', once: 'write', 'priority-queue': 'insert',
 } // prettier-ignore
 
-/** Checks everything for which a collection would reject or overwrite an entry. Throws a `LineError`. */
+/**
+ * Throws a `LineError` for the first entry that the collection would reject, or that would overwrite another entry of
+ * the file.
+ */
 export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKindName): Checked {
   const fields = KIND_ADAPTERS[kind].fields.filter((field) => field !== 'index')
   const identity = kind === 'set' ? 'value' : fields.find((field) => field === 'key')
@@ -55,7 +61,10 @@ export function checkEntries(found: Iterable<LocatedEntry>, kind: CollectionKind
   return { entries, lines, sizes, repeated }
 }
 
-/** Refuses the entry after `count` others if that exceeds the limit of an import, or the memory of this process. */
+/**
+ * Throws a `LineError` if one more entry after `count` entries would exceed the limit of an import or the memory of
+ * this process.
+ */
 export function checkImportLimits(place: FilePosition, count: number): void {
   if (count >= MAX_IMPORT_ENTRIES)
     throw new LineError({ line: place.line }, `an import has at most ${MAX_IMPORT_ENTRIES} entries; split the file`)
@@ -66,18 +75,19 @@ export function checkImportLimits(place: FilePosition, count: number): void {
   throw new LineError({ line: place.line }, `the file does not fit into a heap of ${Math.round(limit / 2 ** 20)} MiB; ${help}`)
 }
 
-/** A value as a message shows it. */
+/** Formats a value as shortened JSON for an error message. */
 export function quotedValue(value: unknown): string {
   return excerpt(JSON.stringify(toJson(value)))
 }
 
 function sizeOf(place: FilePosition, entry: CollectionEntry, fields: readonly string[], method: string): number {
   const command = [method, ...fields.map((field) => entry[field])] as CanonicalValue
-  // A collection encodes one entry inside two levels, and an entry among others inside four. Each level has one byte.
+  // A write nests a single entry in two arrays, and an entry of a batch in four. Each array adds one byte.
   const shared = encodedLength([[[command]]])
   const alone = shared === undefined ? encodedLength([command]) : shared - 2
   if (alone === undefined) throw new LineError(place, whyNotStorable(entry, fields))
-  if (alone - 1 > MAX_WRITE) throw new LineError(place, `the entry has ${alone - 1} bytes, and a write at most ${MAX_WRITE}; split it`)
+  if (alone - 1 > MAX_WRITE)
+    throw new LineError(place, `the entry has ${alone - 1} bytes, but the limit of a write is ${MAX_WRITE}; split it`)
   return shared ?? Infinity
 }
 
@@ -98,10 +108,10 @@ function whyNotStorable(entry: CollectionEntry, fields: readonly string[]): stri
   return `the entry is nested deeper than ${MAX_DEPTH} levels, which a collection cannot store`
 }
 
-/** The line of an equal key, or undefined for a new one, which is then remembered. */
+/** Returns the line in which this key first appeared. For a new key, records it and returns undefined. */
 function firstLineOf(place: FilePosition, key: unknown, client: Map<unknown, number>): number | undefined {
   if (Number.isNaN(key)) throw new LineError(place, 'NaN cannot be a key: it equals nothing')
-  // Stored text has no lone surrogate, so no text equals the identity of an object.
+  // Stored text never contains a lone surrogate, so this prefix keeps object keys distinct from text keys.
   const identity = typeof key === 'object' ? `\udc00${Buffer.from(canonicalPooled(key as CanonicalValue)).toString('latin1')}` : key
   const first = client.get(identity)
   if (first === undefined) client.set(identity, place.line)
@@ -113,7 +123,7 @@ function checkPriority(place: FilePosition, priority: unknown): void {
   throw new LineError(place, `priority is ${quotedValue(priority)}; it must be a number, a bigint or text`)
 }
 
-/** Entries are appended in the order of the file, so indexes must not say otherwise. */
+/** Checks that indexes increase, because entries are appended in file order. Returns the index. */
 function checkIndex(place: FilePosition, index: unknown, last: number): number {
   if (Number.isSafeInteger(index) && (index as number) > last) return index as number
   const wanted = last < 0 ? 'from 0' : `above ${last}`

@@ -2,7 +2,7 @@ import { BOOLEAN, isPlainText, JSON_START, NUMBER } from './cells.ts'
 import { checkJson, isExact, valueAt } from './exact-json.ts'
 import { type FilePosition, LineError } from './line-error.ts'
 
-/** What the cells of a column are read as. */
+/** The type as which the cells of a column are parsed. */
 export type ColumnType = 'number' | 'number with a comma' | 'boolean' | 'JSON' | 'text'
 
 export interface TableRow extends FilePosition {
@@ -11,16 +11,22 @@ export interface TableRow extends FilePosition {
 
 export interface CsvColumn {
   readonly name: string
-  /** Position in the row. */
+  /** Position of the column in a row, from 0. */
   readonly place: number
-  /** Keys identify entries, so 1.10 must not become 1.1. */
+  /** Whether the column holds the keys. Keys identify entries, so 1.10 must not become 1.1. */
   readonly isKey: boolean
-  /** Whether the table has only the columns of an export, whose text columns have JSON for whatever is not plain text. */
+  /**
+   * Whether the table has only the columns of an export. An export writes JSON in a text column for every value that is
+   * not plain text.
+   */
   readonly isExport: boolean
   readonly separator: string
 }
 
-/** The type that all filled cells of the column have, so that 007 and 1E5 stay text. Throws a `LineError` for an ambiguous number. */
+/**
+ * Returns the type that all non-empty cells of the column share, so 007 and 1E5 stay text. Throws a `LineError` for an
+ * ambiguous number.
+ */
 export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType {
   const textOf = ({ cells }: TableRow): string => (cells[column.place] as string).trim()
   const filled = rows.filter((row) => row.cells[column.place] !== '')
@@ -48,7 +54,9 @@ export function typeOf(column: CsvColumn, rows: readonly TableRow[]): ColumnType
   return isJson && !all((text) => text.startsWith('"')) ? 'JSON' : 'text'
 }
 
-/** The value of a cell, or undefined for an empty one. Throws a `LineError` for JSON that cannot be read exactly. */
+/**
+ * Returns the value of a cell, or undefined if it is empty. Throws a `LineError` for JSON that cannot be read exactly.
+ */
 export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): unknown {
   const cell = row.cells[column.place] as string
   if (cell === '') return undefined
@@ -63,12 +71,16 @@ export function cellValue(row: TableRow, column: CsvColumn, type: ColumnType): u
 function isNumber(text: string, { isKey, isExport }: CsvColumn): boolean {
   if (!NUMBER.test(text) || !isExact(text)) return false
   const number = Number(text)
-  // Whether a long id is exact is chance, so ids are text. Version 0.1 exported ids of 16 digits in quotes, and only numbers without.
+  // Integers beyond 2^53 are ids and stay text, even if one happens to be exact as a number. Exports of version 0.1 are
+  // the exception: they quoted 16-digit ids, so an unquoted value is a number.
   if (/^-?\d+$/.test(text) && !Number.isSafeInteger(number)) return isExport && !isKey && Math.abs(number) < 1e16
   return !isKey || text === String(number) || text === number.toExponential()
 }
 
-/** Quotes around text that an export would have written without them are part of the text. */
+/**
+ * Decodes a text cell of an export. If an export would have written the text without quotes, the quotes are part of the
+ * text.
+ */
 function exportedValue(row: TableRow, cell: string): unknown {
   const json = jsonOf(cell)
   if (json === undefined || (typeof json === 'string' && isPlainText(json))) return cell
@@ -80,7 +92,7 @@ function exportedValue(row: TableRow, cell: string): unknown {
   }
 }
 
-/** The object, array or string that this text is as JSON, or undefined. */
+/** Parses text as a JSON object, array or string. Returns undefined for anything else. */
 function jsonOf(text: string): unknown {
   if (!JSON_START.test(text) || !/[\]}"]$/.test(text)) return undefined
   try {

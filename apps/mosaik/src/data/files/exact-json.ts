@@ -1,18 +1,21 @@
 import { fromJson } from '../values.ts'
 import { excerpt, type FilePosition, LineError } from './line-error.ts'
 
-/** Far above the depth of any stored value, and below the depth at which recursion overflows the stack. */
+/**
+ * Maximum nesting depth: far above that of any stored value, and below the depth at which recursion overflows the
+ * stack.
+ */
 const MAX_DEPTH = 200
 const NUMBER = /[\d.eE+-]+/y
 
 /**
- * Checks that `JSON.parse` loses nothing of this valid JSON: no digits, and no field whose name is repeated. Returns the line of each field of
- * a top-level object. Throws a `LineError` with the line of the mistake.
+ * Checks that `JSON.parse` loses nothing from this valid JSON: neither digits of a number nor a field whose name is
+ * repeated. Returns the line of each field of a top-level object. Throws a `LineError` with the line of the mistake.
  */
 export function checkJson(text: string, firstLine: number): ReadonlyMap<string, number> {
   let line = firstLine
   let outermost: Map<string, number> | undefined
-  /** For each open object, the lines of its fields. Arrays are undefined. */
+  /** The stack of open objects and arrays. An object has the lines of its fields; an array is undefined. */
   const open: (Map<string, number> | undefined)[] = []
   let isName = false
   const refusal = (message: string): LineError => new LineError(line === firstLine ? { line, text } : { line }, message)
@@ -45,7 +48,7 @@ export function checkJson(text: string, firstLine: number): ReadonlyMap<string, 
   return outermost ?? new Map()
 }
 
-/** Turns `{"$bigint": "7"}` and the like into their values. Throws a `LineError`. */
+/** Converts tagged JSON such as `{"$bigint": "7"}` to the value that it stands for. Throws a `LineError`. */
 export function valueAt(place: FilePosition, json: unknown): unknown {
   try {
     return fromJson(json)
@@ -72,7 +75,7 @@ function inexact(number: string): string {
 }
 
 const DECIMAL = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i
-/** Significant digits that every number keeps, and that identify a number (C's `%.17g`). */
+/** A double always keeps 15 significant digits, and 17 are enough to identify it (C's `%.17g`). */
 const [ALWAYS_KEPT, IDENTIFYING] = [15, 17]
 const SMALLEST_NORMAL = 2 ** -1022
 
@@ -87,7 +90,7 @@ export function isExact(text: string): boolean {
   return digits === digitsOf(number.toExponential()) || digits === digitsOf(number.toExponential(digits.length - 1))
 }
 
-/** The significant digits. */
+/** Returns the significant digits of a decimal number. */
 function digitsOf(text: string): string {
   const [, whole = '', fraction = ''] = DECIMAL.exec(text) ?? []
   return /[1-9](?:\d*[1-9])?/.exec(whole + fraction)?.[0] ?? ''

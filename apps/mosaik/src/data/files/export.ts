@@ -6,7 +6,7 @@ import { writeOutput } from './output.ts'
 export const FORMATS = ['csv', 'jsonl'] as const
 export type Format = (typeof FORMATS)[number]
 
-/** Characters from which on lines are written. */
+/** Number of characters that are buffered before a write. */
 const CHUNK = 65_536
 
 /** Yields the lines of a file from which `readEntries` reads the same entries. */
@@ -16,16 +16,17 @@ export function* exportLines(entries: readonly CollectionEntry[], fields: readon
       yield `${safeJson(JSON.stringify(Object.fromEntries(fields.map((field) => [field, toJson(entry[field])]))))}\n`
     return
   }
-  // Beside plain text, 7 and true are read as text. A column with such values therefore has all its text as JSON.
+  // An import reads 7 and true as text if their column also has plain text. So a column with such literals writes all
+  // its text as JSON strings.
   const hasLiterals = fields.map((field) => entries.some((entry) => isLiteral(entry[field])))
   yield `${fields.join(',')}\n`
   for (const entry of entries) yield `${fields.map((field, i) => quoted(cellText(entry[field], hasLiterals[i] === true))).join(',')}\n`
 }
 
-/** Writes to a file, which is replaced as a whole or not at all, or to the standard output, as fast as that is read. */
+/** Writes lines to a file, which is replaced atomically, or to the standard output, with backpressure. */
 export async function writeLines(lines: Iterable<string>, file: string | undefined, signal: AbortSignal): Promise<void> {
   await writeOutput(inChunks(lines), file, { signal }).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error // the reader has enough, as with `head`
+    if (error.code !== 'EPIPE') throw error // EPIPE means that the reader stopped early, as `head` does
   })
 }
 
@@ -46,7 +47,7 @@ function isLiteral(value: unknown): boolean {
 
 function cellText(value: unknown, hasLiterals: boolean): string {
   if (typeof value === 'string' && !hasLiterals && isPlainText(value)) return value
-  // An import reads a longer row of digits as an id, which is text.
+  // An import would read the digits of such a large integer as an id, which is text.
   if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)) return value.toExponential()
   return safeJsonCell(JSON.stringify(toJson(value)))
 }

@@ -5,7 +5,7 @@ import { type EntryShape, findName, isWrapped, type LocatedEntry } from './shape
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Makes an entry of each JSON value. As in a table, all entries get one shape. Throws a `LineError`. */
+/** Converts each JSON value to an entry. As in a table, all entries get the same shape. Throws a `LineError`. */
 export function* fromRecords(records: readonly FileRecord[], shape: EntryShape): Generator<LocatedEntry> {
   for (const { text, line } of records) checkJson(text, line)
   if (shape.fields.includes('key')) return yield* keyed(records, shape)
@@ -23,7 +23,7 @@ export function isWholeMap(value: unknown, { key }: EntryShape): boolean {
   return findName(names, key) === undefined && !(names.includes('value') && names.length <= 2)
 }
 
-/** Makes an entry of each field of an object. Throws a `LineError`. */
+/** Converts each field of an object to an entry. Throws a `LineError`. */
 export function* fromWholeMap({ text, line: firstLine, value }: FileRecord): Generator<LocatedEntry> {
   for (const [key, line] of checkJson(text, firstLine)) {
     const place = { line, text: JSON.stringify(key) }
@@ -53,7 +53,7 @@ function* keyed(records: readonly FileRecord[], shape: EntryShape): Generator<Lo
   }
 }
 
-/** The names of a record's fields, by their part in the entry. */
+/** Splits the field names of a record into the key, the priority and the rest. */
 function split(
   record: FileRecord,
   shape: EntryShape,

@@ -10,7 +10,7 @@ export interface CsvTable {
   readonly rows: readonly TableRow[]
 }
 
-/** Throws for a header that is not one, or that repeats a name. */
+/** Throws if the first row does not look like a header, or if it repeats a name. */
 export function checkHeader(names: readonly string[]): void {
   if (names.every((name) => name === '' || NUMBER.test(name)))
     throw new Error('the first row must name the columns, and has only numbers; add a header such as value')
@@ -21,7 +21,10 @@ export function checkHeader(names: readonly string[]): void {
   }
 }
 
-/** The header alone decides the shape of the entries, and each column has one type. Throws a `LineError`, also while `found` is read. */
+/**
+ * Converts a table to entries. The header alone determines their shape, and each column has one type. Throws a
+ * `LineError`, either at once or while `found` is iterated.
+ */
 export function fromTable(
   table: CsvTable,
   shape: EntryShape,
@@ -44,7 +47,8 @@ export function fromTable(
   const rest = columns.filter((column) => !own.some((part) => part.column === column))
   function* found(): Generator<LocatedEntry> {
     for (const row of rows) {
-      // A row may lack its last cells, but one without any separator is a footer, a comment, or a row with another separator.
+      // A row may lack its last cells. But a row without any separator is a footer, a comment, or uses a different
+      // separator.
       if (names.length > 1 && row.text?.includes(separator) === false)
         throw new LineError(row, `the row has 1 cell and the header ${table.names.length}; add the missing cells, or remove the row`)
       const entry: Record<string, unknown> = {}
@@ -63,7 +67,9 @@ export function fromTable(
   return { types, found: found() }
 }
 
-/** The column for each part of an entry. Without one for `value`, the value is an object of the other columns. */
+/**
+ * Maps each part of an entry to its column. If `value` has no column, the value is an object of the remaining columns.
+ */
 function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<string, string> {
   const { fields, key } = shape
   if (!fields.includes('key')) return new Map(isWrapped(names, shape) ? names.map((name) => [name, name]) : [])
@@ -74,7 +80,10 @@ function partsOf(names: readonly string[], shape: EntryShape): ReadonlyMap<strin
   return others.length === 0 ? parts.set('value', only) : parts
 }
 
-/** A column without a name is not stored, so it must be empty, or be the row numbers that pandas and R write first. */
+/**
+ * Checks that each unnamed column is empty, because it is not stored. A first column of row numbers, as pandas and R
+ * write it, is allowed.
+ */
 function checkUnnamed({ names, rows }: CsvTable): void {
   for (const [place, name] of names.entries()) {
     const row = name === '' ? rows.find(({ cells }) => cells[place] !== '') : undefined

@@ -4,7 +4,7 @@ import { type CollectionEntry, type CollectionKindName, KIND_ADAPTERS, type Kind
 import { BATCH, countDifferences, type Differences, replaceEntries, whyNotReplaceable } from '../collections/replace.ts'
 import type { Checked } from './check.ts'
 
-/** Encoded bytes up to which all entries are one write, and so are stored together or not at all. */
+/** Maximum encoded size, in bytes, of an import that is sent as one atomic write. */
 const ONE_WRITE = 4 * 1024 * 1024
 
 /** Divides entries of these sizes into writes, each as the range [from, to). */
@@ -51,7 +51,7 @@ function interrupted(written: number, under: number, isList: boolean, cause: unk
   const why = cause instanceof Error ? cause.message : String(cause)
   const isUnknown = MosaikError.is(cause, 'ERR_UNKNOWN')
   const state = `${written} entries are written${isUnknown ? `, those up to ${under} may be` : ''}, the others are not`
-  const next = isUnknown && isList ? 'see how long the list is, then go on with --skip' : `go on with --skip ${written}`
+  const next = isUnknown && isList ? 'see how long the list is, then continue with --skip' : `continue with --skip ${written}`
   return new MosaikError('ERR_INTERRUPTED', `${state}; ${next}. ${why}`, { cause })
 }
 

@@ -2,15 +2,15 @@ import { MosaikError } from '@mosaik/node'
 
 const MAX_QUOTED = 80
 
-/** Where a file has an entry. */
+/** The position of an entry in a file. */
 export interface FilePosition {
-  /** From 1. */
+  /** Line number, from 1. */
   readonly line: number
   /** The entry's text, which messages quote. */
   readonly text?: string
 }
 
-/** The reason for refusing a file. It becomes an `ERR_BAD_LINE` where the file's name is known. */
+/** A mistake in one line of a file. A caller that knows the file's name converts it to an `ERR_BAD_LINE`. */
 export class LineError extends Error {
   readonly place: FilePosition
 

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises'
 type Chunks = Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
 
 /**
- * Writes to a file, which is replaced as a whole or not at all, or to the standard output if `file` is undefined. Without a `mode`, a
+ * Writes to a file, which is replaced atomically, or to the standard output if `file` is undefined. Without a `mode`, a
  * replaced file keeps its permissions.
  */
 export async function writeOutput(

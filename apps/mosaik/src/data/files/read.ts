@@ -19,16 +19,19 @@ export interface ReadRules {
   readonly kind: CollectionKindName
   /** Name of the column or JSON field with the keys. */
   readonly key: string
-  /** Whether all cells of a table are text, whatever they look like. */
+  /** Whether to read all cells of a table as text, even those that look like numbers. */
   readonly isText: boolean
   readonly signal: AbortSignal
 }
 
 const MAX_BYTES = 512 * 1024 * 1024
-/** Characters of a row or a JSON value. JSON needs up to six for each byte of the largest entry. */
+/**
+ * Maximum length of a row or JSON value, in characters. JSON needs up to six characters for each byte of the largest
+ * entry.
+ */
 const MAX_LINE = 128 * 1024 * 1024
 
-/** A file as it was read. A table has `rows`, and JSON has `records`. */
+/** The parsed contents of a file: `rows` for a table, `records` for JSON. */
 interface Contents {
   format?: Parameters<NonNullable<RecordRules['onFormat']>>[0]
   isWindows1252: boolean
@@ -69,7 +72,7 @@ async function contentsOf(file: string, { fields, key }: EntryShape, { kind, sig
     maxBytes: MAX_BYTES,
     keepArrays: kind === 'cell' || kind === 'once',
     signal,
-    // Cells are read by position, so that those of a column without a name are seen, too.
+    // Cells are read by position, so that columns without a name are included.
     columns: (cells) => {
       contents.names = cells.map((cell) => cell.trim())
       checkHeader(contents.names)

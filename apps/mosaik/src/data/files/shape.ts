@@ -1,7 +1,7 @@
 import type { CollectionEntry } from '../collections/kinds.ts'
 import type { FilePosition } from './line-error.ts'
 
-/** The entries that a file's records must become. */
+/** The shape of the entries that a file's records are converted to. */
 export interface EntryShape {
   /** Parts of an entry in this kind of collection, such as `key` and `value`. */
   readonly fields: readonly string[]
@@ -9,18 +9,21 @@ export interface EntryShape {
   readonly key: string
 }
 
-/** An entry with its place in the file. */
+/** An entry with its position in the file. */
 export interface LocatedEntry {
   readonly place: FilePosition
   readonly entry: CollectionEntry
 }
 
-/** Finds a name, preferably in the same letter case. */
+/** Finds a name regardless of letter case, but prefers an exact match. */
 export function findName(names: readonly string[], wanted: string): string | undefined {
   return names.includes(wanted) ? wanted : names.find((name) => name.toLowerCase() === wanted.toLowerCase())
 }
 
-/** Whether these names are those of an exported entry without a key: `value`, and for a list perhaps `index`. */
+/**
+ * Returns whether these field names are those of an exported entry that has no key: `value`, and for a list optionally
+ * `index`.
+ */
 export function isWrapped(names: readonly string[], { fields }: EntryShape): boolean {
   return names.includes('value') && names.every((name) => fields.includes(name))
 }
