@@ -30,7 +30,8 @@ describe('fill by fill, as the simple engine has it', () => {
     expect(instructions).toHaveLength(SAMPLE_INSTRUCTIONS)
     const { fills, book } = play(instructions, new RandomFlow(seededPrng('batches')), { batch: 500 })
     expect(fills).toHaveLength(12_919)
-    const counts = { orders: 20_205, ordersFilled: 13_366, ordersCancelled: 1_954, ordersOpen: 4_885, rejected: 1_841 } // these are the counts in the sample's README
+    // The sample's README states these counts.
+    const counts = { orders: 20_205, ordersFilled: 13_366, ordersCancelled: 1_954, ordersOpen: 4_885, rejected: 1_841 }
     expect(book.read({ type: 'totals' })).toMatchObject({ ...counts, duplicates: 0, gaps: 0, instructions: SAMPLE_INSTRUCTIONS })
   })
 
