@@ -10,7 +10,7 @@ afterEach(killAll)
 
 // The tests that run the pages' commands check that the examples do what the pages describe.
 describe('the examples', () => {
-  it('meet at a bootstrap node over TCP', async () => {
+  it('connect through a bootstrap node over TCP', async () => {
     const bootstrap = start('apps/bootstrap/src/main.ts', '--network-id', 'my-app', '--listen', '/ip4/127.0.0.1/tcp/0')
     const address = await addressOf(bootstrap)
     const [one, other] = [start('examples/ticks.ts', address), start('examples/ticks.ts', address)]
@@ -37,7 +37,7 @@ describe('the examples', () => {
     await Promise.any(left.map((worker) => worker.first(new RegExp(`^has done ${begun[2]}$`, 'm'))))
   })
 
-  it('count as one, and count on when one is killed', async () => {
+  it('share one counter, and continue when one is killed', async () => {
     const members = [start('examples/counter.ts'), start('examples/counter.ts'), start('examples/counter.ts')]
     const counts: number[] = []
     const count = async (member: Terminal, times: number): Promise<void> => {

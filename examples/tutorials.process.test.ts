@@ -17,7 +17,7 @@ afterAll(() => rmSync(room, { recursive: true, maxRetries: 10 }))
 
 // Tutorial programs that exit on their own are run by the test of all pages' programs.
 describe('what the tutorials say of several terminals', () => {
-  it('streams: a display goes on when a sensor is killed, and has another one that comes', async () => {
+  it('streams: a display continues when a sensor is killed, and receives from a new one', async () => {
     const display = start('examples/tutorials/streams/display.ts')
     const address = await addressOf(display)
     const sensor = async (): Promise<{ terminal: Terminal; name: string }> => {
@@ -55,7 +55,7 @@ describe('what the tutorials say of several terminals', () => {
     await vi.waitUntil(async () => /^done +\w{6} sweep$/m.test(await (await fetch(address)).text()), { timeout: 20_000, interval: 200 })
   })
 
-  it('groups: two count on without their leader, it comes back, and all go on after a restart of all', async () => {
+  it('groups: two members continue without their leader, it returns, and the count survives a full restart', async () => {
     const counts: number[] = []
     const count = async (member: Terminal): Promise<void> => void counts.push(Number(await member.next(/counted to (\d+)$/m)))
     const members = await together()

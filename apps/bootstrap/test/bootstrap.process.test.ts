@@ -78,7 +78,7 @@ describe('mosaik-bootstrap', () => {
     expect(all('peer')).toEqual([peerIdOf(secretKey('x'))])
   })
 
-  it('tells programs with --json what it tells people without', async () => {
+  it('prints the same facts as events with --json', async () => {
     const name = randomId()
     const flags = ['-n', name, '--listen', '/ip4/127.0.0.1/tcp/0', '--metrics', '0', '--json']
     const child = spawn(process.execPath, ['--conditions=@mosaik/source', PROGRAM, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -129,7 +129,7 @@ describe('mosaik-bootstrap', () => {
     expect(child.exitCode ?? (await once(child, 'exit'))[0]).toBe(1)
   })
 
-  it('is not impressed by odd requests, nor held up by those that never end', async () => {
+  it('survives malformed requests, and is not blocked by endless ones', async () => {
     const { child, all } = await bootstrap(['--listen', '/ip4/127.0.0.1/tcp/0', '--metrics', '127.0.0.1:0'])
     const { port } = new URL(all('metrics')[0] ?? '')
     for (const line of ['GET // HTTP/1.1', 'GET http://[ HTTP/1.1', 'GET /metrics?x HTTP/1.1', 'POST /metrics HTTP/1.1', 'nonsense']) {

@@ -73,7 +73,7 @@ describe('flags', () => {
     expect(parseOptions(['--metrics', text], {}).metrics).toEqual(expected)
   })
 
-  it('names the flag and the address that is none', () => {
+  it('names the flag and the invalid address', () => {
     expect(refused(['--peers', '/ip4/127.0.0.1/tcp/1,here'])).toMatch(/--peers.*'here' is not an address/)
     expect(refused([], { MOSAIK_LISTEN: 'here' })).toMatch(/MOSAIK_LISTEN.*'here' is not an address/)
   })
@@ -87,7 +87,7 @@ describe('flags', () => {
 })
 
 describe('environment', () => {
-  it('fills what the command line left open, own names before shared ones', () => {
+  it('supplies missing flags, and prefers program variables to shared ones', () => {
     const options = parseOptions([], {
       MOSAIK_BOOTSTRAP_NETWORK_ID: 'own',
       MOSAIK_NETWORK_ID: 'shared',
@@ -104,7 +104,7 @@ describe('environment', () => {
     expect(parseOptions(['-p', '/dns4/a/tcp/1', '-s', 'cli'], env)).toMatchObject({ peers: ['/dns4/a/tcp/1'], secret: 'cli', relay: true })
   })
 
-  it('does not share what is the program’s own', () => {
+  it('has no shared variable for program-specific flags', () => {
     using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     expect(parseOptions([], { MOSAIK_TAGS: 'x', MOSAIK_QUIET: '1' })).toMatchObject({ tags: ['bootstrap'], quiet: false })
     expect(stderr).toHaveBeenCalledWith(expect.stringContaining('did you mean MOSAIK_BOOTSTRAP_TAGS?'))

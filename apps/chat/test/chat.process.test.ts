@@ -66,7 +66,7 @@ type Person = ReturnType<typeof person>
  * Checks that a member removed itself from the list. The others would remove it no earlier than `GONE_AFTER_MS` after
  * its exit, however slow the machine is.
  */
-async function leavesByHimself(name: string, one: Person, others: readonly Person[], ask: () => unknown): Promise<void> {
+async function removesItself(name: string, one: Person, others: readonly Person[], ask: () => unknown): Promise<void> {
   const ended = one.exited.then((exit) => ({ exit, at: performance.now() }))
   ask()
   await Promise.all(others.map(({ told }) => told('left', { name })))
@@ -79,7 +79,7 @@ async function leavesByHimself(name: string, one: Person, others: readonly Perso
 const addressesOf = async ({ told }: ReturnType<typeof person>): Promise<readonly string[]> =>
   (await told('started'))['addresses'] as readonly string[]
 
-it('lets people talk, shows the history to who comes late, and forgets who leaves and who is killed', async () => {
+it('delivers messages, shows the history to late joiners, and removes members that leave or are killed', async () => {
   const network = randomId()
   const ann = person('ann', network, [])
   const peers = await addressesOf(ann)
@@ -105,7 +105,7 @@ it('lets people talk, shows the history to who comes late, and forgets who leave
   await eve.told('message', { text: said.at(-1) })
   expect(eve.events.flatMap(({ event, name, text }) => (event === 'message' && name === 'dan' ? [text] : []))).toEqual(said)
 
-  await leavesByHimself('bob', bob, [ann, eve], () => bob.type('/quit'))
+  await removesItself('bob', bob, [ann, eve], () => bob.type('/quit'))
 
   ann.child.kill('SIGKILL')
   await eve.told('left', { name: 'ann' })
@@ -118,7 +118,7 @@ it('lets people talk, shows the history to who comes late, and forgets who leave
   expect(await eve.exited).toEqual([0, null])
 })
 
-it('leaves at once when it is asked to, though much of its input is still to be said', async () => {
+it('leaves at once on a signal, even with unsent input', async () => {
   const network = randomId()
   const ann = person('ann', network, [])
   const bob = person('bob', network, await addressesOf(ann))
@@ -127,10 +127,10 @@ it('leaves at once when it is asked to, though much of its input is still to be 
   bob.child.stdin.write(Array.from({ length: 50_000 }, (_, n) => `${n}\n`).join(''))
   await ann.told('message', { name: 'bob' })
 
-  await leavesByHimself('bob', bob, [ann], () => bob.child.kill('SIGTERM'))
+  await removesItself('bob', bob, [ann], () => bob.child.kill('SIGTERM'))
 })
 
-it('takes himself off the list of all others when he is asked to end', async () => {
+it('removes itself from every member list on a signal', async () => {
   const network = randomId()
   const ann = person('ann', network, [])
   const peers = await addressesOf(ann)
@@ -138,5 +138,5 @@ it('takes himself off the list of all others when he is asked to end', async () 
   await Promise.all(people.flatMap(({ told }) => ['ann', 'bob', 'eve'].map((name) => told('joined', { name }))))
   // The first member is most likely the leader, so the others also have to elect a new one.
   const [first, ...others] = people
-  await leavesByHimself('ann', first!, others, () => first!.child.kill('SIGTERM'))
+  await removesItself('ann', first!, others, () => first!.child.kill('SIGTERM'))
 })

@@ -8,7 +8,7 @@ import { labelOf, MAX_MESSAGE_LENGTH, piecesOf, shortened } from '../src/text.ts
 
 const message = (id: number): ChatMessage => ({ id: String(id), from: 'p' as ChatMessage['from'], name: 'n', text: 't', at: id })
 
-it('shows the beginning of what is too long', () => {
+it('truncates text that is too long', () => {
   expect(shortened('x'.repeat(10_000), 5)).toBe('xxxx…')
   expect(shortened('tab\there', 100)).toBe('tab here')
 })
@@ -21,7 +21,7 @@ describe('a long line', () => {
     expect(pieces.every((piece) => piece.length <= MAX_MESSAGE_LENGTH && piece.isWellFormed())).toBe(true)
   })
 
-  it('is nothing when it is empty', () => {
+  it('becomes no message if it is empty', () => {
     expect(piecesOf(' \t ')).toEqual([])
   })
 })
@@ -38,14 +38,14 @@ it.each([
   expect(() => parseProgram(commandLine, argv, {}, (command) => command.exitOverride().configureOutput(quiet))).toThrow(CommanderError)
 })
 
-it('tells those apart who have one name', () => {
+it('distinguishes members with the same name', () => {
   const people = new Map([['peer-111111', 'ann'], ['peer-222222', 'ann'], ['peer-333333', 'bob']]) // prettier-ignore
   expect(Array.from(people, ([peer, name]) => labelOf(peer, name, people))).toEqual(['ann (…111111)', 'ann (…222222)', 'bob'])
   expect(labelOf('peer-444444', 'bob', people)).toBe('bob (…444444)')
   expect(labelOf('peer-444444', 'b\u0007b', [['peer-333333', 'b\u0008b']])).toBe('b�b (…444444)')
 })
 
-it('counts an absence from when it began, and anew after a return', () => {
+it('measures an absence from its start, and restarts after a return', () => {
   const absences = new AbsenceTracker()
   const gone = (there: readonly string[], now: number): readonly string[] =>
     absences.gone(['a', 'b'], (peer) => there.includes(peer), now, 3_000)
@@ -58,7 +58,7 @@ it('counts an absence from when it began, and anew after a return', () => {
 })
 
 describe('the history', () => {
-  it('tells each message once', () => {
+  it('reports each message once', () => {
     const seen = new SeenMessages(4)
     expect(seen.fresh([message(1), message(2), message(2)])).toEqual([message(1), message(2)])
     expect(seen.fresh([message(2), message(3)])).toEqual([message(3)])
@@ -66,7 +66,7 @@ describe('the history', () => {
     expect(seen.fresh([message(1), message(2), message(3)])).toEqual([])
   })
 
-  it('tells each message once, too, when it is longer than what is remembered', () => {
+  it('reports each message once even if it is longer than the limit', () => {
     const seen = new SeenMessages(2)
     const history = [1, 2, 3, 4, 5].map(message)
     expect(seen.fresh(history)).toEqual(history)

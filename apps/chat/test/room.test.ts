@@ -43,7 +43,7 @@ async function play(
 }
 
 describe.each([1, 2, 3])('a room, seed %i', (seed) => {
-  it('shows who is there and what is said, also to who comes late, and forgets who leaves', () =>
+  it('shows members and messages, also to late joiners, and removes members that leave', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
       await world.run('10s')
@@ -64,7 +64,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
       expect(ann.told.filter(({ type }) => type === 'left')).toMatchObject([{ name: 'bob' }])
     }))
 
-  it('forgets who crashes, the leader too, within 6 s', () =>
+  it('removes a crashed member within 6 s, even the leader', () =>
     play(seed, async (world, enter) => {
       const people = [await enter('ann'), await enter('bob'), await enter('eve')]
       await world.run('10s')
@@ -77,7 +77,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
       expect(others.map(({ people: list }) => list.size)).toEqual([2, 2])
     }))
 
-  it('goes on with the one who is left, and with who comes then', () =>
+  it('continues with the last member, and admits new ones', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
       await world.run('10s')
@@ -92,7 +92,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
       expect([eve.here(), ann.here(), eve.texts()]).toEqual(['ann eve', 'ann eve', '(before) (after)'])
     }))
 
-  it('keeps what was said by those who had not met', () =>
+  it('keeps the messages of both sides after a merge', () =>
     play(seed, async (world, enter) => {
       const [ann, bob] = [await enter('ann'), await enter('bob')]
       const heal = world.partition(ann.network)
@@ -106,7 +106,7 @@ describe.each([1, 2, 3])('a room, seed %i', (seed) => {
     }))
 })
 
-it('forgets who crashes, though the history cannot be trimmed', () =>
+it('removes a crashed member even while the history cannot be trimmed', () =>
   play(1, async (world, enter) => {
     using _ = vi.spyOn(MessageSender.prototype, 'trim').mockReturnValue(new Promise(() => {}))
     const people = [await enter('ann'), await enter('bob'), await enter('eve')]
@@ -125,7 +125,7 @@ it('keeps rooms apart', () =>
     expect([ann.here(), bob.here(), bob.texts()]).toEqual(['ann', 'bob', ''])
   }))
 
-it('tells nothing of what others put on the list that is no name, and takes it off with who is gone', () =>
+it('ignores list entries that are not names, and removes them with absent members', () =>
   play(1, async (world, enter) => {
     const [ann, bob] = [await enter('ann'), await enter('bob')]
     await world.run('10s')
@@ -151,7 +151,7 @@ it('keeps the last thousand messages', () =>
     expect([texts.length, texts[0], texts.at(-1)]).toEqual([1_000, '(100)', '(1099)'])
   }))
 
-it('tells each message once, and keeps its bound, however fast it is written', { timeout: 60_000 }, () =>
+it('reports each message once and stays bounded under fast writes', { timeout: 60_000 }, () =>
   play(1, async (world, enter) => {
     const [ann, bob] = [await enter('ann'), await enter('bob')]
     await world.run('10s')

@@ -28,7 +28,7 @@ it('gives the lines that are typed, to the end of the input', async () => {
   expect(await screen.lines.next()).toMatchObject({ done: true })
 })
 
-it('takes a terminal that is gone for the end of the input, whether it is waited for or not', async () => {
+it('treats a lost terminal as the end of input, with or without a pending read', async () => {
   const [waiting, late] = [terminal(), terminal()]
   using first = openScreen(() => {}, true, waiting.streams)
   using second = openScreen(() => {}, true, late.streams)
@@ -40,7 +40,7 @@ it('takes a terminal that is gone for the end of the input, whether it is waited
   expect(await second.lines.next()).toMatchObject({ done: true })
 })
 
-it('prints nothing that a terminal obeys', async () => {
+it('prints no control characters', async () => {
   const { streams, stdout } = terminal()
   const screen = openScreen(() => {}, true, streams)
   screen.print('12:00 ann: \u001b[31mred\u0007\r\n12:00 bob: hi')
@@ -49,7 +49,7 @@ it('prints nothing that a terminal obeys', async () => {
   expect(await text(stdout)).toContain('12:00 ann: �[31mred���12:00 bob: hi\n')
 })
 
-it('writes nothing of its own where programs read', async () => {
+it('prints no prompt when a program reads the output', async () => {
   const { streams, stdin, stdout } = terminal()
   const written: string[] = []
   const screen = openScreen((line) => written.push(line), false, streams)

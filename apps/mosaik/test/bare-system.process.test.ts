@@ -29,7 +29,7 @@ it.each(readdirSync(APPS))('%s prints its version', (app) => {
   expect(run(app, '--version')).toMatchObject({ status: 0, stderr: '' })
 })
 
-it('mosaik runs a verb, and accepts a port for --listen', () => {
+it('mosaik runs a command, and accepts a port for --listen', () => {
   expect(run('mosaik', 'dht shop --seconds 0 --listen 4001')).toMatchObject({ status: 0, stderr: '' })
 })
 

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { latencyBound, TIME_FACTOR } from '../../../tools/test/time.ts'
 import type { Child, ChildEvent } from '../../orderbook/src/demo/child.ts'
 import type { DemoCluster } from '../../orderbook/src/demo/cluster.ts'
-import { createStage } from '../../orderbook/test/stages.ts'
+import { createCluster } from '../../orderbook/test/clusters.ts'
 import { VISITOR } from '../src/monitor/index.ts'
 import { typed, type Value } from './typed.ts'
 import { browserPath, launch, openPage } from './ui/browser.ts'
@@ -28,7 +28,7 @@ const status = (): ChildEvent => leader().lastEvent('status')
 
 beforeAll(async () => {
   const starting = browserPath === undefined ? undefined : launch()
-  cluster = createStage(name)
+  cluster = createCluster(name)
   const address = await cluster.bootstrap()
   for (const each of ['matcher-1', 'matcher-2', 'matcher-3']) cluster.start(each, 'matcher')
   observer = cluster.start('observer', 'observer')

@@ -210,7 +210,7 @@ describe('a large import', () => {
     expect(writes.reduce((a, b) => a + b)).toBe(entries.length)
   })
 
-  it('says after a failure what is written, and goes on there', async () => {
+  it('reports after a failure how much is written, and resumes there', async () => {
     const { writes, run } = writing({ at: 2, code: 'ERR_OFFLINE' })
     const written = batchesOf(sizes)[1]![1]
     await expect(run()).rejects.toThrow(`${written} entries are written, the others are not; continue with --skip ${written}. no leader`)

@@ -6,7 +6,7 @@ import { observedNode } from './reports.ts'
 
 const compare: MonitorOptions['compare'] = (before, after) => ({ ...after, at: after.at - before.at })
 
-it('asks everybody side by side, has a deadline for each, and leaves out others who look', async () => {
+it('polls all nodes concurrently with a timeout each, and skips visitors', async () => {
   await using world = simWorld({ seed: 1 })
   const me = await world.node('net', { discovery: { tags: VISITOR } })
   const join = (tags: readonly string[] = []): Promise<Network> => world.node('net', { discovery: { bootstrap: me.local.addresses, tags } })

@@ -11,7 +11,7 @@ const look = (...nodes: readonly ObservedNode[]): Overview => buildOverview(uniq
 const lineage = (name: string): never => uniqueId(name) as never
 
 describe('nodes', () => {
-  it('have names that tell them apart, sorted as people count', () => {
+  it('have unique names, in natural sort order', () => {
     const twins = [observedNode('a', {}, { label: 'web@rack' }), observedNode('b', {}, { label: 'web@rack' })]
     const { nodes } = look(observedNode('node-10'), observedNode('node-2'), ...twins, observedNode('c', {}, { label: undefined }))
     const tails = ['a', 'b', 'c'].map((name) => `…${peer(name).slice(-6)}`)
@@ -80,7 +80,7 @@ describe('a lost node', () => {
 describe('groups', () => {
   const members = [member('a'), member('b'), member('c')]
 
-  it('follow the leader of the highest term, whatever an earlier one believes', () => {
+  it('follow the leader of the highest term, even if an old leader still claims the role', () => {
     const deposed = group('book', { role: 'leader', leader: peer('a'), term: 4, members: members.slice(0, 1) })
     const now = {
       leader: peer('b'),
@@ -127,7 +127,7 @@ describe('groups', () => {
     expect(groups[0]?.members.find(({ name }) => name === 'b')).toMatchObject({ standing: 'voter', missingSince: NOW - 9_000 })
   })
 
-  it('still name a member that they have given up, and one that they cannot reach', () => {
+  it('still name removed and unreachable members', () => {
     const report = group('book', { role: 'leader', leader: peer('a'), members: [member('a')] })
     const claim = { groups: new Set([uniqueId('book')]) }
     const { groups } = look(
@@ -168,7 +168,7 @@ describe('groups', () => {
     expect(advice).toEqual([expect.stringContaining('Wait for c to get a vote')])
   })
 
-  it('tell of leaders with histories of their own', () => {
+  it('report leaders of separate lineages', () => {
     const lead = (name: string): ObservedNode =>
       observedNode(name, {
         groups: [group('book', { role: 'leader', leader: peer(name), lineage: lineage(name), members: [member(name)] })],
@@ -176,7 +176,7 @@ describe('groups', () => {
     expect(look(lead('a'), lead('b')).groups[0]?.rivals.toSorted()).toEqual([peer('a'), peer('b')].toSorted())
   })
 
-  it('are known from the catalog where nobody reports, and those in need come first', () => {
+  it('are known from the catalog without reports, and unhealthy ones come first', () => {
     const id = uniqueId('withheld')
     const silent = observedNode(
       'old',
@@ -195,7 +195,7 @@ describe('groups', () => {
 })
 
 describe('streams', () => {
-  it('join what both ends say into edges', () => {
+  it('combine the reports of both ends into edges', () => {
     const { streams } = look(
       observedNode('feed', {
         streams: [
@@ -261,7 +261,7 @@ describe('collections', () => {
     ])
   })
 
-  it('of one name and other options know of each other', () => {
+  it('with the same name and different options refer to each other', () => {
     const other = uniqueId('another group')
     const { collections } = look(
       observedNode('a', { collections: [collection('prices', 5, 50)] }),

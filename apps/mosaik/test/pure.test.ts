@@ -35,7 +35,7 @@ describe('values', () => {
     ),
   })).value // prettier-ignore
 
-  it('of any type say the same as JSON', () => {
+  it('of any type survive conversion to JSON', () => {
     fc.assert(
       fc.property(value, (given) => {
         expect(parseJson(JSON.stringify(toJson(given)))).toEqual(given)
@@ -67,14 +67,14 @@ describe('values', () => {
 })
 
 describe('text on a terminal', () => {
-  it('is measured and cut by columns, and obeys nobody', () => {
+  it('is measured and truncated by columns, and has no control characters', () => {
     expect(widthOf('日本')).toBe(4)
     expect(truncateToWidth('日本語です', 6)).toBe('日本…')
     expect(truncateToWidth('👩‍👩‍👧 family', 4)).toBe('👩‍👩‍👧 …')
     expect(sanitize('a\u001B[2Jb\tc\nd')).toBe('a�[2Jb c�d')
   })
 
-  it('in tables fits the width: what may be cut is, widest first', () => {
+  it('fits into tables by truncating the widest columns first', () => {
     const paint = (_: string, text: string): string => text
     const columns = [{ title: 'A', min: 4 }, { title: 'B' }, { title: 'EMPTY' }, { title: 'C', min: 4 }]
     const rows = [['a long name', 'kept', '', '日本語日本語日本語']]
@@ -92,7 +92,7 @@ describe('text on a terminal', () => {
   })
 })
 
-it('names that do not exist are answered with the nearest, or with what there is', () => {
+it('unknown names get suggestions, or a list of the known names', () => {
   expect(suggestNames('prcies', ['prices', 'log'])).toBe('; did you mean "prices"?')
   expect(suggestNames('order', ['orderbook.open', 'log'])).toBe('; did you mean "orderbook.open"?')
   expect(suggestNames('x', ['prices', 'log'])).toBe('; there are "prices", "log"')
@@ -100,7 +100,7 @@ it('names that do not exist are answered with the nearest, or with what there is
 })
 
 describe('streams', () => {
-  it('are found in the version that somebody has', () => {
+  it('are found in the version that the network uses', () => {
     const ids = [defineStream('ticks').id, defineStream('ticks', undefined, { version: 12 }).id, defineStream('other').id]
     expect(versionsOf('ticks', ids)).toEqual([undefined, 12])
   })

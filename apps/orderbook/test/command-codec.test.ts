@@ -39,7 +39,7 @@ describe('an instruction', () => {
 describe('a command', () => {
   const codec = commandCodec(3)
 
-  it('comes out as it went in', () => {
+  it('survives encoding and decoding', () => {
     const command: TraderInstruction[] = [ORDER, CANCEL, { ...ORDER, side: 'buy', price: Number.MAX_SAFE_INTEGER }]
     expect(codec.decode(codec.encode(command))).toEqual(command)
     expect(codec.encode(command).length).toBeLessThan(60)

@@ -5,7 +5,7 @@ import { number } from '../src/demo/summary.ts'
 import type { Fill } from '../src/market/types.ts'
 import { generated } from '../src/roles/source.ts'
 import { SimpleEngine } from './simple-engine.ts'
-import { createStage, sameState, WITHIN } from './stages.ts'
+import { createCluster, sameState, WITHIN } from './clusters.ts'
 import { sameFills } from './twin.ts'
 
 const PAIRS = ['APPLE/EUR', 'PEAR/EUR']
@@ -19,7 +19,7 @@ afterEach(async () => {
 })
 
 /** Creates a cluster, and collects every fill that the process named `observer` prints. */
-function watchedStage(): { readonly cluster: DemoCluster; readonly fills: readonly Fill[] } {
+function watchedCluster(): { readonly cluster: DemoCluster; readonly fills: readonly Fill[] } {
   vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
   const fills: Fill[] = []
   let last: ChildEvent = {}
@@ -28,7 +28,7 @@ function watchedStage(): { readonly cluster: DemoCluster; readonly fills: readon
     if (told !== last && told['fills'] !== undefined) fills.push(...(told['fills'] as Fill[]))
     last = told
   }
-  cluster = createStage('orderbook-fills-test', show)
+  cluster = createCluster('orderbook-fills-test', show)
   return { cluster, fills }
 }
 
@@ -39,10 +39,10 @@ async function fillsOfTheSimpleEngine(): Promise<readonly Fill[]> {
 }
 
 // With a single trader, the instructions can be taken in only one order.
-it('processes make the fills of the simple engine when the leader is killed and a follower stands still', { timeout: WITHIN }, async () => {
+it('processes make the fills of the simple engine when the leader is killed and a follower is paused', { timeout: WITHIN }, async () => {
   const expected = await fillsOfTheSimpleEngine()
   expect(expected.length).toBeGreaterThan(1_000)
-  const { cluster, fills } = watchedStage()
+  const { cluster, fills } = watchedCluster()
   await cluster.bootstrap()
   for (const i of [1, 2, 3]) cluster.start(`matcher-${i}`, 'matcher', '--check')
   const observer = cluster.start('observer', 'observer', '--fills')

@@ -19,7 +19,7 @@ function firstDifference(one: readonly FlowStep[], other: readonly FlowStep[]): 
 }
 
 describe('a flow', () => {
-  it('is the same for the same seed, and another for another', () => {
+  it('is determined by its seed', () => {
     expect(firstDifference(steps(), steps())).toBe(-1)
     expect(steps({ seed: 'another' }).slice(0, 10)).not.toEqual(steps().slice(0, 10))
   })
@@ -56,7 +56,7 @@ describe('a flow', () => {
     expect(names.filter((name) => !orders.has(name))).toEqual([])
   })
 
-  it('refuses an interval that is none', () => {
+  it('refuses an invalid interval', () => {
     expect(() => steps({ interval: 0 })).toThrow(/interval is 0/)
   })
 })

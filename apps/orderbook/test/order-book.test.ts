@@ -48,7 +48,7 @@ const TAKEN: Executed = { taken: 1, exceptions: [], fills: null }
 const rejected = (why: string): unknown => ({ taken: 0, exceptions: [{ at: 0, outcome: 'rejected', why }], fills: null })
 
 describe('matching', () => {
-  it('serves the best price first, then who came first, at the price of who waited', () => {
+  it('matches by price, then time, at the price of the resting order', () => {
     const floor = new Floor()
     floor.order('a', 'sell', 11, 5)
     floor.order('b', 'sell', 10, 2)
@@ -58,7 +58,7 @@ describe('matching', () => {
     expect(floor.fills()).toEqual(['10 x 2 e1 b1', '10 x 2 e1 c1', '11 x 3 e1 a1'])
   })
 
-  it('lets what is left wait, behind those of its price', () => {
+  it('queues the remainder behind orders of the same price', () => {
     const floor = new Floor()
     floor.order('a', 'buy', 10, 1)
     floor.order('b', 'sell', 10, 3)
@@ -77,7 +77,7 @@ describe('matching', () => {
     expect(floor.fills()).toEqual(['10 x 2 a1 c1', '10 x 3 a1 c2', '10 x 1 b1 c2'])
   })
 
-  it('knows pairs apart, and trades with oneself', () => {
+  it('keeps pairs separate, and allows self-trades', () => {
     const floor = new Floor()
     floor.order('a', 'buy', 10, 5)
     floor.order('b', 'sell', 9, 5, 'A/C')
@@ -110,7 +110,7 @@ describe('matching', () => {
     expect(floor.book.read({ type: 'trader', trader: 'a' })).toMatchObject(totals)
   })
 
-  it('adds up what no number can hold', () => {
+  it('adds up totals beyond 2⁵³', () => {
     const floor = new Floor()
     const most = Number.MAX_SAFE_INTEGER
     for (const trader of ['a', 'b', 'c']) floor.order(trader, 'buy', most, most)
@@ -149,7 +149,7 @@ describe('sequences', () => {
     expect(book.read({ type: 'totals' })).toMatchObject({ traders: 2, duplicates: 1, gaps: 2, orders: 4 })
   })
 
-  it('belong to instructions that the book turns down, too', () => {
+  it('are also consumed by rejected instructions', () => {
     const floor = new Floor()
     floor.order('a', 'buy', 1, 1)
     floor.cancel('a', 1)
@@ -159,7 +159,7 @@ describe('sequences', () => {
 })
 
 describe('limits', () => {
-  it('of traders: who comes later has no sequence', () => {
+  it('of traders: a trader beyond the limit gets no sequence', () => {
     const floor = new Floor({ traders: 1 })
     floor.order('a', 'buy', 1, 1)
     expect(floor.order('b', 'sell', 1, 1)).toEqual(rejected('trader-limit'))
@@ -228,7 +228,7 @@ describe('reading', () => {
     expect(asks.map(({ price }) => price)).toEqual([8, 9])
   })
 
-  it('knows nothing of whom nobody has seen', () => {
+  it('treats unknown traders and pairs as empty', () => {
     const { book } = new Floor()
     expect(book.read({ type: 'top', pair: 'none' })).toEqual({ bids: [], asks: [] })
     expect(book.read({ type: 'open', trader: 'none' })).toEqual([])

@@ -17,18 +17,18 @@ function leader(seconds: number, json: boolean): readonly string[] {
   return lines
 }
 
-it('says what comes again and again every other second, and each kind of it', () => {
+it('prints each kind of periodic event every two seconds', () => {
   expect(leader(6, false)).toEqual([0, 4, 8].flatMap((at) => [`streams  traders ${at}  observers 1\n`, `status  instructions ${at}\n`]))
 })
 
-it('tells programs everything', () => {
+it('prints every event with --json', () => {
   const events = leader(6, true).map((line) => JSON.parse(line) as { event: string; instructions?: number; traders?: number })
   expect(events.map(({ event, instructions, traders }) => [event, instructions ?? traders])).toEqual(
     Array.from({ length: 12 }, (_, i) => [['streams', i], ['status', i]]).flat(), // prettier-ignore
   )
 })
 
-it('says what happens at once, however often', () => {
+it('prints other events at once, however frequent', () => {
   const lines: string[] = []
   const emit = printEvents(createOutput({ quiet: false, json: false }, (line) => void lines.push(line)))
   emit('leading', { term: 1 })

@@ -147,7 +147,7 @@ describe('JSON lines', () => {
   })
 })
 
-it('a line that is too long is told, also when the file ends with it, and what was cut off does not count', async () => {
+it('an overlong line is reported, even at the end of the file, and its remainder is ignored', async () => {
   const text = `${JSON.stringify(ORDER)}${' '.repeat(MAX_LINE)}x`
   for (const lines of [[text], [text, JSON.stringify(CANCEL)]]) {
     expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(`:1: a value has at most ${MAX_LINE} characters`)

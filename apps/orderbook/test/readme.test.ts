@@ -27,7 +27,7 @@ async function read(name: string, text: string): Promise<TraderInstruction[]> {
   return instructions
 }
 
-it('what the README shows as files of orders is read as what it means', async () => {
+it('the example files in the README are read correctly', async () => {
   expect(await read('orders.csv', shown('csv'))).toEqual(ORDERS)
   expect(await read('orders.json', shown('json'))).toEqual(ORDERS.filter(({ trader }) => trader === 'ann'))
 })

@@ -178,7 +178,7 @@ it.each([1, 2, 3, 4])('nothing is lost or taken twice when the leader crashes at
   })
 })
 
-it('who sends again what the market has had is told how much that was, and what comes after it is taken', { timeout: 60_000 }, async () => {
+it('a trader that resends old instructions learns their number, and its new ones are taken', { timeout: 60_000 }, async () => {
   const market = new Market(5)
   await using world = market.world
   await world.run(async () => {
@@ -212,7 +212,7 @@ it('a trader gives up when nobody takes its orders, before the first and in betw
   })
 })
 
-it('a source that cannot be read is told at once, also where there is no market', async () => {
+it('an unreadable source fails at once, even without a market', async () => {
   const market = new Market(7)
   await using world = market.world
   await world.run(async () => {
@@ -222,7 +222,7 @@ it('a source that cannot be read is told at once, also where there is no market'
   })
 })
 
-it('what was read is sent again while the source stalls, and who waits for the source can be stopped', { timeout: 60_000 }, async () => {
+it('a trader resends while its source stalls, and can be stopped meanwhile', { timeout: 60_000 }, async () => {
   const market = new Market(9)
   await using world = market.world
   await world.run(async () => {
@@ -249,7 +249,7 @@ it('what was read is sent again while the source stalls, and who waits for the s
   })
 })
 
-it('what a source has before it fails is taken', { timeout: 60_000 }, async () => {
+it('instructions read before a source fails are still taken', { timeout: 60_000 }, async () => {
   const market = new Market(10)
   await using world = market.world
   await world.run(async () => {
@@ -265,7 +265,7 @@ it('what a source has before it fails is taken', { timeout: 60_000 }, async () =
   })
 })
 
-it('what asks for fills that cannot be is ignored, and the others get theirs', { timeout: 60_000 }, async () => {
+it('an invalid request for fills is ignored, and other observers still get theirs', { timeout: 60_000 }, async () => {
   const market = new Market(8)
   await using world = market.world
   await world.run(async () => {

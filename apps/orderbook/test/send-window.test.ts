@@ -20,7 +20,7 @@ function windowFor(size: number, ...traders: readonly string[]): SendWindow {
 }
 
 describe('a window of what was sent', () => {
-  it('gives each instruction once, and after a rewind those again that wait', () => {
+  it('returns each instruction once, and the unacknowledged ones again after a rewind', () => {
     const window = windowFor(4, 'ann')
     for (let i = 1; i <= 4; i++) window.add(cancel('ann', i))
     expect(window.room).toBe(0)
@@ -32,7 +32,7 @@ describe('a window of what was sent', () => {
     expect([window.room, window.acknowledged, window.rejected, window.repeated, window.takenBefore]).toEqual([2, 2, 1, 1, 0])
   })
 
-  it('goes on where it was when others than the first are acknowledged', () => {
+  it('keeps its position when later instructions are acknowledged first', () => {
     const window = windowFor(8, 'ann', 'bob')
     for (const [trader, sequence] of [
       ['ann', 1],
@@ -48,7 +48,7 @@ describe('a window of what was sent', () => {
     expect(window.waiting).toBe(0)
   })
 
-  it('sends nothing of a trader of whom it is not known what was taken, and nothing behind that', () => {
+  it('stops at the first instruction of a trader whose progress is unknown', () => {
     const window = windowFor(8, 'ann')
     for (const trader of ['ann', 'bob', 'eve', 'ann']) window.add(cancel(trader, trader === 'ann' ? window.waiting + 1 : 1))
     expect(window.next(9)).toEqual([cancel('ann', 1)])
@@ -74,14 +74,14 @@ describe('a log of fills', () => {
   const fills = (from: number, to: number): Fill[] =>
     Array.from({ length: to - from + 1 }, (_, i) => ({ number: from + i, price: 7, quantity: from + i }) as Fill)
 
-  it('sees each once, in whatever pieces they come', () => {
+  it('yields each fill once, however they are batched', () => {
     const log = new FillLog()
     expect(log.take({ fills: fills(1, 3), first: 1, next: 4 }).fresh).toHaveLength(3)
     expect(log.take({ fills: fills(2, 5), first: 1, next: 6 }).fresh).toEqual(fills(4, 5))
     expect([log.seen, log.lots, log.notional, log.repeated, log.isBehind]).toEqual([5, 15n, 105n, 2, false])
   })
 
-  it('waits for those before, and knows that it is behind', () => {
+  it('waits for missing earlier fills, and knows that it is behind', () => {
     const log = new FillLog()
     expect(log.take({ fills: fills(4, 5), first: 1, next: 6 })).toEqual({ fresh: [], lost: 0 })
     expect([log.isBehind, log.next]).toEqual([true, 1])
@@ -90,7 +90,7 @@ describe('a log of fills', () => {
     expect(log.isBehind).toBe(true)
   })
 
-  it('counts what nobody keeps any more', () => {
+  it('counts fills that are no longer kept as lost', () => {
     const log = new FillLog()
     expect(log.take({ fills: fills(8, 9), first: 8, next: 10 })).toEqual({ fresh: fills(8, 9), lost: 7 })
     expect([log.seen, log.lost, log.next]).toEqual([2, 7, 10])

@@ -71,7 +71,7 @@ describe('sums that are broken', () => {
     expect(tampered(kind, which, change)).toContain(told)
   })
 
-  it.each([11, 12])('an offer at 11 that somebody who waits at %i has not taken', (price) => {
+  it.each([11, 12])('include an ask at 11 that a resting bid at %i has not matched', (price) => {
     const items = [...traded().source().items()]
     const [bid] = items.filter(([key]) => key[0] === KIND.order) as [SnapshotItem]
     const key = Uint8Array.from(bid[0])
@@ -95,7 +95,7 @@ describe('a state', () => {
     expect(other.fillsFrom(1)).toEqual(book.fillsFrom(1))
   })
 
-  it('is not touched by what is no command', () => {
+  it('is not changed by an invalid command', () => {
     const book = traded()
     const before = [...book.source().items()]
     expect(book.apply({ refused: 'it is none' }, undefined as unknown as ApplyContext)).toEqual({ refused: 'it is none' })

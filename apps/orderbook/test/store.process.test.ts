@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import type { DemoCluster } from '../src/demo/cluster.ts'
-import { createStage, sameState, WITHIN } from './stages.ts'
+import { createCluster, sameState, WITHIN } from './clusters.ts'
 
 const MATCHERS = [1, 2, 3]
 
@@ -21,7 +21,7 @@ afterEach(async () => {
  * the state.
  */
 async function market(count: number) {
-  const cluster = createStage('orderbook-store-test')
+  const cluster = createCluster('orderbook-store-test')
   stages.push(cluster)
   await cluster.bootstrap()
   for (const i of MATCHERS)
@@ -31,17 +31,13 @@ async function market(count: number) {
   return { cluster, totals: trader.lastEvent('totals'), state: await sameState(cluster, count) }
 }
 
-it.each(['SIGTERM', 'SIGKILL'])(
-  'what is stored is there again after all matchers have ended by %s',
-  { timeout: 2 * WITHIN },
-  async (signal) => {
-    vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
-    room = await mkdtemp(join(tmpdir(), 'orderbook-'))
-    const first = await market(600)
-    expect(first.totals).toMatchObject({ sent: 600, takenBefore: 0 })
-    await (signal === 'SIGTERM' ? first.cluster.leave() : first.cluster.kill())
-    const second = await market(900)
-    expect(second.totals).toMatchObject({ sent: 300, acknowledged: 300, takenBefore: 600 })
-    expect(second.state).toMatchObject({ broken: [], instructions: 900 })
-  },
-)
+it.each(['SIGTERM', 'SIGKILL'])('the stored book survives when all matchers end by %s', { timeout: 2 * WITHIN }, async (signal) => {
+  vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS']} --conditions=@mosaik/source`)
+  room = await mkdtemp(join(tmpdir(), 'orderbook-'))
+  const first = await market(600)
+  expect(first.totals).toMatchObject({ sent: 600, takenBefore: 0 })
+  await (signal === 'SIGTERM' ? first.cluster.leave() : first.cluster.kill())
+  const second = await market(900)
+  expect(second.totals).toMatchObject({ sent: 300, acknowledged: 300, takenBefore: 600 })
+  expect(second.state).toMatchObject({ broken: [], instructions: 900 })
+})

@@ -63,14 +63,14 @@ const PICTURE = [
   '',
 ]
 
-it.each(['nothing', '^C'])('draws one picture anew, below what has happened, also when %j is typed', (typed) => {
+it.each(['nothing', '^C'])('redraws one status display below the events, even when %j is typed', (typed) => {
   const terminal = new Terminal(80, 24)
   demo(terminal, () => terminal.write(typed === 'nothing' ? '' : typed))
   const lines = terminal.lines.map((line) => line.replace(/^ *[\d.]+ s {2}/, ''))
   expect(lines).toEqual(['begins', '0', '300', '600', '900', 'one thing', ...PICTURE])
 })
 
-it('gives a narrow terminal what says most', () => {
+it('keeps the most important items on a narrow terminal', () => {
   const terminal = new Terminal(40, 10)
   demo(terminal)
   expect(terminal.lines.slice(-10)).toEqual([
@@ -94,7 +94,7 @@ it.each([[120, 40], [80, 24], [40, 10], [39, 9], [20, 5], [20, 2]])('never needs
   expect(terminal.lines.filter((line) => line.startsWith('leader'))).toHaveLength(1)
 }) // prettier-ignore
 
-it.each([[60, 24], [30, 24], [200, 24]])('draws its only picture in a window that is suddenly %i wide', (columns, rows) => {
+it.each([[60, 24], [30, 24], [200, 24]])('draws a single status display in a window that is suddenly %i wide', (columns, rows) => {
   const terminal = new Terminal(80, 24)
   demo(terminal, () => terminal.resize(columns, rows))
   expect(terminal.missed).toBe(0)
@@ -102,7 +102,7 @@ it.each([[60, 24], [30, 24], [200, 24]])('draws its only picture in a window tha
   expect(terminal.lines.filter((line) => line.includes('bid'))).toHaveLength(2)
 }) // prettier-ignore
 
-it('takes a terminal that knows no size for a usual one', () => {
+it('assumes a default size if the terminal reports none', () => {
   const terminal = new Terminal(80, 24)
   Object.assign(terminal, { columns: 0, rows: 0 })
   const view = createView(terminal.stream, terminal.stream)
@@ -119,7 +119,7 @@ it('has the colours that the terminal has', () => {
   expect(some.text).toContain('\u001B[31mmatcher-1 killed\u001B[39m')
 })
 
-it('prints plain lines where there is no terminal, the picture every two seconds', () => {
+it('prints plain lines where there is no terminal, and the status every two seconds', () => {
   const [out, err] = [new Terminal(40, 10, { isTTY: false }), new Terminal(40, 10, { isTTY: false })]
   demo(out, () => {}, err)
   expect(out.text).not.toContain('\u001B')

@@ -44,7 +44,7 @@ afterAll(async () => {
 })
 
 describe('ls', () => {
-  it('lists the nodes that are there, and not the one that looks', async () => {
+  it('lists all nodes except its own', async () => {
     const listed = await run('ls')
     expect(listed.map(({ name: label, peerId, status }) => [label, peerId, status])).toEqual(
       ['ann', 'bob', 'eve'].map((label, i) => [label, nodes[i]!.local.id, 'up']),
@@ -89,7 +89,7 @@ describe('collections', () => {
     await expect.poll(() => shops[1]!.jobs.max(), EVENTUALLY).toEqual([9, 'job-3', 'wash'])
   })
 
-  it('and their names and keys are answered with the nearest ones', async () => {
+  it('get suggestions for misspelt names and keys', async () => {
     await expect(run('map', 'prizes', 'ls')).rejects.toMatchObject({
       code: 'ERR_NOT_FOUND',
       message: expect.stringContaining('did you mean "prices"?'),
@@ -100,7 +100,7 @@ describe('collections', () => {
     expect(shops[0]!.genesis.get()).toBe('block 0')
   })
 
-  it('come out of an export as they went in', async () => {
+  it('survive an export and import unchanged', async () => {
     for (const [command, of, file] of [
       ['map', 'prices', 'p.csv'],
       ['queue', 'jobs', 'j.jsonl'],
@@ -116,7 +116,7 @@ describe('collections', () => {
     expect(readFileSync(path('p.csv'), 'utf8')).toBe('key,value\nBTC,61000\nETH,3300\n')
   })
 
-  it('take nothing of a file with a broken line', async () => {
+  it('import nothing from a file with an invalid line', async () => {
     writeFileSync(path('bad.csv'), 'key;value\nXRP;2\nLTC\n')
     await expect(run('map', 'prices', 'import', path('bad.csv'))).rejects.toThrow('bad.csv:3: ')
     expect(await run('map', 'prices', 'ls')).toHaveLength(2)
@@ -124,7 +124,7 @@ describe('collections', () => {
 })
 
 describe('streams', () => {
-  it('are received by what their items say', async () => {
+  it('are filtered by the fields of their items', async () => {
     const ticks = nodes[0]!.streams.produce(Ticks, { lagging: 'wait' })
     const received = run('sub', 'ticks', '--where', 'symbol=ETH', '--count', '2')
     await ticks.when.online()
@@ -134,7 +134,7 @@ describe('streams', () => {
     await ticks.close()
   })
 
-  it('are missed aloud when their producer goes, and received again when one comes', async () => {
+  it('cause a warning when their producer leaves, and resume when one joins', async () => {
     const warnings: string[] = []
     const logger = { ...silentLogger, warn: (...words: unknown[]) => void warnings.push(format(...words)) }
     const told = (text: string): Promise<void> => expect.poll(() => warnings.at(-1), EVENTUALLY).toBe(text)
@@ -149,20 +149,20 @@ describe('streams', () => {
     expect(await received).toMatchObject([{ n: 1 }, { n: 2 }])
   })
 
-  it('are sent to', async () => {
+  it('receive published items', async () => {
     await using ticks = nodes[2]!.streams.consume(Ticks)
     expect(await run('pub', 'ticks', '{"symbol":"ADA","n":7}', '--count', '2')).toMatchObject([{ sent: 2, consumers: 1 }])
     expect([await ticks.receive(), await ticks.receive()]).toEqual([{ symbol: 'ADA', n: 7 }, { symbol: 'ADA', n: 7 }]) // prettier-ignore
   })
 
-  it('that nobody has are answered with the nearest', async () => {
+  it('that do not exist get name suggestions', async () => {
     await using _ticks = nodes[2]!.streams.consume(Ticks)
     await expect(run('sub', 'tick', '--count', '1')).rejects.toThrow('did you mean "ticks"?')
   })
 })
 
 describe('the rest', () => {
-  it('group tells who leads, and hands over', async () => {
+  it('group shows the leader, and transfers leadership', async () => {
     const { group } = shops[0]!.prices
     const [before] = await run('group', 'prices')
     expect(before).toMatchObject({ leader: group.leader, health: 'ok', mayLose: 1, voters: { total: 3, up: 3 } })
@@ -177,7 +177,7 @@ describe('the rest', () => {
     expect(findings).toContainEqual(expect.objectContaining({ check: 'address', verdict: 'ok' }))
   })
 
-  it('bench stream measures the way to each beacon', async () => {
+  it('bench stream measures throughput to each beacon', async () => {
     const over = new AbortController()
     const sink = await start('beacon', ['beacon'])
     const beacon = typed(['beacon'], { me: sink, network: name, signal: over.signal }).catch(() => {})

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { REAL } from './real.ts'
-import { VERBS } from './scene.ts'
+import { COMMAND_NAMES } from './scene.ts'
 import { simulate, SIMULATED } from './simulated.ts'
 
 afterEach(() => vi.unstubAllEnvs())
 
-it('every verb and action of the command has a test of its main case', () => {
+it('every command and action has a test of its main case', () => {
   const tested = [...Object.keys(SIMULATED), ...Object.keys(REAL)]
-  expect(tested.toSorted(), 'add the case to simulated.ts, or to real.ts if it needs sockets or files').toEqual(VERBS.toSorted())
+  expect(tested.toSorted(), 'add the case to simulated.ts, or to real.ts if it needs sockets or files').toEqual(COMMAND_NAMES.toSorted())
 })
 
 it.each(Object.entries(SIMULATED))('mosaik %s', async (command, test) => {

@@ -26,9 +26,9 @@ type CommandOptions = Pick<TypedOptions, 'signal' | 'logger' | 'onValue'>
 type Start = (network: string, discovery: NonNullable<NetworkOptions['discovery']>) => Promise<Network>
 
 /** Every command of the program. A command with a choice of actions has one entry per action. */
-export const VERBS: readonly string[] = program.commands.flatMap(({ name, operands = [] }) =>
+export const COMMAND_NAMES: readonly string[] = program.commands.flatMap(({ name, operands = [] }) =>
   operands.reduce(
-    (verbs, { argChoices }) => argChoices?.flatMap((choice) => verbs.map((command) => `${command} ${choice}`)) ?? verbs,
+    (names, { argChoices }) => argChoices?.flatMap((choice) => names.map((command) => `${command} ${choice}`)) ?? names,
     [name],
   ),
 )

@@ -32,7 +32,7 @@ it.each([
   expect((await mosaik('ls', ...flags)).error).toMatchObject({ message: expect.stringContaining(cause) })
 })
 
-it('dht tells a node with another secret from one that answers', async () => {
+it('dht distinguishes a node with another secret from one that responds', async () => {
   expect((await mosaik('dht')).values.at(-1)).toMatchObject({ state: 'secret differs' })
   expect((await mosaik('dht', '--network-secret', RIGHT)).values.at(-1)).toMatchObject({ state: 'answers' })
 })

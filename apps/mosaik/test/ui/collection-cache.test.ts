@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { createCollectionCache, type Handle } from '../../src/ui/collection-cache.ts'
 
 /** Creates a cache whose collections count how often they are opened and closed, and whose timers fire on demand. */
-function shelfOf() {
+function cacheOf() {
   const timers = new Set<() => void>()
   const counts = { opened: 0, closed: 0 }
   const clock: Clock = {
@@ -29,8 +29,8 @@ function shelfOf() {
   return { cache: createCollectionCache({ clock, open }), counts, timers, goOff }
 }
 
-it('opens a collection once for all who look, and closes it some time after the last has left', async () => {
-  const { cache, counts, timers, goOff } = shelfOf()
+it('opens a collection once for all viewers, and closes it some time after the last one leaves', async () => {
+  const { cache, counts, timers, goOff } = cacheOf()
   const [one, two] = [await cache.acquire('a'), await cache.acquire('a')]
   one[Symbol.dispose]()
   expect([counts, timers.size]).toEqual([{ opened: 1, closed: 0 }, 0])
@@ -43,8 +43,8 @@ it('opens a collection once for all who look, and closes it some time after the 
   expect(counts).toEqual({ opened: 1, closed: 1 })
 })
 
-it('has a limit, makes room by closing what nobody looks at, and leaves no timer behind', async () => {
-  const { cache, counts, timers } = shelfOf()
+it('has a limit, makes room by closing unused collections, and leaves no timer behind', async () => {
+  const { cache, counts, timers } = cacheOf()
   const [first, second] = await Promise.all(Array.from({ length: 8 }, (_, i) => cache.acquire(`${i}`)))
   await expect(cache.acquire('one more')).rejects.toMatchObject({ code: 'ERR_TOO_LARGE' })
   first?.[Symbol.dispose]()

@@ -12,7 +12,7 @@ import { channel, NOW, peer, observedNode, stream, traffic } from '../reports.ts
 type Sends = Readonly<Record<string, readonly string[]>>
 
 /** Builds the page state for nodes with these labels. `sends` defines which nodes send `ticks` to which. */
-function pictured(labels: readonly string[], sends: Sends = {}) {
+function pageWith(labels: readonly string[], sends: Sends = {}) {
   const nodes = labels.map((label) => {
     const peers = (sends[label] ?? []).map((to) => channel(to, { total: traffic(10), rate: traffic(2, to === 'slow' ? 1 : 0) }))
     return observedNode(label, peers.length === 0 ? {} : { streams: [stream('ticks', 'producer', { peers })] })
@@ -22,7 +22,7 @@ function pictured(labels: readonly string[], sends: Sends = {}) {
 }
 
 function mapOf(labels: readonly string[], sends: Sends = {}, before: readonly Flow[] = []): Layout & { readonly flows: readonly Flow[] } {
-  const { nodes, streams } = pictured(labels, sends)
+  const { nodes, streams } = pageWith(labels, sends)
   const families = familiesOf(nodes, streams)
   const flows = flowsOf(families, streams, before)
   return { ...layoutOf(families, flows, (text) => 7 * text.length, 800), flows }
@@ -33,7 +33,7 @@ const placeOf = ({ families }: Layout, name: string) => families.flatMap(({ node
 
 describe('families', () => {
   const shapeOf = (labels: readonly string[], sends?: Sends) => {
-    const { nodes, streams } = pictured(labels, sends)
+    const { nodes, streams } = pageWith(labels, sends)
     return familiesOf(nodes, streams).map(({ title, members }) => [title, members.map(({ name, short }) => `${name}|${short}`)])
   }
 
@@ -45,7 +45,7 @@ describe('families', () => {
     expect(shapeOf(['web@ann', 'web@bob'])).toEqual([['web', ['web@ann|ann', 'web@bob|bob']]])
   })
 
-  it('are many single nodes that do the same', () => {
+  it('also combine many single nodes with the same streams', () => {
     const cities = ['berlin', 'cairo', 'delhi', 'lima', 'oslo', 'paris']
     const all = shapeOf([...cities, 'hub'], Object.fromEntries(cities.map((city) => [city, ['hub']])))
     expect(all.map(([, members]) => members?.length)).toEqual([1, 6])
@@ -53,7 +53,7 @@ describe('families', () => {
 })
 
 describe('the map', () => {
-  it('leads from left to right, and has who takes part in nothing below', () => {
+  it('flows from left to right, with nodes without streams below', () => {
     const map = mapOf(['feed', 'book', 'desk', 'spare'], { feed: ['book'], book: ['desk'] })
     const [feed, book, context, spare] = ['feed', 'book', 'desk', 'spare'].map((name) => placeOf(map, name)!)
     expect(feed!.x + feed!.width).toBeLessThan(book!.x)
@@ -61,7 +61,7 @@ describe('the map', () => {
     expect(spare!.y).toBeGreaterThan(Math.max(feed!.y, book!.y, context!.y))
   })
 
-  it('moves nobody when another member leads, or nothing flows', () => {
+  it('moves no node when the leader changes or traffic stops', () => {
     const labels = ['feed', ...numbered('book', 3), 'desk']
     const before = mapOf(labels, { feed: ['book-1'], 'book-1': ['desk'] })
     const places = (map: Layout) => labels.map((name) => placeOf(map, name)).map((node) => [node?.x, node?.y])
@@ -77,10 +77,10 @@ describe('the map', () => {
     expect(boxes.every((box) => box.x >= 0 && box.x + box.width <= width && box.y + box.height <= height)).toBe(true)
   })
 
-  it('draws one line for what flows between two places, the one that loses items last and so on top', () => {
+  it('draws one line between two boxes, with lines that lose items on top', () => {
     const labels = [...numbered('sensor', 20), 'hub', 'slow']
     const sends = Object.fromEntries(numbered('sensor', 20).map((name) => [name, ['hub', 'slow']]))
-    const lines = linesOf(mapOf(labels, sends), pictured(labels, sends).streams)
+    const lines = linesOf(mapOf(labels, sends), pageWith(labels, sends).streams)
     expect(lines.map(({ items, dropped }) => [items, dropped])).toEqual([[40, 0], [40, 20]]) // prettier-ignore
     expect(lines[1]?.streams).toEqual([{ id: uniqueId('ticks'), items: 40, dropped: 20 }])
   })

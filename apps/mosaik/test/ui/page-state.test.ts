@@ -80,15 +80,15 @@ describe('what needs attention', () => {
   })
 })
 
-describe('a picture', () => {
+describe('the page state', () => {
   const setting = { network: 'test', canWrite: false, now: NOW, trends: createTrends() }
 
-  it('has neither reports nor those who only look', () => {
+  it('contains neither reports nor visitors', () => {
     const picture = pageStateOf(look(observedNode('a'), observedNode('me', {}, { isVisitor: true })), setting)
     expect(picture.nodes).toEqual([expect.not.objectContaining({ report: expect.anything() })])
   })
 
-  it('keeps of too many edges those that lose items, then those with most traffic, and says how many it left out', () => {
+  it('prefers edges that lose items, then the busiest ones, and counts the omitted edges', () => {
     const peers = Array.from({ length: 4_500 }, (_, i) => channel(`c${i % 9}`, { rate: traffic(i, i === 3 ? 1 : 0) }))
     const ends = Array.from({ length: 500 }, (_, i) =>
       observedNode(`p${i}`, { streams: [stream('ticks', 'producer', { peers: peers.slice(9 * i, 9 * i + 9) })] }),

@@ -63,7 +63,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
   const open = (kind: string, title: string): Promise<void> => page.locator(`#${kind}s a.row`, { hasText: title }).click()
   const row = (text: string): Locator => page.locator('.entries tr', { hasText: text })
 
-  it('tells in one line who is there, and has names of users as text', async () => {
+  it('summarizes the network in one line, and shows names as text, not markup', async () => {
     await page.getByText('3 nodes up').waitFor()
     await page.getByText('0 groups at risk').waitFor()
     await page.locator('#nodes', { hasText: MARKUP }).waitFor()
@@ -154,7 +154,7 @@ describe.runIf(canRun(TITLE, browserPath === undefined ? NO_BROWSER : undefined)
     await page.locator('#timeline li', { hasText: 'stock merged:' }).waitFor()
   })
 
-  it('has broken none of its own rules', () => {
+  it('has logged no unexpected browser errors', () => {
     // The browser logs each refused request. These two are the edits that came too late.
     expect(complaints).toEqual(Array(2).fill(expect.stringContaining('400 (Bad Request)')))
   })

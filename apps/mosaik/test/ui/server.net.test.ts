@@ -104,7 +104,7 @@ describe('on loopback', () => {
     expect(written).toEqual([])
   })
 
-  it('knows nothing but what it offers', async () => {
+  it('has no routes beyond its own', async () => {
     for (const path of [
       'api/nothing',
       'api/constructor',
@@ -139,7 +139,7 @@ function deskOf(parts: Partial<RouteContext['rules']>, viewers = 0): RouteContex
 }
 
 /** Runs a loopback server with the given access rules, including those that otherwise apply only to other addresses. */
-async function withDesk(parts: Partial<RouteContext['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
+async function withRules(parts: Partial<RouteContext['rules']>, use: (url: string) => Promise<void>, viewers = 0): Promise<void> {
   const handle = handlerOf(deskOf(parts, viewers))
   const server = createServer((asked, response) => void handle(asked, response)).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -148,8 +148,8 @@ async function withDesk(parts: Partial<RouteContext['rules']>, use: (url: string
 }
 
 describe('elsewhere', () => {
-  it('shows nothing of the network without the token, and changes that for a cookie', () =>
-    withDesk({ token: 'sesame' }, async (url) => {
+  it('shows nothing of the network without the token, and exchanges the token for a cookie', () =>
+    withRules({ token: 'sesame' }, async (url) => {
       expect((await ask(url)).status).toBe(200)
       expect(await ask(`${url}api/secret`)).toMatchObject({ status: 401, body: expect.not.stringContaining('sesame') })
       expect((await ask(`${url}api/secret`, 'GET', { cookie: 'mosaik-1=sesam' })).status).toBe(401)
@@ -213,14 +213,14 @@ describe('every method, on every route and on paths without a route,', () => {
   })
 })
 
-it('writes nothing unless it was started so', () =>
-  withDesk({}, async (url) => {
+it('writes nothing without --write', () =>
+  withRules({}, async (url) => {
     expect(await ask(`${url}api/edit`, 'POST', JSON_TYPE, '{}')).toMatchObject({ status: 403, body: expect.stringContaining('--write') })
     expect(written).toEqual([])
   }))
 
 it('refuses more windows than it has room for', () =>
-  withDesk({}, async (url) => expect((await ask(`${url}api/numbers`)).status).toBe(503), 100))
+  withRules({}, async (url) => expect((await ask(`${url}api/numbers`)).status).toBe(503), 100))
 
 it('asks for the next event only when a browser has room for it', async () => {
   let isFull = true

@@ -8,7 +8,7 @@ import { silentView } from '../src/demo/view.ts'
 export const WITHIN: number = 120_000 * TIME_FACTOR
 
 /** Creates a cluster that prints nothing. `show` receives its processes after each of their events. */
-export function createStage(network: string, show?: (children: readonly Child[]) => void): DemoCluster {
+export function createCluster(network: string, show?: (children: readonly Child[]) => void): DemoCluster {
   const silent = silentView(process.stderr)
   const view = show === undefined ? silent : { ...silent, show }
   return new DemoCluster({ view, network, within: performance.now() + WITHIN, signal: new AbortController().signal })
