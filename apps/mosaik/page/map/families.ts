@@ -60,7 +60,7 @@ function commonHost(nodes: readonly PageNode[]): string | undefined {
   return hosts.size === 1 ? [...hosts][0] : undefined
 }
 
-/** Returns a signature for each node of the streams that it produces and consumes. */
+/** Maps each node to a string that lists the streams that it produces and consumes. */
 function rolesOf(streams: readonly PageStream[]): ReadonlyMap<string, string> {
   const roles = new Map<string, string>()
   const add = (peer: string, does: string): unknown => roles.set(peer, `${roles.get(peer) ?? ''}${does}`)
