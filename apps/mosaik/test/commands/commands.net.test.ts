@@ -96,7 +96,7 @@ describe('collections', () => {
     })
     await expect(run('vec', 'prices', 'ls')).rejects.toThrow('"prices" is a map; use: mosaik map prices')
     await expect(run('map', 'prices', 'get', 'eth')).rejects.toThrow('did you mean "ETH"?')
-    await expect(run('once', 'genesis', 'set', 'block 1')).rejects.toThrow('which stays: block 0')
+    await expect(run('once', 'genesis', 'set', 'block 1')).rejects.toThrow('which cannot change: block 0')
     expect(shops[0]!.genesis.get()).toBe('block 0')
   })
 
