@@ -24,9 +24,9 @@ it('every metric in the sources has a help text', () => {
   expect(missing, 'add them to packages/core/src/metrics/built-in.ts').toEqual([])
 })
 
-it('every metric of a real node is in a README', () => {
+it('every metric of a real node is in the reference', () => {
   // A row gives one name in full, and may give only the ends of similar names: `mosaik.a.sent`, `.received`.
-  const lines = files('packages/*/README.md').flatMap((path) => read(path).split('\n'))
+  const lines = read('docs/reference/metrics.md').split('\n')
   const rows = lines.map((line) => matches(line, /`((?:mosaik)?\.[\w.]+)[`{]/g)).filter((row) => row.length > 0)
   const isIn = (row: string[], name: string): boolean =>
     row.some((end) => name.endsWith(end) && row.some((whole) => whole.startsWith(name.slice(0, -end.length))))

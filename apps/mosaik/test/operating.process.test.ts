@@ -22,7 +22,7 @@ let eve: ChildProcess
 let me: Network
 
 /** Commands, and what they print: the two blocks that follow each other. */
-const steps = Array.from(page.matchAll(/^## (.*)$|^```sh\n([^]*?)^```\n\n```text\n([^]*?)^```$/gm), ([, heading, commands, printed]) => ({
+const steps = Array.from(page.matchAll(/^#{2,3} (.*)$|^```sh\n([^]*?)^```\n\n```text\n([^]*?)^```$/gm), ([, heading, commands, printed]) => ({
   heading,
   commands: (commands ?? '').split('\n').filter(Boolean),
   printed: printed ?? '',
@@ -89,7 +89,7 @@ it(
   async () => {
     expect(steps.filter(({ printed }) => printed !== '').length).toBeGreaterThan(6)
     for (const { heading, commands, printed } of steps) {
-      if (heading === 'The first red line') eve.kill('SIGKILL')
+      if (heading === 'A node fails') eve.kill('SIGKILL')
       if (heading === 'Repair') eve = startEve()
       const shown = commands.filter((command) => !command.includes('context save')) // the user's own file
       if (shown.length === 0) continue
