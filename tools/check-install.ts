@@ -83,7 +83,7 @@ async function program(name: string): Promise<string> {
   return join(project.path, 'node_modules', name.replace(/(?<=.)@.*/, ''))
 }
 
-/** The programs of `consumer`, which also compile against the scoped packages, and the README's first one. */
+/** The programs of `consumer`, which also compile against the scoped packages, and `examples/first.ts`. */
 async function compile(): Promise<void> {
   const project = projects.create('types')
   const versions = readFileSync(join(root, 'pnpm-workspace.yaml'), 'utf8')

@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import { TIME_FACTOR } from './test/time.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-/** Shown in the README: two nodes exchange an item and share a Map. */
+/** Shown in docs/installing.md: two nodes exchange an item and share a Map. */
 const FIRST = join(ROOT, 'examples/first.ts')
 const FIRST_PRINTS = 'bob received 7\nbob reads 3200\n'
 const LIMIT_MS = 240_000 * TIME_FACTOR
@@ -17,7 +17,7 @@ export interface Project {
   readonly path: string
   /** Resolves with all that the command prints; rejects with that when it fails. It runs on `node`. */
   run(command: string, ...args: readonly string[]): Promise<string>
-  /** Runs the README's first program, and rejects when it prints something else. */
+  /** Runs `examples/first.ts`, and rejects when it prints something else. */
   runFirst(): Promise<void>
 }
 
@@ -76,7 +76,7 @@ function projectAt(path: string, node: string): Project {
     async runFirst() {
       cpSync(FIRST, join(path, 'main.ts'))
       const printed = await run('node', 'main.ts')
-      if (printed !== FIRST_PRINTS) throw new Error(`the README's first program printed:\n${printed}`)
+      if (printed !== FIRST_PRINTS) throw new Error(`examples/first.ts printed:\n${printed}`)
     },
   }
 }

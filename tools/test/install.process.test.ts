@@ -30,7 +30,7 @@ it('says which Node it needs before it builds anything', async () => {
   await expect(prepared).rejects.toMatchObject({ code: 1, stderr: `mosaik needs Node 99 or newer; this is ${process.version}\n` })
 })
 
-it('the repository installs from git and from a packed archive, and runs the README’s first program', async () => {
+it('the repository installs from git and from a packed archive, and runs examples/first.ts', async () => {
   await Promise.all([fromGit.runFirst(), fromArchive.runFirst()])
 })
 

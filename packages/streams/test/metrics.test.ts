@@ -58,7 +58,7 @@ function names(cell: string): string[] {
   return [first, ...more.map((end) => (end.startsWith('.') ? [...parts.slice(0, 1 - end.split('.').length), end.slice(1)].join('.') : end))]
 }
 
-test('the README lists every metric, with its kind', () =>
+test('the reference lists every metric, with its kind', () =>
   scenario(async ({ world }) => {
     const found = new Set<string>()
     const real = createMetrics()
@@ -73,8 +73,8 @@ test('the README lists every metric, with its kind', () =>
     a.streams.produce(Numbers, { requireTicket: never })
     a.streams.consume(Numbers, { includeLocal: true })
     await world.pass('1s')
-    const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8')
-    const listed = Array.from(readme.matchAll(/^\| (`mosaik\.[^|]+) \| (counter|gauge) \|/gm), ([, cell = '', kind]) =>
+    const page = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8')
+    const listed = Array.from(page.matchAll(/^\| (`mosaik\.streams\.[^|]+) \| (counter|gauge) \|/gm), ([, cell = '', kind]) =>
       names(cell).map((name) => `${kind} ${name}`),
     ).flat()
     const ofStreams = [...found].filter((name) => name.includes(' mosaik.streams.'))

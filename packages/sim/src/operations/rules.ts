@@ -8,7 +8,7 @@ export const RULES = {
   'refusals-hold': 'a write that was refused or never sent has no effect (docs/consistency.md)',
   'calls-run-once': 'a call runs once, so nothing is removed that its caller did not receive (docs/consistency.md)',
   'pushes-keep-order': "one caller's pushes keep their order (docs/consistency.md)",
-  'own-version': 'each call returns the version and the result of its own write (README of @mosaik/collections, writing)',
+  'own-version': 'each call returns the version and the result of its own write (docs/reference/collections.md, writing)',
   'calls-keep-order': 'calls on one handle take effect in the order in which they were made (docs/consistency.md)',
   'calls-fail-alone': FAILS_ALONE,
   'changes-tell-all': "a replica's changes() lead to the state that it shows (Collection.changes)",

@@ -18,7 +18,7 @@ export function allTold(sim: CollectionsSim): Goal {
 export function allOnline(sim: CollectionsSim): Goal {
   return {
     name: 'online-again',
-    rule: 'with a leader a handle is online as soon as it has what had been written before (README of @mosaik/collections, reading)',
+    rule: 'with a leader a handle is online as soon as it has what had been written before (docs/reference/collections.md, reading)',
     missing: () => {
       const run = sim.open.flatMap((life) => sim.runsIn(life)).find(({ handle }) => !handle.isOnline)
       return run === undefined ? undefined : `${run.name} is not online at ${run.handle.version.index}`

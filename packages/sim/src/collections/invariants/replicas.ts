@@ -5,7 +5,7 @@ import { inWords, shownAt } from './states.ts'
 /** Looked at whenever a handle has another version, and whenever somebody reads. */
 export const replicas: Invariant = {
   name: 'same-version-same-state',
-  rule: 'the same version is the same state on every member (README of @mosaik/collections, reading)',
+  rule: 'the same version is the same state on every member (docs/reference/collections.md, reading)',
   watch: (_sim, fail) => ({
     onRead: ({ run, version, shown }) => {
       if (run.isLeaving) return

@@ -7,7 +7,7 @@ import { inWords, isPast, writeAt } from './states.ts'
 
 export const asWritten: Invariant = {
   name: 'applied-as-written',
-  rule: 'what is applied is the write that was called, with its arguments (README of @mosaik/collections, writing)',
+  rule: 'what is applied is the write that was called, with its arguments (docs/reference/collections.md, writing)',
   watch: (sim, fail) => ({
     onApply: (run, { change }, first) => {
       if (first !== undefined) return
@@ -27,7 +27,7 @@ function asSent({ method, args }: NumberedWrite): string {
 
 export const ownWrites: Invariant = {
   name: 'own-writes-are-readable',
-  rule: 'a write resolves once it has been applied here, with the version at which it stands (README of @mosaik/collections, writing)',
+  rule: 'a write resolves once it has been applied here, with the version at which it stands (docs/reference/collections.md, writing)',
   watch: (_sim, fail) => ({
     onWritten: (call, reading) => {
       const { run, change } = call

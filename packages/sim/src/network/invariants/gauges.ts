@@ -7,7 +7,7 @@ import type { Sim } from '../world/sim.ts'
 /** Numbers mean what they say, when nothing happens. */
 export const gauges: Invariant = {
   name: 'gauges-tell-the-truth',
-  rule: 'gauges count what is open; stats count every item once (Stats, and the metrics in the README of @mosaik/streams)',
+  rule: 'gauges count what is open; stats count every item once (Stats, and docs/reference/metrics.md)',
   watch: (sim, fail) => ({
     quiet: () => {
       for (const life of sim.open) {
