@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util'
 import { runCampaign } from './campaign.ts'
 import { failureReport, oneLine, Totals } from './report.ts'
 import type { WorldName } from './outcome.ts'
-import { whole } from './whole.ts'
+import { whole } from './integer-flag.ts'
 import { WORLDS } from './worlds.ts'
 
 const HELP =

@@ -1,4 +1,4 @@
-import { Gathering } from './gathering.ts'
+import { Gathering } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
 /** What is promised, and who looks whether it is kept. */

@@ -3,7 +3,7 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { drawCollectionsPlan } from '../src/collections/plan/plan.ts'
 import { KINDS } from '../src/collections/plan/types.ts'
 import { runCollectionsSeed } from '../src/collections/run-seed.ts'
-import type { Invariant } from '../src/collections/world/probe.ts'
+import type { Invariant } from '../src/collections/world/collections-sim.ts'
 import { failureReport } from '../src/report.ts'
 
 it('tells the same story twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {

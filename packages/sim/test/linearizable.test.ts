@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isLinearizable } from '../src/groups/history/linearizable.ts'
-import type { Operation } from '../src/groups/history/linearizable.ts'
+import { isLinearizable, type Operation } from '../src/linearizability.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
 

@@ -4,7 +4,7 @@ import { drawPlan, MAX_NODES } from '../src/network/plan/plan.ts'
 import { FAULTS } from '../src/network/plan/types.ts'
 import { failureReport } from '../src/report.ts'
 import { runSeed } from '../src/network/run-seed.ts'
-import type { Invariant } from '../src/network/world/probe.ts'
+import type { Invariant } from '../src/network/world/network-sim.ts'
 
 it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * TIME_FACTOR }, async () => {
   const hashes = new Set<string>()

@@ -4,8 +4,7 @@ import { ask, burstCalls, drawWrite, write } from './actors/client.ts'
 import { COLLECTION_INVARIANTS } from './invariants/index.ts'
 import { allOnline, allTold } from './invariants/liveness.ts'
 import { drawCollectionsPlan } from './plan/plan.ts'
-import { CollectionsSim } from './world/collections-sim.ts'
-import type { Invariant } from './world/probe.ts'
+import { CollectionsSim, type Invariant } from './world/collections-sim.ts'
 
 export interface CollectionsRunOptions extends RunOptions {
   /** Default: all of them. */

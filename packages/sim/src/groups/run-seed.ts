@@ -4,8 +4,7 @@ import { GROUP_INVARIANTS } from './invariants/index.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
 import { disturbElections } from './world/elections.ts'
-import { GroupsSim } from './world/groups-sim.ts'
-import type { Invariant } from './world/register-probe.ts'
+import { GroupsSim, type Invariant } from './world/groups-sim.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
 export interface GroupsRunOptions extends RunOptions {

@@ -1,17 +1,17 @@
+import { parseArgs } from 'node:util'
+import { Worker } from 'node:worker_threads'
+import { ask } from '../campaign.ts'
+import { whole } from '../integer-flag.ts'
+import type { Violation, WorldName } from '../outcome.ts'
+import { MUTATIONS } from './list.ts'
+import type { Mutation } from './mutation.ts'
+import { judge, type Verdict } from './verdict.ts'
+
 /**
  * `pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]` checks that the simulator catches each listed fault.
  *
  * Exit codes: 0 all were caught; 1 a mutation survived or is invalid; 2 bad arguments.
  */
-import { parseArgs } from 'node:util'
-import { Worker } from 'node:worker_threads'
-import { ask } from '../campaign.ts'
-import type { Violation, WorldName } from '../outcome.ts'
-import { whole } from '../whole.ts'
-import { MUTATIONS } from './list.ts'
-import type { Mutation } from './mutation.ts'
-import { judge } from './verdict.ts'
-import type { Verdict } from './verdict.ts'
 
 const HELP = 'pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]'
 /** The seeds that `pnpm test` plays. */

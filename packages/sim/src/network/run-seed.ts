@@ -1,16 +1,22 @@
-import { INVARIANTS } from './invariants/index.ts'
-import { catalogsConverge, entriesRenewed, isOnlineAsItShould, itemsFlow, pairsConnect, partingsEnd } from './invariants/liveness.ts'
-import type { Goal } from './invariants/liveness.ts'
-import { undoMischief } from './actors/mischief.ts'
+import type { Outcome, RunOptions } from '../outcome.ts'
+import { undoMischief } from './actors/catalog-faults.ts'
 import { closeProducer } from './actors/producer.ts'
+import { INVARIANTS } from './invariants/index.ts'
+import {
+  catalogsConverge,
+  entriesRenewed,
+  type Goal,
+  isOnlineAsItShould,
+  itemsFlow,
+  pairsConnect,
+  partingsEnd,
+} from './invariants/liveness.ts'
 import { drawPlan } from './plan/plan.ts'
 import type { Plan } from './plan/types.ts'
-import type { Outcome, RunOptions } from '../outcome.ts'
 import { seeAll } from './world/channels.ts'
-import { describe, leave, start } from './world/lives.ts'
+import { describe, leave, start } from './world/lifecycle.ts'
 import { Nemesis } from './world/nemesis.ts'
-import type { Invariant } from './world/probe.ts'
-import { pass, Sim } from './world/sim.ts'
+import { type Invariant, pass, Sim } from './world/network-sim.ts'
 
 const TICK_MS = 500
 /** Beside what time itself must do (entries become too old, clocks that leapt are waited for): the reconnecting and syncing. */

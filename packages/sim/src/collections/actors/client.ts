@@ -1,29 +1,16 @@
 import type { Committed, Version } from '@mosaik/collections'
 import { MosaikError } from '@mosaik/core'
-import { optionsOf, UNENCODABLE } from '../../calls.ts'
-import type { Limits } from '../../calls.ts'
+import { type Limits, optionsOf, UNENCODABLE } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
 import type { BurstCalls } from '../../groups/actors/bursts.ts'
 import { alone, drawLimits, fateOf, fateOfCall, settles } from '../../groups/actors/calling.ts'
-import type { Call } from '../../groups/history/record.ts'
-import { pass } from '../../groups/world/sim.ts'
+import { pass } from '../../groups/world/members-sim.ts'
 import type { Write } from '../kinds/kind.ts'
-import type { CollectionRun } from '../world/collection-run.ts'
-import type { CollectionsSim } from '../world/collections-sim.ts'
+import { type CollectionCall, type CollectionRun, type CollectionsSim, readChanges } from '../world/collections-sim.ts'
 import { textOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
-import { readChanges } from './reader.ts'
 
 const REACH_MS = 1_500
-
-/** One write; its reply is text. */
-export interface CollectionCall extends Call {
-  readonly run: CollectionRun
-  readonly change: NumberedWrite
-  /** Bytes by which its command is made larger. */
-  readonly padding: number
-  reply: string | undefined
-}
 
 type Method = (...args: readonly unknown[]) => Promise<Committed<unknown>>
 

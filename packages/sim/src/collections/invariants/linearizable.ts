@@ -1,11 +1,8 @@
-import { isLinearizable } from '../../groups/history/linearizable.ts'
-import type { Operation } from '../../groups/history/linearizable.ts'
 import type { LineageId } from '@mosaik/raft'
-import type { CollectionCall } from '../actors/client.ts'
+import { isLinearizable, type Operation } from '../../linearizability.ts'
 import type { Key, Value } from '../models/model.ts'
 import type { CollectionPlan } from '../plan/types.ts'
-import type { CollectionsSim } from '../world/collections-sim.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { CollectionCall, CollectionsSim, Invariant } from '../world/collections-sim.ts'
 import { textOf } from '../world/text.ts'
 
 /** What one key holds; undefined: nothing. */

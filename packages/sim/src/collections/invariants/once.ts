@@ -1,7 +1,5 @@
 import type { LineageId } from '@mosaik/raft'
-import type { CollectionCall } from '../actors/client.ts'
-import type { Invariant } from '../world/probe.ts'
-import type { CollectionsSim } from '../world/collections-sim.ts'
+import type { CollectionCall, CollectionsSim, Invariant } from '../world/collections-sim.ts'
 import { textOf } from '../world/text.ts'
 
 /** Who reads a Once sees nothing, and then one value for good. */

@@ -1,5 +1,5 @@
 import { versionOf } from '../actors/client.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/collections-sim.ts'
 import { inWords, isPast } from './states.ts'
 
 /** A handle asks how far the others are some time before it comes online: what succeeds meanwhile it may still lack. */

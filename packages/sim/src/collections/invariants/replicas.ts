@@ -1,5 +1,4 @@
-import type { CollectionRun } from '../world/collection-run.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { CollectionRun, Invariant } from '../world/collections-sim.ts'
 import { inWords, shownAt } from './states.ts'
 
 /** Looked at whenever a handle has another version, and whenever somebody reads. */

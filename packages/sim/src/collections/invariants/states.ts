@@ -1,6 +1,6 @@
 import type { Version } from '@mosaik/collections'
-import type { Applied, Truth } from '../../groups/world/truth.ts'
-import type { CollectionRun } from '../world/collection-run.ts'
+import type { Applied, Truth } from '../../groups/world/oracle.ts'
+import type { CollectionRun } from '../world/collections-sim.ts'
 import { textOf } from '../world/text.ts'
 
 /** The write that stands there, if there is one. */

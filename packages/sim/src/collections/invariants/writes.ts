@@ -1,6 +1,6 @@
 import { versionOf } from '../actors/client.ts'
 import type { Range } from '../models/queue.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/collections-sim.ts'
 import { textOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, isPast, writeAt } from './states.ts'

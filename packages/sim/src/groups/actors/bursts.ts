@@ -1,10 +1,7 @@
 import { drawBurstSize, playBurst } from '../../burst.ts'
-import { FAILS_ALONE } from '../../calls.ts'
-import type { Limits } from '../../calls.ts'
+import { FAILS_ALONE, type Limits } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
-import type { MemberRun } from '../world/member.ts'
-import { pass } from '../world/sim.ts'
-import type { MembersSim } from '../world/sim.ts'
+import { type MemberRun, type MembersSim, pass } from '../world/members-sim.ts'
 import { CALL_MS } from './calling.ts'
 
 /** The mean time between two bursts that no fault prompts. */

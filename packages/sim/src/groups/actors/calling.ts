@@ -1,11 +1,7 @@
 import { MosaikError } from '@mosaik/core'
-import { checkEnd, FAILS_ALONE, isRejectedForFlaw } from '../../calls.ts'
-import type { Limits } from '../../calls.ts'
+import { checkEnd, FAILS_ALONE, isRejectedForFlaw, type Limits } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
-import type { CallState } from '../history/record.ts'
-import type { MemberRun } from '../world/member.ts'
-import { pass } from '../world/sim.ts'
-import type { MembersSim } from '../world/sim.ts'
+import { type CallState, type MemberRun, type MembersSim, pass } from '../world/members-sim.ts'
 
 export const CALL_MS = 6_000
 /** After the deadline of a call it must have settled; timers of a member come half a heartbeat interval (50 ms) apart. */

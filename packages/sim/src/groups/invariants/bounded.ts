@@ -1,6 +1,4 @@
-import type { MemberRun } from '../world/member.ts'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { MembersSim } from '../world/sim.ts'
+import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 
 /** What a member keeps beyond its retention, to propose it again should its history end. */
 const KEPT_BYTES = 64 * 1024 * 1024

@@ -1,6 +1,5 @@
-import type { MemberRun } from '../world/member.ts'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { Applied } from '../world/truth.ts'
+import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
+import type { Applied } from '../world/oracle.ts'
 
 /** `exactly-once` checks the index and the reply that `execute` returns. */
 export const ownIndex: MemberInvariant = {

@@ -1,8 +1,7 @@
 import type { Configuration } from '@mosaik/raft/testing'
-import { configurationOf } from '../world/truth.ts'
-import type { SeenEntry } from '../world/truth.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
+import { configurationOf, type SeenEntry } from '../world/oracle.ts'
 import { hasMajority } from './on-a-quorum.ts'
-import type { MemberInvariant } from '../world/probe.ts'
 
 export const configurations: MemberInvariant = {
   name: 'one-voter-at-a-time',

@@ -1,6 +1,5 @@
-import type { Holding, MemberRun } from '../world/member.ts'
+import type { Holding, MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { LogMirror } from '../world/mirror.ts'
-import type { MemberInvariant } from '../world/probe.ts'
 
 /** What a store finds after a crash is what it had confirmed, and of what it was asked beside that a beginning. */
 export const durableFirst: MemberInvariant = {

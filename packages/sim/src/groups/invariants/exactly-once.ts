@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { MembersSim } from '../world/sim.ts'
+import type { MemberInvariant, MembersSim } from '../world/members-sim.ts'
 
 export const exactlyOnce: MemberInvariant = {
   name: 'exactly-once',

@@ -1,4 +1,4 @@
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
 
 export const forwardOnly: MemberInvariant = {
   name: 'nothing-goes-back',

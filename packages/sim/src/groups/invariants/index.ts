@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/register-probe.ts'
+import type { Invariant } from '../world/groups-sim.ts'
 import { bounded } from './bounded.ts'
 import { callOrder, currentReads, ownIndex } from './calls.ts'
 import { committedStays } from './committed-stays.ts'

@@ -1,6 +1,6 @@
 import type { Term } from '@mosaik/raft'
-import type { SeenEntry } from '../world/truth.ts'
-import type { MemberInvariant } from '../world/probe.ts'
+import type { SeenEntry } from '../world/oracle.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
 
 export const leaderCompleteness: MemberInvariant = {
   name: 'leaders-have-it-all',

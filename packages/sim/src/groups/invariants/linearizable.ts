@@ -1,10 +1,7 @@
-import { changed, EMPTY } from '../actors/register.ts'
-import type { Register } from '../actors/register.ts'
-import { isLinearizable } from '../history/linearizable.ts'
-import type { Operation } from '../history/linearizable.ts'
-import type { Invariant } from '../world/register-probe.ts'
-import type { GroupsSim } from '../world/groups-sim.ts'
-import type { History, Truth } from '../world/truth.ts'
+import { isLinearizable, type Operation } from '../../linearizability.ts'
+import { changed, EMPTY, type Register } from '../actors/register.ts'
+import type { GroupsSim, Invariant } from '../world/groups-sim.ts'
+import type { History, Truth } from '../world/oracle.ts'
 
 /**
  * Only what clients saw counts here: when they asked, when they were answered, and what. A history has the commands of those that it goes

@@ -1,5 +1,4 @@
-import type { MemberRun } from '../world/member.ts'
-import type { MembersSim } from '../world/sim.ts'
+import type { MemberRun, MembersSim } from '../world/members-sim.ts'
 
 /** Something that must come to hold once everything has healed. */
 export interface Goal {

@@ -1,4 +1,4 @@
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
 
 /** By induction: the same entry comes after the same entry. */
 export const logMatching: MemberInvariant = {

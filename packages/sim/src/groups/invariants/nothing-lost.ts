@@ -1,9 +1,6 @@
 import type { Index, LineageId } from '@mosaik/raft'
+import type { Machine, MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import type { Goal } from './liveness.ts'
-import type { Machine } from '../world/machine.ts'
-import type { MemberRun } from '../world/member.ts'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { MembersSim } from '../world/sim.ts'
 
 const RULE =
   'the application has what succeeded in the history that goes on, or is told all of it where a history gives way without `resubmit` (docs/consistency.md, promise 5)'

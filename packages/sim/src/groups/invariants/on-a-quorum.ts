@@ -1,7 +1,6 @@
 import type { Configuration } from '@mosaik/raft/testing'
-import { configurationOf } from '../world/truth.ts'
-import type { SeenEntry, Truth } from '../world/truth.ts'
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
+import { configurationOf, type SeenEntry, type Truth } from '../world/oracle.ts'
 
 /**
  * When something is committed first, a majority of the configuration in force has it: of the one before it, or of a later

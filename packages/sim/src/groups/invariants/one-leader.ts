@@ -1,6 +1,5 @@
 import type { LineageId } from '@mosaik/raft'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { MemberRun } from '../world/member.ts'
+import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
 /** Raft's election safety. */
 export const oneLeader: MemberInvariant = {

@@ -1,5 +1,4 @@
-import type { MemberRun } from '../world/member.ts'
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
 /** Figure 8 of the Raft paper. */
 export const ownTerm: MemberInvariant = {

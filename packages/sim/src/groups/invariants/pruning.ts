@@ -1,4 +1,4 @@
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
 
 /** A crash between an early prune and the end of the save would leave a store that cannot be restored. */
 export const pruning: MemberInvariant = {

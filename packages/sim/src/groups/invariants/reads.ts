@@ -1,8 +1,7 @@
-import { EMPTY } from '../actors/register.ts'
-import type { Change, Register, Reply } from '../actors/register.ts'
-import type { MemberRun } from '../world/member.ts'
-import type { Invariant } from '../world/register-probe.ts'
-import type { Applied } from '../world/truth.ts'
+import { type Change, EMPTY, type Register, type Reply } from '../actors/register.ts'
+import type { Invariant } from '../world/groups-sim.ts'
+import type { MemberRun } from '../world/members-sim.ts'
+import type { Applied } from '../world/oracle.ts'
 
 export const reads: Invariant = {
   name: 'reads-tell-a-state-that-was',

@@ -1,8 +1,6 @@
 import type { LineageId } from '@mosaik/raft'
-import { configurationOf } from '../world/truth.ts'
-import type { MemberInvariant } from '../world/probe.ts'
-import type { MembersSim } from '../world/sim.ts'
-import type { MemberRun } from '../world/member.ts'
+import type { MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
+import { configurationOf } from '../world/oracle.ts'
 
 /** A bond with a process that was killed is dead by then. */
 const NOTICED_MS = 1_500

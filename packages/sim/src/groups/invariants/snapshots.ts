@@ -1,8 +1,8 @@
 import type { LineageId } from '@mosaik/raft'
 import type { RegistersState } from '../actors/register.ts'
-import type { MemberRun } from '../world/member.ts'
-import type { Invariant } from '../world/register-probe.ts'
-import type { Applied, Truth } from '../world/truth.ts'
+import type { MemberRun } from '../world/members-sim.ts'
+import type { Invariant } from '../world/groups-sim.ts'
+import type { Applied, Truth } from '../world/oracle.ts'
 
 export const snapshots: Invariant = {
   name: 'snapshots-are-the-state',

@@ -1,5 +1,4 @@
-import type { MemberRun } from '../world/member.ts'
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant, MemberRun } from '../world/members-sim.ts'
 
 /** Only broken machines and rotten disks are a reason for these. */
 export const surprises: MemberInvariant = {

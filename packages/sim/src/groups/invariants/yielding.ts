@@ -1,4 +1,4 @@
-import type { MemberInvariant } from '../world/probe.ts'
+import type { MemberInvariant } from '../world/members-sim.ts'
 
 /** Two leaders that each decide by their own view of the counts can yield to each other. */
 export const yielding: MemberInvariant = {

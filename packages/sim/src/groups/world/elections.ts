@@ -1,8 +1,7 @@
 import type { Draw } from '../../draw.ts'
 import { read } from '../actors/client.ts'
-import type { GroupsSim } from './groups-sim.ts'
-import type { RegisterRun } from './register-run.ts'
-import { pass } from './sim.ts'
+import type { GroupsSim, RegisterRun } from './groups-sim.ts'
+import { pass } from './members-sim.ts'
 import { first, write } from './stale-leader.ts'
 
 const LOOK_MS = 2

@@ -1,5 +1,5 @@
 import type { Cursor, Index, LineageId } from '@mosaik/raft'
-import type { SeenEntry } from './truth.ts'
+import type { SeenEntry } from './oracle.ts'
 
 /** Where a log begins that has been cut short from behind. */
 export interface Boundary extends Cursor {

@@ -1,11 +1,8 @@
+import { Undoing } from '../../active-faults.ts'
 import type { Draw } from '../../draw.ts'
-import { Undoing } from '../../undoing.ts'
 import type { FaultName } from '../plan/types.ts'
-import { crash, leave, rot, start, wipe } from './lives.ts'
-import type { Life, Machine } from './machine.ts'
-import type { MemberRun } from './member.ts'
-import { pass } from './sim.ts'
-import type { MembersSim } from './sim.ts'
+import { crash, leave, rot, start, wipe } from './lifecycle.ts'
+import { type Life, type Machine, type MemberRun, type MembersSim, pass } from './members-sim.ts'
 
 /** Keeps the old leader out of what comes next: `cut` cuts it off for so many ms. */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>

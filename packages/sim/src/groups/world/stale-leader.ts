@@ -1,8 +1,7 @@
-import { change, read } from '../actors/client.ts'
 import type { Draw } from '../../draw.ts'
-import type { GroupsSim } from './groups-sim.ts'
-import type { RegisterRun } from './register-run.ts'
-import { pass } from './sim.ts'
+import { change, read } from '../actors/client.ts'
+import type { GroupsSim, RegisterRun } from './groups-sim.ts'
+import { pass } from './members-sim.ts'
 
 const LOOK_MS = 1
 const WAIT_MS = 600

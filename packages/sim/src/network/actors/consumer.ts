@@ -1,15 +1,12 @@
 import { MosaikError } from '@mosaik/core'
-import { defineStream } from '@mosaik/streams'
-import type { ConsumerOptions } from '@mosaik/streams'
+import { type ConsumerOptions, defineStream } from '@mosaik/streams'
 import type { Draw } from '../../draw.ts'
 import type { ConsumerPlan } from '../plan/types.ts'
 import { arrive } from '../world/arrivals.ts'
-import type { Life } from '../world/machine.ts'
-import type { ConsumerRun } from '../world/records.ts'
-import type { Sim } from '../world/sim.ts'
-import { tellingCodec } from './item.ts'
-import type { Item } from './item.ts'
-import { WISHES } from './where.ts'
+import type { Sim } from '../world/network-sim.ts'
+import type { ConsumerRun, Life } from '../world/records.ts'
+import { WISHES } from './filters.ts'
+import { type Item, tellingCodec } from './item.ts'
 
 /** Producers get 2 s to hang up. */
 const CLOSE_CONSUMER_MS = 2_100

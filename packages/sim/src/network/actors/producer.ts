@@ -1,16 +1,13 @@
 import { MosaikError } from '@mosaik/core'
-import { defineStream } from '@mosaik/streams'
-import type { ProducerOptions } from '@mosaik/streams'
+import { defineStream, type ProducerOptions } from '@mosaik/streams'
 import type { Draw } from '../../draw.ts'
 import type { ProducerPlan } from '../plan/types.ts'
-import { connectedConsumers, channelTo } from '../world/channels.ts'
-import type { Life } from '../world/machine.ts'
-import type { ConsumerChannel, ProducerRun, Sending } from '../world/records.ts'
-import type { Sim } from '../world/sim.ts'
-import { tellingCodec } from './item.ts'
-import type { Item } from './item.ts'
+import { channelTo, connectedConsumers } from '../world/channels.ts'
+import type { Sim } from '../world/network-sim.ts'
+import type { ConsumerChannel, Life, ProducerRun, Sending } from '../world/records.ts'
+import { WISHES } from './filters.ts'
+import { type Item, tellingCodec } from './item.ts'
 import { passValidator } from './pass.ts'
-import { WISHES } from './where.ts'
 
 /** Sends that may wait at a time in one opening. */
 const MAX_WAITING = 6

@@ -1,10 +1,9 @@
 import type { PeerId } from '@mosaik/core'
 import type { Catalog, PeerEntry } from '@mosaik/discovery'
-import { accepts } from '../actors/rules.ts'
-import type { Ruled } from '../actors/rules.ts'
+import { accepts, type Ruled } from '../actors/rules.ts'
 import { connectedConsumers } from '../world/channels.ts'
-import type { Life } from '../world/machine.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
+import type { Life } from '../world/records.ts'
 
 interface View {
   /** Undefined: not in the catalog. */

@@ -1,5 +1,5 @@
 import { uniqueId } from '@mosaik/core'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 /** An entry names what its node offers, and no more. */
 export const advertised: Invariant = {

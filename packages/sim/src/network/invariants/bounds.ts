@@ -1,8 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import { connectedConsumers } from '../world/channels.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant, Sim } from '../world/network-sim.ts'
 import type { ConsumerRun } from '../world/records.ts'
-import type { Sim } from '../world/sim.ts'
 
 /** Queues keep their sizes. */
 export const bounds: Invariant = {

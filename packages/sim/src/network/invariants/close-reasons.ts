@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerChannel } from '../world/records.ts'
 
 /** So long after a fault an end may not have learned what the other end said: a connection is given up after 3.7 s of silence. */

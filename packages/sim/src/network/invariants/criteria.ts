@@ -1,5 +1,5 @@
-import { WISHES } from '../actors/where.ts'
-import type { Invariant } from '../world/probe.ts'
+import { WISHES } from '../actors/filters.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 export const criteria: Invariant = {
   name: 'criteria-hold',

@@ -1,6 +1,6 @@
 import type { PeerId } from '@mosaik/core'
-import type { Life } from '../world/machine.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Life } from '../world/records.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 export const dates: Invariant = {
   name: 'dates-are-checked',

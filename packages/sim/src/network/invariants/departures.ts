@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Life } from '../world/machine.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Life } from '../world/records.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 interface Memory {
   readonly entries: Map<PeerId, PeerEntry>

@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, Sending } from '../world/records.ts'
 
 /** What a channel missed is what it counts as dropped, and only a producer that drops makes it miss anything. */

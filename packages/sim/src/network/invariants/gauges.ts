@@ -1,8 +1,7 @@
 import { shortId, uniqueId } from '@mosaik/core'
 import { connectedProducers } from '../world/channels.ts'
-import type { Life } from '../world/machine.ts'
-import type { Invariant } from '../world/probe.ts'
-import type { Sim } from '../world/sim.ts'
+import type { Invariant, Sim } from '../world/network-sim.ts'
+import type { Life } from '../world/records.ts'
 
 /** Numbers mean what they say, when nothing happens. */
 export const gauges: Invariant = {

@@ -1,5 +1,5 @@
 import { CloseReasons } from '@mosaik/core'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 import type { ConsumerChannel, ProducerRun } from '../world/records.ts'
 
 /** A close that took less waited for everybody: neither of its deadlines (2 s and 1.5 s) has passed. */

@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 import { admission } from './admission.ts'
 import { advertised } from './advertised.ts'
 import { bounds } from './bounds.ts'

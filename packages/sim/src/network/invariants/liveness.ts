@@ -1,10 +1,9 @@
 import type { PeerEntry } from '@mosaik/discovery'
-import { RENEW_EVERY_MS } from '../actors/mischief.ts'
+import { RENEW_EVERY_MS } from '../actors/catalog-faults.ts'
 import { belong } from '../actors/rules.ts'
 import { connectedConsumers, connectedProducers } from '../world/channels.ts'
-import type { Life } from '../world/machine.ts'
-import type { ConsumerRun, ProducerRun } from '../world/records.ts'
-import type { Sim } from '../world/sim.ts'
+import type { Sim } from '../world/network-sim.ts'
+import type { ConsumerRun, Life, ProducerRun } from '../world/records.ts'
 
 /** Something that must come true once everything has healed, within a stated time, and then stay. */
 export interface Goal {

@@ -1,5 +1,5 @@
 import { connectedConsumers } from '../world/channels.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 /** Online is what `onlineWhen` says, and only then anything is taken. */
 export const online: Invariant = {

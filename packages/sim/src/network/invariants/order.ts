@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 import type { ConsumerRun } from '../world/records.ts'
 
 export const order: Invariant = {

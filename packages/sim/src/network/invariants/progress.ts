@@ -1,7 +1,6 @@
 import { channelTo, connectedConsumers } from '../world/channels.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant, Sim } from '../world/network-sim.ts'
 import type { ConsumerRun, ProducerRun } from '../world/records.ts'
-import type { Sim } from '../world/sim.ts'
 
 /** Whatever is under way has arrived by then, and credit has come back, where nothing disturbs. */
 const UNDER_WAY_MS = 1_400

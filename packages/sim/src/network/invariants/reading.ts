@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 export const reading: Invariant = {
   name: 'nothing-lost-in-reading',

@@ -1,5 +1,5 @@
-import type { Life } from '../world/machine.ts'
-import type { Invariant } from '../world/probe.ts'
+import type { Life } from '../world/records.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 /** Nothing hangs. */
 export const settled: Invariant = {

@@ -1,5 +1,5 @@
 import type { PeerId } from '@mosaik/core'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 /** A comparison of catalogs leaves neither side behind. */
 export const syncing: Invariant = {

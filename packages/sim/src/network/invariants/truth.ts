@@ -1,5 +1,5 @@
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Invariant } from '../world/probe.ts'
+import type { Invariant } from '../world/network-sim.ts'
 
 /** Every entry that anyone shows says what its peer said at that version. */
 export const truth: Invariant = {

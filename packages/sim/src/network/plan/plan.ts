@@ -1,8 +1,6 @@
-import { WHERE_NAMES } from '../actors/where.ts'
-import { createDraw } from '../../draw.ts'
-import type { Draw } from '../../draw.ts'
-import { FAULTS } from './types.ts'
-import type { ConsumerPlan, NetworkName, NodePlan, Plan, ProducerPlan } from './types.ts'
+import { createDraw, type Draw } from '../../draw.ts'
+import { WHERE_NAMES } from '../actors/filters.ts'
+import { type ConsumerPlan, FAULTS, type NetworkName, type NodePlan, type Plan, type ProducerPlan } from './types.ts'
 
 export const TAGS = ['blue', 'green'] as const
 const STREAMS = ['prices', 'orders', 'news', 'logs'] as const

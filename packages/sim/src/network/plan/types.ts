@@ -1,5 +1,5 @@
 import type { Lagging } from '@mosaik/streams'
-import type { WhereName } from '../actors/where.ts'
+import type { WhereName } from '../actors/filters.ts'
 
 /** Everything that a seed decides before the first event. What depends on how things go is drawn on the way. */
 export interface Plan {

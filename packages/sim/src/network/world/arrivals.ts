@@ -1,8 +1,8 @@
 import type { Item } from '../actors/item.ts'
-import { WISHES } from '../actors/where.ts'
+import { WISHES } from '../actors/filters.ts'
 import { channelTo } from './channels.ts'
 import type { ConsumerChannel, ConsumerRun, ProducerRun } from './records.ts'
-import type { Sim } from './sim.ts'
+import type { Sim } from './network-sim.ts'
 
 const RULE = 'an item that arrives was sent by somebody to whom the consumer shows a connection (ChannelInfo)'
 

@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { ChannelInfo } from '@mosaik/streams'
 import type { ConsumerChannel, ConsumerRun, ProducerChannel, ProducerRun } from './records.ts'
-import type { Sim } from './sim.ts'
+import type { Sim } from './network-sim.ts'
 
 /** The record of a connected channel, made when it is seen for the first time. */
 export function consumerChannel(sim: Sim, run: ConsumerRun, info: ChannelInfo): ConsumerChannel {

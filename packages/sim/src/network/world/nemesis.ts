@@ -1,10 +1,9 @@
+import { Undoing } from '../../active-faults.ts'
 import type { Draw } from '../../draw.ts'
-import { Undoing } from '../../undoing.ts'
 import type { FaultName } from '../plan/types.ts'
-import { crash, leave, start } from './lives.ts'
-import type { Life, Machine } from './machine.ts'
-import { pass } from './sim.ts'
-import type { Disturbance, Sim } from './sim.ts'
+import { crash, leave, start } from './lifecycle.ts'
+import { type Disturbance, pass, type Sim } from './network-sim.ts'
+import type { Life, Machine } from './records.ts'
 
 /** Machines that are always there in the end: others have nobody else to begin with. */
 function isAnchor({ machine }: Life, sim: Sim): boolean {

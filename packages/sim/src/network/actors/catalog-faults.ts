@@ -2,8 +2,8 @@ import { MosaikError, peerIdOf, secretKey, uniqueId } from '@mosaik/core'
 import type { Draw } from '../../draw.ts'
 import { TAGS } from '../plan/plan.ts'
 import { pass } from './pass.ts'
-import type { Life } from '../world/machine.ts'
-import type { Sim } from '../world/sim.ts'
+import type { Life } from '../world/records.ts'
+import type { Sim } from '../world/network-sim.ts'
 
 const RENEWED_FOR_MS = 12_000
 /** Dialling, and every wait of the exchange at its longest. */

@@ -1,11 +1,10 @@
 import type { Network, NetworkOptions } from '@mosaik/node'
+import { runMischief, runPass } from '../actors/catalog-faults.ts'
 import { runConsumer } from '../actors/consumer.ts'
-import { runMischief, runPass } from '../actors/mischief.ts'
 import { runProducer } from '../actors/producer.ts'
 import type { NodePlan } from '../plan/types.ts'
-import { Life } from './machine.ts'
-import type { Machine } from './machine.ts'
-import type { Sim } from './sim.ts'
+import type { Sim } from './network-sim.ts'
+import { Life, type Machine } from './records.ts'
 
 /** `Network.close` promises to take no longer. */
 export const CLOSE_MS = 5_000

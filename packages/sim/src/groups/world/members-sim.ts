@@ -1,14 +1,156 @@
-import { memoryLog } from '@mosaik/raft'
-import type { ApplyContext, Group, Index, LineageId, LogEntry, LogStore, LogWrite, NewSnapshot } from '@mosaik/raft'
-import { readStoredSnapshot, readStoredState } from '@mosaik/raft/testing'
-import type { SnapshotMeta, StoredState } from '@mosaik/raft/testing'
-import type { MembershipPlan } from '../plan/types.ts'
-import type { Life } from './machine.ts'
-import { LogMirror } from './mirror.ts'
-import type { Boundary } from './mirror.ts'
+import type { Endpoint, PeerId } from '@mosaik/core'
+import { simWorld, type SimWorld } from '@mosaik/core/testing'
+import type { Discovery } from '@mosaik/discovery'
+import {
+  type ApplyContext,
+  type Group,
+  type GroupEvent,
+  type Index,
+  type LineageId,
+  type LogEntry,
+  type LogStore,
+  type LogWrite,
+  memoryLog,
+  type NewSnapshot,
+  type Term,
+} from '@mosaik/raft'
+import { readStoredSnapshot, readStoredState, type SnapshotMeta, type StoredState } from '@mosaik/raft/testing'
+import { createDraw, type Draw } from '../../draw.ts'
+import { type Promised, WatchedRun } from '../../watched-run.ts'
+import type { MembershipPlan, MembersPlan, NodePlan } from '../plan/types.ts'
+import { type Boundary, LogMirror } from './mirror.ts'
 import { observed } from './observed-log.ts'
-import type { MembersSim } from './sim.ts'
-import type { Applied, SeenEntry, Truth } from './truth.ts'
+import { type Applied, type Numbered, type SeenEntry, Truth } from './oracle.ts'
+
+/** A place for one process of one key, with its disk. */
+export interface Machine {
+  readonly plan: NodePlan
+  skewMs: number
+  /** The process that runs here, or ran here last. */
+  life: Life | undefined
+  /** Bits of its disk have changed, and nobody has replaced it since. */
+  isRotten: boolean
+  /** How often its disk was replaced by an empty one. */
+  wiped: number
+  /** The newest run that has opened the store of each group, by the group's number. */
+  readonly before: Map<number, MemberRun>
+}
+
+export type LifeState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
+
+/** One process: from a start to a crash or a goodbye. */
+export class Life {
+  readonly machine: Machine
+  readonly endpoint: Endpoint
+  readonly number: number
+  readonly bornAt: number
+  discovery!: Discovery
+  /** What is closed first when it leaves: its groups, or what stands on them. */
+  top!: { close(): Promise<void> }
+  state: LifeState = 'running'
+  /** Virtual ms; Infinity while it lasts. */
+  endedAt: number = Number.POSITIVE_INFINITY
+  /** When it last began to run. */
+  runsSince: number
+  /** How long it has stood still, ms. */
+  pausedMs = 0
+  /** Resolves when the process is gone. */
+  readonly over: Promise<void>
+  #end!: () => void
+
+  constructor(machine: Machine, endpoint: Endpoint, number: number, bornAt: number) {
+    this.machine = machine
+    this.endpoint = endpoint
+    this.number = number
+    this.bornAt = bornAt
+    this.runsSince = bornAt
+    this.over = new Promise((resolve) => (this.#end = resolve))
+  }
+
+  get peerId(): PeerId {
+    return this.endpoint.id
+  }
+
+  get isOpen(): boolean {
+    return this.state === 'running' || this.state === 'paused'
+  }
+
+  get name(): string {
+    return this.number === 1 ? this.machine.plan.label : `${this.machine.plan.label}.${this.number}`
+  }
+
+  end(state: 'crashed' | 'left', now: number): void {
+    this.state = state
+    this.endedAt = now
+    this.#end()
+  }
+}
+
+/** `lost`: nothing was sent, so it must never be applied. `unknown`: it may have been. */
+export type CallState = 'pending' | 'done' | 'lost' | 'unknown'
+
+/** One change that was asked of a group; a batch is several with the same times. */
+export interface Call {
+  readonly run: MemberRun
+  readonly client: number
+  readonly change: Numbered
+  readonly kind: 'execute' | 'batch' | 'feed'
+  /** Where in its batch. */
+  readonly offset: number
+  /** Moments, in the order of everything that happens. */
+  readonly calledAt: number
+  endedAt: number
+  state: CallState
+  /** Where it stands, once it is done, and in which history its member was then. */
+  index: number
+  lineage: LineageId | undefined
+  /** Its member's term, if that and the lineage were the same throughout the call. */
+  term?: number | undefined
+  reply: unknown
+}
+
+/** One answered strong query, whatever the machine. */
+export interface StrongRead {
+  readonly run: MemberRun
+  readonly calledAt: number
+  readonly index: number
+  readonly lineage: LineageId | undefined
+}
+
+/** What an invariant is told, whatever the machines are. Every call comes in the step in which the thing happens. */
+export interface MemberProbe {
+  /** A store was opened; `before` is whoever had it last. */
+  onOpened?(run: MemberRun, before: MemberRun | undefined): void
+  /** A store was asked to keep an entry. */
+  onAppend?(run: MemberRun, entry: SeenEntry): void
+  /** An entry of this position and term was seen before; `raw` is what it is here. */
+  onSame?(run: MemberRun, entry: SeenEntry, raw: LogEntry, previousTerm: Term | undefined): void
+  onTruncate?(run: MemberRun, dropped: readonly SeenEntry[]): void
+  /** A store was asked to drop its entries up to this index. */
+  onPrune?(run: MemberRun, upTo: number): void
+  onState?(run: MemberRun, before: StoredState | undefined, after: StoredState): void
+  /** It comes back as another member, without what its log had. */
+  onAnew?(run: MemberRun, dropped: readonly SeenEntry[]): void
+  /** A store was asked to keep a snapshot. */
+  onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
+  /** This member holds it for committed in its history; `known`: what others hold for committed there, unless it is the first. */
+  onCommit?(run: MemberRun, entry: SeenEntry, known: SeenEntry | undefined): void
+  /** `first`: how it was when it was applied for the first time, unless this is that. */
+  onApply?(run: MemberRun, applied: Applied, first: Applied | undefined): void
+  /** What a handle says to be committed has changed. */
+  onCommitted?(run: MemberRun, index: number): void
+  onEvent?(run: MemberRun, event: GroupEvent): void
+  /** A call has been answered, one way or another. */
+  onCalled?(call: Call): void
+  onStrongRead?(read: StrongRead): void
+  onCrash?(life: Life): void
+  /** What was acknowledged and has not arrived yet, once everything has healed. */
+  lacking?(): string | undefined
+  /** Everything has healed, and everyone has the same. */
+  end?(): void
+}
+
+export type MemberInvariant = Promised<MembersSim, MemberProbe>
 
 /** What a store holds, or will once everything that was asked has been done. */
 export interface Holding {
@@ -244,4 +386,87 @@ function boundaryOf(truth: Truth, left: LogMirror | undefined, state: StoredStat
   // Unless it went to another history in the last moment.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
+}
+
+const STORY_LINES = 60
+const TRACE_LINES = 25
+
+/** One run of one seed: the world, who is in it, and who watches. It knows more than any node could. */
+export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extends MemberProbe = MemberProbe> extends WatchedRun<Probe> {
+  abstract readonly plan: MembersPlan
+  readonly world: SimWorld
+  readonly draw: Draw
+  readonly machines: readonly Machine[]
+  readonly truths: readonly Truth[]
+  /** Every process's part in every group, also of those that are over. */
+  readonly runs: Run[] = []
+  abstract readonly calls: Call[]
+  /** How often things happened that are worth having in a campaign. */
+  readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
+  phase: 'safety' | 'healing' | 'farewell' = 'safety'
+  readonly #callsById = new Map<number, Call>()
+  #moment = 0
+
+  /** `name`: of the seed in its world. */
+  constructor(name: string, plan: MembersPlan, onLine?: (line: string) => void) {
+    super(STORY_LINES, onLine)
+    this.draw = createDraw(`${name} run`)
+    this.world = simWorld({ seed: name, ...plan.world, traceLines: TRACE_LINES })
+    this.machines = plan.nodes.map((node) => ({
+      plan: node,
+      skewMs: node.skewMs,
+      life: undefined,
+      isRotten: false,
+      wiped: 0,
+      before: new Map(),
+    }))
+    this.truths = plan.groups.map(() => new Truth())
+  }
+
+  /** A process begins to take part in the groups of the plan. Answers what is to be closed when it leaves. */
+  abstract enter(life: Life): { close(): Promise<void> }
+
+  record(call: this['calls'][number]): void {
+    this.calls.push(call)
+    this.#callsById.set(call.change.id, call)
+  }
+
+  /** The call that made the change with this id. */
+  callOf(id: number): this['calls'][number] | undefined {
+    return this.#callsById.get(id)
+  }
+
+  /** Later than all moments before. */
+  moment(): number {
+    return ++this.#moment
+  }
+
+  /** Processes that run or are paused. */
+  get open(): Life[] {
+    return this.machines.flatMap(({ life }) => (life?.isOpen === true ? [life] : []))
+  }
+
+  get running(): Life[] {
+    return this.open.filter(({ state }) => state === 'running')
+  }
+
+  /** A process's parts in its groups. */
+  runsIn(life: Life): Run[] {
+    return this.runs.filter((run) => run.life === life)
+  }
+
+  /** The members of a group that are there. */
+  runsOf(group: number): Run[] {
+    return this.open.flatMap((life) => this.runsIn(life).filter(({ plan }) => plan.index === group))
+  }
+
+  /** For messages. */
+  nameOf(peer: PeerId | undefined): string {
+    return this.machines.find(({ life }) => life?.peerId === peer)?.life?.name ?? peer ?? 'nobody'
+  }
+}
+
+/** Virtual ms. When the world is closed, nobody comes back from here. */
+export function pass(sim: MembersSim, ms: number): Promise<void> {
+  return new Promise((resolve) => void sim.world.clock.after(ms, resolve))
 }

@@ -1,12 +1,7 @@
 import { createDiscovery } from '@mosaik/discovery'
+import { fileLog, type GroupEvent, type LogStore } from '@mosaik/raft'
 import type { Draw } from '../../draw.ts'
-import { fileLog } from '@mosaik/raft'
-import type { GroupEvent, LogStore } from '@mosaik/raft'
-import { Life } from './machine.ts'
-import type { Machine } from './machine.ts'
-import type { MemberRun } from './member.ts'
-import { pass } from './sim.ts'
-import type { MembersSim } from './sim.ts'
+import { Life, type Machine, type MemberRun, type MembersSim, pass } from './members-sim.ts'
 
 const NETWORK = 'sim-groups'
 const SEGMENT_BYTES = 4_096
