@@ -1,5 +1,5 @@
 /** Faults that end by themselves after a while, and all at once when everything heals. */
-export class Undoing {
+export class ActiveFaults {
   readonly #pass: (ms: number) => Promise<void>
   readonly #undo = new Set<() => void>()
 

@@ -1,6 +1,6 @@
 import type { Clock } from '@mosaik/core'
 import { GivenUp } from './calls.ts'
-import type { Limits } from './calls.ts'
+import type { CallConditions } from './calls.ts'
 import type { Draw } from './draw.ts'
 
 /** The ways in which a call of a burst can differ from the others. */
@@ -28,7 +28,7 @@ export interface Burst {
   /** The sizes of large commands to choose from, in bytes. */
   readonly largeBytes: readonly number[]
   /** Makes one call, and resolves when it has ended. `isOrdinary`: the limits give the call no reason to fail. */
-  readonly call: (limits: Limits, isOrdinary: boolean) => Promise<unknown>
+  readonly call: (limits: CallConditions, isOrdinary: boolean) => Promise<unknown>
 }
 
 /** Most bursts are small, because their cost grows with their size. The largest need several frames. */
@@ -42,7 +42,7 @@ export function drawBurstSize(draw: Draw): number {
 /** Makes the calls of a burst in one event-loop iteration. Resolves when all have ended. */
 export async function playBurst({ draw, size, clock, timeout, flightMs, largeBytes, call }: Burst): Promise<void> {
   const oddShare = draw.pick([0, 0.05, 0.4])
-  const plain: Limits = { timeout, signal: draw.chance(0.3) ? new AbortController().signal : undefined }
+  const plain: CallConditions = { timeout, signal: draw.chance(0.3) ? new AbortController().signal : undefined }
   const abort = (controller: AbortController): void => controller.abort(new GivenUp(clock.monotonic()))
   // Several calls share each of these signals.
   const [afterBurst, inFlight] = [new AbortController(), new AbortController()]

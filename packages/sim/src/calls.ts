@@ -2,7 +2,7 @@ import { MosaikError } from '@mosaik/core'
 import type { Clock } from '@mosaik/core'
 
 /** How one call is made. */
-export interface Limits {
+export interface CallConditions {
   readonly timeout: number
   readonly signal: AbortSignal | undefined
   /** Why the call must fail without sending anything: its signal has aborted already, or its command cannot be encoded. */
@@ -29,17 +29,22 @@ export class GivenUp extends Error {
 }
 
 /** As options of a call. */
-export function optionsOf({ timeout, signal }: Limits): { timeout: number; signal?: AbortSignal } {
+export function optionsOf({ timeout, signal }: CallConditions): { timeout: number; signal?: AbortSignal } {
   return { timeout, ...(signal !== undefined && { signal }) }
 }
 
 /** Whether this is the error with which a call that has a flaw must fail. */
-export function isRejectedForFlaw({ flaw, signal }: Limits, error: unknown): boolean {
+export function isRejectedForFlaw({ flaw, signal }: CallConditions, error: unknown): boolean {
   return flaw === 'aborted' ? error === signal?.reason : flaw === 'unencodable' && MosaikError.is(error, 'ERR_INVALID_DATUM')
 }
 
 /** Checks that a call which has just begun ends when its own limits say so, whatever the limits of other calls are. */
-export function checkEnd(call: Promise<unknown>, limits: Limits, clock: Pick<Clock, 'monotonic'>, fail: (problem: string) => void): void {
+export function checkEnd(
+  call: Promise<unknown>,
+  limits: CallConditions,
+  clock: Pick<Clock, 'monotonic'>,
+  fail: (problem: string) => void,
+): void {
   const { timeout, signal, flaw } = limits
   const began = clock.monotonic()
   const onEnd = (hasSucceeded: boolean, error?: unknown): void => {

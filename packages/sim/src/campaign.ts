@@ -1,8 +1,8 @@
 import { Worker } from 'node:worker_threads'
-import type { Outcome, WorldName } from './outcome.ts'
+import type { SeedOutcome, WorldName } from './outcome.ts'
 
 /** What a worker is asked. */
-export interface Question {
+export interface SeedRequest {
   readonly world: WorldName
   readonly seed: string
   readonly nodes: number | undefined
@@ -16,7 +16,7 @@ export interface CampaignOptions {
   readonly nodes: number | undefined
   readonly jobs: number
   /** Every outcome, in no particular order. False: enough, no further seed is begun. */
-  readonly onOutcome: (outcome: Outcome) => boolean
+  readonly onOutcome: (outcome: SeedOutcome) => boolean
 }
 
 /** Processes that are killed leave waits behind which never end, and Node keeps those: 3 MB a seed. */
@@ -30,7 +30,7 @@ export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }
     const worker = new Worker(new URL('./worker.ts', import.meta.url))
     try {
       for (let played = 0; played < SEEDS_OF_A_WORKER && next < end; played++) {
-        const outcome = await ask(worker, { world, seed: String(next++), nodes })
+        const outcome = await playOnWorker(worker, { world, seed: String(next++), nodes })
         if (!onOutcome(outcome)) end = next
       }
     } finally {
@@ -43,9 +43,9 @@ export async function runCampaign({ world, from, seeds, nodes, jobs, onOutcome }
   await Promise.all(Array.from({ length: Math.min(jobs, seeds) }, play))
 }
 
-export function ask(worker: Worker, question: Question): Promise<Outcome> {
+export function playOnWorker(worker: Worker, question: SeedRequest): Promise<SeedOutcome> {
   return new Promise((resolve, reject) => {
-    worker.once('message', (outcome: Outcome) => {
+    worker.once('message', (outcome: SeedOutcome) => {
       worker.off('error', reject)
       resolve(outcome)
     })

@@ -9,7 +9,7 @@ const COUNTERS: Readonly<Record<string, Count>> = {
 }
 
 /** Sums the product's counters of gathered calls and strong queries over all processes of a run, also those that have ended. */
-export class Gathering {
+export class GatheredCounts {
   readonly counts: Record<Count, number> = { 'calls gathered': 0, 'reads gathered': 0 }
 
   /** Returns a registry for one machine. */

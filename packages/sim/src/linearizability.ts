@@ -1,5 +1,5 @@
 /** One operation of a history: it took effect at one moment between these two. */
-export interface Operation<S> {
+export interface TimedOperation<S> {
   readonly calledAt: number
   /** Infinity when nobody was told that it is over. */
   readonly endedAt: number
@@ -25,7 +25,7 @@ interface Moment {
  * The order in which they are given is tried first: the search takes too long where many have no end. A search that has tried
  * `MAX_TRIED` orders in vain returns false.
  */
-export function isLinearizable<S>(operations: readonly Operation<S>[], initial: S, key: (state: S) => string): boolean {
+export function isLinearizable<S>(operations: readonly TimedOperation<S>[], initial: S, key: (state: S) => string): boolean {
   if (isInOrder(operations, initial)) return true
   const head: Moment = { operation: -1, isCall: false, next: chain(operations), previous: undefined, end: undefined }
   if (head.next !== undefined) head.next.previous = head
@@ -37,7 +37,7 @@ export function isLinearizable<S>(operations: readonly Operation<S>[], initial: 
   while (at !== undefined) {
     const bit = 1n << BigInt(at.operation)
     if (at.isCall) {
-      const after = (operations[at.operation] as Operation<S>).step(state)
+      const after = (operations[at.operation] as TimedOperation<S>).step(state)
       const mark = after === undefined ? '' : `${(set | bit).toString(36)} ${key(after)}`
       if (after !== undefined && !tried.has(mark)) {
         if (tried.add(mark).size > MAX_TRIED) return false
@@ -61,7 +61,7 @@ export function isLinearizable<S>(operations: readonly Operation<S>[], initial: 
 }
 
 /** Whether each is possible after the one before it, and none was over before an earlier one was called. */
-function isInOrder<S>(operations: readonly Operation<S>[], initial: S): boolean {
+function isInOrder<S>(operations: readonly TimedOperation<S>[], initial: S): boolean {
   let state = initial
   let lastCall = Number.NEGATIVE_INFINITY
   for (const { calledAt, endedAt, step } of operations) {
@@ -74,7 +74,7 @@ function isInOrder<S>(operations: readonly Operation<S>[], initial: S): boolean 
 }
 
 /** Calls and ends in the order of time; an end comes before a call of the same moment. */
-function chain<S>(operations: readonly Operation<S>[]): Moment | undefined {
+function chain<S>(operations: readonly TimedOperation<S>[]): Moment | undefined {
   const all: { readonly at: number; readonly moment: Moment }[] = []
   operations.forEach(({ calledAt, endedAt }, operation) => {
     const end: Moment = { operation, isCall: false, next: undefined, previous: undefined, end: undefined }

@@ -9,16 +9,16 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { runCampaign } from './campaign.ts'
-import { failureReport, oneLine, Totals } from './report.ts'
+import { failureReport, oneLine, CampaignTotals } from './report.ts'
 import type { WorldName } from './outcome.ts'
-import { whole } from './integer-flag.ts'
+import { integerFlag } from './integer-flag.ts'
 import { WORLDS } from './worlds.ts'
 
 const HELP =
   'pnpm sim [--world groups|collections|network|operations] [--seeds N] [--from S] [--seconds T] [--nodes n] [--jobs j] [--keep-going] | --seed X [--nodes n] [--verbose] [--logs]'
 const LINE_EVERY = 50
 
-interface Wanted {
+interface CliOptions {
   readonly world: WorldName
   readonly seed: string | undefined
   readonly from: number
@@ -31,7 +31,7 @@ interface Wanted {
   readonly keepGoing: boolean
 }
 
-function readArguments(): Wanted {
+function readArguments(): CliOptions {
   const { values } = parseArgs({
     options: {
       world: { type: 'string', default: 'groups' },
@@ -46,17 +46,17 @@ function readArguments(): Wanted {
       'keep-going': { type: 'boolean', default: false },
     },
   })
-  const from = whole('from', values.from, 0)
+  const from = integerFlag('from', values.from, 0)
   const world = values.world
   if (!isWorld(world)) throw new TypeError(`--world is ${world}; it must be groups, collections, network or operations`)
   return {
     world,
     seed: values.seed,
     from,
-    seeds: values.seeds === undefined && values.seconds !== undefined ? Infinity : whole('seeds', values.seeds ?? '100', 1),
-    seconds: values.seconds === undefined ? Infinity : whole('seconds', values.seconds, 1),
-    nodes: values.nodes === undefined ? undefined : whole('nodes', values.nodes, 2),
-    jobs: whole('jobs', values.jobs, 1),
+    seeds: values.seeds === undefined && values.seconds !== undefined ? Infinity : integerFlag('seeds', values.seeds ?? '100', 1),
+    seconds: values.seconds === undefined ? Infinity : integerFlag('seconds', values.seconds, 1),
+    nodes: values.nodes === undefined ? undefined : integerFlag('nodes', values.nodes, 2),
+    jobs: integerFlag('jobs', values.jobs, 1),
     verbose: values.verbose || values.logs,
     logs: values.logs,
     keepGoing: values['keep-going'],
@@ -67,7 +67,7 @@ function isWorld(name: string): name is WorldName {
   return Object.hasOwn(WORLDS, name)
 }
 
-async function one(seed: string, { world, nodes, verbose, logs }: Wanted): Promise<number> {
+async function one(seed: string, { world, nodes, verbose, logs }: CliOptions): Promise<number> {
   const outcome = await WORLDS[world](seed, {
     ...(nodes !== undefined && { nodes }),
     ...(verbose && { onLine: (line) => console.log(line) }),
@@ -79,8 +79,8 @@ async function one(seed: string, { world, nodes, verbose, logs }: Wanted): Promi
   return 1
 }
 
-async function many({ world, from, seeds, seconds, nodes, jobs, keepGoing }: Wanted): Promise<number> {
-  const totals = new Totals()
+async function many({ world, from, seeds, seconds, nodes, jobs, keepGoing }: CliOptions): Promise<number> {
+  const totals = new CampaignTotals()
   const started = process.hrtime.bigint()
   const elapsed = (): number => Number(process.hrtime.bigint() - started) / 1e9
   await runCampaign({
@@ -102,7 +102,7 @@ async function many({ world, from, seeds, seconds, nodes, jobs, keepGoing }: Wan
 }
 
 async function main(): Promise<number> {
-  let wanted: Wanted
+  let wanted: CliOptions
   try {
     wanted = readArguments()
   } catch (error) {

@@ -10,7 +10,7 @@ export interface Violation {
 }
 
 /** What became of one seed. */
-export interface Outcome {
+export interface SeedOutcome {
   readonly world: WorldName
   readonly seed: string
   /** What the seed drew, where the world can describe it. */

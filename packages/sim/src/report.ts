@@ -1,7 +1,7 @@
-import type { Outcome } from './outcome.ts'
+import type { SeedOutcome } from './outcome.ts'
 
 /** What somebody needs who has never seen this seed: what broke, what was promised, how to see it again, what led to it. */
-export function failureReport({ world, seed, plan, violation, story, wire, hash }: Outcome, nodes?: number): string {
+export function failureReport({ world, seed, plan, violation, story, wire, hash }: SeedOutcome, nodes?: number): string {
   if (violation === undefined) return `seed ${seed}: nothing failed`
   const command = `pnpm sim${world === 'groups' ? '' : ` --world ${world}`} --seed ${seed}${nodes === undefined ? '' : ` --nodes ${nodes}`} --verbose`
   return [
@@ -16,19 +16,19 @@ export function failureReport({ world, seed, plan, violation, story, wire, hash 
   ].join('\n')
 }
 
-export function oneLine({ seed, counts, events, virtualMs, healedInMs, hash }: Outcome): string {
+export function oneLine({ seed, counts, events, virtualMs, healedInMs, hash }: SeedOutcome): string {
   const healed = healedInMs === undefined ? 'did not heal' : `healed in ${Math.round(healedInMs)} ms`
   return `seed ${seed}: ${inWords(counts)}, ${events} events in ${(virtualMs / 1000).toFixed(1)} virtual seconds, ${healed}, trace ${hash}`
 }
 
-function inWords(counts: Outcome['counts']): string {
+function inWords(counts: SeedOutcome['counts']): string {
   return Object.entries(counts)
     .map(([name, count]) => `${count} ${name}`)
     .join(', ')
 }
 
 /** Sums over a campaign. */
-export class Totals {
+export class CampaignTotals {
   seeds = 0
   failed = 0
   readonly #healing: number[] = []
@@ -36,7 +36,7 @@ export class Totals {
   #events = 0
   #virtualMs = 0
 
-  add({ violation, counts, events, virtualMs, healedInMs }: Outcome): void {
+  add({ violation, counts, events, virtualMs, healedInMs }: SeedOutcome): void {
     this.seeds += 1
     if (violation !== undefined) this.failed += 1
     if (healedInMs !== undefined) this.#healing.push(healedInMs)

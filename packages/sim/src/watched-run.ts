@@ -1,8 +1,8 @@
-import { Gathering } from './gathered-counts.ts'
+import { GatheredCounts } from './gathered-counts.ts'
 import type { Violation } from './outcome.ts'
 
 /** What is promised, and who looks whether it is kept. */
-export interface Promised<Run, Probe> {
+export interface InvariantSpec<Run, Probe> {
   readonly name: string
   readonly rule: string
   watch(run: Run, fail: (what: string) => void): Probe
@@ -21,7 +21,7 @@ export abstract class WatchedRun<Probe> {
   /** The newest lines of what was done, and of what went over the wires when it failed. */
   readonly story: string[] = []
   wire: readonly string[] = []
-  readonly gathering: Gathering = new Gathering()
+  readonly gathering: GatheredCounts = new GatheredCounts()
   /** Resolves at the first violation. */
   readonly failed: Promise<void>
   readonly #storyLines: number
@@ -41,12 +41,12 @@ export abstract class WatchedRun<Probe> {
     return this.world.now
   }
 
-  watchWith(invariants: readonly Promised<this, Probe>[]): void {
+  watchWith(invariants: readonly InvariantSpec<this, Probe>[]): void {
     this.#probes = invariants.map(({ name, rule, watch }) => watch(this, (what) => this.fail(name, rule, what)))
   }
 
   /** Tells every invariant. Nothing is told after the first violation. */
-  tell(what: (probe: Probe) => void): void {
+  notify(what: (probe: Probe) => void): void {
     for (const probe of this.#probes) if (this.violation === undefined) what(probe)
   }
 

@@ -1,13 +1,13 @@
 import { runCollectionsSeed } from './collections/run-seed.ts'
 import { runGroupsSeed } from './groups/run-seed.ts'
-import { runSeed } from './network/run-seed.ts'
+import { runNetworkSeed } from './network/run-seed.ts'
 import { runOperationsSeed } from './operations/run-seed.ts'
-import type { Outcome, RunOptions, WorldName } from './outcome.ts'
+import type { SeedOutcome, RunOptions, WorldName } from './outcome.ts'
 
 /** Plays one seed in one of the worlds. */
-export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<Outcome>>> = {
+export const WORLDS: Readonly<Record<WorldName, (seed: string, options?: RunOptions) => Promise<SeedOutcome>>> = {
   collections: runCollectionsSeed,
   groups: runGroupsSeed,
-  network: runSeed,
+  network: runNetworkSeed,
   operations: runOperationsSeed,
 }

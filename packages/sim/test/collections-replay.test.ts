@@ -3,7 +3,7 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { drawCollectionsPlan } from '../src/collections/plan/plan.ts'
 import { KINDS } from '../src/collections/plan/types.ts'
 import { runCollectionsSeed } from '../src/collections/run-seed.ts'
-import type { Invariant } from '../src/collections/world/collections-sim.ts'
+import type { CollectionInvariant } from '../src/collections/world/collections-sim.ts'
 import { failureReport } from '../src/report.ts'
 
 it('tells the same story twice for one seed', { timeout: 60_000 * TIME_FACTOR }, async () => {
@@ -26,10 +26,10 @@ it('draws all kinds about as often as each other, on three to six nodes, with re
 })
 
 it('says what broke, and how to see it again', async () => {
-  const picky: Invariant = {
+  const picky: CollectionInvariant = {
     name: 'nobody-is-told',
     rule: 'silence is golden',
-    watch: (_sim, fail) => ({ onTold: ({ run }, { type }) => fail(`${run.name} was told of a ${type}`) }),
+    watch: (_sim, fail) => ({ onChange: ({ run }, { type }) => fail(`${run.name} was told of a ${type}`) }),
   }
   const outcome = await runCollectionsSeed('7', { invariants: [picky] })
   expect(outcome.violation).toMatchObject({ invariant: 'nobody-is-told', rule: 'silence is golden' })

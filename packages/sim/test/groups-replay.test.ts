@@ -3,7 +3,7 @@ import { TIME_FACTOR } from '../../../tools/test/time.ts'
 import { drawGroupsPlan } from '../src/groups/plan/plan.ts'
 import { FAULTS } from '../src/groups/plan/types.ts'
 import { runGroupsSeed } from '../src/groups/run-seed.ts'
-import type { Invariant } from '../src/groups/world/groups-sim.ts'
+import type { RegisterInvariant } from '../src/groups/world/groups-sim.ts'
 import { failureReport } from '../src/report.ts'
 
 it('tells the same story twice for one seed, and another one for another', { timeout: 60_000 * TIME_FACTOR }, async () => {
@@ -26,7 +26,7 @@ it('draws everything that it can make', () => {
 })
 
 it('says what broke, what was promised, and how to see it again', async () => {
-  const picky: Invariant = {
+  const picky: RegisterInvariant = {
     name: 'nobody-writes',
     rule: 'silence is golden',
     watch: (_sim, fail) => ({ onApply: (run) => fail(`${run.name} has applied something`) }),

@@ -1,24 +1,24 @@
 import { describe, expect, it } from 'vitest'
-import { isLinearizable, type Operation } from '../src/linearizability.ts'
+import { isLinearizable, type TimedOperation } from '../src/linearizability.ts'
 
 const NEVER = Number.POSITIVE_INFINITY
 
-function write(value: number, calledAt: number, endedAt: number): Operation<number> {
+function write(value: number, calledAt: number, endedAt: number): TimedOperation<number> {
   return { calledAt, endedAt, step: () => value }
 }
 
-function read(value: number, calledAt: number, endedAt: number): Operation<number> {
+function read(value: number, calledAt: number, endedAt: number): TimedOperation<number> {
   return { calledAt, endedAt, step: (state) => (state === value ? state : undefined) }
 }
 
-function swap(from: number, to: number, calledAt: number, endedAt: number): Operation<number> {
+function swap(from: number, to: number, calledAt: number, endedAt: number): TimedOperation<number> {
   return { calledAt, endedAt, step: (state) => (state === from ? to : undefined) }
 }
 
-const check = (...operations: Operation<number>[]): boolean => isLinearizable(operations, 0, String)
+const check = (...operations: TimedOperation<number>[]): boolean => isLinearizable(operations, 0, String)
 
 describe('is linearizable', () => {
-  it.each<[string, Operation<number>[]]>([
+  it.each<[string, TimedOperation<number>[]]>([
     ['nothing at all', []],
     ['one after another', [write(1, 1, 2), read(1, 3, 4), write(2, 5, 6), read(2, 7, 8)]],
     ['a read beside a write may see either', [write(1, 1, 10), read(0, 2, 3), read(1, 4, 5)]],
@@ -29,7 +29,7 @@ describe('is linearizable', () => {
 })
 
 describe('is not linearizable', () => {
-  it.each<[string, Operation<number>[]]>([
+  it.each<[string, TimedOperation<number>[]]>([
     ['a read of what was overwritten', [write(1, 1, 2), write(2, 3, 4), read(1, 5, 6)]],
     ['a read of what nobody wrote', [write(1, 1, 2), read(7, 3, 4)]],
     ['a lost write', [write(1, 1, 2), read(0, 3, 4)]],
@@ -66,7 +66,7 @@ it('agrees with trying all orders', () => {
 })
 
 /** The same, without any cleverness: whoever comes next was called before all others ended. */
-function tryAll(operations: readonly Operation<number>[], state: number): boolean {
+function tryAll(operations: readonly TimedOperation<number>[], state: number): boolean {
   if (operations.length === 0) return true
   const firstEnd = Math.min(...operations.map(({ endedAt }) => endedAt))
   return operations.some((one) => {
@@ -76,7 +76,7 @@ function tryAll(operations: readonly Operation<number>[], state: number): boolea
 }
 
 it('judges a thousand operations of eight clients at once', () => {
-  const operations: Operation<number>[] = []
+  const operations: TimedOperation<number>[] = []
   let state = 0
   for (let at = 0; at < 1_000; at++) {
     const isWrite = at % 3 === 0

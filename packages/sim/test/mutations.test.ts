@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { MUTATIONS } from '../src/mutations/list.ts'
 import { editsOf, mutate, urlOf } from '../src/mutations/mutation.ts'
-import { judge } from '../src/mutations/verdict.ts'
+import { checkMutation } from '../src/mutations/verdict.ts'
 import type { Play } from '../src/mutations/verdict.ts'
 
 it.each(MUTATIONS)('$name applies to exactly one place of each file', (mutation) => {
@@ -30,17 +30,19 @@ describe('the verdict', () => {
       seeds.includes(seed) ? { invariant: 'one-leader-a-term', rule: '', what, at: 0 } : undefined
 
   it('tries the recorded seed first, then searches from 1 to the limit', async () => {
-    expect(await judge({ seed: 9 }, 5, failing([2, 9]), failing([]))).toMatchObject({ type: 'caught', seed: 9 })
-    expect(await judge({ seed: 9 }, 5, failing([5]), failing([]))).toMatchObject({ type: 'caught', seed: 5 })
-    expect(await judge({ seed: 9 }, 5, failing([6]), failing([]))).toEqual({ type: 'survived' })
+    expect(await checkMutation({ seed: 9 }, 5, failing([2, 9]), failing([]))).toMatchObject({ type: 'caught', seed: 9 })
+    expect(await checkMutation({ seed: 9 }, 5, failing([5]), failing([]))).toMatchObject({ type: 'caught', seed: 5 })
+    expect(await checkMutation({ seed: 9 }, 5, failing([6]), failing([]))).toEqual({ type: 'survived' })
   })
 
   it('does not count a seed that also fails without the mutation', async () => {
-    expect(await judge({ seed: 2 }, 5, failing([2]), failing([2]))).toEqual({ type: 'survived' })
+    expect(await checkMutation({ seed: 2 }, 5, failing([2]), failing([2]))).toEqual({ type: 'survived' })
   })
 
   it('does not count a replacement that does not run', async () => {
-    expect(await judge({ seed: 2 }, 5, failing([2], 'n1 has failed: peers is not defined'), failing([]))).toMatchObject({ type: 'invalid' })
-    expect(await judge({ seed: 2 }, 5, () => Promise.reject(new SyntaxError('x')), failing([]))).toMatchObject({ type: 'invalid' })
+    expect(await checkMutation({ seed: 2 }, 5, failing([2], 'n1 has failed: peers is not defined'), failing([]))).toMatchObject({
+      type: 'invalid',
+    })
+    expect(await checkMutation({ seed: 2 }, 5, () => Promise.reject(new SyntaxError('x')), failing([]))).toMatchObject({ type: 'invalid' })
   })
 })

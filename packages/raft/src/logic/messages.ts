@@ -46,8 +46,8 @@ export type MessageBody =
   | SightingMessage
   | StateRequest
   | StateOffer
-  | FetchRequest
-  | FetchResponse
+  | EntriesRequest
+  | EntriesResponse
 
 /** A member's description of itself, sent when a bond is established and whenever the description changes. */
 export interface HelloMessage {
@@ -246,7 +246,7 @@ export interface BootstrapResponse {
 }
 
 /** Asks a peer for the log entries that the sender lacks, while their lineage has no leader. */
-export interface FetchRequest {
+export interface EntriesRequest {
   readonly type: 'fetch'
   /** The last entry that the two logs may have in common. */
   readonly previous: Cursor
@@ -256,7 +256,7 @@ export interface FetchRequest {
  * The response to a `fetch` request. If `entries` is empty, a changed `previous` is the position from which to retry,
  * and an unchanged one means that there are no more entries.
  */
-export interface FetchResponse {
+export interface EntriesResponse {
   readonly type: 'fetched'
   readonly previous: Cursor
   readonly entries: readonly Entry[]

@@ -4,7 +4,7 @@ import type { SnapshotItem, SnapshotSource } from '../types.ts'
 import { malformed } from './shape.ts'
 
 /** Maximum size of a snapshot chunk in bytes. A state is encoded, hashed, sent and installed one chunk at a time. */
-export const MAX_CHUNK_BYTES: number = 256 * 1024
+export const SNAPSHOT_CHUNK_BYTES: number = 256 * 1024
 const HEAD_BYTES = 1
 /** Size of an item's header, which holds the lengths of its key and value. */
 const RECORD_BYTES = 8
@@ -73,7 +73,7 @@ export class Chunker {
     }
     const start = { section: this.#section, key: new Uint8Array(this.#item[0]), offset: this.#offset }
     const size = recordSize(this.#item)
-    if (HEAD_BYTES + size > MAX_CHUNK_BYTES) return { start, bytes: this.#piece(this.#item) }
+    if (HEAD_BYTES + size > SNAPSHOT_CHUNK_BYTES) return { start, bytes: this.#piece(this.#item) }
     return { start, bytes: (size <= MAX_PACKED_BYTES ? this.#packed(start.key) : undefined) ?? this.#whole() }
   }
 
@@ -81,7 +81,7 @@ export class Chunker {
   #packed(from: Uint8Array): Uint8Array | undefined {
     const source = this.#sections[this.#section] as SnapshotSource
     if (source.packItems === undefined) return undefined
-    packing ??= Buffer.allocUnsafeSlow(MAX_CHUNK_BYTES - HEAD_BYTES)
+    packing ??= Buffer.allocUnsafeSlow(SNAPSHOT_CHUNK_BYTES - HEAD_BYTES)
     const { length, next } = source.packItems(from, packing, this.#maxItems)
     const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + length)
     bytes[0] = this.#section
@@ -96,7 +96,7 @@ export class Chunker {
     let size = HEAD_BYTES
     for (let item = this.#item; item !== undefined && items.length < this.#maxItems; item = this.#item) {
       const more = recordSize(item)
-      if (size + more > MAX_CHUNK_BYTES) break
+      if (size + more > SNAPSHOT_CHUNK_BYTES) break
       items.push(item)
       size += more
       this.#item = this.#pull()
@@ -112,7 +112,7 @@ export class Chunker {
     const total = recordSize(item)
     if (total > MAX_RECORD_BYTES) throw new MosaikError('ERR_GROUP_FAILED', `an item of ${total} bytes is too large for a snapshot`)
     const from = this.#offset
-    const to = Math.min(total, from + MAX_CHUNK_BYTES - HEAD_BYTES)
+    const to = Math.min(total, from + SNAPSHOT_CHUNK_BYTES - HEAD_BYTES)
     const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + to - from)
     bytes[0] = this.#section | PIECE
     const [key, value] = item

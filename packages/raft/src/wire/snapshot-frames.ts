@@ -1,6 +1,6 @@
 import { FieldReader, FieldWriter, unpooledCopy } from './bytes.ts'
 import type { Index } from '../logic/types.ts'
-import { MAX_CHUNK_BYTES } from './chunks.ts'
+import { SNAPSHOT_CHUNK_BYTES } from './chunks.ts'
 import { count, malformed } from './shape.ts'
 
 // Snapshot transfer uses the frame kinds 10 to 12, after those of the core (1 to 9). Kinds 13 to 15 are the same frames
@@ -54,6 +54,6 @@ export function decodeSnapshotFrame(bytes: Uint8Array): SnapshotFrame {
   const name = { index, part, ...(kind >= ANNEX_ASK && { annexOf: Buffer.from(reader.bytes(HASH_BYTES)).toString('hex') }) }
   const type = TYPES[(kind - ASK) % TYPES.length] as (typeof TYPES)[number]
   return type === 'part'
-    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : MAX_CHUNK_BYTES)) }
+    ? { type, ...name, bytes: unpooledCopy(reader.rest(part === 0 ? MAX_CHUNKS * HASH_BYTES : SNAPSHOT_CHUNK_BYTES)) }
     : { type, ...name }
 }

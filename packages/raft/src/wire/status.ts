@@ -10,7 +10,7 @@ const HAS_STAMPS = 1
 const HANDS_OVER = 2
 
 /** The status that a member announces in the heartbeats of each bond. */
-export interface MemberStatus extends Required<PeerStatus> {
+export interface AnnouncedStatus extends Required<PeerStatus> {
   /** Id of the member's process, if its operating system provides one. */
   readonly process: Uint8Array | undefined
   /**
@@ -29,12 +29,12 @@ export function encodeStatus({
   isHandingOver,
   quorum,
   process: id = new Uint8Array(0),
-}: Omit<MemberStatus, 'version'>): Uint8Array {
+}: Omit<AnnouncedStatus, 'version'>): Uint8Array {
   return Uint8Array.of(GROUP_VERSION, (hasStamps ? HAS_STAMPS : 0) | (isHandingOver ? HANDS_OVER : 0), quorum, id.length, ...id)
 }
 
 /** Decodes a status. Returns undefined if the peer announces no version. */
-export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): MemberStatus | undefined {
+export function decodeStatus([version = 0, flags = 0, quorum = 1, length = 0, ...rest]: Uint8Array): AnnouncedStatus | undefined {
   if (version === 0) return undefined
   return {
     version,

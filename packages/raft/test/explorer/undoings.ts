@@ -1,6 +1,6 @@
 import { appendOwn } from '../../src/logic/append.ts'
 import type { LineageSummary } from '../../src/logic/lineage/lineage.ts'
-import { summaryOf } from '../../src/logic/lineage/summary.ts'
+import { lineageSummaryOf } from '../../src/logic/lineage/summary.ts'
 import { isOfOtherLineage, isGoneForGood, missingVoters } from '../../src/logic/membership/reachability.ts'
 import { standingOf, type State } from '../../src/logic/state.ts'
 import type * as Stuck from '../../src/logic/lineage/recovery-timing.ts'
@@ -73,18 +73,23 @@ export const UNDOINGS: readonly Undoing[] = [
   undoing('merge-65-never-happens', 'three histories meet', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge: (s, peer, m) => (s.log.binding.took.length > 0 ? undefined : onMerge(s, peer, m)),
   })),
-  undoing('2000-lines-give-way-to-11', 'a history grows after the first word', 'lineage/summary', ({ summaryOf }: typeof ClaimRules) => ({
-    summaryOf(s, id) {
-      const claim = summaryOf(s, id)
-      const merge = s.merge as { first?: number }
-      return { ...claim, commands: (merge.first ??= claim.commands) }
-    },
-  })),
+  undoing(
+    '2000-lines-give-way-to-11',
+    'a history grows after the first word',
+    'lineage/summary',
+    ({ lineageSummaryOf }: typeof ClaimRules) => ({
+      lineageSummaryOf(s, id) {
+        const claim = lineageSummaryOf(s, id)
+        const merge = s.merge as { first?: number }
+        return { ...claim, commands: (merge.first ??= claim.commands) }
+      },
+    }),
+  ),
   // A history that had yielded went on telling the others what it was.
   undoing('three-histories-lose-to-each-other', 'a parent, its child and a stranger', 'lineage/merge', ({ onMerge }: typeof Meeting) => ({
     onMerge(s, peer, m) {
       if (s.leading === undefined || s.lineage === undefined || m.to !== s.lineage.id || m.stance === 'yields') return onMerge(s, peer, m)
-      const claim = summaryOf(s, s.lineage.id)
+      const claim = lineageSummaryOf(s, s.lineage.id)
       if (s.log.yieldIndex === undefined && !wasBetter(claim, m.claim)) appendOwn(s, { kind: 'yield', to: m.claim.id })
       else if (m.hops === 0)
         s.out.send(peer.id.peerId, { type: 'merge', to: m.claim.id, claim, stance: 'free', round: 1, echo: 0, hops: 1 })

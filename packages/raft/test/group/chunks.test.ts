@@ -8,7 +8,7 @@ import { SessionReceiver, sessionSource } from '../../src/driver/applier.ts'
 import { BackgroundQueue } from '../../src/driver/background-queue.ts'
 import type { StoredSession } from '../../src/logic/client-sessions.ts'
 import type { SnapshotItem, SnapshotSource } from '../../src/types.ts'
-import { type Chunk, MAX_CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
+import { type Chunk, SNAPSHOT_CHUNK_BYTES, Chunker, hashOf, Unchunker } from '../../src/wire/chunks.ts'
 
 type Plain = readonly (readonly [number, number])[]
 
@@ -34,7 +34,7 @@ function allOf(chunker: Chunker): Chunk[] {
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const textOf = ([key, value]: SnapshotItem): string => `${hex(key)} ${value.length} ${hex(value.subarray(0, 4))}`
-const sizes = fc.array(fc.oneof({ weight: 8, arbitrary: fc.nat(3_000) }, { weight: 1, arbitrary: fc.nat(3 * MAX_CHUNK_BYTES) }), {
+const sizes = fc.array(fc.oneof({ weight: 8, arbitrary: fc.nat(3_000) }, { weight: 1, arbitrary: fc.nat(3 * SNAPSHOT_CHUNK_BYTES) }), {
   maxLength: 60,
 })
 
@@ -66,7 +66,7 @@ describe('a state in chunks', () => {
       expect(described(new Chunker(packed, maxItems))).toEqual(described(new Chunker(sections, maxItems)))
     }
     fc.assert(fc.property(fc.array(sizes, { minLength: 1, maxLength: 3 }), fc.integer({ min: 1, max: 40 }), same), { numRuns: 30 })
-    for (const spare of [0, 1]) same([[0, MAX_CHUNK_BYTES - 25 + spare, 0]], 40) // two items that fill a chunk exactly, or exceed it
+    for (const spare of [0, 1]) same([[0, SNAPSHOT_CHUNK_BYTES - 25 + spare, 0]], 40) // two items that fill a chunk exactly, or exceed it
     expect(calls.length).toBeGreaterThan(30)
   })
 
@@ -77,7 +77,7 @@ describe('a state in chunks', () => {
         const unchunker = new Unchunker()
         const found: SnapshotItem[][] = sections.map(() => [])
         for (const { bytes } of allOf(new Chunker(sections, maxItems))) {
-          expect(bytes.length).toBeLessThanOrEqual(MAX_CHUNK_BYTES)
+          expect(bytes.length).toBeLessThanOrEqual(SNAPSHOT_CHUNK_BYTES)
           const { section, items } = unchunker.read(bytes)
           expect(items.length).toBeLessThanOrEqual(maxItems)
           found[section]!.push(...items)
@@ -140,9 +140,9 @@ describe('a state in chunks', () => {
     read(...good)
     expect(() => read(new Uint8Array())).toThrowError(/malformed chunk/)
     expect(() => read(good[0]!.subarray(0, 15))).toThrowError(/malformed chunk/)
-    expect(() => read(...good.slice(0, -1))).toThrowError(/not complete/)
-    expect(() => read(...good.slice(0, 2), good[0]!)).toThrowError(/not complete/)
-    expect(() => read(...good, good[1]!, good[1]!, good[1]!)).toThrowError(/too large/)
+    expect(() => read(...good.slice(0, -1))).toThrowError(/incomplete/)
+    expect(() => read(...good.slice(0, 2), good[0]!)).toThrowError(/incomplete/)
+    expect(() => read(...good, good[1]!, good[1]!, good[1]!)).toThrowError(/beyond the end of its item/)
   })
 })
 

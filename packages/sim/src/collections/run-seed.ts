@@ -1,34 +1,34 @@
 import { playSeed } from '../groups/play.ts'
-import type { Outcome, RunOptions } from '../outcome.ts'
-import { ask, burstCalls, drawWrite, write } from './actors/client.ts'
+import type { SeedOutcome, RunOptions } from '../outcome.ts'
+import { callCollection, collectionBurstCalls, drawWrite, write } from './actors/client.ts'
 import { COLLECTION_INVARIANTS } from './invariants/index.ts'
-import { allOnline, allTold } from './invariants/liveness.ts'
+import { allOnline, allReported } from './invariants/liveness.ts'
 import { drawCollectionsPlan } from './plan/plan.ts'
-import { CollectionsSim, type Invariant } from './world/collections-sim.ts'
+import { CollectionsSim, type CollectionInvariant } from './world/collections-sim.ts'
 
 export interface CollectionsRunOptions extends RunOptions {
   /** Default: all of them. */
-  readonly invariants?: readonly Invariant[]
+  readonly invariants?: readonly CollectionInvariant[]
 }
 
 /** Plays one seed of nodes that hold collections. */
-export async function runCollectionsSeed(seed: string, options: CollectionsRunOptions = {}): Promise<Outcome> {
+export async function runCollectionsSeed(seed: string, options: CollectionsRunOptions = {}): Promise<SeedOutcome> {
   const sim = new CollectionsSim(drawCollectionsPlan(seed, options), options.onLine)
   sim.watchWith(options.invariants ?? COLLECTION_INVARIANTS)
   const draw = sim.draw.under('fresh')
   return playSeed(sim, {
     world: 'collections',
-    ask: (client, run, of) => ask(sim, client, run, of),
-    burstCalls: burstCalls(sim),
+    ask: (client, run, of) => callCollection(sim, client, run, of),
+    burstCalls: collectionBurstCalls(sim),
     writeFresh: async (client, run, timeout) => {
       if (!run.mayWrite) return
       await write(sim, { client, run, write: drawWrite(sim, run, draw), limits: { timeout, signal: undefined } })
     },
-    goals: [allOnline(sim), allTold(sim)],
+    goals: [allOnline(sim), allReported(sim)],
     counts: () => ({
       'writes told': sim.told.writes,
       'resets told': sim.told.resets,
-      merges: sim.truths.reduce((sum, { merges }) => sum + merges.size, 0),
+      merges: sim.oracles.reduce((sum, { merges }) => sum + merges.size, 0),
     }),
   })
 }

@@ -1,11 +1,11 @@
-import type { Outcome } from '../outcome.ts'
+import type { SeedOutcome } from '../outcome.ts'
 import { type BurstCalls, Bursts } from './actors/bursts.ts'
-import { type Ask, runClient } from './actors/calling.ts'
+import { type ClientAction, runClient } from './actors/calling.ts'
 import { overlongLog } from './invariants/bounded.ts'
-import { bondsUp, type Goal, oneHistory, rightVoters, sameEverywhere } from './invariants/liveness.ts'
+import { bondsUp, type Goal, oneLineage, rightVoters, sameEverywhere } from './invariants/liveness.ts'
 import { allArrives } from './invariants/nothing-lost.ts'
-import { leave, start } from './world/lifecycle.ts'
-import { type Call, type MemberRun, type MembersSim, pass } from './world/members-sim.ts'
+import { leaveMember, startMember } from './world/lifecycle.ts'
+import { type MemberCall, type MemberRun, type MembersSim, elapse } from './world/members-sim.ts'
 import { Nemesis, type StaleLeader } from './world/nemesis.ts'
 
 /** Bonds are dialled again at the latest 10 s × 1.5 after the last attempt; a refused group is tried again when entries change. */
@@ -18,13 +18,13 @@ const WRITE_MS = 10 * ELECTION_MS + 2 * 5_000
 const VOTES_MS = 30_000
 /** A burst may have just filled the logs. This is the time to agree on a snapshot and to save it. */
 const PRUNE_MS = 1_000
-const LOOK_MS = 50
+const POLL_MS = 50
 const WITHIN_MS = 600_000
 
 /** What is done in a world of groups, beside what happens to it. */
 export interface Script<Run extends MemberRun> {
-  readonly world: Outcome['world']
-  readonly ask: Ask<Run>
+  readonly world: SeedOutcome['world']
+  readonly ask: ClientAction<Run>
   readonly burstCalls: BurstCalls<Run>
   /** Writes something as this client within so many ms, where members write at all; it is among the calls then. */
   readonly writeFresh: (client: number, run: Run, timeout: number) => Promise<void>
@@ -34,11 +34,11 @@ export interface Script<Run extends MemberRun> {
   /** What must hold with one leader, beside what every group promises. */
   readonly goals: readonly Goal[]
   /** What is worth counting, beside what is counted anyway. */
-  readonly counts: () => Outcome['counts']
+  readonly counts: () => SeedOutcome['counts']
 }
 
 /** Plays one seed from the first start to the last goodbye. Who watches must have been told before. */
-export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<Outcome> {
+export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<Run>): Promise<SeedOutcome> {
   const surprise = (error: unknown): void => {
     const what = error instanceof Error ? (error.stack ?? error.message) : String(error)
     sim.fail('no-surprises', 'calls fail only as their documentation says, and no rejection is left to nobody', what)
@@ -53,7 +53,7 @@ export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, scri
     process.off('unhandledRejection', surprise)
   }
   const { violation, story, wire, world, plan } = sim
-  const outcome: Outcome = {
+  const outcome: SeedOutcome = {
     world: script.world,
     seed: plan.seed,
     violation,
@@ -69,17 +69,17 @@ export async function playSeed<Run extends MemberRun>(sim: MembersSim<Run>, scri
   return outcome
 }
 
-function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>): Outcome['counts'] {
-  const histories = sim.truths.flatMap((truth) => [...truth.histories.values()])
+function countsOf(sim: MembersSim, { counts }: Pick<Script<MemberRun>, 'counts'>): SeedOutcome['counts'] {
+  const lineages = sim.oracles.flatMap((oracle) => [...oracle.lineages.values()])
   return {
-    processes: new Set(sim.runs.map(({ life }) => life)).size,
+    processes: new Set(sim.runs.map(({ proc }) => proc)).size,
     changes: sim.calls.length,
     answers: sim.calls.filter(({ state }) => state === 'done').length,
     bursts: sim.seen.bursts,
     ...sim.gathering.counts,
     ...counts(),
-    histories: histories.length,
-    children: histories.filter(({ parent }) => parent !== undefined).length,
+    lineages: lineages.length,
+    children: lineages.filter(({ parent }) => parent !== undefined).length,
     'members superseded': sim.seen.superseded,
     'snapshots fetched': sim.seen.fetched,
   }
@@ -91,27 +91,27 @@ async function play<Run extends MemberRun>(sim: MembersSim<Run>, script: Script<
   const nemesis = new Nemesis(sim, makeStale)
   let isOver = false
   for (const machine of sim.machines) {
-    if (machine.plan.joinAtMs === 0) await start(sim, machine)
-    else void pass(sim, machine.plan.joinAtMs).then(() => (machine.life === undefined ? start(sim, machine) : undefined))
+    if (machine.plan.joinAtMs === 0) await startMember(sim, machine)
+    else void elapse(sim, machine.plan.joinAtMs).then(() => (machine.proc === undefined ? startMember(sim, machine) : undefined))
   }
   const clients = Array.from({ length: sim.plan.clients }, (_, i) => runClient(sim, i, () => isOver, ask))
   const bursts = new Bursts(sim, burstCalls)
   const bursting = bursts.run(() => isOver)
   const disturbed = disturb?.()
-  await nemesis.rage(sim.now + sim.plan.safetyMs, (ms) => bursts.beforeFault(ms))
+  await nemesis.injectUntil(sim.now + sim.plan.safetyMs, (ms) => bursts.beforeFault(ms))
   sim.phase = 'healing'
   const healedAt = sim.now
   await nemesis.heal()
   await reach(sim, [bondsUp], BONDS_MS)
-  await reach(sim, [oneHistory, ...goals], LEADER_MS)
+  await reach(sim, [oneLineage, ...goals], LEADER_MS)
   isOver = true
   await freshWrites(sim, writeFresh)
   const took = sim.now - healedAt
   await Promise.all([...clients, disturbed, bursting, bursts.last(WRITE_MS)])
-  await reach(sim, [oneHistory, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
-  for (const until = sim.now + PRUNE_MS; sim.now < until && overlongLog(sim) !== undefined;) await pass(sim, LOOK_MS)
-  sim.tell((probe) => probe.end?.())
-  if (sim.draw.chance(0.3)) await farewell(sim)
+  await reach(sim, [oneLineage, rightVoters, sameEverywhere, ...goals, allArrives], VOTES_MS)
+  for (const until = sim.now + PRUNE_MS; sim.now < until && overlongLog(sim) !== undefined;) await elapse(sim, POLL_MS)
+  sim.notify((probe) => probe.end?.())
+  if (sim.draw.chance(0.3)) await leaveAll(sim)
   return took
 }
 
@@ -122,15 +122,15 @@ async function reach(sim: MembersSim, goals: readonly Goal[], within: number): P
     const goal = goals.find((one) => one.missing(sim) !== undefined)
     if (goal === undefined || sim.violation !== undefined) return
     if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after it could`)
-    await pass(sim, LOOK_MS)
+    await elapse(sim, POLL_MS)
   }
 }
 
 /** Everyone writes something. */
 async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: Script<Run>['writeFresh']): Promise<void> {
-  const runs = sim.open.flatMap((life) => sim.runsIn(life))
+  const runs = sim.open.flatMap((proc) => sim.runsIn(proc))
   const before = sim.calls.length
-  const excused = new Set<Call>()
+  const excused = new Set<MemberCall>()
   const writeOn = async (run: Run, i: number): Promise<void> => {
     const [term, snapshot] = [run.group.term, run.asked.snapshot]
     await write(-1 - i, run, WRITE_MS)
@@ -140,7 +140,7 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
     excused.add(first)
     await write(-1 - i, run, WRITE_MS)
   }
-  await Promise.race([Promise.all(runs.map(writeOn)), pass(sim, WRITE_MS)])
+  await Promise.race([Promise.all(runs.map(writeOn)), elapse(sim, WRITE_MS)])
   const late = sim.calls.slice(before).find((call) => call.client < 0 && call.state !== 'done' && !excused.has(call))
   if (late !== undefined)
     sim.fail(
@@ -151,7 +151,7 @@ async function freshWrites<Run extends MemberRun>(sim: MembersSim<Run>, write: S
 }
 
 /** One after the other they leave. */
-async function farewell(sim: MembersSim): Promise<void> {
+async function leaveAll(sim: MembersSim): Promise<void> {
   sim.phase = 'farewell'
-  await Promise.all(sim.open.map((life) => leave(sim, life)))
+  await Promise.all(sim.open.map((proc) => leaveMember(sim, proc)))
 }

@@ -1,26 +1,26 @@
-import type { Outcome, RunOptions } from '../outcome.ts'
-import { ask, burstCalls, change } from './actors/client.ts'
+import type { SeedOutcome, RunOptions } from '../outcome.ts'
+import { callRegisters, registerBurstCalls, change } from './actors/client.ts'
 import { GROUP_INVARIANTS } from './invariants/index.ts'
 import { drawGroupsPlan } from './plan/plan.ts'
 import { playSeed } from './play.ts'
 import { disturbElections } from './world/elections.ts'
-import { GroupsSim, type Invariant } from './world/groups-sim.ts'
+import { GroupsSim, type RegisterInvariant } from './world/groups-sim.ts'
 import { makeStaleLeader } from './world/stale-leader.ts'
 
 export interface GroupsRunOptions extends RunOptions {
   /** Default: all of them. */
-  readonly invariants?: readonly Invariant[]
+  readonly invariants?: readonly RegisterInvariant[]
 }
 
 /** Plays one seed of members that hold registers. */
-export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}): Promise<Outcome> {
+export async function runGroupsSeed(seed: string, options: GroupsRunOptions = {}): Promise<SeedOutcome> {
   const sim = new GroupsSim(drawGroupsPlan(seed, options), options.onLine)
   sim.watchWith(options.invariants ?? GROUP_INVARIANTS)
   const draw = sim.draw.under('fresh')
   return playSeed(sim, {
     world: 'groups',
-    ask: (client, run, of) => ask(sim, client, run, of),
-    burstCalls: burstCalls(sim),
+    ask: (client, run, of) => callRegisters(sim, client, run, of),
+    burstCalls: registerBurstCalls(sim),
     writeFresh: (client, run, timeout) => {
       const id = sim.moment()
       const changes = [{ id, key: draw.int(0, run.plan.keys - 1), what: 'write' as const, value: id }]

@@ -1,11 +1,11 @@
 import { parseArgs } from 'node:util'
 import { Worker } from 'node:worker_threads'
-import { ask } from '../campaign.ts'
-import { whole } from '../integer-flag.ts'
+import { playOnWorker } from '../campaign.ts'
+import { integerFlag } from '../integer-flag.ts'
 import type { Violation, WorldName } from '../outcome.ts'
 import { MUTATIONS } from './list.ts'
 import type { Mutation } from './mutation.ts'
-import { judge, type Verdict } from './verdict.ts'
+import { checkMutation, type Verdict } from './verdict.ts'
 
 /**
  * `pnpm sim:mutations [--only NAME|WORLD]… [--search N] [--verbose]` checks that the simulator catches each listed fault.
@@ -19,13 +19,13 @@ const SEARCH: Readonly<Record<WorldName, number>> = { groups: 130, collections: 
 /** Real time after which a seed counts as an endless loop. */
 const HANG_MS = 300_000
 
-interface Wanted {
+interface CliOptions {
   readonly mutations: readonly Mutation[]
   readonly search: number | undefined
   readonly verbose: boolean
 }
 
-function readArguments(): Wanted {
+function readArguments(): CliOptions {
   const { values } = parseArgs({
     options: { only: { type: 'string', multiple: true }, search: { type: 'string' }, verbose: { type: 'boolean', default: false } },
   })
@@ -34,7 +34,7 @@ function readArguments(): Wanted {
     if (found.length === 0) throw new TypeError(`--only is ${only}; it must be a world or a name from packages/sim/src/mutations`)
     return found
   })
-  const search = values.search === undefined ? undefined : whole('search', values.search, 0)
+  const search = values.search === undefined ? undefined : integerFlag('search', values.search, 0)
   return { mutations: [...new Set(named ?? MUTATIONS)], search, verbose: values.verbose }
 }
 
@@ -52,7 +52,7 @@ class Player {
     const hang = Promise.withResolvers<never>()
     const timer = setTimeout(() => hang.reject(new Error(`seed ${seed} did not end within ${HANG_MS} ms`)), HANG_MS)
     try {
-      return (await Promise.race([ask(this.#worker, { world, seed: String(seed), nodes: undefined }), hang.promise])).violation
+      return (await Promise.race([playOnWorker(this.#worker, { world, seed: String(seed), nodes: undefined }), hang.promise])).violation
     } catch (error) {
       await this.close()
       throw error
@@ -75,7 +75,7 @@ function lineOf({ world, name, seed, invariant }: Mutation, verdict: Verdict, se
   return `caught   ${world} ${name}: ${verdict.violation.invariant}, seed ${verdict.seed}${hint}`
 }
 
-async function run({ mutations, search, verbose }: Wanted): Promise<number> {
+async function run({ mutations, search, verbose }: CliOptions): Promise<number> {
   const original = new Player()
   const known = new Map<string, Violation | undefined>()
   let caught = 0
@@ -89,7 +89,7 @@ async function run({ mutations, search, verbose }: Wanted): Promise<number> {
       if (known.get(key) !== undefined) console.error(`seed ${seed} of ${world} fails without any mutation, so it does not count`)
       return known.get(key)
     }
-    const verdict = await judge(mutation, limit, (seed) => mutated.play(world, seed), playOriginal)
+    const verdict = await checkMutation(mutation, limit, (seed) => mutated.play(world, seed), playOriginal)
     await mutated.close()
     console.log(lineOf(mutation, verdict, limit))
     if (verdict.type !== 'caught') console.log(`  replay: pnpm sim:mutations --only ${name}`)
@@ -104,7 +104,7 @@ async function run({ mutations, search, verbose }: Wanted): Promise<number> {
 }
 
 async function main(): Promise<number> {
-  let wanted: Wanted
+  let wanted: CliOptions
   try {
     wanted = readArguments()
   } catch (error) {

@@ -1,7 +1,7 @@
 import type { WorldName } from '../outcome.ts'
 
 /** One replacement in one source file. */
-export interface Edit {
+export interface SourceEdit {
   /** Path below `packages/`. */
   readonly file: string
   /** Text that occurs exactly once in the file. */
@@ -10,10 +10,10 @@ export interface Edit {
 }
 
 /** A deliberate bug. */
-export interface Fault extends Edit {
+export interface Fault extends SourceEdit {
   readonly name: string
   /** Further edits, where a second mechanism would hide the bug. */
-  readonly also?: readonly Edit[]
+  readonly also?: readonly SourceEdit[]
   /** The invariant or goal that `seed` violates first with this fault. */
   readonly invariant: string
   readonly seed: number
@@ -23,16 +23,16 @@ export interface Mutation extends Fault {
   readonly world: WorldName
 }
 
-export function editsOf(fault: Fault): Edit[] {
+export function editsOf(fault: Fault): SourceEdit[] {
   return [fault, ...(fault.also ?? [])]
 }
 
-export function urlOf({ file }: Edit): URL {
+export function urlOf({ file }: SourceEdit): URL {
   return new URL(`../../../${file}`, import.meta.url)
 }
 
 /** Returns the source with the edit in it. Throws unless the text to replace occurs exactly once. */
-export function mutate(source: string, { file, find, replacement }: Edit): string {
+export function mutate(source: string, { file, find, replacement }: SourceEdit): string {
   const parts = source.split(find)
   if (parts.length === 2) return parts.join(replacement)
   throw new Error(`${file} contains ${JSON.stringify(find)} ${parts.length - 1} times, not once; adapt the mutation to the code`)

@@ -1,14 +1,14 @@
-import type { Edit, Fault } from './mutation.ts'
+import type { SourceEdit, Fault } from './mutation.ts'
 
 /** Collections propose their commands again, as raw groups do, instead of contributing their state. */
-const REPLAY: Edit = {
+const REPLAY: SourceEdit = {
   file: 'raft/src/driver/machine-host.ts',
   find: 'this.merging = mergingOf(machine)',
   replacement: 'this.merging = undefined',
 }
 
 /** Only the ancestry decides which commands are proposed again. */
-const NO_COVERAGE: Edit = {
+const NO_COVERAGE: SourceEdit = {
   file: 'raft/src/driver/lineage/state-merger.ts',
   find: 'return this.coverage.has(session, number)',
   replacement: 'return false',

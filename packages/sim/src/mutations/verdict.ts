@@ -13,7 +13,7 @@ export type Verdict =
 const MISTAKE = /SyntaxError|ReferenceError|is not defined|is not a function|is not iterable|Cannot read properties of/
 
 /** Plays the recorded seed, then seeds 1 to `search`, until one fails with the mutation and passes without it. */
-export async function judge(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
+export async function checkMutation(mutation: Pick<Mutation, 'seed'>, search: number, mutated: Play, original: Play): Promise<Verdict> {
   const seeds = new Set([mutation.seed, ...Array.from({ length: search }, (_, i) => i + 1)])
   try {
     for (const seed of seeds) {

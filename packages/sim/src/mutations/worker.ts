@@ -2,7 +2,7 @@
 import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { parentPort, workerData } from 'node:worker_threads'
-import type { Question } from '../campaign.ts'
+import type { SeedRequest } from '../campaign.ts'
 import { editsOf, mutate, urlOf } from './mutation.ts'
 import type { Fault } from './mutation.ts'
 
@@ -30,6 +30,6 @@ const { WORLDS } = await import('../worlds.ts')
 if (fault === undefined) flushCompileCache()
 for (const { file } of unapplied) throw new Error(`the simulator does not load ${file}; run Node with --conditions=@mosaik/source`)
 
-parentPort?.on('message', ({ world, seed }: Question) => {
+parentPort?.on('message', ({ world, seed }: SeedRequest) => {
   void WORLDS[world](seed).then((outcome) => parentPort?.postMessage(outcome))
 })

@@ -1,22 +1,22 @@
-import type { Outcome, RunOptions } from '../outcome.ts'
-import { undoMischief } from './actors/catalog-faults.ts'
+import type { SeedOutcome, RunOptions } from '../outcome.ts'
+import { undoCatalogFaults } from './actors/catalog-faults.ts'
 import { closeProducer } from './actors/producer.ts'
-import { INVARIANTS } from './invariants/index.ts'
+import { NETWORK_INVARIANTS } from './invariants/index.ts'
 import {
   catalogsConverge,
   entriesRenewed,
-  type Goal,
+  type NetworkGoal,
   isOnlineAsItShould,
   itemsFlow,
   pairsConnect,
   partingsEnd,
 } from './invariants/liveness.ts'
-import { drawPlan } from './plan/plan.ts'
-import type { Plan } from './plan/types.ts'
+import { drawNetworkPlan } from './plan/plan.ts'
+import type { NetworkPlan } from './plan/types.ts'
 import { seeAll } from './world/channels.ts'
-import { describe, leave, start } from './world/lifecycle.ts'
-import { Nemesis } from './world/nemesis.ts'
-import { type Invariant, pass, Sim } from './world/network-sim.ts'
+import { describeError, leaveNode, startNode } from './world/lifecycle.ts'
+import { NetworkNemesis } from './world/nemesis.ts'
+import { type NetworkInvariant, elapseNetwork, NetworkSim } from './world/network-sim.ts'
 
 const TICK_MS = 500
 /** Beside what time itself must do (entries become too old, clocks that leapt are waited for): the reconnecting and syncing. */
@@ -31,21 +31,21 @@ const WITHIN_MS = 3_600_000
 
 export interface NetworkRunOptions extends RunOptions {
   /** Default: all of them. */
-  readonly invariants?: readonly Invariant[]
+  readonly invariants?: readonly NetworkInvariant[]
 }
 
 /** Plays one seed from the first start to the last goodbye. */
-export async function runSeed(seed: string, options: NetworkRunOptions = {}): Promise<Outcome> {
-  const sim = new Sim(drawPlan(seed, options), options.onLine)
+export async function runNetworkSeed(seed: string, options: NetworkRunOptions = {}): Promise<SeedOutcome> {
+  const sim = new NetworkSim(drawNetworkPlan(seed, options), options.onLine)
   const onRejection = (error: unknown): void =>
-    sim.fail('no-unhandled-rejection', 'a rejection that nobody could await is a fault of the library', describe(error))
+    sim.fail('no-unhandled-rejection', 'a rejection that nobody could await is a fault of the library', describeError(error))
   process.on('unhandledRejection', onRejection)
   let healedInMs: number | undefined
   try {
-    sim.watchWith(options.invariants ?? INVARIANTS)
+    sim.watchWith(options.invariants ?? NETWORK_INVARIANTS)
     await sim.world.run(() => Promise.race([play(sim).then((ms) => (healedInMs = ms)), sim.failed]), { within: WITHIN_MS })
   } catch (error) {
-    sim.fail('no-surprises', 'calls fail only as their documentation says', describe(error))
+    sim.fail('no-surprises', 'calls fail only as their documentation says', describeError(error))
   } finally {
     process.off('unhandledRejection', onRejection)
   }
@@ -55,7 +55,7 @@ export async function runSeed(seed: string, options: NetworkRunOptions = {}): Pr
     (sum, run) => sum + [...run.channels.values()].reduce((all, channel) => all + channel.arrived, 0),
     0,
   )
-  const outcome: Outcome = {
+  const outcome: SeedOutcome = {
     world: 'network',
     seed,
     violation,
@@ -72,15 +72,15 @@ export async function runSeed(seed: string, options: NetworkRunOptions = {}): Pr
 }
 
 /** Answers how long the healing took. */
-async function play(sim: Sim): Promise<number> {
-  const nemesis = new Nemesis(sim)
+async function play(sim: NetworkSim): Promise<number> {
+  const nemesis = new NetworkNemesis(sim)
   void tick(sim)
   await assemble(sim)
-  await nemesis.rage(sim.now + sim.plan.safetyMs)
+  await nemesis.injectUntil(sim.now + sim.plan.safetyMs)
   sim.phase = 'healing'
   const healedAt = sim.now
   await nemesis.heal()
-  for (const life of sim.open) undoMischief(life)
+  for (const proc of sim.open) undoCatalogFaults(proc)
   const { purgeAfter, maxTimeDrift } = sim.plan.discovery
   const within = purgeAfter + 2 * maxTimeDrift + nemesis.leapMs + SETTLE_MS
   const renewed = entriesRenewed(sim)
@@ -89,45 +89,45 @@ async function play(sim: Sim): Promise<number> {
   await reach(sim, [renewed, catalogsConverge, pairsConnect], within)
   await flow(sim)
   await stay(sim)
-  await farewell(sim)
+  await leaveAll(sim)
   return took
 }
 
-async function assemble(sim: Sim): Promise<void> {
+async function assemble(sim: NetworkSim): Promise<void> {
   for (const machine of sim.machines) {
     const { joinAtMs } = machine.plan
-    if (joinAtMs === 0) await start(sim, machine)
-    else void pass(sim, joinAtMs).then(() => start(sim, machine))
+    if (joinAtMs === 0) await startNode(sim, machine)
+    else void elapseNetwork(sim, joinAtMs).then(() => startNode(sim, machine))
   }
 }
 
-async function tick(sim: Sim): Promise<void> {
+async function tick(sim: NetworkSim): Promise<void> {
   while (sim.violation === undefined) {
-    await pass(sim, TICK_MS)
+    await elapseNetwork(sim, TICK_MS)
     seeAll(sim)
-    await pass(sim, 0) // whoever follows has heard of it then
-    sim.tell((probe) => probe.tick?.())
+    await elapseNetwork(sim, 0) // whoever follows has heard of it then
+    sim.notify((probe) => probe.tick?.())
   }
 }
 
 /** Waits until nothing is missing, at most so long. */
-async function reach(sim: Sim, goals: readonly Goal[], within: number): Promise<void> {
+async function reach(sim: NetworkSim, goals: readonly NetworkGoal[], within: number): Promise<void> {
   const until = sim.now + within
   for (;;) {
     const goal = goals.find((one) => one.missing(sim) !== undefined)
     if (goal === undefined || sim.violation !== undefined) return
     if (sim.now >= until) return sim.fail(goal.name, goal.rule, `${goal.missing(sim)}, ${within} ms after everything healed`)
-    await pass(sim, 250)
+    await elapseNetwork(sim, 250)
   }
 }
 
-async function flow(sim: Sim): Promise<void> {
+async function flow(sim: NetworkSim): Promise<void> {
   const since = new Map(sim.producerRuns.map((run) => [run, run.sendings.length]))
   await reach(sim, [itemsFlow(since), pairsConnect, partingsEnd], FLOW_MS + drainMs(sim.plan))
 }
 
 /** How long the fullest queue takes to reach its slowest reader, which asks for as many items in a round trip as it has room for. */
-function drainMs({ nodes, world }: Plan): number {
+function drainMs({ nodes, world }: NetworkPlan): number {
   const queue = Math.max(0, ...nodes.flatMap(({ producers }) => producers.map(({ bufferSize }) => bufferSize)))
   const room = Math.min(queue, ...nodes.flatMap(({ consumers }) => consumers.map(({ bufferSize }) => bufferSize)))
   const { latency, jitter, loss } = world
@@ -135,33 +135,33 @@ function drainMs({ nodes, world }: Plan): number {
 }
 
 /** Everything is well: then it stays so. */
-async function stay(sim: Sim): Promise<void> {
+async function stay(sim: NetworkSim): Promise<void> {
   const ends = (): number =>
     [...sim.producerRuns, ...sim.consumerRuns].reduce(
       (sum, run) => sum + [...run.channels.values()].filter(({ ended }) => ended !== undefined).length,
       0,
     )
   const before = ends()
-  await pass(sim, STABLE_MS)
+  await elapseNetwork(sim, STABLE_MS)
   const rule = 'without faults no connection ends and nobody disappears'
   const problem = catalogsConverge.missing(sim) ?? pairsConnect.missing(sim) ?? isOnlineAsItShould(sim)
   if (problem !== undefined) sim.fail('stays-well', rule, problem)
   if (ends() > before) sim.fail('stays-well', rule, `${ends() - before} channels ended in ${STABLE_MS} ms without faults`)
-  sim.tell((probe) => probe.quiet?.())
+  sim.notify((probe) => probe.quiet?.())
 }
 
 /** Half of the nodes leave, then the others. */
-async function farewell(sim: Sim): Promise<void> {
+async function leaveAll(sim: NetworkSim): Promise<void> {
   sim.phase = 'farewell'
   const half = sim.open.slice(Math.ceil(sim.open.length / 2))
-  for (const life of half) for (const run of life.producers) if (sim.draw.chance(0.5)) void closeProducer(sim, run)
-  await pass(sim, sim.draw.pick([0, 1_000]))
-  await Promise.all(half.map((life) => leave(sim, life)))
-  await pass(sim, GOODBYE_MS)
+  for (const proc of half) for (const run of proc.producers) if (sim.draw.chance(0.5)) void closeProducer(sim, run)
+  await elapseNetwork(sim, sim.draw.pick([0, 1_000]))
+  await Promise.all(half.map((proc) => leaveNode(sim, proc)))
+  await elapseNetwork(sim, GOODBYE_MS)
   const problem = catalogsConverge.missing(sim)
   if (problem !== undefined) sim.fail('goodbyes-are-heard', 'a graceful departure is seen at once (Discovery.close)', problem)
-  await Promise.all(sim.open.map((life) => leave(sim, life)))
-  await pass(sim, GOODBYE_MS)
-  sim.tell((probe) => probe.tick?.())
-  sim.tell((probe) => probe.end?.())
+  await Promise.all(sim.open.map((proc) => leaveNode(sim, proc)))
+  await elapseNetwork(sim, GOODBYE_MS)
+  sim.notify((probe) => probe.tick?.())
+  sim.notify((probe) => probe.end?.())
 }

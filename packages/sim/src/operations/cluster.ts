@@ -2,20 +2,20 @@ import { format } from 'node:util'
 import type { Clock } from '@mosaik/core'
 import { defineCell, defineMap, defineOnce, definePriorityQueue, defineSet, defineVec, fileLog, secretKey } from '@mosaik/node'
 import type { Logger, Network } from '@mosaik/node'
-import type { Copy } from './oracle/oracle.ts'
-import type { Ending, Kind } from './plan.ts'
-import { Replica } from './replica.ts'
+import type { DataCopy } from './oracle/oracle.ts'
+import type { Ending, OperationsKind } from './plan.ts'
+import { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
 /** A `client` writes as an observer. */
-export type Role = 'writer' | 'reader' | 'client'
+export type ProcessRole = 'writer' | 'reader' | 'client'
 
 /** What a process keeps when it restarts under the same identity. */
-export interface Machine {
+export interface ClusterMachine {
   readonly name: string
-  readonly role: Role
+  readonly role: ProcessRole
   /** The copies on its disk, one for each collection. Undefined without a disk. */
-  readonly disk: readonly Copy[] | undefined
+  readonly disk: readonly DataCopy[] | undefined
   /** What the calls of its disk wait on. Default: the clock of its process. */
   readonly diskClock?: Clock
   address: string
@@ -26,9 +26,9 @@ export interface Machine {
 
 export interface Process {
   readonly name: string
-  readonly machine: Machine
+  readonly machine: ClusterMachine
   readonly network: Network
-  readonly replicas: readonly Replica[]
+  readonly replicas: readonly ObservedReplica[]
   state: 'running' | 'paused' | 'closing' | 'ended'
 }
 
@@ -43,7 +43,7 @@ const REMOVED_MS = 30_000
 const VACANCY_MS = 50_000
 
 /** The processes of a run. Starts and ends them, and tells the oracles what each end may cost. */
-export class Cluster {
+export class OperationsCluster {
   readonly processes: Process[] = []
   /** A voter's disk is gone without a handover, so the group may wait until an operator calls `recover()`. Holds until the system settles. */
   mayNeedRecovery = false
@@ -77,7 +77,7 @@ export class Cluster {
     return this.sides > 1 || this.processes.some(({ state }) => state === 'paused')
   }
 
-  createMachine(role: Role, hasDisk: boolean, side: number): Machine {
+  createMachine(role: ProcessRole, hasDisk: boolean, side: number): ClusterMachine {
     const name = `${role[0]}${++this.#machines}${hasDisk ? 'd' : ''}`
     const disk = hasDisk ? this.#run.oracles.map((oracle) => oracle.createCopy()) : undefined
     return { name, role, disk, address: this.createAddress(), side, starts: 0 }
@@ -88,7 +88,7 @@ export class Cluster {
   }
 
   /** Starts a process that knows the addresses of all others, as from DNS. */
-  async start(machine: Machine): Promise<Process> {
+  async start(machine: ClusterMachine): Promise<Process> {
     const run = this.#run
     const { world, plan } = run
     const name = ++machine.starts === 1 ? machine.name : `${machine.name}.${machine.starts}`
@@ -107,7 +107,7 @@ export class Cluster {
     const replicas = run.oracles.map((oracle, i) => {
       const copy = machine.disk?.[i] ?? oracle.createCopy()
       copy.isAlive = true
-      return new Replica(run, name, this.#open(network, machine, oracle.kind), oracle, copy)
+      return new ObservedReplica(run, name, this.#open(network, machine, oracle.kind), oracle, copy)
     })
     const process: Process = { name, machine, network, replicas, state: 'running' }
     this.processes.push(process)
@@ -180,7 +180,7 @@ export class Cluster {
 
   #kill(victims: readonly Process[], returns: boolean, isMajorityDue: boolean): void {
     const { world, availability, oracles, now } = this.#run
-    const views = oracles.map((_, i) => [...victims, ...this.running].map(({ replicas }) => votersOf(replicas[i] as Replica)))
+    const views = oracles.map((_, i) => [...victims, ...this.running].map(({ replicas }) => votersOf(replicas[i] as ObservedReplica)))
     availability.lastKillAt = now
     for (const { network, machine, replicas } of victims) {
       world.crash(network)
@@ -245,7 +245,7 @@ export class Cluster {
   /** A close costs nothing if a writer can take over, and the voters that are left can commit. */
   #allowForClose({ machine, replicas }: Process, neighbours: readonly Process[], i: number, returns: boolean): void {
     const { availability } = this.#run
-    const replica = replicas[i] as Replica
+    const replica = replicas[i] as ObservedReplica
     const heirs = neighbours.filter((other) => other.machine.role === 'writer' && other.replicas[i]?.handle.isOnline)
     const alive = this.processes.filter(({ state }) => state === 'running' || state === 'closing')
     const [voters, hasDisk] = [votersOf(replica), machine.disk !== undefined]
@@ -257,7 +257,7 @@ export class Cluster {
     if (hasDisk && !returns && !availability.isCalm) this.mayNeedRecovery = true
   }
 
-  #open(network: Network, { name, role, disk, diskClock }: Machine, kind: Kind): Replica['handle'] {
+  #open(network: Network, { name, role, disk, diskClock }: ClusterMachine, kind: OperationsKind): ObservedReplica['handle'] {
     const { world, plan } = this.#run
     const { retention, quorum, capacity } = plan.system
     const definition = DEFINE[kind](capacity) as ReturnType<typeof defineCell>
@@ -272,13 +272,13 @@ export class Cluster {
   }
 
   #describe({ name, replicas, network }: Process): string {
-    const { group } = (replicas[0] as Replica).handle
+    const { group } = (replicas[0] as ObservedReplica).handle
     const standing = group.members.value.find(({ peerId }) => peerId === network.local.id)?.standing ?? 'no member'
-    return `${name} (${group.isLeader ? `leads ${votersOf(replicas[0] as Replica).length} voters` : standing})`
+    return `${name} (${group.isLeader ? `leads ${votersOf(replicas[0] as ObservedReplica).length} voters` : standing})`
   }
 }
 
-const DEFINE: Readonly<Record<Kind, (capacity: number | undefined) => unknown>> = {
+const DEFINE: Readonly<Record<OperationsKind, (capacity: number | undefined) => unknown>> = {
   map: () => defineMap('map'),
   vec: () => defineVec('vec'),
   set: () => defineSet('set'),
@@ -289,7 +289,7 @@ const DEFINE: Readonly<Record<Kind, (capacity: number | undefined) => unknown>> 
 
 type Voter = { readonly peerId: string; readonly incarnation: string }
 
-function votersOf({ handle }: Replica): readonly Voter[] {
+function votersOf({ handle }: ObservedReplica): readonly Voter[] {
   return handle.group.members.value.filter(({ standing }) => standing === 'voter')
 }
 
@@ -297,7 +297,7 @@ function votersOf({ handle }: Replica): readonly Voter[] {
 function isMember({ network, replicas, machine }: Process, i: number, { peerId, incarnation }: Voter): boolean {
   if (network.local.id !== peerId) return false
   if (machine.starts === 1) return true
-  const { handle } = replicas[i] as Replica
+  const { handle } = replicas[i] as ObservedReplica
   return handle.isOnline || machine.disk !== undefined
     ? handle.group.members.value.findLast((member) => member.peerId === peerId)?.incarnation === incarnation
     : false

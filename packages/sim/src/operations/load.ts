@@ -1,18 +1,18 @@
 import { drawBurstSize, playBurst } from '../burst.ts'
-import type { Limits } from '../calls.ts'
+import type { CallConditions } from '../calls.ts'
 import type { Draw } from '../draw.ts'
-import type { Cluster, Process } from './cluster.ts'
-import { CALL_MS } from './replica.ts'
-import type { Replica } from './replica.ts'
+import type { OperationsCluster, Process } from './cluster.ts'
+import { REPLICA_CALL_MS } from './replica.ts'
+import type { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 import { WriteSource } from './writes.ts'
-import type { Write } from './writes.ts'
+import type { DrawnWrite } from './writes.ts'
 
 /** A burst makes this many writes every `BURST_STEP_MS`: 2 000 a second. */
 const BURST_STEP_WRITES = 10
 const BURST_STEP_MS = 5
 const PRELOAD_BATCH = 500
-const PATIENT_MS = 120_000
+const LONG_TIMEOUT_MS = 120_000
 /** Large values stay in the state and in each snapshot, so they are smaller than in the other worlds. */
 const LARGE_BYTES = [17_000, 17_000, 70_000]
 
@@ -21,13 +21,13 @@ export class Load {
   /** A Once takes only one write, so its first write waits for a fork if the plan has one. */
   holdsOnce: boolean
   readonly #run: OperationsRun
-  readonly #cluster: Cluster
+  readonly #cluster: OperationsCluster
   readonly #draw: Draw
   readonly #atOnce: Draw
   readonly #sources: readonly WriteSource[]
   #isStopped = false
 
-  constructor(run: OperationsRun, cluster: Cluster) {
+  constructor(run: OperationsRun, cluster: OperationsCluster) {
     this.#run = run
     this.#cluster = cluster
     this.#draw = run.draw.under('load')
@@ -41,7 +41,7 @@ export class Load {
     const { writes, valueBytes } = this.#run.plan.system.preload
     const [writer, batch] = [this.#cluster.writers[0], valueBytes === 0 ? PRELOAD_BATCH : 2]
     for (let done = 0; writer !== undefined && done < writes; done += batch) {
-      await Promise.all(Array.from({ length: Math.min(batch, writes - done) }, () => this.add(writer, PATIENT_MS, valueBytes)))
+      await Promise.all(Array.from({ length: Math.min(batch, writes - done) }, () => this.add(writer, LONG_TIMEOUT_MS, valueBytes)))
     }
   }
 
@@ -64,10 +64,10 @@ export class Load {
     const [run, draw, { writers }] = [this.#run, this.#atOnce, this.#cluster]
     if (!run.plan.system.callsAtOnce || this.#isStopped || writers.length === 0 || draw.chance(0.4)) return false
     const [{ replicas, network }, i] = [draw.pick(writers), draw.int(0, this.#sources.length - 1)]
-    const [replica, source] = [replicas[i] as Replica, this.#sources[i] as WriteSource]
+    const [replica, source] = [replicas[i] as ObservedReplica, this.#sources[i] as WriteSource]
     if (this.#isHeld(replica)) return false
     const mayPad = ['map', 'vec', 'queue'].includes(replica.oracle.kind)
-    const writeFor = ({ flaw, padding }: Limits): Write => {
+    const writeFor = ({ flaw, padding }: CallConditions): DrawnWrite => {
       if (flaw === 'unencodable') return source.unencodable()
       return padding !== undefined && mayPad ? source.addition(padding) : source.any(replica.content)
     }
@@ -78,7 +78,7 @@ export class Load {
       draw,
       size,
       clock: network.discovery.endpoint.clock,
-      timeout: CALL_MS,
+      timeout: REPLICA_CALL_MS,
       flightMs: 2 * run.plan.system.maxLatencyMs,
       largeBytes: LARGE_BYTES,
       call: (limits) => replica.call(writeFor(limits), limits),
@@ -97,7 +97,7 @@ export class Load {
   write(count: number, writers: readonly Process[] = this.#cluster.writers): void {
     for (let n = 0; n < count && writers.length > 0 && !this.#isStopped; n++) {
       const i = this.#draw.int(0, this.#sources.length - 1)
-      const replica = this.#draw.pick(writers).replicas[i] as Replica
+      const replica = this.#draw.pick(writers).replicas[i] as ObservedReplica
       if (!this.#isHeld(replica)) void replica.call((this.#sources[i] as WriteSource).any(replica.content))
     }
   }
@@ -111,7 +111,7 @@ export class Load {
   }
 
   /** Draws a write of a new value for a collection, without making it. */
-  addition(collection: number): Write {
+  addition(collection: number): DrawnWrite {
     return (this.#sources[collection] as WriteSource).addition(0)
   }
 
@@ -119,7 +119,7 @@ export class Load {
     this.#isStopped = true
   }
 
-  #isHeld({ oracle }: Replica): boolean {
+  #isHeld({ oracle }: ObservedReplica): boolean {
     return this.holdsOnce && oracle.kind === 'once'
   }
 }

@@ -1,16 +1,16 @@
 import type { Draw } from '../draw.ts'
-import type { Cluster, Machine, Process, Role } from './cluster.ts'
+import type { OperationsCluster, ClusterMachine, Process, ProcessRole } from './cluster.ts'
 import type { Load } from './load.ts'
 import { versionText } from './oracle/calls.ts'
-import { describe } from './plan.ts'
+import { describePlan } from './plan.ts'
 import type { Deployment, Ending, Interruption, Operation } from './plan.ts'
-import type { Replica } from './replica.ts'
+import type { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
 /** Longest wait for a system without faults: a redial, a recovery timeout and a merge, twice over. */
 const SETTLE_MS = 120_000
 /** How long the operator waits for a new process during a fault, and for a group before calling `recover()`. */
-const IMPATIENT_MS = 6_000
+const SHORT_TIMEOUT_MS = 6_000
 const MAX_STALL_MS = 2_500
 
 type Of<Type extends Operation['type']> = Extract<Operation, { type: Type }>
@@ -20,13 +20,13 @@ const isOnline = ({ replicas }: Process): boolean => replicas.every(({ handle })
 /** Carries out the operations of a plan. */
 export class Operator {
   readonly #run: OperationsRun
-  readonly #cluster: Cluster
+  readonly #cluster: OperationsCluster
   readonly #load: Load
   readonly #draw: Draw
   /** Machines that were scaled away, and that return with their key and disk when the system grows. */
-  #parked: Machine[] = []
+  #parked: ClusterMachine[] = []
 
-  constructor(run: OperationsRun, cluster: Cluster, load: Load) {
+  constructor(run: OperationsRun, cluster: OperationsCluster, load: Load) {
     this.#run = run
     this.#cluster = cluster
     this.#load = load
@@ -36,7 +36,7 @@ export class Operator {
   /** Starts the first processes together, as on an overloaded machine if the plan says so. */
   async launch(): Promise<void> {
     const { writers, readers, storage, stallsAtStart } = this.#run.plan.system
-    const roles = [...Array<Role>(writers).fill('writer'), ...Array<Role>(readers).fill('reader')]
+    const roles = [...Array<ProcessRole>(writers).fill('writer'), ...Array<ProcessRole>(readers).fill('reader')]
     const stalls: Promise<void>[] = []
     for (const [i, role] of roles.entries()) {
       const process = await this.#cluster.start(this.#createMachine(role, i === 0 && storage === 'mixed' ? true : undefined))
@@ -49,7 +49,7 @@ export class Operator {
   }
 
   async perform(operation: Operation): Promise<void> {
-    this.#run.log(`== ${describe(operation)}`)
+    this.#run.log(`== ${describePlan(operation)}`)
     if (operation.type === 'idle') return this.#run.pass(operation.ms)
     if (operation.type === 'sleep') await this.#sleep(operation)
     else if (operation.type === 'partition') await this.#partition(operation)
@@ -68,9 +68,9 @@ export class Operator {
     let isProbing = false
     const probe = async (): Promise<void> => {
       isProbing = true
-      const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, IMPATIENT_MS)))
+      const answers = await Promise.all(cluster.writers.map((writer) => this.#load.add(writer, SHORT_TIMEOUT_MS)))
       // A Once that is held takes no write, so only time shows that it has noticed a fault.
-      if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(IMPATIENT_MS)
+      if (this.#load.holdsOnce && run.oracles.some(({ kind }) => kind === 'once')) await run.pass(SHORT_TIMEOUT_MS)
       isSettled = answers.every(Boolean) && isUnited()
       isProbing = false
     }
@@ -91,11 +91,11 @@ export class Operator {
     this.#load.holdsOnce = false
     if (cluster.writers.length === 0) await cluster.start(this.#createMachine('writer'))
     await this.settle()
-    const isLevel = (all: readonly Replica[]): boolean => new Set(all.map(({ handle }) => versionText(handle.version))).size === 1
+    const isLevel = (all: readonly ObservedReplica[]): boolean => new Set(all.map(({ handle }) => versionText(handle.version))).size === 1
     await this.#await('the replicas do not reach one version', () => cluster.running.every(isOnline) && this.#byCollection().every(isLevel))
     cluster.observe()
     for (const all of this.#byCollection()) {
-      const [first] = all as [Replica]
+      const [first] = all as [ObservedReplica]
       const other = all.find((replica) => replica.shown() !== first.shown())
       if (other !== undefined)
         run.violate('replicas-converge', `${first.name} and ${other.name} differ at ${versionText(first.handle.version)}`)
@@ -156,7 +156,7 @@ export class Operator {
     for (let n = 0; n < runs; n++) {
       const mustSucceed = !cluster.isDisturbed && !cluster.mayNeedRecovery
       const job = await cluster.start(this.#createMachine(observer ? 'client' : 'writer', false))
-      const isAnswered = await this.#load.add(job, mustSucceed ? SETTLE_MS : IMPATIENT_MS)
+      const isAnswered = await this.#load.add(job, mustSucceed ? SETTLE_MS : SHORT_TIMEOUT_MS)
       if (!isAnswered && mustSucceed) {
         run.violate('replicas-converge', `the write of the job ${job.name} failed; ${this.#status()}`)
       }
@@ -189,7 +189,7 @@ export class Operator {
     cluster.partition(sides)
     const end = run.now + ms
     const deployed = during && run.pass(this.#draw.int(0, ms)).then(() => this.#deploy(during))
-    await run.pass(IMPATIENT_MS)
+    await run.pass(SHORT_TIMEOUT_MS)
     if (recover) this.recover()
     await run.until(() => cluster.writers.every(isOnline), end - run.now, 250)
     this.#load.holdsOnce = false
@@ -254,7 +254,7 @@ export class Operator {
     const [run, cluster] = [this.#run, this.#cluster]
     const areOnline = (): boolean => processes.every(isOnline)
     const hasWriters = cluster.writers.length >= (run.plan.system.quorum ?? 1)
-    if (cluster.isDisturbed || !hasWriters) await run.until(areOnline, IMPATIENT_MS)
+    if (cluster.isDisturbed || !hasWriters) await run.until(areOnline, SHORT_TIMEOUT_MS)
     else await this.#await(`${processes.map(({ name }) => name).join(', ')} did not come online`, areOnline)
     await run.pass(gapMs)
   }
@@ -262,8 +262,8 @@ export class Operator {
   /** Waits for something that must happen, and calls `recover()` where the documentation asks an operator to. */
   async #await(failure: string, holds: () => boolean): Promise<void> {
     const run = this.#run
-    for (let waited = 0; waited < SETTLE_MS; waited += IMPATIENT_MS) {
-      if (await run.until(holds, IMPATIENT_MS)) return
+    for (let waited = 0; waited < SETTLE_MS; waited += SHORT_TIMEOUT_MS) {
+      if (await run.until(holds, SHORT_TIMEOUT_MS)) return
       if (!this.#cluster.mayNeedRecovery) continue
       run.availability.allow('fork', 'an operator recovers the group')
       this.recover()
@@ -291,22 +291,22 @@ export class Operator {
     return 2 * (this.#run.plan.system.quorum ?? Infinity) - 1 - this.#cluster.writerCount
   }
 
-  #createMachine(role: Role, hasDisk?: boolean): Machine {
+  #createMachine(role: ProcessRole, hasDisk?: boolean): ClusterMachine {
     const { storage } = this.#run.plan.system
     const isDurable = hasDisk ?? (storage === 'disk' || (storage === 'mixed' && this.#draw.chance(0.4)))
     return this.#cluster.createMachine(role, isDurable, this.#draw.int(0, this.#cluster.sides - 1))
   }
 
-  #successorOf({ machine }: Process): Machine {
+  #successorOf({ machine }: Process): ClusterMachine {
     return this.#cluster.createMachine(machine.role, machine.disk !== undefined, machine.side)
   }
 
-  #byCollection(processes = this.#cluster.running): Replica[][] {
-    return this.#run.oracles.map((_, i) => processes.map(({ replicas }) => replicas[i] as Replica))
+  #byCollection(processes = this.#cluster.running): ObservedReplica[][] {
+    return this.#run.oracles.map((_, i) => processes.map(({ replicas }) => replicas[i] as ObservedReplica))
   }
 
   #status(): string {
-    const lineOf = ({ name, oracle, handle }: Replica): string => {
+    const lineOf = ({ name, oracle, handle }: ObservedReplica): string => {
       const state = handle.isOnline ? 'online' : (handle.group.status().missing ?? 'offline')
       return `\n    ${name} ${oracle.kind} at ${versionText(handle.version)}, leader ${this.#run.nameOf(handle.group.leader)}: ${state}`
     }

@@ -1,8 +1,8 @@
 import { createDraw } from '../draw.ts'
 import type { Draw } from '../draw.ts'
 
-export const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
-export type Kind = (typeof KINDS)[number]
+export const OPERATIONS_KINDS = ['map', 'vec', 'set', 'cell', 'once', 'queue'] as const
+export type OperationsKind = (typeof OPERATIONS_KINDS)[number]
 
 export type Ending = 'close' | 'kill'
 
@@ -32,7 +32,7 @@ export type Operation =
     }
 
 export interface SystemPlan {
-  readonly kinds: readonly Kind[]
+  readonly kinds: readonly OperationsKind[]
   readonly capacity: number | undefined
   readonly storage: 'memory' | 'disk' | 'mixed'
   /** A process that is replaced without surge keeps its key, address and disk. */
@@ -56,13 +56,13 @@ export interface SystemPlan {
   readonly closeTimeoutMs?: number
 }
 
-export interface Plan {
+export interface OperationsPlan {
   readonly seed: string
   readonly system: SystemPlan
   readonly operations: readonly Operation[]
 }
 
-export function drawPlan(seed: string, writers?: number): Plan {
+export function drawOperationsPlan(seed: string, writers?: number): OperationsPlan {
   const draw = createDraw(`operations ${seed}`)
   const system = drawSystem(draw.under('system'), writers)
   const isFaulty = system.writers > 0 && draw.chance(system.writers === 1 ? 0.3 : 0.6)
@@ -79,9 +79,9 @@ function drawSystem(draw: Draw, givenWriters: number | undefined): SystemPlan {
   const writers = givenWriters ?? (quorum === undefined ? draw.pick([0, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3, 4, 5]) : quorum + 1)
   const isLarge = writers > 0 && writers <= 3 && draw.chance(0.03)
   const hasLargeValues = isLarge && writers <= 2 && draw.chance(0.3)
-  const kinds: readonly Kind[] = isLarge
+  const kinds: readonly OperationsKind[] = isLarge
     ? [draw.pick(['map', 'vec', 'queue'] as const)]
-    : draw.some([...KINDS, 'map', 'vec', 'vec', 'queue'] as const, draw.pick([1, 1, 1, 1, 2, 2, 3]))
+    : draw.some([...OPERATIONS_KINDS, 'map', 'vec', 'vec', 'queue'] as const, draw.pick([1, 1, 1, 1, 2, 2, 3]))
   return {
     kinds: [...new Set(kinds)],
     capacity: !isLarge && draw.chance(0.3) ? draw.int(5, 40) : undefined,
@@ -128,6 +128,6 @@ function drawFault(draw: Draw, system: SystemPlan): Operation {
 }
 
 /** One line without quotes, for the story. */
-export function describe(part: object): string {
+export function describePlan(part: object): string {
   return JSON.stringify(part).replaceAll('"', '').replaceAll(',', ', ').replaceAll(':', ': ')
 }

@@ -1,29 +1,29 @@
 import { mapWatch, MosaikError } from '@mosaik/core'
 import type { Change, Collection, Committed, Version } from '@mosaik/node'
 import { checkEnd, isRejectedForFlaw, optionsOf } from '../calls.ts'
-import type { Limits } from '../calls.ts'
-import { Answers } from './oracle/answers.ts'
-import { textOf, versionText } from './oracle/calls.ts'
-import type { Call } from './oracle/calls.ts'
-import { contentOf, numberOf } from './oracle/content.ts'
+import type { CallConditions } from '../calls.ts'
+import { CallResults } from './oracle/answers.ts'
+import { writeText, versionText } from './oracle/calls.ts'
+import type { RecordedCall } from './oracle/calls.ts'
+import { snapshotContentOf, valueNumberOf } from './oracle/content.ts'
 import type { Content } from './oracle/content.ts'
-import type { Copy, Oracle } from './oracle/oracle.ts'
+import type { DataCopy, Oracle } from './oracle/oracle.ts'
 import type { OperationsRun } from './run.ts'
-import type { Write } from './writes.ts'
+import type { DrawnWrite } from './writes.ts'
 
 type Method = (...args: unknown[]) => Promise<Committed<unknown>>
 type Displaced = readonly { readonly kept?: unknown; readonly value: unknown }[]
 
 /** The default timeout of a call. */
-export const CALL_MS = 15_000
+export const REPLICA_CALL_MS = 15_000
 const UNKNOWN_OUTCOMES = ['ERR_UNKNOWN', 'ERR_SUPERSEDED', 'ERR_CLOSED'] as const
 
 /** One collection on one process. It makes the calls, and reports to the oracle all that the handle shows. */
-export class Replica {
+export class ObservedReplica {
   readonly name: string
   readonly handle: Collection<unknown>
   readonly oracle: Oracle
-  readonly copy: Copy
+  readonly copy: DataCopy
   content: Content
   /** Virtual ms at which it first was online. */
   onlineAt = Infinity
@@ -31,18 +31,18 @@ export class Replica {
   isMerging = false
   readonly #run: OperationsRun
   /** Calls without an answer, and whether the replica had been online before each. */
-  readonly #pending = new Map<Call, boolean>()
+  readonly #pending = new Map<RecordedCall, boolean>()
   /** States at recent versions: a `reset` is read after later writes may have been applied. */
   readonly #states = new Map<string, unknown>()
-  readonly #answers: Answers
+  readonly #answers: CallResults
   #callCount = 0
   #lineage: string | undefined
   #isCurrent = false
   #hasLagged = false
   #isKilled = false
 
-  constructor(run: OperationsRun, name: string, handle: Collection<unknown>, oracle: Oracle, copy: Copy) {
-    this.#answers = new Answers(run, `${name} ${oracle.kind}`)
+  constructor(run: OperationsRun, name: string, handle: Collection<unknown>, oracle: Oracle, copy: DataCopy) {
+    this.#answers = new CallResults(run, `${name} ${oracle.kind}`)
     this.#run = run
     this.name = name
     this.handle = handle
@@ -57,11 +57,11 @@ export class Replica {
   }
 
   /** Resolves, with whether the call was answered, when it has ended. Never rejects. `given` is its limits or its timeout. */
-  async call(write: Write, given?: Limits | number): Promise<boolean> {
-    const limits = typeof given === 'object' ? given : { timeout: given ?? CALL_MS, signal: undefined }
+  async call(write: DrawnWrite, given?: CallConditions | number): Promise<boolean> {
+    const limits = typeof given === 'object' ? given : { timeout: given ?? REPLICA_CALL_MS, signal: undefined }
     const number = ++this.#callCount
     const [run, { group }] = [this.#run, this.handle]
-    const call: Call = { ...write, caller: this.name, at: run.now, state: 'pending', endedAt: Infinity, spansLeaders: false }
+    const call: RecordedCall = { ...write, caller: this.name, at: run.now, state: 'pending', endedAt: Infinity, spansLeaders: false }
     const { lineage, term } = group
     this.oracle.called(call)
     this.#pending.set(call, this.onlineAt <= run.now)
@@ -69,7 +69,9 @@ export class Replica {
     try {
       const method = (this.handle as unknown as Record<string, Method>)[write.method] as Method
       const sent = method.call(this.handle, ...write.args, given === undefined ? {} : optionsOf(limits))
-      checkEnd(sent, limits, run.world.clock, (problem) => run.violate('calls-fail-alone', `${textOf(write)} of ${this.name} ${problem}`))
+      checkEnd(sent, limits, run.world.clock, (problem) =>
+        run.violate('calls-fail-alone', `${writeText(write)} of ${this.name} ${problem}`),
+      )
       const { version, result } = await sent
       if (this.#isKilled) return false
       this.#answers.returned(number, { write, version, result })
@@ -86,7 +88,8 @@ export class Replica {
       if (!isUnsent && !isAborted && !UNKNOWN_OUTCOMES.some((code) => MosaikError.is(error, code))) this.#onError(error)
       if (!this.#isKilled) this.#end(call, isUnsent ? 'unsent' : 'unknown')
       // A call of a burst that was given up early is still in flight.
-      if (isAborted || (given === limits && limits.timeout < CALL_MS)) call.endedAt = Math.max(call.endedAt, call.at + CALL_MS)
+      if (isAborted || (given === limits && limits.timeout < REPLICA_CALL_MS))
+        call.endedAt = Math.max(call.endedAt, call.at + REPLICA_CALL_MS)
       return false
     }
   }
@@ -131,12 +134,12 @@ export class Replica {
     }
   }
 
-  #end(call: Call, state: Call['state']): void {
+  #end(call: RecordedCall, state: RecordedCall['state']): void {
     call.state = state
     call.endedAt = this.#run.now
     if (this.#pending.get(call) === true && this.#run.availability.checkWait(this.oracle.kind, call)) this.#run.count('timed writes')
     this.#pending.delete(call)
-    this.#run.detail?.(`${this.name} ${this.oracle.kind}.${textOf(call)}: ${state} ${call.version ? versionText(call.version) : ''}`)
+    this.#run.detail?.(`${this.name} ${this.oracle.kind}.${writeText(call)}: ${state} ${call.version ? versionText(call.version) : ''}`)
   }
 
   async #followChanges(): Promise<void> {
@@ -167,7 +170,7 @@ export class Replica {
 
   #replace(version: Version, snapshot: unknown, displaced: Displaced): void {
     // A queue reports whole entries, whose value comes last.
-    const valueOf = (side: unknown): number => numberOf(Array.isArray(side) ? side.at(-1) : side)
+    const valueOf = (side: unknown): number => valueNumberOf(Array.isArray(side) ? side.at(-1) : side)
     const pairs = displaced.map(({ kept, value: loser }) =>
       kept === undefined ? ([valueOf(loser)] as const) : ([valueOf(loser), valueOf(kept)] as const),
     )
@@ -210,6 +213,6 @@ export class Replica {
   }
 
   #read(snapshot: unknown): Content {
-    return contentOf(this.oracle.kind, this.#run.plan.system.capacity, snapshot)
+    return snapshotContentOf(this.oracle.kind, this.#run.plan.system.capacity, snapshot)
   }
 }

@@ -49,7 +49,7 @@ export const COUNTS = [
 ] as const
 
 /** Where the oracle and the operator report. */
-export interface Reporter {
+export interface RunReporter {
   /** Virtual ms. */
   readonly now: number
   log(line: string): void

@@ -1,8 +1,8 @@
-import type { Outcome, RunOptions } from '../outcome.ts'
-import { Cluster } from './cluster.ts'
+import type { SeedOutcome, RunOptions } from '../outcome.ts'
+import { OperationsCluster } from './cluster.ts'
 import { Load } from './load.ts'
 import { Operator } from './operator.ts'
-import { describe, drawPlan } from './plan.ts'
+import { describePlan, drawOperationsPlan } from './plan.ts'
 import { OperationsRun } from './run.ts'
 import { planOf, scenarioOf } from './scenarios.ts'
 import type { Scenario } from './scenarios.ts'
@@ -11,13 +11,13 @@ const OBSERVE_MS = 100
 const WITHIN_MS = 3_600_000
 
 /** Plays one seed of deployments, partitions and merges. `nodes` is the number of writers at the start. */
-export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<Outcome> {
-  const drawn = drawPlan(seed, options.nodes)
+export async function runOperationsSeed(seed: string, options: RunOptions = {}): Promise<SeedOutcome> {
+  const drawn = drawOperationsPlan(seed, options.nodes)
   const scenario = options.nodes === undefined ? scenarioOf(seed) : undefined
   const run = new OperationsRun(scenario === undefined ? drawn : planOf(scenario, drawn), options)
   const { world } = run
-  const cluster = new Cluster(run)
-  const plan = [run.plan.system, ...(scenario === undefined ? run.plan.operations : [{ scenario: scenario.play.name }])].map(describe)
+  const cluster = new OperationsCluster(run)
+  const plan = [run.plan.system, ...(scenario === undefined ? run.plan.operations : [{ scenario: scenario.play.name }])].map(describePlan)
   const surprise = (error: unknown): void => run.surprise(error)
   let healedInMs: number | undefined
   options.onLine?.(plan.join('\n'))
@@ -29,7 +29,7 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
   } finally {
     process.off('unhandledRejection', surprise)
   }
-  const outcome: Outcome = {
+  const outcome: SeedOutcome = {
     world: 'operations',
     seed,
     plan,
@@ -50,7 +50,7 @@ export async function runOperationsSeed(seed: string, options: RunOptions = {}):
 }
 
 /** Returns how long the replicas took to converge after the last operation. */
-async function play(run: OperationsRun, cluster: Cluster, scenario: Scenario | undefined): Promise<number> {
+async function play(run: OperationsRun, cluster: OperationsCluster, scenario: Scenario | undefined): Promise<number> {
   const load = new Load(run, cluster)
   const operator = new Operator(run, cluster, load)
   const observe = (): void => {

@@ -6,15 +6,15 @@ import type { RunOptions } from '../outcome.ts'
 import { WatchedRun } from '../watched-run.ts'
 import { Availability } from './oracle/availability.ts'
 import { Oracle } from './oracle/oracle.ts'
-import type { Plan } from './plan.ts'
+import type { OperationsPlan } from './plan.ts'
 import { COUNTS, RULES } from './rules.ts'
-import type { Reporter } from './rules.ts'
+import type { RunReporter } from './rules.ts'
 
 const STORY_LINES = 60
 
 /** One seed: its world, its oracles and its story. */
-export class OperationsRun extends WatchedRun<never> implements Reporter {
-  readonly plan: Plan
+export class OperationsRun extends WatchedRun<never> implements RunReporter {
+  readonly plan: OperationsPlan
   readonly world: SimWorld
   readonly draw: Draw
   readonly oracles: readonly Oracle[]
@@ -27,7 +27,7 @@ export class OperationsRun extends WatchedRun<never> implements Reporter {
   /** The outcome is final; closing the world fails the calls that are left. */
   isOver = false
 
-  constructor(plan: Plan, { onLine, onDetail }: RunOptions) {
+  constructor(plan: OperationsPlan, { onLine, onDetail }: RunOptions) {
     super(STORY_LINES, onLine)
     const { kinds, capacity, quorum, maxLatencyMs } = plan.system
     this.plan = plan

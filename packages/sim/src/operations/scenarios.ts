@@ -1,14 +1,14 @@
-import type { Cluster, Process, Role } from './cluster.ts'
+import type { OperationsCluster, Process, ProcessRole } from './cluster.ts'
 import type { Load } from './load.ts'
 import type { Operator } from './operator.ts'
-import type { Plan, SystemPlan } from './plan.ts'
-import { CALL_MS } from './replica.ts'
-import type { Replica } from './replica.ts'
+import type { OperationsPlan, SystemPlan } from './plan.ts'
+import { REPLICA_CALL_MS } from './replica.ts'
+import type { ObservedReplica } from './replica.ts'
 import type { OperationsRun } from './run.ts'
 
-export interface Stage {
+export interface ScenarioContext {
   readonly run: OperationsRun
-  readonly cluster: Cluster
+  readonly cluster: OperationsCluster
   readonly load: Load
   readonly operator: Operator
 }
@@ -16,10 +16,10 @@ export interface Stage {
 /** A situation that drawn operations reach too rarely. The seed still decides latencies and timing. */
 export interface Scenario {
   readonly system?: Partial<SystemPlan>
-  play(stage: Stage): Promise<void>
+  play(stage: ScenarioContext): Promise<void>
 }
 
-const PATIENT_MS = 120_000
+const LONG_TIMEOUT_MS = 120_000
 /** A writer that has stayed for this long has a vote, if one is due. */
 const PROMOTED_MS = 12_000
 
@@ -46,7 +46,7 @@ const SCENARIOS: readonly Scenario[] = [
   { play: jobsBesideReader },
   { play: hangingDisk, system: { storage: 'disk' } },
   { play: narrowLink },
-  { play: closeDuringTransfer, system: { closeTimeoutMs: PATIENT_MS } },
+  { play: closeDuringTransfer, system: { closeTimeoutMs: LONG_TIMEOUT_MS } },
   { play: slowFirstDial },
   { play: growthUnderLoad },
   { play: sleepThroughTwoLineages },
@@ -61,32 +61,32 @@ export function scenarioOf(seed: string): Scenario | undefined {
   return SCENARIOS[(Number(seed) % 200) - 38]
 }
 
-export function planOf(scenario: Scenario, { seed, system }: Plan): Plan {
+export function planOf(scenario: Scenario, { seed, system }: OperationsPlan): OperationsPlan {
   return { seed, system: { ...SYSTEM, maxLatencyMs: system.maxLatencyMs, ...scenario.system }, operations: [] }
 }
 
 /** Each writer is killed a few seconds after its successor is online, long before the killed voter before it would expire. */
-async function killedRollout(stage: Stage): Promise<void> {
+async function killedRollout(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load } = stage
   await run.pass(PROMOTED_MS)
   for (const old of run.draw.some(cluster.writers, Infinity)) {
     const successor = await start(stage)
-    await run.until(() => isOnline(successor), CALL_MS)
+    await run.until(() => isOnline(successor), REPLICA_CALL_MS)
     await run.pass(run.draw.int(3_000, 5_000))
     await cluster.end([old], 'kill', false)
-    if (!(await load.add(successor, CALL_MS)))
+    if (!(await load.add(successor, REPLICA_CALL_MS)))
       run.violate('writes-continue', `${successor.name} cannot write after the kill of ${old.name}`)
   }
 }
 
 /** The successors are too new for a vote, but fill the vacated places, so the kill leaves a majority. */
-async function killAfterRollout({ run, cluster, operator }: Stage): Promise<void> {
+async function killAfterRollout({ run, cluster, operator }: ScenarioContext): Promise<void> {
   await run.pass(PROMOTED_MS)
   await operator.perform({ type: 'rolling', ending: 'close', surge: true, gapMs: 2_000 })
   await cluster.end(cluster.writers.filter(isLeader), 'kill', false)
 }
 
-async function hangingDisk(stage: Stage): Promise<void> {
+async function hangingDisk(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load, operator } = stage
   // A disk waits on the clock of its own endpoint, so pausing that endpoint makes it hang.
   const drives = await Promise.all([1, 2, 3].map(() => run.world.endpoint('drives')))
@@ -99,44 +99,44 @@ async function hangingDisk(stage: Stage): Promise<void> {
   run.world.pause(drive)
   const others = cluster.writers.filter((writer) => writer !== leader)
   load.write(5, others)
-  await load.add(run.draw.pick(others), CALL_MS)
-  if (!(await run.until(() => others.some(isLeader), CALL_MS)))
-    run.violate('roles-follow-health', `${leader.name} still leads, ${CALL_MS} ms after its disk began to hang`)
+  await load.add(run.draw.pick(others), REPLICA_CALL_MS)
+  if (!(await run.until(() => others.some(isLeader), REPLICA_CALL_MS)))
+    run.violate('roles-follow-health', `${leader.name} still leads, ${REPLICA_CALL_MS} ms after its disk began to hang`)
   await add(stage, run.draw.pick(others), 3)
   run.world.resume(drive)
 }
 
 /** The state takes longer to arrive than a silent bond lives. */
-async function narrowLink(stage: Stage): Promise<void> {
+async function narrowLink(stage: ScenarioContext): Promise<void> {
   const { run } = stage
   const [, reader] = await joinLargeState(stage, 'reader', run.draw.int(30_000, 50_000))
   const isBonded = (): boolean => replicaOf(reader).handle.group.bonds.value.length > 0
-  await run.until(isBonded, CALL_MS)
-  await run.until(() => isOnline(reader) || !isBonded(), PATIENT_MS)
+  await run.until(isBonded, REPLICA_CALL_MS)
+  await run.until(() => isOnline(reader) || !isBonded(), LONG_TIMEOUT_MS)
   if (!isBonded()) run.violate('roles-follow-health', `the bond of ${reader.name} has ended while its state was arriving`)
 }
 
-async function closeDuringTransfer(stage: Stage): Promise<void> {
+async function closeDuringTransfer(stage: ScenarioContext): Promise<void> {
   const { run, cluster } = stage
   const [old, successor] = await joinLargeState(stage, 'writer', run.draw.int(100_000, 200_000))
-  await run.until(() => replicaOf(successor).handle.group.leader !== undefined, CALL_MS)
+  await run.until(() => replicaOf(successor).handle.group.leader !== undefined, REPLICA_CALL_MS)
   await run.pass(run.draw.int(0, 2_000))
   await cluster.end([old], 'close', false)
 }
 
 /** The newcomer's first write must go to the lineage that exists. */
-async function slowFirstDial(stage: Stage): Promise<void> {
+async function slowFirstDial(stage: ScenarioContext): Promise<void> {
   const { run, cluster, load, operator } = stage
   const first = await start(stage)
   await operator.settle()
   run.availability.allow('pause', 'a dial is slow')
   cluster.pause(first)
   void run.pass(run.draw.int(3_500, 4_500)).then(() => cluster.resume(first))
-  await load.add(await start(stage), PATIENT_MS)
+  await load.add(await start(stage), LONG_TIMEOUT_MS)
 }
 
 /** Writes follow each other faster than a round trip, so the learners never have the newest entry. */
-async function growthUnderLoad(stage: Stage): Promise<void> {
+async function growthUnderLoad(stage: ScenarioContext): Promise<void> {
   const { run, load, operator } = stage
   const first = await start(stage)
   await operator.settle()
@@ -150,7 +150,7 @@ async function growthUnderLoad(stage: Stage): Promise<void> {
 }
 
 /** The sleeper wakes beside the leader of its lineage's grandchild, and must join it without founding a child. */
-async function sleepThroughTwoLineages(stage: Stage): Promise<void> {
+async function sleepThroughTwoLineages(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const server = await start(stage)
   await operator.settle()
@@ -168,17 +168,17 @@ async function sleepThroughTwoLineages(stage: Stage): Promise<void> {
 }
 
 /** The reader has heard each job's goodbye, so the next job gets in within the default timeout. */
-async function jobsBesideReader(stage: Stage): Promise<void> {
+async function jobsBesideReader(stage: ScenarioContext): Promise<void> {
   await start(stage, 'reader')
-  await runJobs(stage, 6, CALL_MS)
+  await runJobs(stage, 6, REPLICA_CALL_MS)
 }
 
 /** Each job continues in a child lineage, until there are more ancestors than a lineage remembers. Only the readers have the whole log. */
-async function longAncestry(stage: Stage): Promise<void> {
+async function longAncestry(stage: ScenarioContext): Promise<void> {
   const { cluster, operator } = stage
   await start(stage, 'reader')
   await start(stage, 'reader')
-  await runJobs(stage, 18, PATIENT_MS)
+  await runJobs(stage, 18, LONG_TIMEOUT_MS)
   // The second writer is only a learner, so only its side founds a child, and the two sides remember different ancestors.
   for (let n = 0; n < 2; n++) {
     await start(stage)
@@ -189,7 +189,7 @@ async function longAncestry(stage: Stage): Promise<void> {
 }
 
 /** On each side one member has the whole log, and one only its end. The latter has the faster link to the other side. */
-async function lateJoinersInFork(stage: Stage): Promise<void> {
+async function lateJoinersInFork(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const founders = [await start(stage), await start(stage)] as const
   await operator.settle()
@@ -198,7 +198,7 @@ async function lateJoinersInFork(stage: Stage): Promise<void> {
     await add(stage, founder, 30)
     await replicaOf(founder).call({ method: 'popFront', args: [], values: [] })
     const joiner = await start(stage, 'reader', founder.machine.side)
-    await run.until(() => isOnline(joiner), CALL_MS)
+    await run.until(() => isOnline(joiner), REPLICA_CALL_MS)
     await add(stage, founder, 5)
   }
   run.world.shapePath(founders[0].network, founders[1].network, { latency: run.draw.int(100, 200) })
@@ -206,10 +206,10 @@ async function lateJoinersInFork(stage: Stage): Promise<void> {
 }
 
 /** Each side is refused a lock that the other side releases. */
-async function refusedLock(stage: Stage): Promise<void> {
+async function refusedLock(stage: ScenarioContext): Promise<void> {
   const { cluster, load, operator } = stage
   const replicas = [replicaOf(await start(stage)), replicaOf(await start(stage))]
-  const take = (replica: Replica, lock: number): Promise<boolean> => {
+  const take = (replica: ObservedReplica, lock: number): Promise<boolean> => {
     const { values } = load.addition(0)
     return replica.call({ method: 'compareExchange', args: [-1 - lock, undefined, ...values], values })
   }
@@ -224,7 +224,7 @@ async function refusedLock(stage: Stage): Promise<void> {
 }
 
 /** The only member of the lineage that yields is closed as soon as it follows the other one's leader, with several pieces to send. */
-async function closeDuringMerge(stage: Stage): Promise<void> {
+async function closeDuringMerge(stage: ScenarioContext): Promise<void> {
   const { run, cluster, operator } = stage
   const writers = [await start(stage), await start(stage)]
   const merging = (): Process[] =>
@@ -233,12 +233,12 @@ async function closeDuringMerge(stage: Stage): Promise<void> {
   await fork(stage)
   for (const writer of writers) await add(stage, writer, 20, 100_000)
   cluster.heal()
-  await run.until(() => merging().length > 0, PATIENT_MS, 2)
+  await run.until(() => merging().length > 0, LONG_TIMEOUT_MS, 2)
   await cluster.end(merging(), 'close', false)
 }
 
 /** Starts a writer with a state of 2 MB, and a second process behind a link of this many bytes a second. */
-async function joinLargeState(stage: Stage, role: Role, bandwidth: number): Promise<[Process, Process]> {
+async function joinLargeState(stage: ScenarioContext, role: ProcessRole, bandwidth: number): Promise<[Process, Process]> {
   const { run, operator } = stage
   const first = await start(stage)
   await operator.settle()
@@ -250,17 +250,17 @@ async function joinLargeState(stage: Stage, role: Role, bandwidth: number): Prom
 }
 
 /** Puts the processes on two sides in turn, and waits until each side has a leader. */
-async function fork({ run, cluster, operator }: Stage): Promise<void> {
+async function fork({ run, cluster, operator }: ScenarioContext): Promise<void> {
   run.availability.allow('fork', 'the network is cut')
   await run.pass(100)
   for (const [i, { machine }] of cluster.running.entries()) machine.side = i % 2
   cluster.partition(2)
   await run.pass(6_000)
   operator.recover()
-  await run.until(() => cluster.running.every(isOnline), PATIENT_MS)
+  await run.until(() => cluster.running.every(isOnline), LONG_TIMEOUT_MS)
 }
 
-async function runJobs(stage: Stage, runs: number, timeout: number): Promise<void> {
+async function runJobs(stage: ScenarioContext, runs: number, timeout: number): Promise<void> {
   const { run, cluster, load } = stage
   for (let n = 0; n < runs; n++) {
     const job = await start(stage)
@@ -270,16 +270,16 @@ async function runJobs(stage: Stage, runs: number, timeout: number): Promise<voi
   }
 }
 
-async function add({ load }: Stage, process: Process, count: number, valueBytes = 0): Promise<void> {
-  for (let n = 0; n < count; n++) await load.add(process, CALL_MS, valueBytes)
+async function add({ load }: ScenarioContext, process: Process, count: number, valueBytes = 0): Promise<void> {
+  for (let n = 0; n < count; n++) await load.add(process, REPLICA_CALL_MS, valueBytes)
 }
 
-function start({ cluster }: Stage, role: Role = 'writer', side = 0): Promise<Process> {
+function start({ cluster }: ScenarioContext, role: ProcessRole = 'writer', side = 0): Promise<Process> {
   return cluster.start(cluster.createMachine(role, false, side))
 }
 
-function replicaOf({ replicas }: Process): Replica {
-  return replicas[0] as Replica
+function replicaOf({ replicas }: Process): ObservedReplica {
+  return replicas[0] as ObservedReplica
 }
 
 function isOnline(process: Process): boolean {

@@ -1,10 +1,10 @@
 import { UNENCODABLE } from '../calls.ts'
 import type { Draw } from '../draw.ts'
 import type { Content } from './oracle/content.ts'
-import type { Kind } from './plan.ts'
+import type { OperationsKind } from './plan.ts'
 
 /** A call of a writer's method. */
-export interface Write {
+export interface DrawnWrite {
   readonly method: string
   readonly args: readonly unknown[]
   /** The values that it stores if it succeeds. No other call stores them, unless a Set's element is inserted again. */
@@ -18,7 +18,7 @@ const weighted = (weights: Readonly<Record<string, number>>): readonly string[] 
   Object.entries(weights).flatMap(([method, weight]) => Array.from({ length: weight }, () => method))
 
 // prettier-ignore
-const METHODS: Readonly<Record<Kind, readonly string[]>> = {
+const METHODS: Readonly<Record<OperationsKind, readonly string[]>> = {
   map: weighted({ insert: 70, extend: 15, remove: 25, removeMany: 8, compareExchange: 30, clear: 1 }),
   set: weighted({ insert: 70, extend: 15, remove: 30, removeMany: 8, clear: 1 }),
   cell: weighted({ write: 5, compareExchange: 4, clear: 1 }),
@@ -31,18 +31,18 @@ const METHODS: Readonly<Record<Kind, readonly string[]>> = {
 
 /** Draws the writes of one collection. Values are the numbers from 1. */
 export class WriteSource {
-  readonly #kind: Kind
+  readonly #kind: OperationsKind
   readonly #draw: Draw
   #lastValue = 0
   #values: number[] = []
 
-  constructor(kind: Kind, draw: Draw) {
+  constructor(kind: OperationsKind, draw: Draw) {
     this.#kind = kind
     this.#draw = draw
   }
 
   /** Any method, with arguments that mostly fit the content that the caller sees. */
-  any(content: Content): Write {
+  any(content: Content): DrawnWrite {
     this.#values = []
     const method = this.#draw.pick(METHODS[this.#kind])
     const args = this.#kind === 'vec' ? this.#vecArgs(method, content.size) : this.#keyedArgs(method, content)
@@ -50,7 +50,7 @@ export class WriteSource {
   }
 
   /** A write that adds an entry and removes none, as far as the kind allows. With `bytes`, the value is padded to a text of that length. */
-  addition(bytes = 0): Write {
+  addition(bytes = 0): DrawnWrite {
     this.#values = []
     const key = this.#fresh()
     const value = bytes === 0 ? key : String(key).padEnd(bytes)
@@ -61,7 +61,7 @@ export class WriteSource {
   }
 
   /** An addition whose value cannot be encoded. */
-  unencodable(): Write {
+  unencodable(): DrawnWrite {
     const { method, args } = this.addition()
     return { method, args: args.with(-1, UNENCODABLE), values: [] }
   }

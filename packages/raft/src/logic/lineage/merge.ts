@@ -9,7 +9,7 @@ import { everyVoterKnows, MERGE_VERSION, STAMPS_VERSION } from '../versions.ts'
 import type { LineageSummary } from './lineage.ts'
 import { endLineage, ensureSnapshot } from './merge-handoff.ts'
 import { MAX_KNOWN_LINEAGES } from './state.ts'
-import { awaitsUpgrade, summaryOf, outranks, prevails } from './summary.ts'
+import { awaitsUpgrade, lineageSummaryOf, outranks, prevails } from './summary.ts'
 
 // The protocol that merges two lineages. Their leaders exchange summaries. The lineage that prevails commits a `meet`
 // entry, which binds it to absorb the other. Only then does the other commit a `yield` entry, its last. A bound lineage
@@ -111,7 +111,7 @@ function sendMerge(s: State, other: LineageId): void {
   if (s.merge.round === 0) beginRound(s)
   const { round, heard } = s.merge
   const echo = heard.get(other)?.round ?? 0
-  s.out.send(via, { type: 'merge', to: other, claim: summaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
+  s.out.send(via, { type: 'merge', to: other, claim: lineageSummaryOf(s, s.lineage.id), stance, round, echo, hops: 0 }, 'log')
 }
 
 /** Returns the stance to send to another lineage, or undefined if this member cannot negotiate now. */
@@ -190,11 +190,11 @@ function relayMerge(s: State, to: PeerId | undefined, m: MergeMessage): void {
 function respondToMerge(s: State, { claim, stance, echo }: MergeMessage): void {
   const { lineage, log, merge } = s
   const other = claim.id
-  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, summaryOf(s, lineage.id), claim)) return
+  if (lineage !== undefined && stance !== 'yields' && canMerge(s) && postpones(s, lineageSummaryOf(s, lineage.id), claim)) return
   if (stance === 'busy') return // the leader retries in the next period
   if (lineage === undefined || s.ended !== undefined || log.yieldIndex !== undefined || !canMerge(s)) return sendMerge(s, other)
   const { bound } = log.binding
-  const own = summaryOf(s, lineage.id)
+  const own = lineageSummaryOf(s, lineage.id)
   if (bound === other) {
     // Observers of protocol version 2 resubmit their commands, which must not be applied before the contributed state.
     // Those observers halt when they reach its first piece.

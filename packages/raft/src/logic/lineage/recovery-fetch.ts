@@ -2,7 +2,7 @@ import type { PeerId } from '@mosaik/core'
 import { appendEntry } from '../append.ts'
 import { commitTo } from '../commit.ts'
 import { truncateLog, hasUpTo, requestSnapshot } from '../follower.ts'
-import type { FetchRequest, FetchResponse } from '../messages.ts'
+import type { EntriesRequest, EntriesResponse } from '../messages.ts'
 import type { Peer } from '../peer.ts'
 import { becomeFollower, setTerm } from '../role.ts'
 import type { SnapshotMeta } from '../snapshot-meta.ts'
@@ -29,7 +29,7 @@ export function abandonFetch(s: State): void {
   s.recovery.fetching = undefined
 }
 
-export function onFetch(s: State, peer: Peer, { previous }: FetchRequest): void {
+export function onFetch(s: State, peer: Peer, { previous }: EntriesRequest): void {
   const { log } = s
   const { peerId } = peer.id
   const common = log.termAt(previous.index) === previous.term ? previous : log.candidateFor(previous.index, previous.term)
@@ -47,7 +47,7 @@ export function onFetch(s: State, peer: Peer, { previous }: FetchRequest): void 
   s.out.send(peerId, { type: 'fetched', previous, entries }, 'log')
 }
 
-export function onFetched(s: State, peer: Peer, m: FetchResponse): void {
+export function onFetched(s: State, peer: Peer, m: EntriesResponse): void {
   const { recovery, log } = s
   const { peerId } = peer.id
   if (recovery.fetching?.peerId !== peerId || s.leader !== undefined) return
@@ -71,7 +71,7 @@ export function onFetched(s: State, peer: Peer, m: FetchResponse): void {
  * Appends fetched entries to the log. Returns false if they do not follow on from the log, or conflict with a committed
  * entry.
  */
-function appendFetched(s: State, { previous, entries }: FetchResponse): boolean {
+function appendFetched(s: State, { previous, entries }: EntriesResponse): boolean {
   if (s.log.termAt(previous.index) !== previous.term) return false
   for (const entry of entries) {
     if (entry.index !== previous.index + 1 && entry.index > s.log.lastIndex + 1) return false

@@ -15,7 +15,7 @@ export interface Ancestry extends Pick<LineageSummary, 'id' | 'ancestors' | 'too
   readonly forks: readonly Index[]
 }
 
-export function summaryOf(s: State, id: LineageId): LineageSummary {
+export function lineageSummaryOf(s: State, id: LineageId): LineageSummary {
   const { log, holdings } = s
   const { configuration, binding } = log
   const { forks, ...ancestry } = ancestryOf(id, binding.line, binding.took)

@@ -1,19 +1,19 @@
 import type { Change, Version } from '@mosaik/collections'
 import type { Model } from '../models/model.ts'
 import { modelResult } from '../models/replay.ts'
-import type { ChangeReader, CollectionRun, Invariant } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import type { ChangeReader, CollectionRun, CollectionInvariant } from '../world/collections-sim.ts'
+import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, shownAt, writeAt } from './states.ts'
 
 /** What each reader was told is done again to what it had read at first. */
-export const changes: Invariant = {
+export const changes: CollectionInvariant = {
   name: 'changes-tell-all',
   rule: '`changes()` tells what each write does, in order, without gaps unless it says so, and what it tells makes the state (Collection.changes)',
   watch: (_sim, fail) => {
     const models = new WeakMap<ChangeReader, Model>()
     return {
-      onTold: (reader, change) => {
+      onChange: (reader, change) => {
         const model = models.get(reader) ?? loaded(reader.run, reader.from.shown)
         models.set(reader, model)
         const problem = problemOf(reader, model, change)
@@ -24,7 +24,7 @@ export const changes: Invariant = {
 }
 
 /** A write that is read at a reader's handle, and that it was not told of. */
-export function untold({ run, at }: ChangeReader): string | undefined {
+export function unreportedWrite({ run, at }: ChangeReader): string | undefined {
   const { lineage, index } = run.handle.version
   return missing(run, at, { lineage, index: index + 1 })
 }
@@ -45,24 +45,24 @@ function problemOf({ run, at }: ChangeReader, model: Model, change: Change): str
   const gap = missing(run, at, version)
   if (gap !== undefined) return `${inWords(version)} after ${inWords(at)}, without ${gap}`
   const { type: _, version: __, method, result, ...args } = change
-  const write = writeAt(run.truth, version)
-  const what = textOf([method, Object.values(args), { result }])
+  const write = writeAt(run.oracle, version)
+  const what = jsonOf([method, Object.values(args), { result }])
   if (write === undefined) return `of ${what} at ${inWords(version)}, where there is no write`
   const wrote = write.change as NumberedWrite
-  if (what !== textOf([wrote.method, wrote.args, JSON.parse(String(write.reply))]))
+  if (what !== jsonOf([wrote.method, wrote.args, JSON.parse(String(write.reply))]))
     return `of ${what} at ${inWords(version)}, where ${wrote.method} stands`
-  const replayed = textOf({ result: modelResult(model, wrote) })
+  const replayed = jsonOf({ result: modelResult(model, wrote) })
   if (replayed !== write.reply) return `${what}, which a plain one answers with ${replayed}`
-  const shown = textOf(model.shown())
+  const shown = jsonOf(model.shown())
   return shown === write.chain ? undefined : `what makes ${shown} by ${inWords(version)}, where the state is ${write.chain}`
 }
 
 /** A write behind `after` and before `next`, if there is one; or that the two do not go on from each other. */
-function missing({ truth }: CollectionRun, after: Version, next: Version): string | undefined {
+function missing({ oracle }: CollectionRun, after: Version, next: Version): string | undefined {
   if (next.index <= after.index) return 'having gone on'
-  const before = truth.histories.get(after.lineage)?.committed.get(after.index)
-  if (after.index > 0 && before !== undefined && !truth.isOnLine(next.lineage, before)) return 'having been told of another history'
+  const before = oracle.lineages.get(after.lineage)?.committed.get(after.index)
+  if (after.index > 0 && before !== undefined && !oracle.isCommittedIn(next.lineage, before)) return 'having been told of another history'
   for (let index = after.index + 1; index < next.index; index++)
-    if (writeAt(truth, { lineage: next.lineage, index }) !== undefined) return `the write at ${index}`
+    if (writeAt(oracle, { lineage: next.lineage, index }) !== undefined) return `the write at ${index}`
   return undefined
 }

@@ -1,9 +1,9 @@
 import type { LineageId } from '@mosaik/raft'
-import { isLinearizable, type Operation } from '../../linearizability.ts'
+import { isLinearizable, type TimedOperation } from '../../linearizability.ts'
 import type { Key, Value } from '../models/model.ts'
 import type { CollectionPlan } from '../plan/types.ts'
-import type { CollectionCall, CollectionsSim, Invariant } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import type { CollectionCall, CollectionsSim, CollectionInvariant } from '../world/collections-sim.ts'
+import { jsonOf } from '../world/text.ts'
 
 /** What one key holds; undefined: nothing. */
 type Held = { readonly value: Value | undefined }
@@ -16,16 +16,16 @@ interface Effect extends Held {
 const EMPTY: Held = { value: undefined }
 
 /** Only what clients saw counts: when they wrote, when they were answered, and what. Of a write without an answer the logs say whether it was. */
-export const linearizable: Invariant = {
+export const linearizableKeys: CollectionInvariant = {
   name: 'linearizable',
   rule: 'within a history, writes of a key of a Map, of a Cell and of a Once take effect at one moment between call and answer (docs/consistency.md, promise 2)',
   watch: (sim, fail) => ({
     end: () => {
       for (const plan of sim.plan.groups) {
-        for (const lineage of sim.truths[plan.index]?.histories.keys() ?? []) {
+        for (const lineage of sim.oracles[plan.index]?.lineages.keys() ?? []) {
           for (const key of keysOf(plan)) {
             const operations = operationsOf(sim, { plan, lineage, key })
-            if (!isLinearizable(operations, EMPTY, textOf))
+            if (!isLinearizable(operations, EMPTY, jsonOf))
               fail(`the ${operations.length} writes of ${key} in ${lineage.slice(0, 8)} have no order in which all answers are right`)
           }
         }
@@ -45,24 +45,24 @@ interface Part {
   readonly key: Key
 }
 
-function operationsOf(sim: CollectionsSim, { plan, lineage, key }: Part): Operation<Held>[] {
-  const truth = sim.truths[plan.index]
-  return [...(truth?.histories.get(lineage)?.committed.values() ?? [])].flatMap((entry): Operation<Held>[] => {
-    const merge = truth?.merges.get(entry)
+function operationsOf(sim: CollectionsSim, { plan, lineage, key }: Part): TimedOperation<Held>[] {
+  const oracle = sim.oracles[plan.index]
+  return [...(oracle?.lineages.get(lineage)?.committed.values() ?? [])].flatMap((entry): TimedOperation<Held>[] => {
+    const merge = oracle?.merges.get(entry)
     if (merge !== undefined) {
       const value = merge.values.get(plan.kind === 'map' ? key : undefined) as Value | undefined
       return [{ calledAt: 0, endedAt: Number.POSITIVE_INFINITY, step: () => ({ value }) }]
     }
     const call = sim.callOf(entry.applied[0]?.change.id ?? 0)
     if (call === undefined || !isOf(call, plan, key)) return []
-    const reply = truth?.placeOf(call)?.entry === entry ? call.reply : undefined
+    const reply = oracle?.placeOf(call)?.entry === entry ? call.reply : undefined
     return [
       {
         calledAt: call.calledAt,
         endedAt: reply === undefined ? Number.POSITIVE_INFINITY : call.endedAt,
         step: (held: Held): Held | undefined => {
           const { value, ...answer } = effectOf(call, plan, key, held)
-          if (reply !== undefined && 'result' in answer && reply !== textOf(answer)) return undefined
+          if (reply !== undefined && 'result' in answer && reply !== jsonOf(answer)) return undefined
           return { value }
         },
       },
@@ -83,7 +83,7 @@ function effectOf({ change: { method, args } }: CollectionCall, { kind }: Collec
   if (kind === 'once') return held === undefined ? { value: a, result: true } : { value: held, result: false }
   switch (method) {
     case 'compareExchange':
-      return textOf(held) === textOf(a) ? { value: b, result: true } : { value: held, result: false }
+      return jsonOf(held) === jsonOf(a) ? { value: b, result: true } : { value: held, result: false }
     case 'extend':
       return { value: (args[0] as [Key, Value][]).findLast(([one]) => one === key)?.[1] }
     case 'removeMany':

@@ -1,12 +1,12 @@
 import type { Applied } from '../../groups/world/oracle.ts'
 import { modelResult } from '../models/replay.ts'
-import type { CollectionRun, Invariant } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import type { CollectionRun, CollectionInvariant } from '../world/collections-sim.ts'
+import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { shownAt } from './states.ts'
 
 /** The models are made of plain arrays and Maps, and know nothing of the machines. */
-export const models: Invariant = {
+export const models: CollectionInvariant = {
   name: 'as-a-plain-one',
   rule: 'each write does what it does to the local structure that the collection resembles (the types of @mosaik/collections)',
   watch: (_sim, fail) => ({
@@ -23,9 +23,9 @@ function problemOf(run: CollectionRun, { change, reply, chain, entry: { lineage,
   const model = run.kind.model(run.plan)
   model.load(JSON.parse(before) as never)
   const write = change as NumberedWrite
-  const what = `${write.method}(${write.args.map(textOf).join(', ')}) on ${before}`
-  const result = textOf({ result: modelResult(model, write) })
+  const what = `${write.method}(${write.args.map(jsonOf).join(', ')}) on ${before}`
+  const result = jsonOf({ result: modelResult(model, write) })
   if (reply !== result) return `${what} replied ${String(reply)}, and a plain one ${result}`
-  const shown = textOf(model.shown())
+  const shown = jsonOf(model.shown())
   return chain === shown ? undefined : `${what} made ${chain}, and of a plain one ${shown}`
 }

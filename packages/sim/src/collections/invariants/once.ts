@@ -1,9 +1,9 @@
 import type { LineageId } from '@mosaik/raft'
-import type { CollectionCall, CollectionsSim, Invariant } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import type { CollectionCall, CollectionsSim, CollectionInvariant } from '../world/collections-sim.ts'
+import { jsonOf } from '../world/text.ts'
 
 /** Who reads a Once sees nothing, and then one value for good. */
-export const onceForEver: Invariant = {
+export const onceForEver: CollectionInvariant = {
   name: 'first-write-wins',
   rule: 'the first write holds for ever, the others change nothing, and exactly one is told that it was the first (OnceWriter)',
   watch: (sim, fail) => {
@@ -20,7 +20,7 @@ export const onceForEver: Invariant = {
       end: () => {
         for (const [index, { kind }] of sim.plan.groups.entries()) {
           if (kind !== 'once') continue
-          for (const lineage of sim.truths[index]?.histories.keys() ?? []) {
+          for (const lineage of sim.oracles[index]?.lineages.keys() ?? []) {
             const winners = winnersOf(sim, index, lineage)
             if (winners.length > 1) fail(`${winners.join(' and ')} were each told to be the first of ${lineage.slice(0, 8)}`)
           }
@@ -32,10 +32,10 @@ export const onceForEver: Invariant = {
 
 /** Writes whose callers were told that they were the first of a history. */
 function winnersOf(sim: CollectionsSim, index: number, lineage: LineageId): number[] {
-  const truth = sim.truths[index]
+  const oracle = sim.oracles[index]
   const isOf = (call: CollectionCall): boolean => {
-    const place = call.run.plan.index === index ? truth?.placeOf(call) : undefined
-    return place !== undefined && truth?.isOnLine(lineage, place.entry) === true
+    const place = call.run.plan.index === index ? oracle?.placeOf(call) : undefined
+    return place !== undefined && oracle?.isCommittedIn(lineage, place.entry) === true
   }
-  return sim.calls.filter((call) => call.reply === textOf({ result: true }) && isOf(call)).map(({ change }) => change.id)
+  return sim.calls.filter((call) => call.reply === jsonOf({ result: true }) && isOf(call)).map(({ change }) => change.id)
 }

@@ -1,8 +1,8 @@
-import type { CollectionRun, Invariant } from '../world/collections-sim.ts'
+import type { CollectionRun, CollectionInvariant } from '../world/collections-sim.ts'
 import { inWords, shownAt } from './states.ts'
 
 /** Looked at whenever a handle has another version, and whenever somebody reads. */
-export const replicas: Invariant = {
+export const replicas: CollectionInvariant = {
   name: 'same-version-same-state',
   rule: 'the same version is the same state on every member (docs/reference/collections.md, reading)',
   watch: (_sim, fail) => ({
@@ -14,7 +14,7 @@ export const replicas: Invariant = {
   }),
 }
 
-export const forwards: Invariant = {
+export const forwards: CollectionInvariant = {
   name: 'versions-go-forward',
   rule: 'a handle never goes back within a lineage (docs/consistency.md, promise 3)',
   watch: (_sim, fail) => {

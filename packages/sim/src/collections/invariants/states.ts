@@ -1,23 +1,23 @@
 import type { Version } from '@mosaik/collections'
-import type { Applied, Truth } from '../../groups/world/oracle.ts'
+import type { Applied, GroupOracle } from '../../groups/world/oracle.ts'
 import type { CollectionRun } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import { jsonOf } from '../world/text.ts'
 
 /** The write that stands there, if there is one. */
-export function writeAt(truth: Truth, { lineage, index }: Version): Applied | undefined {
-  return truth.histories.get(lineage)?.committed.get(index)?.applied.at(-1)
+export function writeAt(oracle: GroupOracle, { lineage, index }: Version): Applied | undefined {
+  return oracle.lineages.get(lineage)?.committed.get(index)?.applied.at(-1)
 }
 
 /** What a collection showed at a version. */
-export function shownAt({ truth, kind, plan }: Pick<CollectionRun, 'truth' | 'kind' | 'plan'>, { lineage, index }: Version): string {
+export function shownAt({ oracle, kind, plan }: Pick<CollectionRun, 'oracle' | 'kind' | 'plan'>, { lineage, index }: Version): string {
   for (let at = index; at > 0; at--) {
-    const write = writeAt(truth, { lineage, index: at })
+    const write = writeAt(oracle, { lineage, index: at })
     if (write !== undefined) return String(write.chain)
-    const entry = truth.histories.get(lineage)?.committed.get(at)
-    const merge = entry && truth.merges.get(entry)
+    const entry = oracle.lineages.get(lineage)?.committed.get(at)
+    const merge = entry && oracle.merges.get(entry)
     if (merge !== undefined) return merge.chain
   }
-  return textOf(kind.model(plan).shown())
+  return jsonOf(kind.model(plan).shown())
 }
 
 export function inWords({ lineage, index }: Version): string {
@@ -25,7 +25,7 @@ export function inWords({ lineage, index }: Version): string {
 }
 
 /** Whether what is read at `here` has the write of `wanted`. */
-export function isPast({ truth }: CollectionRun, wanted: Version, here: Version): boolean {
-  const write = writeAt(truth, wanted)
-  return write !== undefined && here.index >= wanted.index && truth.isOnLine(here.lineage, write.entry)
+export function isPast({ oracle }: CollectionRun, wanted: Version, here: Version): boolean {
+  const write = writeAt(oracle, wanted)
+  return write !== undefined && here.index >= wanted.index && oracle.isCommittedIn(here.lineage, write.entry)
 }

@@ -1,11 +1,11 @@
 import { versionOf } from '../actors/client.ts'
 import type { Range } from '../models/queue.ts'
-import type { Invariant } from '../world/collections-sim.ts'
-import { textOf } from '../world/text.ts'
+import type { CollectionInvariant } from '../world/collections-sim.ts'
+import { jsonOf } from '../world/text.ts'
 import type { NumberedWrite } from '../world/watched.ts'
 import { inWords, isPast, writeAt } from './states.ts'
 
-export const asWritten: Invariant = {
+export const asWritten: CollectionInvariant = {
   name: 'applied-as-written',
   rule: 'what is applied is the write that was called, with its arguments (docs/reference/collections.md, writing)',
   watch: (sim, fail) => ({
@@ -20,12 +20,12 @@ export const asWritten: Invariant = {
 
 /** Under its first name, with what is so by default. */
 function asSent({ method, args }: NumberedWrite): string {
-  if (method !== 'removeRange') return textOf([method === 'set' && args.length === 1 ? 'write' : method, ...args])
+  if (method !== 'removeRange') return jsonOf([method === 'set' && args.length === 1 ? 'write' : method, ...args])
   const { from, to, fromExclusive = false, toInclusive = false } = args[0] as Range
-  return textOf([method, { from, to, fromExclusive, toInclusive }])
+  return jsonOf([method, { from, to, fromExclusive, toInclusive }])
 }
 
-export const ownWrites: Invariant = {
+export const ownWrites: CollectionInvariant = {
   name: 'own-writes-are-readable',
   rule: 'a write resolves once it has been applied here, with the version at which it stands (docs/reference/collections.md, writing)',
   watch: (_sim, fail) => ({
@@ -34,14 +34,14 @@ export const ownWrites: Invariant = {
       const version = versionOf(call)
       if (version === undefined) return
       const what = `${change.method} ${change.id} of ${run.name}`
-      if (writeAt(run.truth, version)?.change.id !== change.id) fail(`${what} does not stand at ${inWords(version)}`)
+      if (writeAt(run.oracle, version)?.change.id !== change.id) fail(`${what} does not stand at ${inWords(version)}`)
       if (!isPast(run, version, reading.version))
         fail(`${what} resolved to ${inWords(version)}, and ${inWords(reading.version)} is read there`)
     },
   }),
 }
 
-export const reaching: Invariant = {
+export const reaching: CollectionInvariant = {
   name: 'versions-are-reached',
   rule: '`when.reaches` resolves when the version is here, and rejects ERR_SUPERSEDED when it never comes (CollectionConditions)',
   watch: (_sim, fail) => ({

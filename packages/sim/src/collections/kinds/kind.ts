@@ -4,13 +4,13 @@ import type { Key, Model, Value } from '../models/model.ts'
 import type { CollectionPlan } from '../plan/types.ts'
 
 /** One write: a method of the writer and its arguments. */
-export interface Write {
+export interface CollectionWrite {
   readonly method: string
   readonly args: readonly unknown[]
 }
 
 /** What a write is drawn from. */
-export interface Means<Handle> {
+export interface WriteContext<Handle> {
   readonly draw: Draw
   readonly plan: CollectionPlan
   /** For what its member believes to be there. */
@@ -20,11 +20,11 @@ export interface Means<Handle> {
 }
 
 /** What a kind of collection is to the simulation. */
-export interface Kind<Handle extends Collection<unknown> = Collection<unknown>> {
+export interface KindAdapter<Handle extends Collection<unknown> = Collection<unknown>> {
   define(plan: CollectionPlan, options: CollectionOptions): Definition<Handle, Handle>
   /** All that the handle shows, in its order, as JSON; as its model shows it. */
   shown(handle: Handle): unknown
-  write(means: Means<Handle>): Write
+  write(means: WriteContext<Handle>): CollectionWrite
   model(plan: CollectionPlan): Model
 }
 
@@ -32,7 +32,7 @@ export function nameOf({ kind, index }: CollectionPlan): string {
   return `${kind} ${index}`
 }
 
-export function drawKey({ draw, plan }: Pick<Means<unknown>, 'draw' | 'plan'>): Key {
+export function drawKey({ draw, plan }: Pick<WriteContext<unknown>, 'draw' | 'plan'>): Key {
   return draw.pick(plan.keys)
 }
 

@@ -5,7 +5,7 @@ import type { Key, Value } from '../models/model.ts'
 import { queueModel } from '../models/queue.ts'
 import type { Range } from '../models/queue.ts'
 import { drawKey, expectedOf, nameOf, nextOf, some } from './kind.ts'
-import type { Kind } from './kind.ts'
+import type { KindAdapter } from './kind.ts'
 
 type Handle = PriorityQueueWriter<number, Key, Value>
 
@@ -13,12 +13,12 @@ const METHODS = [
   'insert', 'insert', 'insert', 'insert', 'extend', 'extend', 'updatePriority', 'updateValue', 'compareExchangeValue', 'remove', 'removeMany', 'removeRange', 'popMin', 'popMax', 'clear',
 ] as const // prettier-ignore
 
-export const queue: Kind<Handle> = {
+export const queue: KindAdapter<Handle> = {
   define: (plan, options) =>
     definePriorityQueue<number, Key, Value>(nameOf(plan), undefined, {
       ...options,
       ...(plan.capacity !== undefined && { capacity: plan.capacity }),
-    }) as ReturnType<Kind<Handle>['define']>,
+    }) as ReturnType<KindAdapter<Handle>['define']>,
   shown: (handle) => [handle.size, [...handle.ascending()], [...handle.descending()]],
   model: ({ capacity }) => queueModel(capacity),
   write: (means) => {

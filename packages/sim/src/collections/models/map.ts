@@ -1,4 +1,4 @@
-import { compareKeys, isSame } from './model.ts'
+import { compareKeys, isSameValue } from './model.ts'
 import type { Key, Model, Value } from './model.ts'
 
 export function mapModel(): Model {
@@ -19,7 +19,7 @@ export function mapModel(): Model {
       remove: (key: Key) => put(key, undefined),
       removeMany: (keys: Key[]) => keys.filter((key) => put(key, undefined) !== undefined).length,
       compareExchange: (key: Key, expected: Value | undefined, next: Value | undefined) => {
-        const isExpected = isSame(all.get(key), expected)
+        const isExpected = isSameValue(all.get(key), expected)
         if (isExpected) put(key, next)
         return isExpected
       },

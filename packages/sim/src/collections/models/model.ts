@@ -15,7 +15,7 @@ export interface Value {
   readonly by: number
 }
 
-export function isSame(a: Value | undefined, b: Value | undefined): boolean {
+export function isSameValue(a: Value | undefined, b: Value | undefined): boolean {
   return a?.by === b?.by
 }
 

@@ -1,11 +1,11 @@
-import { isSame } from './model.ts'
+import { isSameValue } from './model.ts'
 import type { Model, Value } from './model.ts'
 
 export function cellModel(): Model {
   return single((swap, now) => ({
     write: swap,
     compareExchange: (expected: Value | undefined, next: Value | undefined) => {
-      const isExpected = isSame(now(), expected)
+      const isExpected = isSameValue(now(), expected)
       if (isExpected) swap(next)
       return isExpected
     },

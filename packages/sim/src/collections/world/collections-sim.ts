@@ -1,42 +1,42 @@
 import { type Change, type Collection, type Collections, createCollections, type Version } from '@mosaik/collections'
 import { mapWatch } from '@mosaik/core'
 import { type ApplyContext, createGroups, type LogStore } from '@mosaik/raft'
-import { fateOf } from '../../groups/actors/calling.ts'
+import { outcomeOfError } from '../../groups/actors/calling.ts'
 import { consensusOf } from '../../groups/world/consensus.ts'
-import { diskLog, follow } from '../../groups/world/lifecycle.ts'
-import { type Call, type Life, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
-import type { Promised } from '../../watched-run.ts'
-import type { Kind } from '../kinds/kind.ts'
+import { diskLog, followGroup } from '../../groups/world/lifecycle.ts'
+import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from '../../groups/world/members-sim.ts'
+import type { InvariantSpec } from '../../watched-run.ts'
+import type { KindAdapter } from '../kinds/kind.ts'
 import { KINDS_BY_NAME } from '../kinds/kinds.ts'
 import type { CollectionPlan, CollectionsPlan } from '../plan/types.ts'
-import { textOf } from './text.ts'
-import { type NumberedWrite, type Stamp, watched, type Witness, type WriteReply } from './watched.ts'
+import { jsonOf } from './text.ts'
+import { type NumberedWrite, type Stamp, watched, type MachineObserver, type WriteReply } from './watched.ts'
 
 /** One reader of a handle's changes, and what it read when it began. */
 export interface ChangeReader {
   readonly run: CollectionRun
-  readonly from: Reading
+  readonly from: HandleReading
   /** How far it has been told. */
   at: Version
 }
 
 /** What an invariant is told of members whose machines are collections. */
-export interface Probe extends MemberProbe {
+export interface CollectionProbe extends MemberProbe {
   /** At any moment, and whenever a handle has another version. */
-  onRead?(reading: Reading): void
-  onTold?(reader: ChangeReader, change: Change): void
+  onRead?(reading: HandleReading): void
+  onChange?(reader: ChangeReader, change: Change): void
   /** A write has succeeded, and this is what its writer reads in the same step. */
-  onWritten?(call: CollectionCall, reading: Reading): void
+  onWritten?(call: CollectionCall, reading: HandleReading): void
   /** A handle has come online, and was not since that moment. */
-  onOnline?(reading: Reading, since: number): void
+  onOnline?(reading: HandleReading, since: number): void
   /** A wait for a version of another member is over: it is there, or never will be. */
-  onReached?(wanted: Version, isThere: boolean, reading: Reading): void
+  onReached?(wanted: Version, isThere: boolean, reading: HandleReading): void
 }
 
-export type Invariant = Promised<CollectionsSim, Probe>
+export type CollectionInvariant = InvariantSpec<CollectionsSim, CollectionProbe>
 
 /** One write; its reply is text. */
-export interface CollectionCall extends Call {
+export interface CollectionCall extends MemberCall {
   readonly run: CollectionRun
   readonly change: NumberedWrite
   /** Bytes by which its command is made larger. */
@@ -45,7 +45,7 @@ export interface CollectionCall extends Call {
 }
 
 /** What a handle shows at one moment, and which version it says that is. */
-export interface Reading {
+export interface HandleReading {
   readonly run: CollectionRun
   readonly version: Version
   readonly shown: string
@@ -54,9 +54,9 @@ export interface Reading {
 }
 
 /** A process's handle on one collection. */
-export class CollectionRun extends MemberRun implements Witness {
+export class CollectionRun extends MemberRun implements MachineObserver {
   declare readonly plan: CollectionPlan
-  readonly kind: Kind
+  readonly kind: KindAdapter
   handle!: Collection<unknown>
   /** What reads on and on, and ends with the handle. */
   readonly following: Promise<void>[] = []
@@ -70,18 +70,18 @@ export class CollectionRun extends MemberRun implements Witness {
   readonly #sim: CollectionsSim
   #isCovered: ((stamp: Stamp) => boolean) | undefined
 
-  constructor(sim: CollectionsSim, life: Life, plan: CollectionPlan, inner: LogStore | undefined) {
-    super(sim, life, plan, inner)
+  constructor(sim: CollectionsSim, proc: MemberProcess, plan: CollectionPlan, inner: LogStore | undefined) {
+    super(sim, proc, plan, inner)
     this.#sim = sim
     this.kind = KINDS_BY_NAME[plan.kind]
   }
 
   override get mayWrite(): boolean {
-    return this.life.machine.plan.preference !== 'observer'
+    return this.proc.machine.plan.preference !== 'observer'
   }
 
   get digest(): string {
-    return textOf(this.kind.shown(this.handle))
+    return jsonOf(this.kind.shown(this.handle))
   }
 
   get retention(): number {
@@ -99,7 +99,7 @@ export class CollectionRun extends MemberRun implements Witness {
     mapWatch(this.group.position, ({ index }) => this.#onPosition(index))
   }
 
-  read(): Reading {
+  read(): HandleReading {
     return { run: this, version: this.handle.version, shown: this.digest, member: this.memberId }
   }
 
@@ -117,12 +117,12 @@ export class CollectionRun extends MemberRun implements Witness {
   }
 
   wrote(write: NumberedWrite, reply: WriteReply, context: ApplyContext, stamp?: Stamp): void {
-    if (stamp === undefined) this.truth.refused.add(write.id)
+    if (stamp === undefined) this.oracle.refused.add(write.id)
     else this.#sim.stamps.set(write.id, stamp)
     if (context.index > Math.max(this.group.committed.value, this.asked.state?.commit ?? 0)) {
       this.isLeaving = true
       this.tail.add(`${this.lineage} ${context.index}`)
-    } else this.onApplied({ change: write, reply: textOf(reply), chain: this.digest }, context)
+    } else this.onApplied({ change: write, reply: jsonOf(reply), chain: this.digest }, context)
   }
 
   merged(isCovered: (stamp: Stamp) => boolean): void {
@@ -134,19 +134,19 @@ export class CollectionRun extends MemberRun implements Witness {
     const [entry, isCovered] = [this.asked.log.at(index), this.#isCovered]
     this.#isCovered = undefined
     this.isLeaving = false
-    if (isCovered !== undefined && entry?.data.kind === 'piece' && !this.truth.merges.has(entry)) {
+    if (isCovered !== undefined && entry?.data.kind === 'piece' && !this.oracle.merges.has(entry)) {
       const changes = new Set([...this.#sim.stamps].filter(([, stamp]) => isCovered(stamp)).map(([id]) => id))
       const state = this.handle.snapshot()
       const values = new Map(this.plan.kind === 'map' ? (state as ReadonlyMap<unknown, unknown>) : [[undefined, state]])
       this.markCommitted(index)
-      this.truth.merges.set(entry, { chain: this.digest, changes, values })
+      this.oracle.merges.set(entry, { chain: this.digest, changes, values })
     }
-    this.#sim.tell((probe) => probe.onRead?.(this.read()))
+    this.#sim.notify((probe) => probe.onRead?.(this.read()))
   }
 }
 
 /** Nodes that hold collections. */
-export class CollectionsSim extends MembersSim<CollectionRun, Probe> {
+export class CollectionsSim extends MembersSim<CollectionRun, CollectionProbe> {
   readonly plan: CollectionsPlan
   readonly calls: CollectionCall[] = []
   /** The number of the call that is being made in this step; 0: none. */
@@ -162,21 +162,21 @@ export class CollectionsSim extends MembersSim<CollectionRun, Probe> {
     this.plan = plan
   }
 
-  enter(life: Life): { close(): Promise<void> } {
-    const groups = createGroups(life.discovery)
+  enter(proc: MemberProcess): { close(): Promise<void> } {
+    const groups = createGroups(proc.discovery)
     let opening: CollectionRun
     const collections = createCollections(watched(groups, () => opening))
     for (const plan of this.plan.groups) {
-      opening = new CollectionRun(this, life, plan, diskLog(this, life, plan.index))
+      opening = new CollectionRun(this, proc, plan, diskLog(this, proc, plan.index))
       this.runs.push(opening)
       opening.open(collections)
-      follow(this, opening)
+      followGroup(this, opening)
       followHandle(this, opening, this.draw.under(`reader at ${opening.name}`).chance(0.5))
     }
     return {
       close: async () => {
         await collections.close()
-        await Promise.all(this.runsIn(life).flatMap(({ following }) => following))
+        await Promise.all(this.runsIn(proc).flatMap(({ following }) => following))
         await groups.close()
       },
     }
@@ -204,11 +204,11 @@ async function followOnline(sim: CollectionsSim, run: CollectionRun): Promise<vo
     for (let since = sim.moment(); ; since = sim.moment()) {
       await when.online()
       if (!run.isOpen) return
-      sim.tell((probe) => probe.onOnline?.(run.read(), since))
+      sim.notify((probe) => probe.onOnline?.(run.read(), since))
       await when.offline()
     }
   } catch (error) {
-    fateOf(sim, run, undefined, error)
+    outcomeOfError(sim, run, undefined, error)
   }
 }
 
@@ -219,7 +219,7 @@ async function readOn(sim: CollectionsSim, reader: ChangeReader): Promise<void> 
     if (change.type === 'write' && run.tail.has(`${change.version.lineage} ${change.version.index}`)) continue
     if (change.type === 'write') sim.told.writes += 1
     else sim.told.resets += 1
-    sim.tell((probe) => probe.onTold?.(reader, change))
+    sim.notify((probe) => probe.onChange?.(reader, change))
     if (change.type !== 'lagged') reader.at = change.version
   }
 }

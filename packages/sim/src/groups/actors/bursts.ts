@@ -1,7 +1,7 @@
 import { drawBurstSize, playBurst } from '../../burst.ts'
-import { FAILS_ALONE, type Limits } from '../../calls.ts'
+import { FAILS_ALONE, type CallConditions } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
-import { type MemberRun, type MembersSim, pass } from '../world/members-sim.ts'
+import { type MemberRun, type MembersSim, elapse } from '../world/members-sim.ts'
 import { CALL_MS } from './calling.ts'
 
 /** The mean time between two bursts that no fault prompts. */
@@ -14,8 +14,8 @@ const SURE_CLIENT = 201
 
 /** The calls of which the bursts of a world consist. Each resolves when the call has ended. */
 export interface BurstCalls<Run> {
-  readonly write: (client: number, run: Run, draw: Draw, limits: Limits) => Promise<unknown>
-  readonly readStrongly: (run: Run, draw: Draw, limits: Limits) => Promise<void>
+  readonly write: (client: number, run: Run, draw: Draw, limits: CallConditions) => Promise<unknown>
+  readonly readStrongly: (run: Run, draw: Draw, limits: CallConditions) => Promise<void>
 }
 
 /** Makes many calls of one member in one event-loop iteration, if the plan has bursts. */
@@ -38,7 +38,7 @@ export class Bursts<Run extends MemberRun> {
   /** Makes bursts at random times until `isOver` holds, and then waits for all bursts. */
   async run(isOver: () => boolean): Promise<void> {
     while (this.#sim.plan.hasBursts) {
-      await pass(this.#sim, Math.min(EVERY_MS, this.#draw.around(EVERY_MS)))
+      await elapse(this.#sim, Math.min(EVERY_MS, this.#draw.around(EVERY_MS)))
       if (isOver()) break
       this.#begin()
     }
@@ -48,7 +48,7 @@ export class Bursts<Run extends MemberRun> {
   /** A fault strikes in `ms`. Sometimes begins a burst that will be in flight then. */
   beforeFault(ms: number): void {
     if (!this.#sim.plan.hasBursts || this.#draw.chance(0.4)) return
-    void pass(this.#sim, ms - this.#draw.float(0, this.#flightMs)).then(() => this.#begin())
+    void elapse(this.#sim, ms - this.#draw.float(0, this.#flightMs)).then(() => this.#begin())
   }
 
   /** Makes a burst in a group without faults, where each ordinary write must succeed within `timeout` ms. */
@@ -65,7 +65,7 @@ export class Bursts<Run extends MemberRun> {
   }
 
   #running(): Run[] {
-    return this.#sim.running.flatMap((life) => this.#sim.runsIn(life))
+    return this.#sim.running.flatMap((proc) => this.#sim.runsIn(proc))
   }
 
   #begin(): void {
@@ -86,18 +86,18 @@ export class Bursts<Run extends MemberRun> {
     // The second read must not share the first one's confirmation.
     const reader = draw.pick(this.#running().filter(({ plan }) => plan === run.plan))
     const read = async (): Promise<void> => {
-      if (reader.life.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
+      if (reader.proc.state === 'running') await readStrongly(reader, draw, { timeout, signal: undefined })
     }
-    const call = async (limits: Limits, isOrdinary: boolean): Promise<void> => {
+    const call = async (limits: CallConditions, isOrdinary: boolean): Promise<void> => {
       // A query has no command that could be unencodable.
       if (draw.chance(readShare)) return limits.flaw === 'unencodable' ? undefined : readStrongly(run, draw, limits)
       await write(isOrdinary ? client : CLIENT, run, draw, limits)
       if (draw.chance(3 / size)) await read()
     }
-    const { clock } = run.life.endpoint
+    const { clock } = run.proc.endpoint
     await Promise.all([
       playBurst({ draw, size, clock, timeout, flightMs, largeBytes: LARGE_BYTES, call }),
-      ...Array.from({ length: 2 }, () => pass(sim, draw.float(0, flightMs)).then(read)),
+      ...Array.from({ length: 2 }, () => elapse(sim, draw.float(0, flightMs)).then(read)),
     ])
   }
 }

@@ -1,21 +1,21 @@
 import { isDeepStrictEqual } from 'node:util'
 import { MosaikError } from '@mosaik/core'
-import { FAILS_ALONE, type Limits, optionsOf, UNENCODABLE } from '../../calls.ts'
+import { FAILS_ALONE, type CallConditions, optionsOf, UNENCODABLE } from '../../calls.ts'
 import type { Draw } from '../../draw.ts'
 import type { GroupsSim, RegisterCall, RegisterRun } from '../world/groups-sim.ts'
 import type { CallState } from '../world/members-sim.ts'
 import type { BurstCalls } from './bursts.ts'
-import { alone, drawLimits, fateOfCall, settles } from './calling.ts'
-import type { Change, Reply } from './register.ts'
+import { checkIsolation, drawLimits, outcomeOfFailedCall, checkSettles } from './calling.ts'
+import type { RegisterChange, RegisterReply } from './register.ts'
 
-export async function ask(sim: GroupsSim, client: number, run: RegisterRun, draw: Draw): Promise<void> {
+export async function callRegisters(sim: GroupsSim, client: number, run: RegisterRun, draw: Draw): Promise<void> {
   const what = draw.float(0, 1)
   if (what < 0.25) return read(sim, run, { draw, isStrong: draw.chance(0.75), key: draw.int(0, run.plan.keys - 1) })
   const kind = what < 0.8 ? 'execute' : what < 0.9 ? 'batch' : 'feed'
   await change(sim, { client, run, kind, changes: drawChanges(sim, run, draw, kind), limits: drawLimits(sim, draw) })
 }
 
-export function burstCalls(sim: GroupsSim): BurstCalls<RegisterRun> {
+export function registerBurstCalls(sim: GroupsSim): BurstCalls<RegisterRun> {
   return {
     write: (client, run, draw, limits) => {
       const kind = draw.chance(0.75) ? 'execute' : draw.pick(['feed', 'feed', 'batch'] as const)
@@ -28,11 +28,11 @@ export function burstCalls(sim: GroupsSim): BurstCalls<RegisterRun> {
   }
 }
 
-function drawChanges(sim: GroupsSim, run: RegisterRun, draw: Draw, kind: RegisterCall['kind']): Change[] {
+function drawChanges(sim: GroupsSim, run: RegisterRun, draw: Draw, kind: RegisterCall['kind']): RegisterChange[] {
   return Array.from({ length: kind === 'batch' ? draw.int(2, 4) : 1 }, () => drawChange(sim, run, draw))
 }
 
-function drawChange(sim: GroupsSim, run: RegisterRun, draw: Draw): Change {
+function drawChange(sim: GroupsSim, run: RegisterRun, draw: Draw): RegisterChange {
   const id = sim.moment()
   const key = draw.int(0, run.plan.keys - 1)
   const what = draw.pick(['write', 'write', 'add', 'add', 'swap'] as const)
@@ -47,8 +47,8 @@ export interface Asking {
   readonly run: RegisterRun
   readonly kind: RegisterCall['kind']
   /** One, or the commands of a batch. */
-  readonly changes: readonly Change[]
-  readonly limits: Limits
+  readonly changes: readonly RegisterChange[]
+  readonly limits: CallConditions
 }
 
 export async function change(sim: GroupsSim, { client, run, kind, changes, limits }: Asking): Promise<void> {
@@ -61,7 +61,7 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
   )
   for (const call of calls) sim.record(call)
   const { lineage, term } = run.group
-  const settle = (state: CallState, index = 0, replies: readonly Reply[] = []): void => {
+  const settle = (state: CallState, index = 0, replies: readonly RegisterReply[] = []): void => {
     const endedAt = sim.moment()
     calls.forEach((call, i) => {
       Object.assign(call, {
@@ -72,60 +72,60 @@ export async function change(sim: GroupsSim, { client, run, kind, changes, limit
         reply: replies[i],
         endedAt: state === 'done' ? endedAt : Number.POSITIVE_INFINITY,
       })
-      sim.tell((probe) => probe.onCalled?.(call))
+      sim.notify((probe) => probe.onCalled?.(call))
     })
   }
   const what = `${kind} of change ${changes[0]?.id}`
-  const work = alone(sim, run, perform(run, kind, changes, limits), what, limits).then(
+  const work = checkIsolation(sim, run, perform(run, kind, changes, limits), what, limits).then(
     ({ index, replies }) => settle('done', index, replies),
     (error: unknown) => {
       const commands = MosaikError.is(error, 'ERR_OFFLINE') || MosaikError.is(error, 'ERR_UNKNOWN') ? error.commands : changes
       if (!isDeepStrictEqual(commands, changes)) sim.fail('calls-fail-alone', FAILS_ALONE, `${what} at ${run.name} got other commands back`)
-      settle(fateOfCall(sim, run, limits, error))
+      settle(outcomeOfFailedCall(sim, run, limits, error))
     },
   )
-  await settles(sim, run, work, what, limits.timeout)
+  await checkSettles(sim, run, work, what, limits.timeout)
 }
 
 async function perform(
   run: RegisterRun,
   kind: RegisterCall['kind'],
-  changes: readonly Change[],
-  limits: Limits,
-): Promise<{ index: number; replies: readonly Reply[] }> {
+  changes: readonly RegisterChange[],
+  limits: CallConditions,
+): Promise<{ index: number; replies: readonly RegisterReply[] }> {
   const { group } = run
   const options = optionsOf(limits)
-  const [first] = changes as [Change]
+  const [first] = changes as [RegisterChange]
   if (kind === 'batch') return group.executeMany(changes, options)
   if (kind === 'feed') return { index: await group.feed(first, options), replies: [] }
   const { index, reply } = await group.execute(first, options)
   return { index, replies: [reply] }
 }
 
-export interface Reading {
+export interface ReadOptions {
   readonly draw: Draw
   readonly isStrong: boolean
   readonly key: number
   /** Default: drawn. */
-  readonly limits?: Limits
+  readonly limits?: CallConditions
 }
 
 export async function read(
   sim: GroupsSim,
   run: RegisterRun,
-  { draw, isStrong, key, limits = drawLimits(sim, draw) }: Reading,
+  { draw, isStrong, key, limits = drawLimits(sim, draw) }: ReadOptions,
 ): Promise<void> {
   const what = `${isStrong ? 'strong' : 'weak'} query of ${key}`
   const calledAt = sim.moment()
   const query = run.group.query(key, { ...optionsOf(limits), consistency: isStrong ? 'strong' : 'weak' })
-  const work = alone(sim, run, query, what, limits).then(
+  const work = checkIsolation(sim, run, query, what, limits).then(
     ({ result: seen, index }) => {
       const reading = { run, key, isStrong, calledAt, endedAt: sim.moment(), index, seen, lineage: seen.lineage, member: run.memberId }
       sim.readings.push(reading)
-      sim.tell((probe) => probe.onRead?.(reading))
-      if (isStrong) sim.tell((probe) => probe.onStrongRead?.(reading))
+      sim.notify((probe) => probe.onRead?.(reading))
+      if (isStrong) sim.notify((probe) => probe.onStrongRead?.(reading))
     },
-    (error: unknown) => void fateOfCall(sim, run, limits, error),
+    (error: unknown) => void outcomeOfFailedCall(sim, run, limits, error),
   )
-  await settles(sim, run, work, what, limits.timeout)
+  await checkSettles(sim, run, work, what, limits.timeout)
 }

@@ -6,19 +6,19 @@ export interface Register {
   readonly count: number
 }
 
-export type Change =
+export type RegisterChange =
   | { readonly id: number; readonly key: number; readonly what: 'write'; readonly value: number }
   | { readonly id: number; readonly key: number; readonly what: 'swap'; readonly from: number; readonly value: number }
   | { readonly id: number; readonly key: number; readonly what: 'add' }
 
 /** What the register holds afterwards. */
-export interface Reply extends Register {
+export interface RegisterReply extends Register {
   /** A swap found what it expected; anything else always does. */
   readonly ok: boolean
 }
 
 /** The register, and what answered. */
-export interface Seen extends Register {
+export interface RegisterQueryResult extends Register {
   /** The last change that it has had. */
   readonly last: { readonly index: number; readonly offset: number }
   readonly chain: number
@@ -36,62 +36,62 @@ export interface RegistersState {
 }
 
 /** Whoever watches a machine from outside: not a part of its state. */
-export interface Witness {
+export interface RegisterObserver {
   lineage(): LineageId | undefined
-  applied(change: Change, reply: Reply, context: ApplyContext, chain: number): void
+  applied(change: RegisterChange, reply: RegisterReply, context: ApplyContext, chain: number): void
   taken(state: RegistersState): void
   installed(state: RegistersState): void
 }
 
 export const EMPTY: Register = { value: 0, count: 0 }
 
-export function changed(before: Register, change: Change): Reply {
+export function changed(before: Register, change: RegisterChange): RegisterReply {
   if (change.what === 'add') return { value: before.value, count: before.count + 1, ok: true }
   const ok = change.what === 'write' || before.value === change.from
   return { value: ok ? change.value : before.value, count: before.count, ok }
 }
 
 /** Registers by key. Each member has one of its own. */
-export class Registers implements StateMachine<Change, number, Seen, Reply, RegistersState> {
+export class RegisterMachine implements StateMachine<RegisterChange, number, RegisterQueryResult, RegisterReply, RegistersState> {
   readonly name = 'registers'
-  readonly #witness: Witness
+  readonly #observer: RegisterObserver
   #state: RegistersState = { registers: [], index: 0, offset: 0, chain: 0 }
   #registers: Register[] = []
 
-  constructor(witness: Witness) {
-    this.#witness = witness
+  constructor(observer: RegisterObserver) {
+    this.#observer = observer
   }
 
   get chain(): number {
     return this.#state.chain
   }
 
-  apply(change: Change, context: ApplyContext): Reply {
+  apply(change: RegisterChange, context: ApplyContext): RegisterReply {
     const { value, count, ok } = changed(this.#registers[change.key] ?? EMPTY, change)
     while (this.#registers.length < change.key) this.#registers.push(EMPTY)
     this.#registers[change.key] = { value, count }
     const chain = mix(mix(mix(this.#state.chain, change.id), context.index), context.offset)
     this.#state = { ...this.#state, index: context.index, offset: context.offset, chain }
     const reply = { value, count, ok }
-    this.#witness.applied(change, reply, context, chain)
+    this.#observer.applied(change, reply, context, chain)
     return reply
   }
 
-  query(key: number): Seen {
+  query(key: number): RegisterQueryResult {
     const { index, offset, chain } = this.#state
-    return { ...(this.#registers[key] ?? EMPTY), last: { index, offset }, chain, lineage: this.#witness.lineage() }
+    return { ...(this.#registers[key] ?? EMPTY), last: { index, offset }, chain, lineage: this.#observer.lineage() }
   }
 
   snapshot(): RegistersState {
     const state = { ...this.#state, registers: [...this.#registers] }
-    this.#witness.taken(state)
+    this.#observer.taken(state)
     return state
   }
 
   install(state: RegistersState): void {
     this.#state = { ...state, registers: [] }
     this.#registers = [...state.registers]
-    this.#witness.installed(state)
+    this.#observer.installed(state)
   }
 }
 

@@ -13,7 +13,7 @@ export const ownIndex: MemberInvariant = {
     end: () => {
       for (const { run, change, kind, state, lineage, index, term } of sim.calls) {
         if (kind !== 'feed' || state !== 'done' || lineage === undefined) continue
-        const entries = run.truth.histories.get(lineage)?.entries.get(index)
+        const entries = run.oracle.lineages.get(lineage)?.entries.get(index)
         const entry = entries?.find((one) => one.term === term)
         const id = entry?.data.kind === 'commands' ? entry.applied[0]?.change.id : entry?.data.kind
         if (id !== undefined && id !== change.id) fail(`change ${change.id} was fed at ${run.name} with index ${index}, which holds ${id}`)
@@ -28,14 +28,14 @@ export const callOrder: MemberInvariant = {
   watch: (sim, fail) => {
     const newest = new WeakMap<MemberRun, Applied>()
     return {
-      onApply: ({ lineage, truth }, applied, first) => {
+      onApply: ({ lineage, oracle }, applied, first) => {
         const { change, entry } = applied
         const caller = sim.callOf(change.id)?.run
         // A command that an ended lineage hands over may come late.
         const isHandedOver = entry.data.kind === 'commands' && entry.data.caller !== undefined
         if (first !== undefined || caller === undefined || lineage === undefined || isHandedOver) return
         const before = newest.get(caller)
-        if (before !== undefined && before.change.id > change.id && truth.isOnLine(lineage, before.entry))
+        if (before !== undefined && before.change.id > change.id && oracle.isCommittedIn(lineage, before.entry))
           fail(
             `change ${change.id} of ${caller.name} was applied at ${entry.index}, after its change ${before.change.id} at ${before.entry.index}`,
           )

@@ -9,7 +9,7 @@ export const committedStays: MemberInvariant = {
         fail(`${run.name} holds ${entry.index} of term ${entry.term} for committed; others have one of term ${known.term} there`)
     },
     onTruncate: (run, dropped) => {
-      const lost = dropped.find((entry) => run.lineage !== undefined && run.truth.isOnLine(run.lineage, entry))
+      const lost = dropped.find((entry) => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, entry))
       if (lost !== undefined)
         fail(`${run.name} drops ${lost.index} of term ${lost.term}, which is committed in ${run.lineage?.slice(0, 8)}`)
     },

@@ -16,7 +16,7 @@ export const configurations: MemberInvariant = {
       const changes = difference(known, entry.data.configuration) + difference(entry.data.configuration, known)
       if (changes !== 1) fail(`the configuration at ${entry.index} at ${run.name} has ${changes} changes`)
       if (entry.askedOf.size > 1) return // its leader has been looked at
-      const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.truth.isOnLine(run.lineage, one)
+      const isOf = (one: SeenEntry): boolean => run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, one)
       if (!isOf(before) && !hasMajority(known, before.holders))
         fail(`${run.name} appends a configuration at ${entry.index}, while that at ${before.index} is not committed`)
       const opening = entries.find(({ term }) => term === entry.term)

@@ -1,4 +1,4 @@
-import type { Holding, MemberInvariant, MemberRun } from '../world/members-sim.ts'
+import type { StoreContents, MemberInvariant, MemberRun } from '../world/members-sim.ts'
 import type { LogMirror } from '../world/mirror.ts'
 
 /** What a store finds after a crash is what it had confirmed, and of what it was asked beside that a beginning. */
@@ -16,10 +16,10 @@ export const durableFirst: MemberInvariant = {
 }
 
 /** What may be there: of the writes under way a beginning, of other work anything, before or after them. */
-function possible({ durable, pending }: MemberRun): Holding[] {
+function possible({ durable, pending }: MemberRun): StoreContents[] {
   const writes = [...pending].filter(({ isWrite }) => isWrite)
   const others = [...pending].filter(({ isWrite }) => !isWrite).slice(0, 4)
-  const choices: Holding[] = []
+  const choices: StoreContents[] = []
   for (let count = 0; count <= writes.length; count++) {
     for (let set = 0; set < 1 << others.length; set++) {
       const chosen = others.filter((_, i) => (set & (1 << i)) !== 0)
@@ -27,7 +27,7 @@ function possible({ durable, pending }: MemberRun): Holding[] {
         [...writes.slice(0, count), ...chosen],
         [...chosen, ...writes.slice(0, count)],
       ]) {
-        const holding: Holding = { log: durable.log.copy(), state: durable.state, snapshot: durable.snapshot }
+        const holding: StoreContents = { log: durable.log.copy(), state: durable.state, snapshot: durable.snapshot }
         for (const { change } of changes) change(holding)
         choices.push(holding)
       }
@@ -37,7 +37,7 @@ function possible({ durable, pending }: MemberRun): Holding[] {
 }
 
 /** A log may have been pruned less, or more, than it says: that is not waited for. */
-function isSame({ log, state, snapshot }: Holding, { asked }: MemberRun): boolean {
+function isSame({ log, state, snapshot }: StoreContents, { asked }: MemberRun): boolean {
   const { last } = asked.log
   const isSameEnd = log.last.index === last.index && (log.entries.length === 0 || asked.log.entries.length === 0 || log.last === last)
   return isSameEnd && state?.incarnation === asked.state?.incarnation && state?.term === asked.state?.term
@@ -45,7 +45,7 @@ function isSame({ log, state, snapshot }: Holding, { asked }: MemberRun): boolea
     && snapshot?.index === asked.snapshot?.index // prettier-ignore
 }
 
-function inWords({ log, state, snapshot }: { readonly log: LogMirror } & Omit<Holding, 'log'>): string {
+function inWords({ log, state, snapshot }: { readonly log: LogMirror } & Omit<StoreContents, 'log'>): string {
   const vote = state?.vote === undefined ? 'no vote' : `a vote for ${state.vote.peerId.slice(-4)}`
   return `entries to ${log.last.index}, term ${state?.term ?? 0}, ${vote}, commit ${state?.commit ?? 0}, snapshot ${snapshot?.index ?? 0}`
 }

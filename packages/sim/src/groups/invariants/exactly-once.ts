@@ -8,8 +8,8 @@ export const exactlyOnce: MemberInvariant = {
     onApply: (run, applied, first) => {
       if (first !== undefined) return
       const { id } = applied.change
-      for (const other of run.truth.places.get(id) ?? []) {
-        if (other !== applied && run.lineage !== undefined && run.truth.isOnLine(run.lineage, other.entry))
+      for (const other of run.oracle.places.get(id) ?? []) {
+        if (other !== applied && run.lineage !== undefined && run.oracle.isCommittedIn(run.lineage, other.entry))
           fail(`change ${id} was applied at ${other.entry.index} and again at ${applied.entry.index}, seen at ${run.name}`)
       }
     },
@@ -17,7 +17,7 @@ export const exactlyOnce: MemberInvariant = {
       const { run, kind, state, index, offset, reply } = call
       if (state !== 'done' || kind === 'feed') return
       const { id } = call.change
-      const place = run.truth.placeOf(call)
+      const place = run.oracle.placeOf(call)
       if (place === undefined)
         return fail(`change ${id} was acknowledged at ${run.name} as applied at ${index}, where nobody has applied it`)
       if (place.offset !== offset) fail(`change ${id} is number ${offset} of its batch, and was applied as number ${place.offset}`)
@@ -30,15 +30,15 @@ export const exactlyOnce: MemberInvariant = {
         state,
       } of sim.calls)
         // prettier-ignore
-        if (state === 'lost' && run.truth.places.has(id)) fail(`change ${id} was handed back as never sent by ${run.name}, and was applied`)
+        if (state === 'lost' && run.oracle.places.has(id)) fail(`change ${id} was handed back as never sent by ${run.name}, and was applied`)
       batchesAreWhole(sim, fail)
     },
   }),
 }
 
 function batchesAreWhole(sim: MembersSim, fail: (what: string) => void): void {
-  for (const truth of sim.truths) {
-    for (const { committed } of truth.histories.values()) {
+  for (const oracle of sim.oracles) {
+    for (const { committed } of oracle.lineages.values()) {
       for (const entry of committed.values()) {
         if (entry.data.kind !== 'commands' || entry.applied.length === 0) continue
         if (entry.applied.length !== entry.data.payloads.length || !entry.applied.every((one) => one !== undefined))

@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/groups-sim.ts'
+import type { RegisterInvariant } from '../world/groups-sim.ts'
 import { bounded } from './bounded.ts'
 import { callOrder, currentReads, ownIndex } from './calls.ts'
 import { committedStays } from './committed-stays.ts'
@@ -22,7 +22,7 @@ import { surprises } from './surprises.ts'
 import { yielding } from './yielding.ts'
 
 /** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
-export const GROUP_INVARIANTS: readonly Invariant[] = [
+export const GROUP_INVARIANTS: readonly RegisterInvariant[] = [
   oneLeader, logMatching, leaderCompleteness, committedStays, onAQuorum, ownTerm, forwardOnly, durableFirst, configurations,
   sameState, snapshots, pruning, exactlyOnce, ownIndex, callOrder, currentReads, reads, linearizable,
   nothingLost, recovery, yielding, bounded, surprises,

@@ -13,9 +13,9 @@ export const leaderCompleteness: MemberInvariant = {
         if (known === undefined) under.set(entry, run.group.term)
       },
       onEvent: (run, event) => {
-        if (event.type !== 'leader' || event.leader !== run.life.peerId || run.lineage === undefined || !run.group.isLeader) return
+        if (event.type !== 'leader' || event.leader !== run.proc.peerId || run.lineage === undefined || !run.group.isLeader) return
         if (run.group.term !== event.term) return
-        const history = run.truth.histories.get(run.lineage)
+        const history = run.oracle.lineages.get(run.lineage)
         const { log } = run.asked
         for (const entry of history?.committed.values() ?? []) {
           if ((under.get(entry) ?? entry.term) >= event.term || entry.index <= log.boundary.index || log.at(entry.index) === entry) continue

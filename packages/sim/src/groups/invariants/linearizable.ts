@@ -1,22 +1,22 @@
-import { isLinearizable, type Operation } from '../../linearizability.ts'
+import { isLinearizable, type TimedOperation } from '../../linearizability.ts'
 import { changed, EMPTY, type Register } from '../actors/register.ts'
-import type { GroupsSim, Invariant } from '../world/groups-sim.ts'
-import type { History, Truth } from '../world/oracle.ts'
+import type { GroupsSim, RegisterInvariant } from '../world/groups-sim.ts'
+import type { LineageRecord, GroupOracle } from '../world/oracle.ts'
 
 /**
  * Only what clients saw counts here: when they asked, when they were answered, and what. A history has the commands of those that it goes
  * on from, up to the fork, and the queries that were answered by its own members.
  */
-export const linearizable: Invariant = {
+export const linearizable: RegisterInvariant = {
   name: 'linearizable',
   rule: 'within a history, commands and strong queries of a key take effect at one moment between question and answer (docs/consistency.md, promises 2 and 3)',
   watch: (sim, fail) => ({
     end: () => {
       sim.plan.groups.forEach(({ keys }, group) => {
-        const truth = sim.truths[group] as Truth
-        for (const history of truth.histories.values()) {
+        const oracle = sim.oracles[group] as GroupOracle
+        for (const history of oracle.lineages.values()) {
           for (let key = 0; key < keys; key++) {
-            const operations = operationsOf(sim, { truth, history, key })
+            const operations = operationsOf(sim, { oracle, history, key })
             if (!isLinearizable(operations, EMPTY, ({ value, count }) => `${value} ${count}`))
               fail(
                 `the ${operations.length} operations of key ${key} in history ${history.id.slice(0, 8)} have no order in which all answers are right`,
@@ -29,18 +29,18 @@ export const linearizable: Invariant = {
 }
 
 interface Part {
-  readonly truth: Truth
-  readonly history: History
+  readonly oracle: GroupOracle
+  readonly history: LineageRecord
   readonly key: number
 }
 
 /** In the order of the log, each query behind the index that it was answered at. */
-function operationsOf(sim: GroupsSim, { truth, history, key }: Part): Operation<Register>[] {
-  const operations: (Operation<Register> & { readonly index: number })[] = []
-  for (const { change, entry } of truth.lineOf(history.id)) {
+function operationsOf(sim: GroupsSim, { oracle, history, key }: Part): TimedOperation<Register>[] {
+  const operations: (TimedOperation<Register> & { readonly index: number })[] = []
+  for (const { change, entry } of oracle.changesOf(history.id)) {
     const call = sim.callOf(change.id)
     if (call?.change.key !== key) continue
-    const reply = call.kind !== 'feed' && truth.placeOf(call)?.entry === entry ? call.reply : undefined
+    const reply = call.kind !== 'feed' && oracle.placeOf(call)?.entry === entry ? call.reply : undefined
     // A fed command has only been appended when its caller hears of it.
     const endedAt = reply === undefined ? Number.POSITIVE_INFINITY : call.endedAt
     operations.push({
@@ -54,7 +54,7 @@ function operationsOf(sim: GroupsSim, { truth, history, key }: Part): Operation<
     })
   }
   for (const { run, key: read, index, isStrong, lineage, seen, calledAt, endedAt } of sim.readings) {
-    if (!isStrong || read !== key || lineage !== history.id || run.truth !== truth) continue
+    if (!isStrong || read !== key || lineage !== history.id || run.oracle !== oracle) continue
     operations.push({
       index,
       calledAt,

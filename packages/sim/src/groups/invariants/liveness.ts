@@ -23,21 +23,21 @@ export const bondsUp: Goal = {
     forEachGroup(sim, (runs) => {
       for (const a of runs) {
         const bonded = new Set(a.group.bonds.value.map(({ peerId }) => peerId))
-        const lacking = runs.find((b) => b !== a && !(isObserver(a) && isObserver(b)) && !bonded.has(b.life.peerId))
-        if (lacking !== undefined) return `${a.name} has no bond with ${lacking.life.name}`
+        const lacking = runs.find((b) => b !== a && !(isObserver(a) && isObserver(b)) && !bonded.has(b.proc.peerId))
+        if (lacking !== undefined) return `${a.name} has no bond with ${lacking.proc.name}`
       }
       return undefined
     }),
 }
 
-export const oneHistory: Goal = {
+export const oneLineage: Goal = {
   name: 'one-leader-again',
   rule: 'who can reach each other follow one leader in one history (docs/consistency.md, lineages)',
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const leader = runs.find(({ group }) => group.isLeader)
       if (leader === undefined) return `nobody leads: ${runs.map((run) => inWords(sim, run)).join('; ')}`
-      const other = runs.find(({ group }) => group.leader !== leader.life.peerId || group.lineage !== leader.group.lineage)
+      const other = runs.find(({ group }) => group.leader !== leader.proc.peerId || group.lineage !== leader.group.lineage)
       return other === undefined ? undefined : `${leader.name} leads, and ${inWords(sim, other)}`
     }),
 }
@@ -62,20 +62,20 @@ export const rightVoters: Goal = {
   missing: (sim) =>
     forEachGroup(sim, (runs) => {
       const eligible = runs.filter((run) => !isObserver(run))
-      const durable = eligible.filter(({ life }) => life.machine.plan.durable)
+      const durable = eligible.filter(({ proc }) => proc.machine.plan.durable)
       const onlyDurable = durable.length >= 3 || (durable.length === 1 && eligible.length === 2)
       const most = Math.min((onlyDurable ? durable : eligible).length, runs[0]?.plan.maxVoters ?? 0)
       const wanted = most > 2 && most % 2 === 0 ? most - 1 : most
       const leader = runs.find(({ group }) => group.isLeader)
       const voters = leader?.group.members.value.filter(({ standing }) => standing === 'voter') ?? []
-      const absent = voters.find(({ peerId }) => !runs.some(({ life }) => life.peerId === peerId))
+      const absent = voters.find(({ peerId }) => !runs.some(({ proc }) => proc.peerId === peerId))
       if (absent !== undefined) return `${sim.nameOf(absent.peerId)}, which is gone, has a vote`
       return voters.length === wanted ? undefined : `${voters.length} have a vote, and ${wanted} should`
     }),
 }
 
-function isObserver({ life }: MemberRun): boolean {
-  return life.machine.plan.preference === 'observer'
+function isObserver({ proc }: MemberRun): boolean {
+  return proc.machine.plan.preference === 'observer'
 }
 
 function inWords(sim: MembersSim, { name, group }: MemberRun): string {

@@ -1,12 +1,12 @@
 import type { Index, LineageId } from '@mosaik/raft'
-import type { Machine, MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
+import type { MemberMachine, MemberInvariant, MemberRun, MembersSim } from '../world/members-sim.ts'
 import type { Goal } from './liveness.ts'
 
 const RULE =
   'the application has what succeeded in the history that goes on, or is told all of it where a history gives way without `resubmit` (docs/consistency.md, promise 5)'
 
 /** A member has gone from a history that has ended to another one, and has told its application so. */
-interface Passage {
+interface LineageSwitch {
   readonly run: MemberRun
   readonly from: LineageId
   readonly to: LineageId
@@ -28,7 +28,7 @@ export const nothingLost: MemberInvariant = {
   name: 'no-silent-loss',
   rule: RULE,
   watch: (sim) => {
-    const passages: Passage[] = []
+    const passages: LineageSwitch[] = []
     /** How far each member's machine was in each history. */
     const reached = new WeakMap<MemberRun, Map<LineageId, Index>>()
     const reach = (run: MemberRun, lineage: LineageId | undefined, index: Index): void => {
@@ -45,7 +45,7 @@ export const nothingLost: MemberInvariant = {
         const told = new Set(event.entries.map(({ command }) => (command as { readonly id: number }).id))
         const upTo = reached.get(run)?.get(event.lineage) ?? 0
         const hasState = !event.complete && event.state !== undefined
-        passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, wiped: run.life.machine.wiped })
+        passages.push({ run, from: event.lineage, to: event.by, upTo, told, hasState, wiped: run.proc.machine.wiped })
       },
       lacking: () => {
         for (const { run, kind, state, change } of sim.calls) {
@@ -62,16 +62,16 @@ export const nothingLost: MemberInvariant = {
 /** It may take a moment until what an ended history held has been proposed again. */
 export const allArrives: Goal = { name: nothingLost.name, rule: RULE, missing: (sim) => sim.ask((probe) => probe.lacking?.()) }
 
-function problemOf(sim: MembersSim, { truth, plan }: MemberRun, id: number, passages: readonly Passage[]): string | undefined {
+function problemOf(sim: MembersSim, { oracle, plan }: MemberRun, id: number, passages: readonly LineageSwitch[]): string | undefined {
   const goesOn = sim.runsOf(plan.index)[0]?.lineage
-  const places = truth.places.get(id) ?? []
-  if (goesOn === undefined || truth.refused.has(id) || truth.includes(goesOn, id)) return undefined
+  const places = oracle.places.get(id) ?? []
+  if (goesOn === undefined || oracle.refused.has(id) || oracle.includes(goesOn, id)) return undefined
   for (const passage of passages) {
     const { run, from, to, upTo, told, hasState } = passage
-    if (run.truth !== truth) continue
+    if (run.oracle !== oracle) continue
     // Once it is there, what becomes of it is for those who go on from there.
-    if (truth.includes(to, id)) continue
-    const hadIt = places.some(({ entry }) => entry.index <= upTo && truth.isOnLine(from, entry))
+    if (oracle.includes(to, id)) continue
+    const hadIt = places.some(({ entry }) => entry.index <= upTo && oracle.isCommittedIn(from, entry))
     if (!hadIt || (hasState && !told.has(id))) continue
     const [here, there] = [from.slice(0, 8), to.slice(0, 8)]
     if (!plan.resubmit && !told.has(id)) return `and ${run.name} did not tell of it when it went from ${here} to ${there}`
@@ -81,7 +81,7 @@ function problemOf(sim: MembersSim, { truth, plan }: MemberRun, id: number, pass
 }
 
 /** The process that took it along still runs, or its disk is in use. */
-function isThere({ run: { life }, wiped }: Passage): boolean {
-  const { machine }: { readonly machine: Machine } = life
-  return life.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.life?.isOpen === true)
+function isThere({ run: { proc }, wiped }: LineageSwitch): boolean {
+  const { machine }: { readonly machine: MemberMachine } = proc
+  return proc.isOpen || (machine.plan.durable && machine.wiped === wiped && machine.proc?.isOpen === true)
 }

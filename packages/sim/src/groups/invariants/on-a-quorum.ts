@@ -1,6 +1,6 @@
 import type { Configuration } from '@mosaik/raft/testing'
 import type { MemberInvariant } from '../world/members-sim.ts'
-import { configurationOf, type SeenEntry, type Truth } from '../world/oracle.ts'
+import { configurationOf, type SeenEntry, type GroupOracle } from '../world/oracle.ts'
 
 /**
  * When something is committed first, a majority of the configuration in force has it: of the one before it, or of a later
@@ -14,9 +14,9 @@ export const onAQuorum: MemberInvariant = {
       // What a history begins with was agreed on in another way.
       if (known !== undefined || entry.data.kind === 'founding' || entry.lineage !== run.lineage) return
       // An observer learns it from a leader.
-      if (run.life.machine.plan.preference === 'observer') return
+      if (run.proc.machine.plan.preference === 'observer') return
       const { log } = run.asked
-      const inForce = configurationBefore(run.truth, entry, log.entries)
+      const inForce = configurationBefore(run.oracle, entry, log.entries)
       if (inForce !== undefined && hasMajority(inForce, entry.holders)) return
       const later = log.entries.flatMap((one) => (one.index >= entry.index ? (configurationOf(one) ?? []) : []))
       const choices = [...(inForce === undefined ? [] : [inForce]), ...later]
@@ -29,10 +29,10 @@ export const onAQuorum: MemberInvariant = {
   }),
 }
 
-function configurationBefore(truth: Truth, entry: SeenEntry, entries: readonly SeenEntry[]): Configuration | undefined {
+function configurationBefore(oracle: GroupOracle, entry: SeenEntry, entries: readonly SeenEntry[]): Configuration | undefined {
   const here = entries.findLast((one) => one.index <= entry.index && configurationOf(one) !== undefined)
   if (here !== undefined) return configurationOf(here)
-  const history = truth.histories.get(entry.lineage)
+  const history = oracle.lineages.get(entry.lineage)
   const known = [...(history?.committed.values() ?? [])].filter((one) => one.index <= entry.index && configurationOf(one) !== undefined)
   const last = known.sort((a, b) => b.index - a.index)[0]
   return last === undefined ? undefined : configurationOf(last)

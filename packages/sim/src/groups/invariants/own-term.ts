@@ -9,7 +9,7 @@ export const ownTerm: MemberInvariant = {
     const before = new WeakMap<MemberRun, { readonly term: number; readonly index: number }>()
     return {
       onEvent: (run, event) => {
-        if (event.type === 'leader' && event.leader === run.life.peerId)
+        if (event.type === 'leader' && event.leader === run.proc.peerId)
           before.set(run, { term: event.term, index: run.group.committed.value })
       },
       onAppend: (run, { data, index, term, previousTerm }) => {

@@ -1,9 +1,9 @@
-import { type Change, EMPTY, type Register, type Reply } from '../actors/register.ts'
-import type { Invariant } from '../world/groups-sim.ts'
+import { type RegisterChange, EMPTY, type Register, type RegisterReply } from '../actors/register.ts'
+import type { RegisterInvariant } from '../world/groups-sim.ts'
 import type { MemberRun } from '../world/members-sim.ts'
 import type { Applied } from '../world/oracle.ts'
 
-export const reads: Invariant = {
+export const reads: RegisterInvariant = {
   name: 'reads-tell-a-state-that-was',
   rule: 'a query answers a state that really was, and says at which index; one handle never sees an earlier one afterwards (docs/consistency.md, promise 3)',
   watch: (sim, fail) => {
@@ -27,7 +27,7 @@ export const reads: Invariant = {
       end: () => {
         for (const { run, key, seen, index, lineage } of sim.readings) {
           if (lineage === undefined) continue
-          const { value, count } = registerAt(run.truth.lineOf(lineage, index), key)
+          const { value, count } = registerAt(run.oracle.changesOf(lineage, index), key)
           if (value !== seen.value || count !== seen.count)
             fail(
               `key ${key} held ${value}, ${count} at ${index} of ${lineage.slice(0, 8)}; a query at ${run.name} answered ${seen.value}, ${seen.count}`,
@@ -41,6 +41,6 @@ export const reads: Invariant = {
 /** What a key holds after these. */
 function registerAt(line: Iterable<Applied>, key: number): Register {
   let register: Register = EMPTY
-  for (const { change, reply } of line) if ((change as Change).key === key) register = reply as Reply
+  for (const { change, reply } of line) if ((change as RegisterChange).key === key) register = reply as RegisterReply
   return { value: register.value, count: register.count }
 }

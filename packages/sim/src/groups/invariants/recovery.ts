@@ -10,10 +10,10 @@ export const recovery: MemberInvariant = {
   rule: 'survivors do not go on without a majority while a silent voter that is durable may come back (docs/consistency.md, when the majority is lost)',
   watch: (sim, fail) => ({
     onAppend: (run, entry) => {
-      if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.life.peerId) return
+      if (entry.data.kind !== 'founding' || entry.data.parent === undefined || entry.data.founder.peerId !== run.proc.peerId) return
       const { parent, lineage } = entry.data
       // Once others have gone on without the missing, nobody who comes back is kept from them.
-      if ([...run.truth.histories.values()].some((one) => one.parent === parent && one.id !== lineage)) return
+      if ([...run.oracle.lineages.values()].some((one) => one.parent === parent && one.id !== lineage)) return
       const { entries } = run.asked.log
       const before = entries.findLast((one) => one.index < entry.index && configurationOf(one) !== undefined)
       const voters = (before === undefined ? undefined : configurationOf(before))?.voters ?? []
@@ -30,18 +30,18 @@ export const recovery: MemberInvariant = {
 
 /** A voter that was named while it founded a history of its own has never been in this one, and does not return to it. */
 function isOpen(sim: MembersSim, { plan }: MemberRun, member: string, lineage: LineageId): boolean {
-  return sim.machines.some(({ life, before }) => {
+  return sim.machines.some(({ proc, before }) => {
     const last = before.get(plan.index)
-    return life?.isOpen === true && last?.memberId === member && last.lineage === lineage
+    return proc?.isOpen === true && last?.memberId === member && last.lineage === lineage
   })
 }
 
 /** The voter's last process, if it was killed a while ago and its disk is still there. */
 function waiting(sim: MembersSim, { plan }: MemberRun, member: string): MemberRun | undefined {
-  for (const { life, before } of sim.machines) {
+  for (const { proc, before } of sim.machines) {
     const last = before.get(plan.index)
-    if (last === undefined || last.life !== life || life.state !== 'crashed' || last.memberId !== member) continue
-    if (sim.now - life.endedAt >= NOTICED_MS) return last
+    if (last === undefined || last.proc !== proc || proc.state !== 'crashed' || last.memberId !== member) continue
+    if (sim.now - proc.endedAt >= NOTICED_MS) return last
   }
   return undefined
 }

@@ -1,10 +1,10 @@
 import type { LineageId } from '@mosaik/raft'
 import type { RegistersState } from '../actors/register.ts'
 import type { MemberRun } from '../world/members-sim.ts'
-import type { Invariant } from '../world/groups-sim.ts'
-import type { Applied, Truth } from '../world/oracle.ts'
+import type { RegisterInvariant } from '../world/groups-sim.ts'
+import type { Applied, GroupOracle } from '../world/oracle.ts'
 
-export const snapshots: Invariant = {
+export const snapshots: RegisterInvariant = {
   name: 'snapshots-are-the-state',
   rule: 'a snapshot is the state right after its index, the same on every member (docs/protocol/groups.md, snapshots)',
   watch: (_sim, fail) => {
@@ -17,16 +17,16 @@ export const snapshots: Invariant = {
       onTaken: (run, state) => void taken.set(run, [...(taken.get(run) ?? []).slice(-63), state]),
       onSnapshot: (run, { lineage: named, index, root }) => {
         // A snapshot before a fork names the parent, although only the child may have committed its entries.
-        const isOfParent = run.lineage !== undefined && run.truth.ownerOf(run.lineage, index) === named.id
+        const isOfParent = run.lineage !== undefined && run.oracle.ownerOf(run.lineage, index) === named.id
         const lineage = isOfParent ? { id: run.lineage } : named
-        const key = `${run.plan.index} ${run.truth.ownerOf(lineage.id, index)} ${index}`
+        const key = `${run.plan.index} ${run.oracle.ownerOf(lineage.id, index)} ${index}`
         const known = roots.get(key)
         if (known !== undefined && known !== root) fail(`${run.name} keeps a snapshot of ${index} with another root than others`)
         roots.set(key, root)
         // what was fetched, or one of its own that it was about to keep before that
         const state = installed.get(run)
         const choices = [...(taken.get(run) ?? []), ...(state === undefined ? [] : [state])]
-        const last = lastApplied(run.truth, lineage.id, index)
+        const last = lastApplied(run.oracle, lineage.id, index)
         const problems = choices.map((one) => problemOf(last, one))
         if (state !== undefined && problems.at(-1) === undefined) installed.delete(run)
         if (problems.length > 0 && !problems.includes(undefined)) fail(`${run.name} keeps a snapshot of ${index}: ${problems.at(-1)}`)
@@ -35,15 +35,15 @@ export const snapshots: Invariant = {
         const { snapshot } = run.asked
         if (run.lineage === undefined) return // it begins anew
         // what was fetched is installed first, and then kept
-        if (snapshot === undefined || problemOf(lastApplied(run.truth, snapshot.lineage.id, snapshot.index), state) !== undefined)
+        if (snapshot === undefined || problemOf(lastApplied(run.oracle, snapshot.lineage.id, snapshot.index), state) !== undefined)
           installed.set(run, state)
       },
     }
   },
 }
 
-function lastApplied(truth: Truth, lineage: LineageId, index: number): Applied | undefined {
-  return [...truth.lineOf(lineage, index)].at(-1)
+function lastApplied(oracle: GroupOracle, lineage: LineageId, index: number): Applied | undefined {
+  return [...oracle.changesOf(lineage, index)].at(-1)
 }
 
 /** Those who took it had applied everything before. */

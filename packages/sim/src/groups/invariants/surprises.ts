@@ -13,7 +13,7 @@ export const surprises: MemberInvariant = {
         if (event.type === 'diverged') fail(`${run.name} says that it differs from the majority at ${event.index}`)
         if (event.type === 'superseded') gaveWay.add(run)
       },
-      onAnew: (run, dropped) => {
+      onReset: (run, dropped) => {
         const isExpected = gaveWay.delete(run)
         if (!isExpected && dropped.length > 0)
           fail(`${run.name} comes back as a new member, drops ${dropped.length} entries, and tells nobody`)

@@ -7,7 +7,7 @@ export const yielding: MemberInvariant = {
   watch: (_sim, fail) => ({
     onAppend: (run, { data, index, lineage }) => {
       if (data.kind !== 'yield') return
-      const entries = [...(run.truth.histories.get(data.to)?.entries.values() ?? [])].flat()
+      const entries = [...(run.oracle.lineages.get(data.to)?.entries.values() ?? [])].flat()
       if (!entries.some((entry) => entry.data.kind === 'meet' && entry.data.other === lineage))
         fail(`${run.name} yields at ${index} to ${data.to.slice(0, 8)}, which has no meet entry for ${lineage.slice(0, 8)}`)
     },

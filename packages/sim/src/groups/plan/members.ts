@@ -1,6 +1,6 @@
 import { createDraw } from '../../draw.ts'
 import type { Draw } from '../../draw.ts'
-import type { FaultName, MembershipPlan, MembersPlan, NodePlan } from './types.ts'
+import type { FaultName, MembershipPlan, MembersPlan, MemberNodePlan } from './types.ts'
 
 export interface PlanLimits {
   /** Exactly so many nodes, observers included. */
@@ -8,7 +8,7 @@ export interface PlanLimits {
 }
 
 /** What worlds of members differ in. Numbers are choices: who is written twice is drawn twice as often. */
-export interface Shape<Group extends MembershipPlan> {
+export interface PlanShape<Group extends MembershipPlan> {
   readonly members: readonly number[]
   readonly observers: readonly number[]
   readonly newcomers: readonly number[]
@@ -20,7 +20,7 @@ export interface Shape<Group extends MembershipPlan> {
 export function drawMembersPlan<Group extends MembershipPlan>(
   name: string,
   seed: string,
-  shape: Shape<Group>,
+  shape: PlanShape<Group>,
   limits: PlanLimits,
 ): MembersPlan & { readonly groups: readonly Group[] } {
   const draw = createDraw(`${name} ${seed}`)
@@ -64,9 +64,9 @@ export function drawMembership(draw: Draw, index: number, retention: readonly nu
 function drawNodes(
   draw: Draw,
   storage: MembersPlan['storage'],
-  shape: Pick<Shape<MembershipPlan>, 'members' | 'observers' | 'newcomers'>,
+  shape: Pick<PlanShape<MembershipPlan>, 'members' | 'observers' | 'newcomers'>,
   wanted: number | undefined,
-): NodePlan[] {
+): MemberNodePlan[] {
   const members = draw.pick(shape.members)
   const observers = draw.pick(shape.observers)
   const newcomers = draw.pick(shape.newcomers)

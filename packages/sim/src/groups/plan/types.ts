@@ -8,7 +8,7 @@ export interface MembersPlan {
     readonly loss: number
   }
   readonly announceInterval: number
-  readonly nodes: readonly NodePlan[]
+  readonly nodes: readonly MemberNodePlan[]
   readonly groups: readonly MembershipPlan[]
   /** `memory`: nobody has a disk; `durable`: everyone; `mixed`: some. */
   readonly storage: 'memory' | 'durable' | 'mixed'
@@ -27,7 +27,7 @@ export interface MembersPlan {
   readonly faults: readonly FaultName[]
 }
 
-export interface NodePlan {
+export interface MemberNodePlan {
   readonly index: number
   readonly label: string
   readonly skewMs: number

@@ -1,10 +1,10 @@
 import type { Draw } from '../../draw.ts'
 import { read } from '../actors/client.ts'
 import type { GroupsSim, RegisterRun } from './groups-sim.ts'
-import { pass } from './members-sim.ts'
-import { first, write } from './stale-leader.ts'
+import { elapse } from './members-sim.ts'
+import { pollFor, writeRegister } from './stale-leader.ts'
 
-const LOOK_MS = 2
+const POLL_MS = 2
 const PAUSE_MS = 700
 /** One way; the round trip spans several heartbeats. */
 const SLOW_MS = 150
@@ -16,7 +16,7 @@ export async function disturbElections(sim: GroupsSim): Promise<void> {
   const draw = sim.draw.under('elections')
   const disturb = [startRivals, cutAfterWrite, cutNextLeader, returnOldLeader, slowProbe][draw.int(0, 7)]
   if (disturb === undefined) return
-  for (await pass(sim, draw.around(PAUSE_MS)); isOn(sim); await pass(sim, draw.around(PAUSE_MS))) {
+  for (await elapse(sim, draw.around(PAUSE_MS)); isOn(sim); await elapse(sim, draw.around(PAUSE_MS))) {
     const leader = running(sim).find(({ group }) => group.isLeader)
     if (leader !== undefined) await disturb(sim, leader, draw)
   }
@@ -24,16 +24,16 @@ export async function disturbElections(sim: GroupsSim): Promise<void> {
 
 /** Hands leadership to two members at once, so that both stand in the same term. */
 const startRivals: Disturbance = async (sim, leader, draw) => {
-  for (const { life } of draw.some(others(sim, leader), 2)) {
-    sim.log(`transfer leadership from ${leader.name} to the rival ${life.name}`)
-    leader.group.transferLeadership(life.peerId).catch(() => undefined)
+  for (const { proc } of draw.some(others(sim, leader), 2)) {
+    sim.log(`transfer leadership from ${leader.name} to the rival ${proc.name}`)
+    leader.group.transferLeadership(proc.peerId).catch(() => undefined)
   }
 }
 
 /** Cuts off a leader that has just acknowledged a write. Reads then wait at its successor, which does not know that the write is committed. */
 const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
   const key = draw.int(0, leader.plan.keys - 1)
-  await write(sim, leader, key)
+  await writeRegister(sim, leader, key)
   if (!isOn(sim)) return
   cut(sim, leader, draw.int(800, 1_500))
   await Promise.all(others(sim, leader).map((run) => read(sim, run, { draw, isStrong: true, key })))
@@ -41,7 +41,7 @@ const cutAfterWrite: Disturbance = async (sim, leader, draw) => {
 
 /** Cuts off each new leader before the first entry of its term is committed, mostly for less than an election timeout. */
 const cutNextLeader: Disturbance = async (sim, present, draw) => {
-  for (let known = present.group.term; isOn(sim); await pass(sim, LOOK_MS)) {
+  for (let known = present.group.term; isOn(sim); await elapse(sim, POLL_MS)) {
     const leader = running(sim).find(({ group }) => group.isLeader && group.term > known)
     if (leader === undefined) continue
     known = leader.group.term
@@ -53,15 +53,15 @@ const cutNextLeader: Disturbance = async (sim, present, draw) => {
 const returnOldLeader: Disturbance = async (sim, old, draw) => {
   const { term } = old.group
   const rejoin = cut(sim, old, 1_500)
-  const written = write(sim, old, 0)
-  await pass(sim, 300)
+  const written = writeRegister(sim, old, 0)
+  await elapse(sim, 300)
   const inNextTerm = (): RegisterRun[] => others(sim, old).filter(({ group }) => group.term > term)
-  const candidate = await first(sim, () => inNextTerm()[0])
-  const isAsking = await first(sim, () => inNextTerm()[1])
+  const candidate = await pollFor(sim, () => inNextTerm()[0])
+  const isAsking = await pollFor(sim, () => inNextTerm()[1])
   if (candidate !== undefined && isAsking !== undefined && isOn(sim)) {
     sim.log(`cut the way from the candidate ${candidate.name}, and let ${old.name} return`)
-    void pass(sim, draw.int(1_000, 1_500)).then(sim.world.partition(candidate.life.endpoint, undefined, { oneWay: true }))
-    await first(sim, () => candidate.group.isLeader || undefined)
+    void elapse(sim, draw.int(1_000, 1_500)).then(sim.world.partition(candidate.proc.endpoint, undefined, { oneWay: true }))
+    await pollFor(sim, () => candidate.group.isLeader || undefined)
   }
   rejoin()
   await written
@@ -70,17 +70,17 @@ const returnOldLeader: Disturbance = async (sim, old, draw) => {
 /** A new leader probes a lagging follower over a slow path. It repeats the probe, so the follower receives committed entries twice. */
 const slowProbe: Disturbance = async (sim, old, draw) => {
   const voters = old.group.members.value.filter(({ standing }) => standing === 'voter').map(({ peerId }) => peerId)
-  const following = others(sim, old).filter(({ group, life }) => group.leader === old.life.peerId && voters.includes(life.peerId))
+  const following = others(sim, old).filter(({ group, proc }) => group.leader === old.proc.peerId && voters.includes(proc.peerId))
   const [heir, follower] = draw.some(following, 2)
   if (heir === undefined || follower === undefined) return
   const { min, max } = sim.plan.world.latency
   sim.log(`slow ${heir.name} – ${follower.name}, cut ${old.name} – ${follower.name}, and transfer leadership to ${heir.name}`)
-  sim.world.shapePath(heir.life.endpoint, follower.life.endpoint, { latency: SLOW_MS })
-  void pass(sim, 1_000).then(sim.world.partition(old.life.endpoint, follower.life.endpoint))
-  await write(sim, old, 0)
-  if (old.isOpen && isOn(sim)) old.group.transferLeadership(heir.life.peerId).catch(() => undefined)
-  await pass(sim, 1_000)
-  sim.world.shapePath(heir.life.endpoint, follower.life.endpoint, { latency: (min + max) / 2 })
+  sim.world.shapePath(heir.proc.endpoint, follower.proc.endpoint, { latency: SLOW_MS })
+  void elapse(sim, 1_000).then(sim.world.partition(old.proc.endpoint, follower.proc.endpoint))
+  await writeRegister(sim, old, 0)
+  if (old.isOpen && isOn(sim)) old.group.transferLeadership(heir.proc.peerId).catch(() => undefined)
+  await elapse(sim, 1_000)
+  sim.world.shapePath(heir.proc.endpoint, follower.proc.endpoint, { latency: (min + max) / 2 })
 }
 
 function isOn(sim: GroupsSim): boolean {
@@ -88,7 +88,7 @@ function isOn(sim: GroupsSim): boolean {
 }
 
 function running(sim: GroupsSim): RegisterRun[] {
-  return sim.runsOf(0).filter(({ life }) => life.state === 'running')
+  return sim.runsOf(0).filter(({ proc }) => proc.state === 'running')
 }
 
 function others(sim: GroupsSim, run: RegisterRun): RegisterRun[] {
@@ -98,7 +98,7 @@ function others(sim: GroupsSim, run: RegisterRun): RegisterRun[] {
 /** Returns a function that ends the cut early. */
 function cut(sim: GroupsSim, run: RegisterRun, ms: number): () => void {
   sim.log(`cut the leader ${run.name} for ${ms} ms`)
-  const rejoin = sim.world.partition(run.life.endpoint)
-  void pass(sim, ms).then(rejoin)
+  const rejoin = sim.world.partition(run.proc.endpoint)
+  void elapse(sim, ms).then(rejoin)
   return rejoin
 }

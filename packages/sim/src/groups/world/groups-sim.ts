@@ -1,36 +1,42 @@
 import { createGroups, type Group, groupKey, type Groups, type LineageId, type LogStore } from '@mosaik/raft'
-import type { Promised } from '../../watched-run.ts'
-import { type Change, Registers, type RegistersState, type Reply, type Seen } from '../actors/register.ts'
+import type { InvariantSpec } from '../../watched-run.ts'
+import {
+  type RegisterChange,
+  RegisterMachine,
+  type RegistersState,
+  type RegisterReply,
+  type RegisterQueryResult,
+} from '../actors/register.ts'
 import type { GroupPlan, GroupsPlan } from '../plan/types.ts'
 import { consensusOf } from './consensus.ts'
-import { diskLog, follow } from './lifecycle.ts'
-import { type Call, type Life, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
+import { diskLog, followGroup } from './lifecycle.ts'
+import { type MemberCall, type MemberProcess, type MemberProbe, MemberRun, MembersSim } from './members-sim.ts'
 
 /** What an invariant is told of members whose machines are registers. */
-export interface Probe extends MemberProbe {
+export interface RegisterProbe extends MemberProbe {
   /** The machine was asked for its state. */
   onTaken?(run: RegisterRun, state: RegistersState): void
   onInstall?(run: RegisterRun, state: RegistersState): void
-  onRead?(reading: Reading): void
+  onRead?(reading: RegisterReading): void
 }
 
-export type Invariant = Promised<GroupsSim, Probe>
+export type RegisterInvariant = InvariantSpec<GroupsSim, RegisterProbe>
 
-export interface RegisterCall extends Call {
+export interface RegisterCall extends MemberCall {
   readonly run: RegisterRun
-  readonly change: Change
-  reply: Reply | undefined
+  readonly change: RegisterChange
+  reply: RegisterReply | undefined
 }
 
 /** One answered query. */
-export interface Reading {
+export interface RegisterReading {
   readonly run: RegisterRun
   readonly key: number
   readonly isStrong: boolean
   readonly calledAt: number
   readonly endedAt: number
   readonly index: number
-  readonly seen: Seen
+  readonly seen: RegisterQueryResult
   readonly lineage: LineageId | undefined
   readonly member: string
 }
@@ -38,15 +44,15 @@ export interface Reading {
 /** A member whose machine is registers. */
 export class RegisterRun extends MemberRun {
   declare readonly plan: GroupPlan
-  declare group: Group<Change, number, Seen, Reply>
-  readonly machine: Registers
+  declare group: Group<RegisterChange, number, RegisterQueryResult, RegisterReply>
+  readonly machine: RegisterMachine
 
-  constructor(sim: GroupsSim, life: Life, plan: GroupPlan, inner: LogStore | undefined) {
-    super(sim, life, plan, inner)
-    this.machine = new Registers({
+  constructor(sim: GroupsSim, proc: MemberProcess, plan: GroupPlan, inner: LogStore | undefined) {
+    super(sim, proc, plan, inner)
+    this.machine = new RegisterMachine({
       lineage: () => this.lineage,
       applied: (change, reply, context, chain) => this.onApplied({ change, reply, chain }, context),
-      taken: (state) => sim.tell((probe) => probe.onTaken?.(this, state)),
+      taken: (state) => sim.notify((probe) => probe.onTaken?.(this, state)),
       installed: (state) => this.#onInstalled(sim, state),
     })
   }
@@ -57,39 +63,39 @@ export class RegisterRun extends MemberRun {
 
   #onInstalled(sim: GroupsSim, state: RegistersState): void {
     this.applied = { index: state.index, offset: state.offset }
-    sim.tell((probe) => probe.onInstall?.(this, state))
+    sim.notify((probe) => probe.onInstall?.(this, state))
   }
 }
 
 /** Members that hold registers. */
-export class GroupsSim extends MembersSim<RegisterRun, Probe> {
+export class GroupsSim extends MembersSim<RegisterRun, RegisterProbe> {
   readonly plan: GroupsPlan
   readonly calls: RegisterCall[] = []
-  readonly readings: Reading[] = []
+  readonly readings: RegisterReading[] = []
 
   constructor(plan: GroupsPlan, onLine?: (line: string) => void) {
     super(`groups ${plan.seed}`, plan, onLine)
     this.plan = plan
   }
 
-  enter(life: Life): Groups {
-    const groups = createGroups(life.discovery)
-    for (const plan of this.plan.groups) this.#join(groups, life, plan)
+  enter(proc: MemberProcess): Groups {
+    const groups = createGroups(proc.discovery)
+    for (const plan of this.plan.groups) this.#join(groups, proc, plan)
     return groups
   }
 
-  #join(groups: Groups, life: Life, plan: GroupPlan): void {
-    const run = new RegisterRun(this, life, plan, diskLog(this, life, plan.index))
+  #join(groups: Groups, proc: MemberProcess, plan: GroupPlan): void {
+    const run = new RegisterRun(this, proc, plan, diskLog(this, proc, plan.index))
     run.group = groups.join({
       key: groupKey(`registers ${plan.index}`),
       machine: run.machine,
       consensus: consensusOf(plan),
       storage: run.store,
-      preference: life.machine.plan.preference,
+      preference: proc.machine.plan.preference,
       retention: { entries: plan.retention },
       resubmit: plan.resubmit,
     })
     this.runs.push(run)
-    follow(this, run)
+    followGroup(this, run)
   }
 }

@@ -1,15 +1,15 @@
 import { createDiscovery } from '@mosaik/discovery'
 import { fileLog, type GroupEvent, type LogStore } from '@mosaik/raft'
 import type { Draw } from '../../draw.ts'
-import { Life, type Machine, type MemberRun, type MembersSim, pass } from './members-sim.ts'
+import { MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
 const NETWORK = 'sim-groups'
 const SEGMENT_BYTES = 4_096
 const REPAIR_MS = 400
 
 /** Starts a process on a machine, for the first time or again. */
-export async function start(sim: MembersSim, machine: Machine): Promise<void> {
-  const { plan, life: before } = machine
+export async function startMember(sim: MembersSim, machine: MemberMachine): Promise<void> {
+  const { plan, proc: before } = machine
   if (before?.isOpen === true || before?.state === 'leaving') return
   const endpoint =
     before === undefined
@@ -20,31 +20,31 @@ export async function start(sim: MembersSim, machine: Machine): Promise<void> {
           metrics: sim.gathering.metrics(),
         })
       : await sim.world.restart(before.endpoint)
-  const life = new Life(machine, endpoint, (before?.number ?? 0) + 1, sim.now)
-  machine.life = life
-  sim.log(`start ${life.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? ', observer' : ''}`)
-  const bootstrap = sim.machines.flatMap(({ life: other }) =>
-    other === undefined || other === life ? [] : other.endpoint.addresses.slice(0, 1),
+  const proc = new MemberProcess(machine, endpoint, (before?.number ?? 0) + 1, sim.now)
+  machine.proc = proc
+  sim.log(`start ${proc.name}${plan.durable ? `, disk ${diskOf(machine, 0)}` : ''}${plan.preference === 'observer' ? ', observer' : ''}`)
+  const bootstrap = sim.machines.flatMap(({ proc: other }) =>
+    other === undefined || other === proc ? [] : other.endpoint.addresses.slice(0, 1),
   )
-  life.discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: sim.plan.announceInterval })
-  life.top = sim.enter(life)
+  proc.discovery = await createDiscovery(endpoint, { bootstrap, announceInterval: sim.plan.announceInterval })
+  proc.top = sim.enter(proc)
 }
 
 /** Tells what its group tells, from now on. */
-export function follow(sim: MembersSim, run: MemberRun): void {
+export function followGroup(sim: MembersSim, run: MemberRun): void {
   const events = run.group.events()
   const work = async (): Promise<void> => {
     for await (const event of events) {
-      if (!run.isOpen && run.life.state !== 'leaving') return
+      if (!run.isOpen && run.proc.state !== 'leaving') return
       sim.log(`${run.name}: ${inWords(sim, event)}`)
       if (event.type === 'superseded') sim.seen.superseded += 1
-      if (event.type === 'failed') void repair(sim, run.life)
-      sim.tell((probe) => probe.onEvent?.(run, event))
+      if (event.type === 'failed') void repair(sim, run.proc)
+      sim.notify((probe) => probe.onEvent?.(run, event))
     }
   }
   void work()
   const commits = async (): Promise<void> => {
-    for await (const index of run.group.committed) sim.tell((probe) => probe.onCommitted?.(run, index))
+    for await (const index of run.group.committed) sim.notify((probe) => probe.onCommitted?.(run, index))
   }
   void commits()
 }
@@ -66,54 +66,54 @@ function inWords(sim: MembersSim, event: GroupEvent): string {
   }
 }
 
-function diskOf(machine: Machine, group: number): string {
+function diskOf(machine: MemberMachine, group: number): string {
   return `${machine.plan.label}-${group}-${machine.wiped}`
 }
 
 /** Its log on its machine's disk, if that has one. */
-export function diskLog(sim: MembersSim, { machine, endpoint }: Life, group: number): LogStore | undefined {
+export function diskLog(sim: MembersSim, { machine, endpoint }: MemberProcess, group: number): LogStore | undefined {
   if (!machine.plan.durable) return undefined
   const disk = sim.world.disk(diskOf(machine, group)).mount({ clock: endpoint.clock, latency: { min: 0, max: sim.plan.diskMs } })
   return fileLog('/log', { disk, segmentBytes: SEGMENT_BYTES })
 }
 
 /** A process is killed, or its machine loses power: then what was not synced is torn or lost. */
-export function crash(sim: MembersSim, life: Life, power: boolean): void {
-  sim.log(`${power ? 'power cut at' : 'crash of'} ${life.name}`)
-  life.end('crashed', sim.now)
+export function crashMember(sim: MembersSim, proc: MemberProcess, power: boolean): void {
+  sim.log(`${power ? 'power cut at' : 'crash of'} ${proc.name}`)
+  proc.end('crashed', sim.now)
   // The kernel closes what a process had open; without power nobody does.
-  if (!power) for (const other of sim.open) sim.world.breakConnection(life.endpoint, other.endpoint)
-  sim.world.crash(life.endpoint)
-  if (life.machine.plan.durable) {
+  if (!power) for (const other of sim.open) sim.world.breakConnection(proc.endpoint, other.endpoint)
+  sim.world.crash(proc.endpoint)
+  if (proc.machine.plan.durable) {
     for (const { index } of sim.plan.groups) {
-      const disk = sim.world.disk(diskOf(life.machine, index))
+      const disk = sim.world.disk(diskOf(proc.machine, index))
       if (power) disk.cutPower()
       else disk.killAll()
     }
   }
-  sim.tell((probe) => probe.onCrash?.(life))
+  sim.notify((probe) => probe.onCrash?.(proc))
 }
 
 /** Its disks are replaced by empty ones. */
-export function wipe(sim: MembersSim, machine: Machine): void {
+export function wipe(sim: MembersSim, machine: MemberMachine): void {
   sim.log(`wipe ${machine.plan.label}`)
-  machine.isRotten = false
+  machine.isCorrupt = false
   machine.wiped += 1
   machine.before.clear()
 }
 
 /** A group has ended on a node: its process is ended, a rotten disk replaced, and another process started. */
-async function repair(sim: MembersSim, life: Life): Promise<void> {
-  await pass(sim, REPAIR_MS)
-  const { machine } = life
-  if (!life.isOpen || machine.life !== life) return
-  crash(sim, life, false)
-  if (machine.isRotten) wipe(sim, machine)
-  await start(sim, machine)
+async function repair(sim: MembersSim, proc: MemberProcess): Promise<void> {
+  await elapse(sim, REPAIR_MS)
+  const { machine } = proc
+  if (!proc.isOpen || machine.proc !== proc) return
+  crashMember(sim, proc, false)
+  if (machine.isCorrupt) wipe(sim, machine)
+  await startMember(sim, machine)
 }
 
 /** A bit of a file changes while nobody uses the disk. False if there is none. */
-export function rot(sim: MembersSim, machine: Machine, draw: Draw): boolean {
+export function rot(sim: MembersSim, machine: MemberMachine, draw: Draw): boolean {
   const disk = sim.world.disk(diskOf(machine, draw.pick(sim.plan.groups).index))
   const path = draw.some(disk.paths(), 1)[0]
   const bytes = path === undefined ? new Uint8Array() : disk.read(path)
@@ -122,7 +122,7 @@ export function rot(sim: MembersSim, machine: Machine, draw: Draw): boolean {
   sim.log(`rot byte ${at} of ${path} on the disk of ${machine.plan.label}`)
   bytes[at] = (bytes[at] as number) ^ (1 << draw.int(0, 7))
   disk.put(path, bytes)
-  machine.isRotten = true
+  machine.isCorrupt = true
   return true
 }
 
@@ -130,20 +130,20 @@ export function rot(sim: MembersSim, machine: Machine, draw: Draw): boolean {
 export const LEAVE_MS = 6_000
 
 /** A graceful leave. Resolves when it is over. */
-export async function leave(sim: MembersSim, life: Life): Promise<void> {
-  sim.log(`leave ${life.name}`)
-  life.state = 'leaving'
+export async function leaveMember(sim: MembersSim, proc: MemberProcess): Promise<void> {
+  sim.log(`leave ${proc.name}`)
+  proc.state = 'leaving'
   const since = sim.now
-  await life.top.close()
+  await proc.top.close()
   const took = sim.now - since
   if (took > LEAVE_MS)
     sim.fail(
       'everything-settles',
       'close() of a group waits at most two election timeouts for its removal, and is bounded (docs/consistency.md, members)',
-      `${life.name} took ${took} ms`,
+      `${proc.name} took ${took} ms`,
     )
-  await life.discovery.close()
-  await life.endpoint.close()
-  life.end('left', sim.now)
-  sim.log(`${life.name} has left`)
+  await proc.discovery.close()
+  await proc.endpoint.close()
+  proc.end('left', sim.now)
+  sim.log(`${proc.name} has left`)
 }

@@ -16,38 +16,38 @@ import {
 } from '@mosaik/raft'
 import { readStoredSnapshot, readStoredState, type SnapshotMeta, type StoredState } from '@mosaik/raft/testing'
 import { createDraw, type Draw } from '../../draw.ts'
-import { type Promised, WatchedRun } from '../../watched-run.ts'
-import type { MembershipPlan, MembersPlan, NodePlan } from '../plan/types.ts'
+import { type InvariantSpec, WatchedRun } from '../../watched-run.ts'
+import type { MembershipPlan, MembersPlan, MemberNodePlan } from '../plan/types.ts'
 import { type Boundary, LogMirror } from './mirror.ts'
 import { observed } from './observed-log.ts'
-import { type Applied, type Numbered, type SeenEntry, Truth } from './oracle.ts'
+import { type Applied, type Numbered, type SeenEntry, GroupOracle } from './oracle.ts'
 
 /** A place for one process of one key, with its disk. */
-export interface Machine {
-  readonly plan: NodePlan
+export interface MemberMachine {
+  readonly plan: MemberNodePlan
   skewMs: number
   /** The process that runs here, or ran here last. */
-  life: Life | undefined
+  proc: MemberProcess | undefined
   /** Bits of its disk have changed, and nobody has replaced it since. */
-  isRotten: boolean
+  isCorrupt: boolean
   /** How often its disk was replaced by an empty one. */
   wiped: number
   /** The newest run that has opened the store of each group, by the group's number. */
   readonly before: Map<number, MemberRun>
 }
 
-export type LifeState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
+export type MemberProcessState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
 
 /** One process: from a start to a crash or a goodbye. */
-export class Life {
-  readonly machine: Machine
+export class MemberProcess {
+  readonly machine: MemberMachine
   readonly endpoint: Endpoint
   readonly number: number
   readonly bornAt: number
   discovery!: Discovery
   /** What is closed first when it leaves: its groups, or what stands on them. */
   top!: { close(): Promise<void> }
-  state: LifeState = 'running'
+  state: MemberProcessState = 'running'
   /** Virtual ms; Infinity while it lasts. */
   endedAt: number = Number.POSITIVE_INFINITY
   /** When it last began to run. */
@@ -58,7 +58,7 @@ export class Life {
   readonly over: Promise<void>
   #end!: () => void
 
-  constructor(machine: Machine, endpoint: Endpoint, number: number, bornAt: number) {
+  constructor(machine: MemberMachine, endpoint: Endpoint, number: number, bornAt: number) {
     this.machine = machine
     this.endpoint = endpoint
     this.number = number
@@ -90,7 +90,7 @@ export class Life {
 export type CallState = 'pending' | 'done' | 'lost' | 'unknown'
 
 /** One change that was asked of a group; a batch is several with the same times. */
-export interface Call {
+export interface MemberCall {
   readonly run: MemberRun
   readonly client: number
   readonly change: Numbered
@@ -130,7 +130,7 @@ export interface MemberProbe {
   onPrune?(run: MemberRun, upTo: number): void
   onState?(run: MemberRun, before: StoredState | undefined, after: StoredState): void
   /** It comes back as another member, without what its log had. */
-  onAnew?(run: MemberRun, dropped: readonly SeenEntry[]): void
+  onReset?(run: MemberRun, dropped: readonly SeenEntry[]): void
   /** A store was asked to keep a snapshot. */
   onSnapshot?(run: MemberRun, snapshot: SnapshotMeta): void
   /** This member holds it for committed in its history; `known`: what others hold for committed there, unless it is the first. */
@@ -141,19 +141,19 @@ export interface MemberProbe {
   onCommitted?(run: MemberRun, index: number): void
   onEvent?(run: MemberRun, event: GroupEvent): void
   /** A call has been answered, one way or another. */
-  onCalled?(call: Call): void
+  onCalled?(call: MemberCall): void
   onStrongRead?(read: StrongRead): void
-  onCrash?(life: Life): void
+  onCrash?(proc: MemberProcess): void
   /** What was acknowledged and has not arrived yet, once everything has healed. */
   lacking?(): string | undefined
   /** Everything has healed, and everyone has the same. */
   end?(): void
 }
 
-export type MemberInvariant = Promised<MembersSim, MemberProbe>
+export type MemberInvariant = InvariantSpec<MembersSim, MemberProbe>
 
 /** What a store holds, or will once everything that was asked has been done. */
-export interface Holding {
+export interface StoreContents {
   readonly log: LogMirror
   state: StoredState | undefined
   snapshot: SnapshotMeta | undefined
@@ -163,19 +163,19 @@ export interface Holding {
 export interface Pending {
   /** Writes take effect in their order; saving and pruning take their time. */
   readonly isWrite: boolean
-  readonly change: (holding: Holding) => void
+  readonly change: (holding: StoreContents) => void
 }
 
 /** One process's part in one group: its store, its machine and its handle, seen from outside. */
 export abstract class MemberRun {
-  readonly life: Life
+  readonly proc: MemberProcess
   readonly plan: MembershipPlan
-  readonly truth: Truth
+  readonly oracle: GroupOracle
   readonly store: LogStore
   group!: Group<unknown, unknown, unknown, unknown>
   /** What it has been told to keep, and what has been confirmed. */
-  readonly asked: Holding = { log: new LogMirror(), state: undefined, snapshot: undefined }
-  durable: Holding = { log: new LogMirror(), state: undefined, snapshot: undefined }
+  readonly asked: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
+  durable: StoreContents = { log: new LogMirror(), state: undefined, snapshot: undefined }
   readonly pending = new Set<Pending>()
   /** Its machine throws at the next change. */
   isBroken = false
@@ -185,25 +185,25 @@ export abstract class MemberRun {
   readonly #sim: MembersSim
   #marked = 0
 
-  constructor(sim: MembersSim, life: Life, plan: MembershipPlan, inner: LogStore = memoryLog()) {
+  constructor(sim: MembersSim, proc: MemberProcess, plan: MembershipPlan, inner: LogStore = memoryLog()) {
     this.#sim = sim
-    this.life = life
+    this.proc = proc
     this.plan = plan
-    this.truth = sim.truths[plan.index] as Truth
+    this.oracle = sim.oracles[plan.index] as GroupOracle
     this.store = observed(inner, {
       opened: (store, entries) => this.#onOpened(store, entries),
       writing: (write) => this.#onWriting(write),
       saving: (snapshot, also) => this.#onSaving(snapshot, also),
       pruning: (upTo) => {
         this.markCommitted(upTo) // only what has been applied is pruned
-        sim.tell((probe) => probe.onPrune?.(this, upTo))
+        sim.notify((probe) => probe.onPrune?.(this, upTo))
         return this.#change((holding) => holding.log.prune(upTo))
       },
     })
   }
 
   get name(): string {
-    return this.plan.index === 0 ? this.life.name : `${this.life.name} in group ${this.plan.index}`
+    return this.plan.index === 0 ? this.proc.name : `${this.proc.name} in group ${this.plan.index}`
   }
 
   get lineage(): LineageId | undefined {
@@ -212,11 +212,11 @@ export abstract class MemberRun {
 
   /** The member that it is now: peer and incarnation. */
   get memberId(): string {
-    return `${this.life.peerId}/${this.asked.state?.incarnation ?? '?'}`
+    return `${this.proc.peerId}/${this.asked.state?.incarnation ?? '?'}`
   }
 
   get isOpen(): boolean {
-    return this.life.isOpen
+    return this.proc.isOpen
   }
 
   /** Whether its handle has methods that write. */
@@ -226,7 +226,7 @@ export abstract class MemberRun {
 
   /** Whether its group has a reason to end on this node. */
   get mayFail(): boolean {
-    return this.#hasThrown || this.life.machine.isRotten
+    return this.#hasThrown || this.proc.machine.isCorrupt
   }
 
   /** Of what its machine holds now: equal states have equal ones. */
@@ -235,56 +235,56 @@ export abstract class MemberRun {
   #onOpened(store: LogStore, raw: readonly LogEntry[]): void {
     const state = store.hardState === undefined ? undefined : readStoredState(store.hardState)
     const snapshot = store.snapshot === undefined ? undefined : readStoredSnapshot(store.snapshot).snapshot
-    if (state?.lineage !== undefined) this.truth.learn(state.lineage)
+    if (state?.lineage !== undefined) this.oracle.learn(state.lineage)
     const index = store.first - 1
-    const before = this.life.machine.before.get(this.plan.index)
+    const before = this.proc.machine.before.get(this.plan.index)
     const { log } = this.asked
-    if (index > 0) log.restart(boundaryOf(this.truth, before?.durable.log, state, index))
+    if (index > 0) log.restart(boundaryOf(this.oracle, before?.durable.log, state, index))
     for (const entry of raw) {
       const { lineage: of, term } = log.last
-      log.push(this.truth.see(entry, of, term).entry)
+      log.push(this.oracle.see(entry, of, term).entry)
     }
     for (const entry of before?.asked.log.entries ?? []) {
-      if (entry.index <= index || log.at(entry.index) === entry || !entry.askedOf.delete(this.life.peerId)) continue
-      if (entry.askedOf.size === 0) this.truth.forget(entry)
+      if (entry.index <= index || log.at(entry.index) === entry || !entry.askedOf.delete(this.proc.peerId)) continue
+      if (entry.askedOf.size === 0) this.oracle.forget(entry)
     }
     this.asked.state = state
     for (const entry of log.entries) entry.holders.add(this.memberId)
     this.asked.snapshot = snapshot
     this.durable = { log: log.copy(), state, snapshot }
-    this.#sim.tell((probe) => probe.onOpened?.(this, before))
-    this.life.machine.before.set(this.plan.index, this)
+    this.#sim.notify((probe) => probe.onOpened?.(this, before))
+    this.proc.machine.before.set(this.plan.index, this)
     if (state !== undefined) this.markCommitted(state.commit)
   }
 
   #onWriting({ reset, truncateFrom, entries = [], hardState }: LogWrite): () => void {
-    const { asked, truth } = this
+    const { asked, oracle } = this
     const before = asked.state
     const owner = this.memberId
     const gone = reset === undefined ? [] : asked.log.restart({ ...reset, lineage: undefined })
-    if (reset !== undefined) this.#sim.tell((probe) => probe.onAnew?.(this, gone))
+    if (reset !== undefined) this.#sim.notify((probe) => probe.onReset?.(this, gone))
     if (truncateFrom !== undefined) {
       const dropped = asked.log.cut(truncateFrom)
       for (const entry of dropped) entry.holders.delete(owner)
-      if (dropped.length > 0) this.#sim.tell((probe) => probe.onTruncate?.(this, dropped))
+      if (dropped.length > 0) this.#sim.notify((probe) => probe.onTruncate?.(this, dropped))
     }
     const state = hardState === undefined ? undefined : readStoredState(hardState)
-    if (state?.lineage !== undefined) truth.learn(state.lineage)
+    if (state?.lineage !== undefined) oracle.learn(state.lineage)
     const added = entries.map((raw) => {
       const { lineage, term, index } = asked.log.last
       const isKnownBefore = asked.log.entries.length > 0 || index === 0
-      const { entry, isNew } = truth.see(raw, lineage, isKnownBefore ? term : undefined)
-      if (isNew) truth.inherit(entry, asked.log)
-      else this.#sim.tell((probe) => probe.onSame?.(this, entry, raw, isKnownBefore ? term : undefined))
+      const { entry, isNew } = oracle.see(raw, lineage, isKnownBefore ? term : undefined)
+      if (isNew) oracle.inherit(entry, asked.log)
+      else this.#sim.notify((probe) => probe.onSame?.(this, entry, raw, isKnownBefore ? term : undefined))
       asked.log.push(entry)
-      entry.askedOf.add(this.life.peerId)
-      this.#sim.tell((probe) => probe.onAppend?.(this, entry))
+      entry.askedOf.add(this.proc.peerId)
+      this.#sim.notify((probe) => probe.onAppend?.(this, entry))
       return entry
     })
     if (state !== undefined) {
       asked.state = state
       if (before?.incarnation !== state.incarnation) this.#marked = 0
-      this.#sim.tell((probe) => probe.onState?.(this, before, state))
+      this.#sim.notify((probe) => probe.onState?.(this, before, state))
     }
     const holder = this.memberId
     const done = this.#pend(true, (holding) => {
@@ -295,7 +295,7 @@ export abstract class MemberRun {
     })
     if (state !== undefined) this.markCommitted(state.commit)
     return () => {
-      if (!this.isOpen && this.life.state !== 'leaving') return
+      if (!this.isOpen && this.proc.state !== 'leaving') return
       done()
       for (const entry of added) if (asked.log.at(entry.index) === entry) entry.holders.add(holder)
     }
@@ -304,13 +304,13 @@ export abstract class MemberRun {
   #onSaving({ meta = new Uint8Array() }: NewSnapshot, also: LogWrite | undefined): () => void {
     const { snapshot } = readStoredSnapshot({ meta })
     if (also?.reset !== undefined) this.#sim.seen.fetched += 1
-    const { truth } = this
-    truth.learn(snapshot.lineage)
-    const lineage = truth.ownerOf(snapshot.lineage.id, snapshot.index)
+    const { oracle } = this
+    oracle.learn(snapshot.lineage)
+    const lineage = oracle.ownerOf(snapshot.lineage.id, snapshot.index)
     // With another hard state it goes on in another history, as a new member.
     const state = also?.hardState === undefined ? undefined : readStoredState(also.hardState)
     if (state !== undefined) this.#moveOn(state)
-    this.#sim.tell((probe) => probe.onSnapshot?.(this, snapshot))
+    this.#sim.notify((probe) => probe.onSnapshot?.(this, snapshot))
     return this.#change((holding) => {
       holding.snapshot = snapshot
       if (state !== undefined) holding.state = state
@@ -321,9 +321,9 @@ export abstract class MemberRun {
   #moveOn(state: StoredState): void {
     const before = this.asked.state
     this.#marked = 0
-    if (state.lineage !== undefined) this.truth.learn(state.lineage)
+    if (state.lineage !== undefined) this.oracle.learn(state.lineage)
     this.asked.state = state
-    this.#sim.tell((probe) => probe.onState?.(this, before, state))
+    this.#sim.notify((probe) => probe.onState?.(this, before, state))
   }
 
   /** Does it to what has been asked now, and to what is durable when the answer is called. */
@@ -336,7 +336,7 @@ export abstract class MemberRun {
     const pending = { isWrite, change }
     this.pending.add(pending)
     return () => {
-      if (!this.isOpen && this.life.state !== 'leaving') return
+      if (!this.isOpen && this.proc.state !== 'leaving') return
       this.pending.delete(pending)
       change(this.durable)
     }
@@ -344,7 +344,7 @@ export abstract class MemberRun {
 
   /** Its machine has applied something. */
   protected onApplied(what: Pick<Applied, 'change' | 'reply' | 'chain'>, { index, offset, term }: ApplyContext): void {
-    if (!this.isOpen && this.life.state !== 'leaving') return
+    if (!this.isOpen && this.proc.state !== 'leaving') return
     if (this.isBroken) this.#hasThrown = true
     if (this.#hasThrown) throw new Error('this machine is broken')
     const entry = this.asked.log.at(index)
@@ -355,8 +355,8 @@ export abstract class MemberRun {
     this.markCommitted(index)
     const applied = { ...what, entry, offset }
     const first = entry.applied[offset]
-    if (first === undefined) this.truth.apply(applied)
-    this.#sim.tell((probe) => probe.onApply?.(this, applied, first))
+    if (first === undefined) this.oracle.apply(applied)
+    this.#sim.notify((probe) => probe.onApply?.(this, applied, first))
     this.applied = { index, offset }
   }
 
@@ -372,17 +372,17 @@ export abstract class MemberRun {
   }
 
   #mark(entry: SeenEntry): void {
-    const history = this.lineage === undefined ? undefined : this.truth.histories.get(this.lineage)
+    const history = this.lineage === undefined ? undefined : this.oracle.lineages.get(this.lineage)
     if (history === undefined) return
     const known = history.committed.get(entry.index)
     if (known === undefined) history.committed.set(entry.index, entry)
-    this.#sim.tell((probe) => probe.onCommit?.(this, entry, known))
+    this.#sim.notify((probe) => probe.onCommit?.(this, entry, known))
   }
 }
 
 /** Where a reopened log begins: as it was left, or, when it was pruned in the last moment, as its history says. */
-function boundaryOf(truth: Truth, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
-  const lineage = state?.lineage === undefined ? undefined : truth.ownerOf(state.lineage.id, index)
+function boundaryOf(oracle: GroupOracle, left: LogMirror | undefined, state: StoredState | undefined, index: Index): Boundary {
+  const lineage = state?.lineage === undefined ? undefined : oracle.ownerOf(state.lineage.id, index)
   // Unless it went to another history in the last moment.
   const last = left?.boundary.index === index ? left.boundary : left?.at(index)
   return { index, term: last?.lineage === lineage ? (last?.term ?? 0) : 0, lineage }
@@ -396,15 +396,15 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   abstract readonly plan: MembersPlan
   readonly world: SimWorld
   readonly draw: Draw
-  readonly machines: readonly Machine[]
-  readonly truths: readonly Truth[]
+  readonly machines: readonly MemberMachine[]
+  readonly oracles: readonly GroupOracle[]
   /** Every process's part in every group, also of those that are over. */
   readonly runs: Run[] = []
-  abstract readonly calls: Call[]
+  abstract readonly calls: MemberCall[]
   /** How often things happened that are worth having in a campaign. */
   readonly seen = { superseded: 0, fetched: 0, bursts: 0 }
   phase: 'safety' | 'healing' | 'farewell' = 'safety'
-  readonly #callsById = new Map<number, Call>()
+  readonly #callsById = new Map<number, MemberCall>()
   #moment = 0
 
   /** `name`: of the seed in its world. */
@@ -415,16 +415,16 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
     this.machines = plan.nodes.map((node) => ({
       plan: node,
       skewMs: node.skewMs,
-      life: undefined,
-      isRotten: false,
+      proc: undefined,
+      isCorrupt: false,
       wiped: 0,
       before: new Map(),
     }))
-    this.truths = plan.groups.map(() => new Truth())
+    this.oracles = plan.groups.map(() => new GroupOracle())
   }
 
   /** A process begins to take part in the groups of the plan. Answers what is to be closed when it leaves. */
-  abstract enter(life: Life): { close(): Promise<void> }
+  abstract enter(proc: MemberProcess): { close(): Promise<void> }
 
   record(call: this['calls'][number]): void {
     this.calls.push(call)
@@ -442,31 +442,31 @@ export abstract class MembersSim<Run extends MemberRun = MemberRun, Probe extend
   }
 
   /** Processes that run or are paused. */
-  get open(): Life[] {
-    return this.machines.flatMap(({ life }) => (life?.isOpen === true ? [life] : []))
+  get open(): MemberProcess[] {
+    return this.machines.flatMap(({ proc }) => (proc?.isOpen === true ? [proc] : []))
   }
 
-  get running(): Life[] {
+  get running(): MemberProcess[] {
     return this.open.filter(({ state }) => state === 'running')
   }
 
   /** A process's parts in its groups. */
-  runsIn(life: Life): Run[] {
-    return this.runs.filter((run) => run.life === life)
+  runsIn(proc: MemberProcess): Run[] {
+    return this.runs.filter((run) => run.proc === proc)
   }
 
   /** The members of a group that are there. */
   runsOf(group: number): Run[] {
-    return this.open.flatMap((life) => this.runsIn(life).filter(({ plan }) => plan.index === group))
+    return this.open.flatMap((proc) => this.runsIn(proc).filter(({ plan }) => plan.index === group))
   }
 
   /** For messages. */
   nameOf(peer: PeerId | undefined): string {
-    return this.machines.find(({ life }) => life?.peerId === peer)?.life?.name ?? peer ?? 'nobody'
+    return this.machines.find(({ proc }) => proc?.peerId === peer)?.proc?.name ?? peer ?? 'nobody'
   }
 }
 
 /** Virtual ms. When the world is closed, nobody comes back from here. */
-export function pass(sim: MembersSim, ms: number): Promise<void> {
+export function elapse(sim: MembersSim, ms: number): Promise<void> {
   return new Promise((resolve) => void sim.world.clock.after(ms, resolve))
 }

@@ -1,8 +1,8 @@
-import { Undoing } from '../../active-faults.ts'
+import { ActiveFaults } from '../../active-faults.ts'
 import type { Draw } from '../../draw.ts'
 import type { FaultName } from '../plan/types.ts'
-import { crash, leave, rot, start, wipe } from './lifecycle.ts'
-import { type Life, type Machine, type MemberRun, type MembersSim, pass } from './members-sim.ts'
+import { crashMember, leaveMember, rot, startMember, wipe } from './lifecycle.ts'
+import { type MemberProcess, type MemberMachine, type MemberRun, type MembersSim, elapse } from './members-sim.ts'
 
 /** Keeps the old leader out of what comes next: `cut` cuts it off for so many ms. */
 export type StaleLeader<Run> = (old: Run, draw: Draw, cut: (run: Run, ms: number) => void) => Promise<void>
@@ -12,26 +12,26 @@ export class Nemesis<Run extends MemberRun> {
   readonly #sim: MembersSim<Run>
   readonly #makeStale: StaleLeader<Run> | undefined
   readonly #draw: Draw
-  readonly #faults: Undoing
-  readonly #churning = new Set<Machine>()
+  readonly #faults: ActiveFaults
+  readonly #churning = new Set<MemberMachine>()
 
   /** `makeStale` makes a leader stale; without it that fault is none. */
   constructor(sim: MembersSim<Run>, makeStale?: StaleLeader<Run>) {
     this.#sim = sim
     this.#makeStale = makeStale
     this.#draw = sim.draw.under('nemesis')
-    this.#faults = new Undoing((ms) => pass(sim, ms))
+    this.#faults = new ActiveFaults((ms) => elapse(sim, ms))
   }
 
   /** `onPlanned` receives the ms until each fault. */
-  async rage(until: number, onPlanned: (ms: number) => void): Promise<void> {
+  async injectUntil(until: number, onPlanned: (ms: number) => void): Promise<void> {
     const sim = this.#sim
     for (;;) {
       const ms = this.#draw.around(sim.plan.faultEveryMs)
       onPlanned(ms)
-      await pass(sim, ms)
+      await elapse(sim, ms)
       if (sim.now >= until || sim.violation !== undefined) return
-      this.#strike(this.#draw.pick(sim.plan.faults))
+      this.#inject(this.#draw.pick(sim.plan.faults))
     }
   }
 
@@ -39,16 +39,16 @@ export class Nemesis<Run extends MemberRun> {
   async heal(): Promise<void> {
     const sim = this.#sim
     sim.log('heal everything')
-    for (const life of sim.open) for (const run of sim.runsIn(life)) run.isBroken = false
+    for (const proc of sim.open) for (const run of sim.runsIn(proc)) run.isBroken = false
     this.#faults.all()
     sim.world.heal()
     const areNeeded = sim.machines.some(({ plan }) => plan.durable) || sim.plan.groups.some(({ minMembers }) => minMembers > 1)
     for (const machine of sim.machines) {
-      const { life } = machine
-      if (life === undefined || life.isOpen) continue
-      if (areNeeded && life.state === 'leaving') await life.over
-      if (life.state === 'leaving') continue
-      if (areNeeded || sim.open.length < 2 || this.#draw.chance(0.6)) await start(sim, machine)
+      const { proc } = machine
+      if (proc === undefined || proc.isOpen) continue
+      if (areNeeded && proc.state === 'leaving') await proc.over
+      if (proc.state === 'leaving') continue
+      if (areNeeded || sim.open.length < 2 || this.#draw.chance(0.6)) await startMember(sim, machine)
     }
     await this.#somebodyWhoMayLead()
     this.#calm()
@@ -58,22 +58,22 @@ export class Nemesis<Run extends MemberRun> {
   async #somebodyWhoMayLead(): Promise<void> {
     const { open, machines } = this.#sim
     if (open.some(({ machine }) => machine.plan.preference !== 'observer')) return
-    const machine = machines.find(({ plan, life }) => plan.preference !== 'observer' && life !== undefined)
+    const machine = machines.find(({ plan, proc }) => plan.preference !== 'observer' && proc !== undefined)
     if (machine === undefined) return
-    if (machine.life?.state === 'leaving') await machine.life.over
-    await start(this.#sim, machine)
+    if (machine.proc?.state === 'leaving') await machine.proc.over
+    await startMember(this.#sim, machine)
   }
 
   #calm(): void {
     const { world, machines, plan } = this.#sim
-    const endpoints = machines.flatMap(({ life }) => (life === undefined ? [] : [life.endpoint]))
+    const endpoints = machines.flatMap(({ proc }) => (proc === undefined ? [] : [proc.endpoint]))
     const latency = (plan.world.latency.min + plan.world.latency.max) / 2
     endpoints.forEach((a, i) => {
       for (const b of endpoints.slice(i + 1)) world.shapePath(a, b, { latency, loss: 0, bandwidth: plan.world.bandwidth })
     })
   }
 
-  #strike(fault: FaultName): void {
+  #inject(fault: FaultName): void {
     const sim = this.#sim
     const draw = this.#draw
     const { running } = sim
@@ -122,18 +122,18 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /** Whoever leads, as somebody says who may be wrong. */
-  #leader(): Life | undefined {
+  #leader(): MemberProcess | undefined {
     return this.#draw.some(
-      this.#sim.running.filter((life) => this.#sim.runsIn(life).some(({ group }) => group.isLeader)),
+      this.#sim.running.filter((proc) => this.#sim.runsIn(proc).some(({ group }) => group.isLeader)),
       1,
     )[0]
   }
 
-  #cut(group: readonly Life[], oneWay: boolean): void {
+  #cut(group: readonly MemberProcess[], oneWay: boolean): void {
     const sim = this.#sim
     const ms = this.#draw.around(2_000)
     const isOutwards = !oneWay || this.#draw.chance(0.5)
-    const others = sim.open.filter((life) => !group.includes(life))
+    const others = sim.open.filter((proc) => !group.includes(proc))
     if (others.length === 0) return
     sim.log(
       `cut ${oneWay ? `the way ${isOutwards ? 'from' : 'to'} ` : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`,
@@ -144,31 +144,31 @@ export class Nemesis<Run extends MemberRun> {
     this.#faults.after(ms, heal)
   }
 
-  #pause(life: Life): void {
+  #pause(proc: MemberProcess): void {
     const sim = this.#sim
     const ms = this.#draw.around(1_200)
-    sim.log(`pause ${life.name} for ${Math.round(ms)} ms`)
+    sim.log(`pause ${proc.name} for ${Math.round(ms)} ms`)
     const since = sim.now
-    life.state = 'paused'
-    sim.world.pause(life.endpoint)
+    proc.state = 'paused'
+    sim.world.pause(proc.endpoint)
     this.#faults.after(ms, () => {
-      if (life.state !== 'paused') return
-      sim.log(`resume ${life.name}`)
-      life.state = 'running'
-      life.runsSince = sim.now
-      life.pausedMs += sim.now - since
-      sim.world.resume(life.endpoint)
+      if (proc.state !== 'paused') return
+      sim.log(`resume ${proc.name}`)
+      proc.state = 'running'
+      proc.runsSince = sim.now
+      proc.pausedMs += sim.now - since
+      sim.world.resume(proc.endpoint)
     })
   }
 
   /** Processes end without a goodbye; mostly they come back. In memory somebody always stays: else nothing would be left to look at. */
-  #end(victims: readonly Life[], isWiped: boolean): void {
+  #end(victims: readonly MemberProcess[], isWiped: boolean): void {
     const sim = this.#sim
     const draw = this.#draw
     const isPower = draw.chance(0.5)
-    const ended = victims.filter((life) => {
-      const mayEnd = sim.open.length > 1 || (life.machine.plan.durable && !isWiped)
-      if (mayEnd) crash(sim, life, isPower)
+    const ended = victims.filter((proc) => {
+      const mayEnd = sim.open.length > 1 || (proc.machine.plan.durable && !isWiped)
+      if (mayEnd) crashMember(sim, proc, isPower)
       return mayEnd
     })
     for (const { machine, number } of ended) {
@@ -177,45 +177,45 @@ export class Nemesis<Run extends MemberRun> {
     }
   }
 
-  #restart(life: Life): void {
-    const { machine, number } = life
+  #restart(proc: MemberProcess): void {
+    const { machine, number } = proc
     if (this.#sim.open.length < 2 && !machine.plan.durable) return
-    crash(this.#sim, life, this.#draw.chance(0.5))
+    crashMember(this.#sim, proc, this.#draw.chance(0.5))
     this.#again(machine, number, 0)
   }
 
-  #leave(life: Life): void {
+  #leave(proc: MemberProcess): void {
     const sim = this.#sim
     if (sim.open.length < 3) return
-    const { machine, number } = life
+    const { machine, number } = proc
     const ms = this.#draw.around(1_500)
     const isWiped = this.#draw.chance(0.3)
     const comesBack = this.#draw.chance(0.7)
-    void leave(sim, life).then(() => {
+    void leaveMember(sim, proc).then(() => {
       if (machine.plan.durable && isWiped) wipe(sim, machine)
       if (comesBack) this.#again(machine, number, ms)
     })
   }
 
   /** Until the first phase is over it comes and goes. */
-  async #churn(machine: Machine): Promise<void> {
+  async #churn(machine: MemberMachine): Promise<void> {
     const sim = this.#sim
     if (this.#churning.has(machine)) return
     this.#churning.add(machine)
     while (sim.phase === 'safety' && sim.violation === undefined) {
-      const { life } = machine
-      if (life?.isOpen !== true) await start(sim, machine)
-      else if (life.state === 'running' && sim.open.length > 2) await leave(sim, life)
-      await pass(sim, this.#draw.around(500))
+      const { proc } = machine
+      if (proc?.isOpen !== true) await startMember(sim, machine)
+      else if (proc.state === 'running' && sim.open.length > 2) await leaveMember(sim, proc)
+      await elapse(sim, this.#draw.around(500))
     }
   }
 
   /** Only of a minority: what is on no disk any more nobody can bring back. */
-  #rot(life: Life): void {
+  #rot(proc: MemberProcess): void {
     const sim = this.#sim
-    const { machine, number } = life
-    if (!machine.plan.durable || sim.machines.some(({ isRotten }) => isRotten)) return
-    crash(sim, life, false)
+    const { machine, number } = proc
+    if (!machine.plan.durable || sim.machines.some(({ isCorrupt }) => isCorrupt)) return
+    crashMember(sim, proc, false)
     rot(sim, machine, this.#draw)
     this.#again(machine, number, this.#draw.around(300))
   }
@@ -227,14 +227,14 @@ export class Nemesis<Run extends MemberRun> {
   }
 
   /** Starts it again after a while, unless somebody else has, or everything is being healed. */
-  #again(machine: Machine, number: number, ms: number): void {
+  #again(machine: MemberMachine, number: number, ms: number): void {
     const sim = this.#sim
-    void pass(sim, ms).then(async () => {
-      if (sim.phase === 'safety' && machine.life?.number === number) await start(sim, machine)
+    void elapse(sim, ms).then(async () => {
+      if (sim.phase === 'safety' && machine.proc?.number === number) await startMember(sim, machine)
     })
   }
 
-  #transfer(from: Life, to: Life | undefined): void {
+  #transfer(from: MemberProcess, to: MemberProcess | undefined): void {
     const run = this.#draw.pick(this.#sim.runsIn(from))
     this.#sim.log(`transfer leadership to ${to?.name ?? 'anyone'}, asked at ${run.name}`)
     run.group.transferLeadership(to?.peerId).catch(() => undefined)
@@ -242,32 +242,32 @@ export class Nemesis<Run extends MemberRun> {
 
   #staleLeader(): void {
     const old = this.#draw.some(
-      this.#sim.running.flatMap((life) => this.#sim.runsIn(life).filter(({ group }) => group.isLeader)),
+      this.#sim.running.flatMap((proc) => this.#sim.runsIn(proc).filter(({ group }) => group.isLeader)),
       1,
     )[0]
     if (old === undefined) return
-    const cut = (run: Run, ms: number): void => this.#faults.after(ms, this.#sim.world.partition(run.life.endpoint))
+    const cut = (run: Run, ms: number): void => this.#faults.after(ms, this.#sim.world.partition(run.proc.endpoint))
     void this.#makeStale?.(old, this.#draw.under(`stale at ${this.#sim.now}`), cut)
   }
 
-  #step(machine: Machine): void {
-    const { life } = machine
-    if (life === undefined) return
+  #step(machine: MemberMachine): void {
+    const { proc } = machine
+    if (proc === undefined) return
     const ms = Math.round(this.#draw.float(-2_000, 2_000)) - machine.skewMs
     this.#sim.log(`step the clock of ${machine.plan.label} by ${ms} ms`)
     machine.skewMs += ms
-    this.#sim.world.stepClock(life.endpoint, ms)
+    this.#sim.world.stepClock(proc.endpoint, ms)
   }
 
-  #slow(a: Life, b: Life): void {
+  #slow(a: MemberProcess, b: MemberProcess): void {
     const sim = this.#sim
     const { latency, jitter, bandwidth, loss } = sim.plan.world
     sim.log(`slow ${a.name} – ${b.name}`)
     sim.world.shapePath(a.endpoint, b.endpoint, { latency: this.#draw.int(50, 400), jitter: 0.5, bandwidth: 20_000, loss: 0.2 })
     const [x, y] = [a.machine, b.machine]
     this.#faults.after(this.#draw.around(2_500), () => {
-      if (x.life === undefined || y.life === undefined) return
-      sim.world.shapePath(x.life.endpoint, y.life.endpoint, { latency: (latency.min + latency.max) / 2, jitter, bandwidth, loss })
+      if (x.proc === undefined || y.proc === undefined) return
+      sim.world.shapePath(x.proc.endpoint, y.proc.endpoint, { latency: (latency.min + latency.max) / 2, jitter, bandwidth, loss })
     })
   }
 }

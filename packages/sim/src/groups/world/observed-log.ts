@@ -14,7 +14,7 @@ import type {
 } from '@mosaik/raft'
 
 /** Told of everything that is asked of a store, when it is asked and when it has been done. */
-export interface LogWitness {
+export interface LogObserver {
   /** It is open; `entries` are all that it holds. */
   opened(store: LogStore, entries: readonly LogEntry[]): void
   /** Answers what to call when it is durable. */
@@ -24,17 +24,17 @@ export interface LogWitness {
 }
 
 /** A log store as it is, in full view of a witness. */
-export function observed(inner: LogStore, witness: LogWitness): LogStore {
-  return inner.succeed === undefined ? new ObservedLog(inner, witness) : new KeepingLog(inner as Keeping, witness)
+export function observed(inner: LogStore, observer: LogObserver): LogStore {
+  return inner.succeed === undefined ? new ObservedLog(inner, observer) : new ArchivingLog(inner as ArchivingStore, observer)
 }
 
 class ObservedLog implements LogStore {
   readonly #inner: LogStore
-  readonly #witness: LogWitness
+  readonly #observer: LogObserver
 
-  constructor(inner: LogStore, witness: LogWitness) {
+  constructor(inner: LogStore, observer: LogObserver) {
     this.#inner = inner
-    this.#witness = witness
+    this.#observer = observer
   }
 
   get durable(): boolean {
@@ -58,12 +58,12 @@ class ObservedLog implements LogStore {
 
   async open(options?: OpenOptions): Promise<Opened> {
     const opened = await this.#inner.open(options)
-    this.#witness.opened(this.#inner, await this.#inner.entries(this.#inner.first, this.#inner.last.index))
+    this.#observer.opened(this.#inner, await this.#inner.entries(this.#inner.first, this.#inner.last.index))
     return opened
   }
 
   write(write: LogWrite): Promise<void> {
-    const done = this.#witness.writing(write)
+    const done = this.#observer.writing(write)
     return this.#inner.write(write).then(done)
   }
   append(entries: readonly LogEntry[]): Promise<void> {
@@ -84,12 +84,12 @@ class ObservedLog implements LogStore {
   }
 
   prune(upTo: Index): Promise<void> {
-    const done = this.#witness.pruning(upTo)
+    const done = this.#observer.pruning(upTo)
     return this.#inner.prune(upTo).then(done)
   }
 
   async saveSnapshot(snapshot: NewSnapshot, also?: LogWrite): Promise<SnapshotMark> {
-    const done = this.#witness.saving(snapshot, also)
+    const done = this.#observer.saving(snapshot, also)
     const mark = await this.#inner.saveSnapshot(snapshot, also)
     done()
     return mark
@@ -106,23 +106,23 @@ class ObservedLog implements LogStore {
   }
 }
 
-type Keeping = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
+type ArchivingStore = LogStore & Required<Pick<LogStore, 'succeed' | 'ended'>>
 
 /** It keeps ended histories. */
-class KeepingLog extends ObservedLog {
-  readonly #inner: Keeping
-  readonly #witness: LogWitness
+class ArchivingLog extends ObservedLog {
+  readonly #inner: ArchivingStore
+  readonly #observer: LogObserver
 
-  constructor(inner: Keeping, witness: LogWitness) {
-    super(inner, witness)
+  constructor(inner: ArchivingStore, observer: LogObserver) {
+    super(inner, observer)
     this.#inner = inner
-    this.#witness = witness
+    this.#observer = observer
   }
 
   async succeed(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }> {
     const write = { reset: snapshot.at, hardState: next.hardState }
     // Of nothing: the member begins anew.
-    const done = snapshot.at.index === 0 ? this.#witness.writing(write) : this.#witness.saving(snapshot, write)
+    const done = snapshot.at.index === 0 ? this.#observer.writing(write) : this.#observer.saving(snapshot, write)
     const kept = await this.#inner.succeed(snapshot, next)
     done()
     return kept

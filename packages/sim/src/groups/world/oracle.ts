@@ -51,7 +51,7 @@ export interface SeenEntry {
 }
 
 /** One history, as an all-knowing observer sees it. */
-export interface History extends Lineage {
+export interface LineageRecord extends Lineage {
   /** What was ever in somebody's log, and is of this history, by index. */
   readonly entries: Map<Index, SeenEntry[]>
   /** What its followers hold for committed, by index; what it has taken over from its parent included. */
@@ -59,8 +59,8 @@ export interface History extends Lineage {
 }
 
 /** What is known of a group by looking at all stores and machines at once. */
-export class Truth {
-  readonly histories = new Map<LineageId, History>()
+export class GroupOracle {
+  readonly lineages = new Map<LineageId, LineageRecord>()
   /** Where each change was applied. */
   readonly places = new Map<number, Applied[]>()
   /** Merges of states, by the entry of their last piece. */
@@ -70,33 +70,35 @@ export class Truth {
 
   /** Whether a lineage has applied a change, or merged a state that included it. */
   includes(lineage: LineageId, id: number): boolean {
-    if (this.places.get(id)?.some(({ entry }) => this.isOnLine(lineage, entry)) === true) return true
-    return this.merges.entries().some(([entry, { changes }]) => changes.has(id) && this.isOnLine(lineage, entry))
+    if (this.places.get(id)?.some(({ entry }) => this.isCommittedIn(lineage, entry)) === true) return true
+    return this.merges.entries().some(([entry, { changes }]) => changes.has(id) && this.isCommittedIn(lineage, entry))
   }
 
-  learn(lineage: Lineage): History {
-    const known = this.histories.get(lineage.id)
+  learn(lineage: Lineage): LineageRecord {
+    const known = this.lineages.get(lineage.id)
     if (known !== undefined) return known
-    const history: History = { ...lineage, entries: new Map(), committed: new Map() }
-    this.histories.set(lineage.id, history)
+    const history: LineageRecord = { ...lineage, entries: new Map(), committed: new Map() }
+    this.lineages.set(lineage.id, history)
     return history
   }
 
   /** To which history an index of this one belongs: up to the fork it is its parent's. */
   ownerOf(lineage: LineageId, index: Index): LineageId {
-    const history = this.histories.get(lineage)
+    const history = this.lineages.get(lineage)
     if (history?.parent === undefined || history.fork === undefined || index > history.fork.index) return lineage
     return this.ownerOf(history.parent, index)
   }
 
   /** Where a call took effect that was answered so: another history may have the same command, even at the same index. */
   placeOf({ change, index, lineage }: Answered): Applied | undefined {
-    return this.places.get(change.id)?.find(({ entry }) => entry.index === index && lineage !== undefined && this.isOnLine(lineage, entry))
+    return this.places
+      .get(change.id)
+      ?.find(({ entry }) => entry.index === index && lineage !== undefined && this.isCommittedIn(lineage, entry))
   }
 
   /** Whether this is what followers of `lineage` have at its index. */
-  isOnLine(lineage: LineageId, entry: SeenEntry): boolean {
-    return this.histories.get(lineage)?.committed.get(entry.index) === entry
+  isCommittedIn(lineage: LineageId, entry: SeenEntry): boolean {
+    return this.lineages.get(lineage)?.committed.get(entry.index) === entry
   }
 
   /** `before`: the history of the entry before it, and its term. */
@@ -133,7 +135,7 @@ export class Truth {
 
   /** Who was told to keep it has lost it before it could tell anybody: it never was. */
   forget(entry: SeenEntry): void {
-    const { entries, committed } = this.histories.get(entry.lineage) as History
+    const { entries, committed } = this.lineages.get(entry.lineage) as LineageRecord
     // What was confirmed, or has counted, may still be on its way to somebody.
     if (entry.holders.size > 0 || committed.get(entry.index) === entry) return
     entries.set(entry.index, entries.get(entry.index)?.filter((one) => one !== entry) ?? [])
@@ -143,7 +145,7 @@ export class Truth {
   inherit({ data }: SeenEntry, log: { at(index: Index): SeenEntry | undefined }): void {
     if (data.kind !== 'founding' || data.parent === undefined || data.fork === undefined) return
     const child = this.learn({ id: data.lineage })
-    const parent = this.histories.get(data.parent)
+    const parent = this.lineages.get(data.parent)
     for (let index = 1; index <= data.fork.index; index++) {
       const entry = log.at(index) ?? parent?.committed.get(index)
       if (entry !== undefined) child.committed.set(index, entry)
@@ -160,8 +162,8 @@ export class Truth {
   }
 
   /** The changes of a history, and of what it goes on from, as its members have applied them. */
-  *lineOf(lineage: LineageId, upTo: Index = Number.POSITIVE_INFINITY): Generator<Applied> {
-    for (const entry of this.histories.get(lineage)?.committed.values() ?? [])
+  *changesOf(lineage: LineageId, upTo: Index = Number.POSITIVE_INFINITY): Generator<Applied> {
+    for (const entry of this.lineages.get(lineage)?.committed.values() ?? [])
       if (entry.index <= upTo) for (const applied of entry.applied) if (applied !== undefined) yield applied
   }
 }

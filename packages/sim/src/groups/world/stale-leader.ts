@@ -1,9 +1,9 @@
 import type { Draw } from '../../draw.ts'
 import { change, read } from '../actors/client.ts'
 import type { GroupsSim, RegisterRun } from './groups-sim.ts'
-import { pass } from './members-sim.ts'
+import { elapse } from './members-sim.ts'
 
-const LOOK_MS = 1
+const POLL_MS = 1
 const WAIT_MS = 600
 const CALL_MS = 2_000
 /** For the records: these are nobody's of the clients that are always there. */
@@ -21,29 +21,29 @@ export async function makeStaleLeader(
 ): Promise<void> {
   const { lineage, term } = old.group
   const others = (): RegisterRun[] =>
-    sim.runsOf(old.plan.index).filter((run) => run !== old && run.life.state === 'running' && run.group.lineage === lineage)
+    sim.runsOf(old.plan.index).filter((run) => run !== old && run.proc.state === 'running' && run.group.lineage === lineage)
   old.group.transferLeadership().catch(() => undefined)
-  if ((await first(sim, () => others().find(({ group }) => group.term > term))) === undefined || !old.group.isLeader) return
+  if ((await pollFor(sim, () => others().find(({ group }) => group.term > term))) === undefined || !old.group.isLeader) return
   cut(old, draw.int(300, 1_200))
-  const leader = await first(sim, () => others().find(({ group }) => group.isLeader))
+  const leader = await pollFor(sim, () => others().find(({ group }) => group.isLeader))
   if (leader === undefined) return
   sim.log(`${leader.name} leads after ${old.name}, which was cut off before it heard of it`)
   const key = draw.int(0, leader.plan.keys - 1)
   const fresh = ask(sim, leader, draw, key)
-  await write(sim, leader, key)
-  await Promise.race([Promise.all([fresh, ask(sim, old, draw, key)]), pass(sim, CALL_MS)])
+  await writeRegister(sim, leader, key)
+  await Promise.race([Promise.all([fresh, ask(sim, old, draw, key)]), elapse(sim, CALL_MS)])
 }
 
 /** As soon as there is one. */
-export async function first<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | undefined> {
-  for (const until = sim.now + WAIT_MS; sim.now < until; await pass(sim, LOOK_MS)) {
+export async function pollFor<T>(sim: GroupsSim, find: () => T | undefined): Promise<T | undefined> {
+  for (const until = sim.now + WAIT_MS; sim.now < until; await elapse(sim, POLL_MS)) {
     const found = find()
     if (found !== undefined) return found
   }
   return undefined
 }
 
-export function write(sim: GroupsSim, run: RegisterRun, key: number): Promise<void> {
+export function writeRegister(sim: GroupsSim, run: RegisterRun, key: number): Promise<void> {
   const id = sim.moment()
   const limits = { timeout: CALL_MS, signal: undefined }
   return change(sim, { client: CLIENT, run, kind: 'execute', changes: [{ id, key, what: 'write', value: id }], limits })

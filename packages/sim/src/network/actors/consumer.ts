@@ -3,73 +3,73 @@ import { type ConsumerOptions, defineStream } from '@mosaik/streams'
 import type { Draw } from '../../draw.ts'
 import type { ConsumerPlan } from '../plan/types.ts'
 import { arrive } from '../world/arrivals.ts'
-import type { Sim } from '../world/network-sim.ts'
-import type { ConsumerRun, Life } from '../world/records.ts'
-import { WISHES } from './filters.ts'
-import { type Item, tellingCodec } from './item.ts'
+import type { NetworkSim } from '../world/network-sim.ts'
+import type { ConsumerRun, NodeProcess } from '../world/records.ts'
+import { FILTERS } from './filters.ts'
+import { type StreamItem, observingCodec } from './item.ts'
 
 /** Producers get 2 s to hang up. */
 const CLOSE_CONSUMER_MS = 2_100
 
 /** Runs one consumer of a node for as long as the node runs: opens it, reads in its manner, closes it now and then. */
-export async function runConsumer(sim: Sim, life: Life, plan: ConsumerPlan, draw: Draw): Promise<void> {
-  await life.sleep(draw.int(0, 500))
-  while (life.isOpen) {
-    const run = open(sim, life, plan)
+export async function runConsumer(sim: NetworkSim, proc: NodeProcess, plan: ConsumerPlan, draw: Draw): Promise<void> {
+  await proc.sleep(draw.int(0, 500))
+  while (proc.isOpen) {
+    const run = open(sim, proc, plan)
     const closeAt = plan.churnMs === undefined ? Number.POSITIVE_INFINITY : sim.now + draw.around(plan.churnMs)
     if (plan.churnMs !== undefined)
-      life.clock.after(closeAt - sim.now, () => sim.phase === 'safety' && life.isOpen && void closeConsumer(sim, run))
+      proc.clock.after(closeAt - sim.now, () => sim.phase === 'safety' && proc.isOpen && void closeConsumer(sim, run))
     await read(sim, run, draw)
-    if (!life.isOpen) return
-    await life.sleep(draw.around(500))
+    if (!proc.isOpen) return
+    await proc.sleep(draw.around(500))
   }
 }
 
-export async function closeConsumer(sim: Sim, run: ConsumerRun): Promise<void> {
+export async function closeConsumer(sim: NetworkSim, run: ConsumerRun): Promise<void> {
   if (run.closingAt !== undefined) return
   run.closingAt = sim.now
-  await run.life.expect(run.consumer.close(), `close() of consumer ${run.id}`, sim.now, CLOSE_CONSUMER_MS)
+  await run.proc.expect(run.consumer.close(), `close() of consumer ${run.id}`, sim.now, CLOSE_CONSUMER_MS)
   run.closedAt = sim.now
-  run.life.consumers.delete(run)
+  run.proc.consumers.delete(run)
 }
 
-function open(sim: Sim, life: Life, plan: ConsumerPlan): ConsumerRun {
-  const definition = defineStream<Item>(
+function open(sim: NetworkSim, proc: NodeProcess, plan: ConsumerPlan): ConsumerRun {
+  const definition = defineStream<StreamItem>(
     sim.plan.streams[plan.stream] as string,
-    tellingCodec({ onDecode: (item) => arrive(sim, run, item) }),
+    observingCodec({ onDecode: (item) => arrive(sim, run, item) }),
   )
-  const { criteria } = WISHES[plan.where]
-  const options: ConsumerOptions<Item> = {
+  const { criteria } = FILTERS[plan.where]
+  const options: ConsumerOptions<StreamItem> = {
     bufferSize: plan.bufferSize,
     includeLocal: plan.includeLocal,
     ...(criteria !== undefined && { where: criteria }),
     ...(plan.requireTag !== undefined && { require: (peer) => peer.hasTag(plan.requireTag as string) }),
   }
   const run: ConsumerRun = {
-    id: sim.consumerRuns.length, life, plan, consumer: life.network.streams.consume(definition, options), openedAt: sim.now,
+    id: sim.consumerRuns.length, proc, plan, consumer: proc.network.streams.consume(definition, options), openedAt: sim.now,
     waiting: [], channels: new Map(), taken: 0, closingAt: undefined, closedAt: undefined,
   } // prettier-ignore
   sim.consumerRuns.push(run)
-  life.consumers.add(run)
+  proc.consumers.add(run)
   return run
 }
 
 /** Until the consumer is closed. */
-async function read(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
+async function read(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   try {
-    while (run.closingAt === undefined && run.life.isOpen) {
+    while (run.closingAt === undefined && run.proc.isOpen) {
       const manner = draw.int(0, 2)
       if (manner === 0) await iterate(sim, run, draw)
       else if (manner === 1) await receive(sim, run, draw)
       else await poll(sim, run, draw)
     }
   } catch (error) {
-    const isLawful = MosaikError.is(error, 'ERR_CLOSED') && (run.closingAt !== undefined || !run.life.isOpen)
+    const isLawful = MosaikError.is(error, 'ERR_CLOSED') && (run.closingAt !== undefined || !run.proc.isOpen)
     if (!isLawful) throw error
   }
 }
 
-async function iterate(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
+async function iterate(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   let left = draw.int(1, 40)
   for await (const item of run.consumer) {
     took(sim, run, item)
@@ -78,9 +78,9 @@ async function iterate(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
   }
 }
 
-async function receive(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
+async function receive(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   const giveUp = new AbortController()
-  run.life.clock.after(draw.int(1, 3_000), () => giveUp.abort('given up'))
+  run.proc.clock.after(draw.int(1, 3_000), () => giveUp.abort('given up'))
   try {
     for (;;) {
       took(sim, run, await run.consumer.receive({ signal: giveUp.signal }))
@@ -91,23 +91,23 @@ async function receive(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
   }
 }
 
-async function poll(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
+async function poll(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   for (let left = draw.int(1, 10); left > 0; left--) {
     for (let got = run.consumer.tryReceive(); got.ok; got = run.consumer.tryReceive()) took(sim, run, got.datum)
-    await run.life.sleep(draw.int(5, 200))
+    await run.proc.sleep(draw.int(5, 200))
   }
 }
 
 /** Slow readers are slow with every item, moody ones stop reading for a while; in the second phase everyone keeps up. */
-async function hesitate(sim: Sim, run: ConsumerRun, draw: Draw): Promise<void> {
+async function hesitate(sim: NetworkSim, run: ConsumerRun, draw: Draw): Promise<void> {
   if (sim.phase !== 'safety' || run.plan.reader === 'fast') return
-  if (run.plan.reader === 'slow') return run.life.sleep(draw.int(1, 250))
+  if (run.plan.reader === 'slow') return run.proc.sleep(draw.int(1, 250))
   if (!draw.chance(0.05)) return
-  for (let left = draw.int(2, 16); left > 0 && sim.phase === 'safety'; left--) await run.life.sleep(250)
+  for (let left = draw.int(2, 16); left > 0 && sim.phase === 'safety'; left--) await run.proc.sleep(250)
 }
 
-function took(sim: Sim, run: ConsumerRun, item: Item): void {
+function took(sim: NetworkSim, run: ConsumerRun, item: StreamItem): void {
   const oldest = run.waiting.shift()
   run.taken += 1
-  sim.tell((probe) => probe.onReceived?.(run, item, oldest))
+  sim.notify((probe) => probe.onReceived?.(run, item, oldest))
 }

@@ -1,13 +1,13 @@
 import type { Criteria } from '@mosaik/streams'
-import type { Item } from './item.ts'
+import type { StreamItem } from './item.ts'
 
-interface Wish {
-  readonly criteria: Criteria<Item> | undefined
+interface Filter {
+  readonly criteria: Criteria<StreamItem> | undefined
   /** The same said by hand, so that criteria are not checked by what evaluates them. */
-  readonly holds: (item: Pick<Item, 'kind' | 'price'>) => boolean
+  readonly holds: (item: Pick<StreamItem, 'kind' | 'price'>) => boolean
 }
 
-export const WISHES = {
+export const FILTERS = {
   all: { criteria: undefined, holds: () => true },
   'kind a': { criteria: { kind: 'a' }, holds: ({ kind }) => kind === 'a' },
   'kind b or c': { criteria: { kind: { in: ['b', 'c'] } }, holds: ({ kind }) => kind !== 'a' },
@@ -16,7 +16,7 @@ export const WISHES = {
     criteria: { price: { gt: 20, lt: 80 }, kind: { in: ['a', 'b'] } },
     holds: ({ kind, price }) => price > 20 && price < 80 && kind !== 'c',
   },
-} as const satisfies Record<string, Wish>
+} as const satisfies Record<string, Filter>
 
-export type WhereName = keyof typeof WISHES
-export const WHERE_NAMES = Object.keys(WISHES) as readonly WhereName[]
+export type WhereName = keyof typeof FILTERS
+export const WHERE_NAMES = Object.keys(FILTERS) as readonly WhereName[]

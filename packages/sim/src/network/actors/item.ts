@@ -2,7 +2,7 @@ import { cbor } from '@mosaik/core'
 import type { Codec } from '@mosaik/core'
 
 /** What flows. `run` and `seq` say which opening of which producer it came from, and where it stands in what that one sent. */
-export interface Item {
+export interface StreamItem {
   readonly run: number
   readonly seq: number
   readonly kind: 'a' | 'b' | 'c'
@@ -12,16 +12,19 @@ export interface Item {
 }
 
 /** A codec that tells when it is used: a datum is decoded in the step in which it reaches its consumer. */
-export function tellingCodec(tell: { readonly onEncode?: (item: Item) => void; readonly onDecode?: (item: Item) => void }): Codec<Item> {
-  const inner = cbor<Item>()
+export function observingCodec(notify: {
+  readonly onEncode?: (item: StreamItem) => void
+  readonly onDecode?: (item: StreamItem) => void
+}): Codec<StreamItem> {
+  const inner = cbor<StreamItem>()
   return {
     encode: (item) => {
-      tell.onEncode?.(item)
+      notify.onEncode?.(item)
       return inner.encode(item)
     },
     decode: (bytes) => {
       const item = inner.decode(bytes)
-      tell.onDecode?.(item)
+      notify.onDecode?.(item)
       return item
     },
   }

@@ -4,7 +4,7 @@ import type { Ticket, TicketValidator } from '@mosaik/core'
 const CLASS = 'sim.pass'
 
 /** A ticket without secrets: its content is the moment at which it expires. */
-export function pass(expiresAt: number | 'never'): Ticket {
+export function createPass(expiresAt: number | 'never'): Ticket {
   return createTicket(CLASS, String(expiresAt))
 }
 

@@ -1,10 +1,10 @@
 import type { PeerId } from '@mosaik/core'
 import { connectedConsumers } from '../world/channels.ts'
-import type { Invariant, Sim } from '../world/network-sim.ts'
+import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun } from '../world/records.ts'
 
 /** Queues keep their sizes. */
-export const bounds: Invariant = {
+export const bounds: NetworkInvariant = {
   name: 'queues-are-bounded',
   rule: 'at most `bufferSize` items of a producer wait at a consumer, `maxConsumers` are served, and nobody twice (ConsumerOptions.bufferSize, ProducerOptions.maxConsumers)',
   watch: (sim, fail) => ({
@@ -14,13 +14,13 @@ export const bounds: Invariant = {
       const allowed = 1 + (plan.lagging === 'wait' ? sharedLimit(run, Math.max(0, waiting - 1 - arrived)) : run.plan.bufferSize)
       if (waiting > allowed)
         fail(
-          `${waiting} items of producer ${item.run} wait at consumer ${run.id} on ${run.life.name}, whose bufferSize is ${run.plan.bufferSize}`,
+          `${waiting} items of producer ${item.run} wait at consumer ${run.id} on ${run.proc.name}, whose bufferSize is ${run.plan.bufferSize}`,
         )
     },
     onTaken: (run) => {
       const served = connectedConsumers(sim, run)
       if (served.length > (run.plan.maxConsumers ?? served.length)) {
-        fail(`producer ${run.id} on ${run.life.name} serves ${served.length}, maxConsumers is ${run.plan.maxConsumers}`)
+        fail(`producer ${run.id} on ${run.proc.name} serves ${served.length}, maxConsumers is ${run.plan.maxConsumers}`)
       }
       // Subscriptions that are kept for an absent consumer count too: a new one replaces them.
       const { consumers } = run.producer
@@ -29,7 +29,7 @@ export const bounds: Invariant = {
         const asked = criteriaOf(sim, info.peerId, run.plan.stream)
         if (ofPeer > asked)
           fail(
-            `producer ${run.id} on ${run.life.name} serves ${sim.nameOf(info.peerId)} ${ofPeer} times, which asks for ${asked} selections`,
+            `producer ${run.id} on ${run.proc.name} serves ${sim.nameOf(info.peerId)} ${ofPeer} times, which asks for ${asked} selections`,
           )
       }
     },
@@ -37,13 +37,13 @@ export const bounds: Invariant = {
 }
 
 /** In how many ways the consumers of a node select from a stream. */
-function criteriaOf(sim: Sim, peer: PeerId, stream: number): number {
+function criteriaOf(sim: NetworkSim, peer: PeerId, stream: number): number {
   const consumers = sim.machineOf(peer)?.plan.consumers.filter((consumer) => consumer.stream === stream)
   return new Set(consumers?.map(({ where }) => where)).size
 }
 
 /** Credit that others of a shared subscription had given before this one joined is not taken back. `left`: items of its earlier channels. */
 function sharedLimit(run: ConsumerRun, left: number): number {
-  const sharing = run.life.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)
+  const sharing = run.proc.machine.plan.consumers.filter(({ stream, where }) => stream === run.plan.stream && where === run.plan.where)
   return Math.max(...sharing.map(({ bufferSize }) => bufferSize)) + (sharing.length > 1 ? left : 0)
 }

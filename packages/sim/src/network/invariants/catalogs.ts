@@ -1,21 +1,21 @@
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
-export const catalogs: Invariant = {
+export const catalogs: NetworkInvariant = {
   name: 'catalogs-are-consistent',
   rule: '`size` is what iteration yields, `get` and `has` agree with it, and the own node is `me` (Catalog)',
   watch: (sim, fail) => ({
-    onCatalog: (life, catalog) => {
+    onCatalog: (proc, catalog) => {
       const entries = [...catalog]
-      if (entries.length !== catalog.size) fail(`${life.name}: size ${catalog.size}, ${entries.length} entries`)
-      if (new Set(entries.map(({ peerId }) => peerId)).size !== entries.length) fail(`${life.name} shows a peer twice`)
+      if (entries.length !== catalog.size) fail(`${proc.name}: size ${catalog.size}, ${entries.length} entries`)
+      if (new Set(entries.map(({ peerId }) => peerId)).size !== entries.length) fail(`${proc.name} shows a peer twice`)
       if (entries.some((entry) => catalog.get(entry.peerId) !== entry || !catalog.has(entry.peerId)))
-        fail(`${life.name}: get() and iteration disagree`)
-      if (catalog.me.peerId !== life.peerId || catalog.has(life.peerId)) fail(`${life.name}: me is not me`)
+        fail(`${proc.name}: get() and iteration disagree`)
+      if (catalog.me.peerId !== proc.peerId || catalog.has(proc.peerId)) fail(`${proc.name}: me is not me`)
     },
     tick: () => {
-      for (const life of sim.running) {
-        const { discovery } = life.network
-        if (discovery.me !== discovery.catalog.value.me) fail(`${life.name}: discovery.me is not catalog.me`)
+      for (const proc of sim.running) {
+        const { discovery } = proc.network
+        if (discovery.me !== discovery.catalog.value.me) fail(`${proc.name}: discovery.me is not catalog.me`)
       }
     },
   }),

@@ -1,25 +1,25 @@
 import type { PeerId } from '@mosaik/core'
-import type { Life } from '../world/records.ts'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NodeProcess } from '../world/records.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
-export const dates: Invariant = {
+export const dates: NetworkInvariant = {
   name: 'dates-are-checked',
   rule: 'no entry is taken that is dated more than maxTimeDrift ahead of the own clock or purgeAfter behind it (DiscoveryOptions)',
   watch: (sim, fail) => {
     /** Dates of the entries that each life has: an event that a peer cannot be reached takes no entry. */
-    const taken = new WeakMap<Life, Map<PeerId, number>>()
+    const taken = new WeakMap<NodeProcess, Map<PeerId, number>>()
     return {
-      onEvent: (life, event) => {
+      onEvent: (proc, event) => {
         if ((event.type !== 'discovered' && event.type !== 'updated') || !event.entry.signed) return
         const { peerId, updatedAt } = event.entry
-        const known = taken.get(life) ?? new Map<PeerId, number>()
-        taken.set(life, known)
+        const known = taken.get(proc) ?? new Map<PeerId, number>()
+        taken.set(proc, known)
         if (known.get(peerId) === updatedAt) return
         known.set(peerId, updatedAt)
         const { purgeAfter, maxTimeDrift } = sim.plan.discovery
-        const ahead = updatedAt - life.clock.now()
+        const ahead = updatedAt - proc.clock.now()
         if (ahead <= maxTimeDrift && ahead >= -purgeAfter) return
-        fail(`${life.name} took an entry of ${sim.nameOf(peerId)} dated ${ahead} ms ahead (drift ${maxTimeDrift}, purge ${purgeAfter})`)
+        fail(`${proc.name} took an entry of ${sim.nameOf(peerId)} dated ${ahead} ms ahead (drift ${maxTimeDrift}, purge ${purgeAfter})`)
       },
     }
   },

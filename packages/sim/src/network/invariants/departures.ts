@@ -1,7 +1,7 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Life } from '../world/records.ts'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NodeProcess } from '../world/records.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
 interface Memory {
   readonly entries: Map<PeerId, PeerEntry>
@@ -10,30 +10,30 @@ interface Memory {
 }
 
 /** Tells a goodbye from an entry that became too old: the entry was still good. */
-export const departures: Invariant = {
+export const departures: NetworkInvariant = {
   name: 'departed-stay-away',
   rule: 'after a goodbye no entry of that run comes back, from whomever (Discovery, departures)',
   watch: (sim, fail) => {
-    const memories = new WeakMap<Life, Memory>()
+    const memories = new WeakMap<NodeProcess, Memory>()
     const goodbyes = new Map<PeerId, Set<number>>()
     return {
-      onStart: (life) => void memories.set(life, { entries: new Map(), gone: new Map() }),
-      onStep: (life, ms) => void (ms < 0 && memories.get(life)?.gone.clear()),
+      onStart: (proc) => void memories.set(proc, { entries: new Map(), gone: new Map() }),
+      onStep: (proc, ms) => void (ms < 0 && memories.get(proc)?.gone.clear()),
       onLeaving: ({ network, peerId }) => void setOf(goodbyes, peerId).add(network.discovery.me.startedAt),
-      onEvent: (life, event) => {
-        const memory = memories.get(life)
+      onEvent: (proc, event) => {
+        const memory = memories.get(proc)
         if (memory === undefined || event.type === 'lagged') return
         if (event.type === 'departed') {
           const last = memory.entries.get(event.peerId)
           memory.entries.delete(event.peerId)
-          const isFresh = last !== undefined && last.signed && last.updatedAt >= life.clock.now() - sim.plan.discovery.purgeAfter
+          const isFresh = last !== undefined && last.signed && last.updatedAt >= proc.clock.now() - sim.plan.discovery.purgeAfter
           if (isFresh && goodbyes.get(event.peerId)?.has(last.startedAt) === true) setOf(memory.gone, event.peerId).add(last.startedAt)
           return
         }
         const { entry } = event
         memory.entries.set(entry.peerId, entry)
         if (!entry.signed || memory.gone.get(entry.peerId)?.has(entry.startedAt) !== true) return
-        fail(`${life.name} has heard ${sim.nameOf(entry.peerId)} say goodbye, and shows version ${entry.updatedAt} of that run again`)
+        fail(`${proc.name} has heard ${sim.nameOf(entry.peerId)} say goodbye, and shows version ${entry.updatedAt} of that run again`)
       },
     }
   },

@@ -1,41 +1,41 @@
 import type { PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Life } from '../world/records.ts'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NodeProcess } from '../world/records.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
 /** Whoever follows the events from the first moment knows the catalog. */
-export const events: Invariant = {
+export const events: NetworkInvariant = {
   name: 'events-tell-the-catalog',
   rule: 'every change of the catalog is an event, whatever made it: discovered, then updated, then departed (Discovery.events)',
   watch: (sim, fail) => {
-    const told = new WeakMap<Life, Map<PeerId, PeerEntry>>()
-    const compare = (life: Life): void => {
-      const known = told.get(life)
-      const catalog = life.network.discovery.catalog.value
+    const told = new WeakMap<NodeProcess, Map<PeerId, PeerEntry>>()
+    const compare = (proc: NodeProcess): void => {
+      const known = told.get(proc)
+      const catalog = proc.network.discovery.catalog.value
       if (known === undefined) return
       for (const entry of catalog) {
         const other = known.get(entry.peerId)
-        if (other === undefined) return fail(`${life.name} shows ${sim.nameOf(entry.peerId)} and has told nobody`)
+        if (other === undefined) return fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} and has told nobody`)
         if (other.updatedAt !== entry.updatedAt)
-          return fail(`${life.name} shows version ${entry.updatedAt} of ${sim.nameOf(entry.peerId)}, and told ${other.updatedAt}`)
+          return fail(`${proc.name} shows version ${entry.updatedAt} of ${sim.nameOf(entry.peerId)}, and told ${other.updatedAt}`)
       }
       for (const peer of known.keys())
-        if (!catalog.has(peer)) return fail(`${life.name} does not show ${sim.nameOf(peer)}, and has told nobody`)
+        if (!catalog.has(peer)) return fail(`${proc.name} does not show ${sim.nameOf(peer)}, and has told nobody`)
     }
     return {
-      onStart: (life) => void told.set(life, new Map()),
-      onEvent: (life, event) => {
-        const known = told.get(life)
+      onStart: (proc) => void told.set(proc, new Map()),
+      onEvent: (proc, event) => {
+        const known = told.get(proc)
         if (known === undefined) return
-        if (event.type === 'lagged') return fail(`${life.name} called a prompt reader slow`)
+        if (event.type === 'lagged') return fail(`${proc.name} called a prompt reader slow`)
         const peer = event.type === 'departed' ? event.peerId : event.entry.peerId
         if (known.has(peer) === (event.type === 'discovered'))
-          fail(`${life.name}: ${event.type} ${sim.nameOf(peer)}, which it had ${known.has(peer) ? '' : 'not '}shown`)
+          fail(`${proc.name}: ${event.type} ${sim.nameOf(peer)}, which it had ${known.has(peer) ? '' : 'not '}shown`)
         if (event.type === 'departed') known.delete(peer)
         else known.set(peer, event.entry)
       },
       tick: () => {
-        for (const life of sim.running) compare(life)
+        for (const proc of sim.running) compare(proc)
       },
     }
   },

@@ -1,8 +1,8 @@
-import type { Invariant } from '../world/network-sim.ts'
-import type { ConsumerChannel, Sending } from '../world/records.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
+import type { ConsumerChannel, SendRecord } from '../world/records.ts'
 
 /** What a channel missed is what it counts as dropped, and only a producer that drops makes it miss anything. */
-export const gaps: Invariant = {
+export const gaps: NetworkInvariant = {
   name: 'gaps-are-counted',
   rule: 'an unbroken channel misses nothing under `disconnect` and `wait`, and exactly what it counts under `drop` (ProducerOptions.lagging)',
   watch: (_sim, fail) => ({
@@ -24,11 +24,11 @@ export const gaps: Invariant = {
 }
 
 /** Sends whose fate is not known yet could be in the gap or not. */
-function hasPending(sendings: readonly Sending[], before: number): boolean {
+function hasPending(sendings: readonly SendRecord[], before: number): boolean {
   for (let at = before - 1; at >= 0 && at > before - 64; at--) if (sendings[at]?.state === 'pending') return true
   return false
 }
 
 function describe({ run }: ConsumerChannel, seq: number, producer: number): string {
-  return `at #${seq} of producer ${producer}, consumer ${run.id} on ${run.life.name}`
+  return `at #${seq} of producer ${producer}, consumer ${run.id} on ${run.proc.name}`
 }

@@ -1,4 +1,4 @@
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 import { admission } from './admission.ts'
 import { advertised } from './advertised.ts'
 import { bounds } from './bounds.ts'
@@ -22,7 +22,7 @@ import { truth } from './truth.ts'
 import { versions } from './versions.ts'
 
 /** Everything that must hold at every moment. What must come to hold is in `liveness.ts`. */
-export const INVARIANTS: readonly Invariant[] = [
+export const NETWORK_INVARIANTS: readonly NetworkInvariant[] = [
   order, gaps, reading, criteria, admission, closeReasons, graceful, bounds, online,
   versions, departures, dates, networks, truth, events, catalogs, syncing, advertised,
   settled, progress, gauges,

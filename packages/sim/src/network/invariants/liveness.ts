@@ -2,41 +2,41 @@ import type { PeerEntry } from '@mosaik/discovery'
 import { RENEW_EVERY_MS } from '../actors/catalog-faults.ts'
 import { belong } from '../actors/rules.ts'
 import { connectedConsumers, connectedProducers } from '../world/channels.ts'
-import type { Sim } from '../world/network-sim.ts'
-import type { ConsumerRun, Life, ProducerRun } from '../world/records.ts'
+import type { NetworkSim } from '../world/network-sim.ts'
+import type { ConsumerRun, NodeProcess, ProducerRun } from '../world/records.ts'
 
 /** Something that must come true once everything has healed, within a stated time, and then stay. */
-export interface Goal {
+export interface NetworkGoal {
   readonly name: string
   readonly rule: string
   /** What is still missing, if anything. */
-  missing(sim: Sim): string | undefined
+  missing(sim: NetworkSim): string | undefined
 }
 
-export const catalogsConverge: Goal = {
+export const catalogsConverge: NetworkGoal = {
   name: 'catalogs-converge',
   rule: 'every catalog is the set of living nodes of its network with their newest entries; who crashed is purged (Discovery.catalog)',
   missing: (sim) => {
-    for (const life of sim.open) {
-      const catalog = life.network.discovery.catalog.value
-      const { me } = life.network.discovery
-      if (me.updatedAt > life.clock.now() + sim.plan.discovery.maxTimeDrift)
-        return `${life.name} still dates its entry by the clock that it had before`
-      const others = sim.openIn(life.machine.plan.network).filter((other) => other !== life)
+    for (const proc of sim.open) {
+      const catalog = proc.network.discovery.catalog.value
+      const { me } = proc.network.discovery
+      if (me.updatedAt > proc.clock.now() + sim.plan.discovery.maxTimeDrift)
+        return `${proc.name} still dates its entry by the clock that it had before`
+      const others = sim.openIn(proc.machine.plan.network).filter((other) => other !== proc)
       for (const other of others) {
         const problem = differs(catalog.get(other.peerId), other)
-        if (problem !== undefined) return `${life.name} shows ${other.name} ${problem}`
+        if (problem !== undefined) return `${proc.name} shows ${other.name} ${problem}`
       }
       if (catalog.size === others.length) continue
       const strangers = [...catalog].filter(({ peerId }) => !others.some((other) => other.peerId === peerId))
-      return `${life.name} still shows ${strangers.map(({ peerId }) => sim.nameOf(peerId)).join(', ')}`
+      return `${proc.name} still shows ${strangers.map(({ peerId }) => sim.nameOf(peerId)).join(', ')}`
     }
     return undefined
   },
 }
 
 /** A renewal may be on its way; what the entry says and which run it is of may not be old. */
-function differs(shown: PeerEntry | undefined, { network, clock }: Life): string | undefined {
+function differs(shown: PeerEntry | undefined, { network, clock }: NodeProcess): string | undefined {
   const { me } = network.discovery
   if (shown === undefined) return 'not at all'
   if (shown.unreachableSince !== undefined) return `as unreachable since ${shown.unreachableSince}`
@@ -51,19 +51,19 @@ function differs(shown: PeerEntry | undefined, { network, clock }: Life): string
 }
 
 /** A clock that was set forward leaves an entry behind that may become stale before its next renewal. */
-export function entriesRenewed(sim: Sim): Goal {
-  const since = sim.open.map((life) => ({ life, at: life.clock.now() }))
+export function entriesRenewed(sim: NetworkSim): NetworkGoal {
+  const since = sim.open.map((proc) => ({ proc, at: proc.clock.now() }))
   return {
     name: catalogsConverge.name,
     rule: catalogsConverge.rule,
     missing: () => {
-      const late = since.find(({ life, at }) => life.isOpen && life.network.discovery.me.updatedAt < at)
-      return late && `${late.life.name} has not renewed its entry`
+      const late = since.find(({ proc, at }) => proc.isOpen && proc.network.discovery.me.updatedAt < at)
+      return late && `${late.proc.name} has not renewed its entry`
     },
   }
 }
 
-export const pairsConnect: Goal = {
+export const pairsConnect: NetworkGoal = {
   name: 'pairs-connect-once',
   rule: 'every consumer is connected exactly once to every producer that it accepts and that accepts it, and to no other; both ends know (Consumer.producers, Producer.consumers)',
   missing: (sim) => {
@@ -72,19 +72,19 @@ export const pairsConnect: Goal = {
         producers.size < machine.plan.producers.length || consumers.size < machine.plan.consumers.length,
     )
     if (idle !== undefined) return `${idle.name} has not opened all its producers and consumers`
-    const runs = sim.open.flatMap((life) => [...life.consumers])
-    for (const producer of sim.open.flatMap((life) => [...life.producers])) {
-      const mine = runs.filter((consumer) => shouldMeet(sim, producer, consumer))
+    const runs = sim.open.flatMap((proc) => [...proc.consumers])
+    for (const producer of sim.open.flatMap((proc) => [...proc.producers])) {
+      const mine = runs.filter((consumer) => shouldConnect(sim, producer, consumer))
       const problem = isFull(producer, mine) ? crowded(sim, producer) : complete(sim, producer, mine)
       if (problem !== undefined)
-        return `producer ${producer.id} on ${producer.life.name} (${sim.plan.streams[producer.plan.stream]}): ${problem}`
+        return `producer ${producer.id} on ${producer.proc.name} (${sim.plan.streams[producer.plan.stream]}): ${problem}`
     }
     return undefined
   },
 }
 
-export function shouldMeet(sim: Sim, producer: ProducerRun, consumer: ConsumerRun): boolean {
-  const [from, to] = [producer.life, consumer.life]
+export function shouldConnect(sim: NetworkSim, producer: ProducerRun, consumer: ConsumerRun): boolean {
+  const [from, to] = [producer.proc, consumer.proc]
   if (producer.plan.stream !== consumer.plan.stream || from.machine.plan.network !== to.machine.plan.network) return false
   if (from === to && !consumer.plan.includeLocal) return false
   return belong(producer.plan, from.network.discovery.me, consumer.plan, to.network.discovery.me, sim.world.clock.now())
@@ -92,7 +92,7 @@ export function shouldMeet(sim: Sim, producer: ProducerRun, consumer: ConsumerRu
 
 /** Consumers of one node with one `where` share a subscription. */
 function subscriptions(consumers: readonly ConsumerRun[]): number {
-  return new Set(consumers.map(({ life, plan }) => `${life.peerId} ${plan.where}`)).size
+  return new Set(consumers.map(({ proc, plan }) => `${proc.peerId} ${plan.where}`)).size
 }
 
 function isFull({ plan }: ProducerRun, consumers: readonly ConsumerRun[]): boolean {
@@ -100,38 +100,38 @@ function isFull({ plan }: ProducerRun, consumers: readonly ConsumerRun[]): boole
 }
 
 /** More want it than it serves: it serves as many as it may. */
-function crowded(sim: Sim, producer: ProducerRun): string | undefined {
+function crowded(sim: NetworkSim, producer: ProducerRun): string | undefined {
   const served = connectedConsumers(sim, producer).length
   return served === producer.plan.maxConsumers ? undefined : `serves ${served} of at most ${producer.plan.maxConsumers}`
 }
 
-function complete(sim: Sim, producer: ProducerRun, mine: readonly ConsumerRun[]): string | undefined {
+function complete(sim: NetworkSim, producer: ProducerRun, mine: readonly ConsumerRun[]): string | undefined {
   const served = connectedConsumers(sim, producer)
   if (served.length !== subscriptions(mine)) return `serves ${served.length} subscriptions, ${subscriptions(mine)} belong to it`
-  for (const consumer of sim.open.flatMap((life) => [...life.consumers])) {
+  for (const consumer of sim.open.flatMap((proc) => [...proc.consumers])) {
     if (consumer.plan.stream !== producer.plan.stream) continue
-    const connected = connectedProducers(sim, consumer).filter(({ info }) => info.peerId === producer.life.peerId).length
+    const connected = connectedProducers(sim, consumer).filter(({ info }) => info.peerId === producer.proc.peerId).length
     const expected = mine.includes(consumer) ? 1 : 0
     if (connected !== expected)
-      return `consumer ${consumer.id} on ${consumer.life.name} is connected ${connected} times instead of ${expected}`
+      return `consumer ${consumer.id} on ${consumer.proc.name} is connected ${connected} times instead of ${expected}`
   }
   return undefined
 }
 
 /** Items that were sent after `since` have come through every connection that is there. */
-export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): Goal {
+export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): NetworkGoal {
   return {
     name: 'items-flow',
     rule: 'what an online producer sends reaches every connected consumer that asks for it (Producer.send)',
     missing: (sim) => {
-      for (const consumer of sim.open.flatMap((life) => [...life.consumers])) {
+      for (const consumer of sim.open.flatMap((proc) => [...proc.consumers])) {
         for (const channel of connectedProducers(sim, consumer)) {
           const producer = sim.open
-            .flatMap((life) => [...life.producers])
-            .find((run) => run.life.peerId === channel.info.peerId && run.plan.stream === consumer.plan.stream)
+            .flatMap((proc) => [...proc.producers])
+            .find((run) => run.proc.peerId === channel.info.peerId && run.plan.stream === consumer.plan.stream)
           if (producer === undefined || !producer.producer.isOnline) continue
           if ((channel.last ?? -1) >= (since.get(producer) ?? 0)) continue
-          return `consumer ${consumer.id} on ${consumer.life.name} has got nothing new of producer ${producer.id} on ${producer.life.name}`
+          return `consumer ${consumer.id} on ${consumer.proc.name} has got nothing new of producer ${producer.id} on ${producer.proc.name}`
         }
       }
       return undefined
@@ -140,33 +140,33 @@ export function itemsFlow(since: ReadonlyMap<ProducerRun, number>): Goal {
 }
 
 /** Its items may have come late, and its goodbye with them. */
-export const partingsEnd: Goal = {
+export const partingsEnd: NetworkGoal = {
   name: 'partings-end',
   rule: 'a channel ends with its producer, after what was sent before (Producer.close)',
   missing: (sim) => {
-    for (const consumer of sim.open.flatMap((life) => [...life.consumers])) {
-      const { network } = consumer.life.machine.plan
+    for (const consumer of sim.open.flatMap((proc) => [...proc.consumers])) {
+      const { network } = consumer.proc.machine.plan
       const there = new Set(sim.openIn(network).map(({ peerId }) => peerId))
       const left = [...consumer.channels.values()].find(
         ({ ended, info, from }) => ended === undefined && (!there.has(info.peerId) || from?.closedAt !== undefined),
       )
       if (left !== undefined)
-        return `consumer ${consumer.id} on ${consumer.life.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
+        return `consumer ${consumer.id} on ${consumer.proc.name} is still connected to ${sim.nameOf(left.info.peerId)}, which has closed its producer`
     }
     // Under `wait` a producer keeps the place of a consumer that is away, also of one that has closed meanwhile.
-    for (const { id, life, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
+    for (const { id, proc, channels } of sim.open.flatMap(({ producers }) => [...producers])) {
       const away = [...channels.values()].find(({ info }) => info.state === 'connecting')
-      if (away !== undefined) return `producer ${id} on ${life.name} still keeps a place for ${sim.nameOf(away.info.peerId)}`
+      if (away !== undefined) return `producer ${id} on ${proc.name} still keeps a place for ${sim.nameOf(away.info.peerId)}`
     }
     return undefined
   },
 }
 
-export function isOnlineAsItShould(sim: Sim): string | undefined {
-  for (const life of sim.open) {
-    for (const run of life.producers) {
+export function isOnlineAsItShould(sim: NetworkSim): string | undefined {
+  for (const proc of sim.open) {
+    for (const run of proc.producers) {
       const expected = connectedConsumers(sim, run).length >= run.plan.minimumOf
-      if (run.producer.isOnline !== expected) return `producer ${run.id} on ${life.name} is ${expected ? 'not ' : ''}online`
+      if (run.producer.isOnline !== expected) return `producer ${run.id} on ${proc.name} is ${expected ? 'not ' : ''}online`
     }
   }
   return undefined

@@ -1,26 +1,26 @@
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
-export const networks: Invariant = {
+export const networks: NetworkInvariant = {
   name: 'networks-apart',
   rule: 'a catalog holds peers of its own network only, and what was inserted by hand stays where it was inserted (Discovery.insert, feed)',
   watch: (sim, fail) => ({
-    onEvent: (life, event) => {
+    onEvent: (proc, event) => {
       if (event.type !== 'discovered' && event.type !== 'updated') return
       const { entry } = event
-      if (entry.peerId === life.peerId) fail(`${life.name} shows itself in its catalog`)
-      if (entry.networkId !== life.network.id) fail(`${life.name} shows ${sim.nameOf(entry.peerId)} of another network`)
+      if (entry.peerId === proc.peerId) fail(`${proc.name} shows itself in its catalog`)
+      if (entry.networkId !== proc.network.id) fail(`${proc.name} shows ${sim.nameOf(entry.peerId)} of another network`)
       const network = sim.machineOf(entry.peerId)?.plan.network
-      if (entry.signed && network !== life.machine.plan.network)
-        fail(`${life.name} of ${life.machine.plan.network} shows ${sim.nameOf(entry.peerId)} of ${network}`)
+      if (entry.signed && network !== proc.machine.plan.network)
+        fail(`${proc.name} of ${proc.machine.plan.network} shows ${sim.nameOf(entry.peerId)} of ${network}`)
       // insert() says so before its caller can
-      if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== life.machine.plan.network)
-        fail(`${life.name} took an unsigned entry of another network`)
+      if (!entry.signed && sim.machineOf(entry.peerId) !== undefined && network !== proc.machine.plan.network)
+        fail(`${proc.name} took an unsigned entry of another network`)
     },
     tick: () => {
-      for (const life of sim.running) {
-        for (const entry of life.network.discovery.catalog.value) {
-          if (!entry.signed && !life.inserted.has(entry.peerId))
-            fail(`${life.name} shows an unsigned entry of ${sim.nameOf(entry.peerId)} that nobody inserted there`)
+      for (const proc of sim.running) {
+        for (const entry of proc.network.discovery.catalog.value) {
+          if (!entry.signed && !proc.inserted.has(entry.peerId))
+            fail(`${proc.name} shows an unsigned entry of ${sim.nameOf(entry.peerId)} that nobody inserted there`)
         }
       }
     },

@@ -1,8 +1,8 @@
 import { connectedConsumers } from '../world/channels.ts'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
 /** Online is what `onlineWhen` says, and only then anything is taken. */
-export const online: Invariant = {
+export const online: NetworkInvariant = {
   name: 'online-means-online',
   rule: 'a producer is online while `onlineWhen` holds, and takes nothing while it is not (ProducerOptions.onlineWhen, Producer.trySend)',
   watch: (sim, fail) => ({
@@ -10,11 +10,11 @@ export const online: Invariant = {
       const served = connectedConsumers(sim, run).length
       if (wasOnline === served >= run.plan.minimumOf) return
       fail(
-        `producer ${run.id} on ${run.life.name} is ${wasOnline ? '' : 'not '}online with ${served} consumers and minimumOf ${run.plan.minimumOf}`,
+        `producer ${run.id} on ${run.proc.name} is ${wasOnline ? '' : 'not '}online with ${served} consumers and minimumOf ${run.plan.minimumOf}`,
       )
     },
     onTaken: (run, { item, waits, wasOnline }) => {
-      if (!waits && !wasOnline) fail(`producer ${run.id} on ${run.life.name} took #${item.seq} while it was offline`)
+      if (!waits && !wasOnline) fail(`producer ${run.id} on ${run.proc.name} took #${item.seq} while it was offline`)
     },
   }),
 }

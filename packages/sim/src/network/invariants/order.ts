@@ -1,14 +1,14 @@
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 import type { ConsumerRun } from '../world/records.ts'
 
-export const order: Invariant = {
+export const order: NetworkInvariant = {
   name: 'in-order-once',
   rule: 'a consumer gets what a producer sends in the order of sending, nothing twice, nothing that was handed back (Producer.send)',
   watch: (_sim, fail) => {
     const newest = new WeakMap<ConsumerRun, Map<number, number>>()
     return {
       onArrival: ({ run }, { item, state, undelivered }, producer) => {
-        const name = `consumer ${run.id} on ${run.life.name}: #${item.seq} of producer ${producer.id}`
+        const name = `consumer ${run.id} on ${run.proc.name}: #${item.seq} of producer ${producer.id}`
         const ofRun = newest.get(run) ?? new Map<number, number>()
         newest.set(run, ofRun)
         const last = ofRun.get(item.run)

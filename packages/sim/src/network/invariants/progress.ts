@@ -1,5 +1,5 @@
 import { channelTo, connectedConsumers } from '../world/channels.ts'
-import type { Invariant, Sim } from '../world/network-sim.ts'
+import type { NetworkInvariant, NetworkSim } from '../world/network-sim.ts'
 import type { ConsumerRun, ProducerRun } from '../world/records.ts'
 
 /** Whatever is under way has arrived by then, and credit has come back, where nothing disturbs. */
@@ -13,21 +13,21 @@ interface Standstill {
 }
 
 /** A send that waits while everything before it has been taken waits for nothing. */
-export const progress: Invariant = {
+export const progress: NetworkInvariant = {
   name: 'sends-wait-for-room-only',
   rule: '`send` waits until the producer is online and there is room, no longer (Producer.send)',
   watch: (sim, fail) => {
     const standstills = new WeakMap<ProducerRun, Standstill>()
     return {
       tick: () => {
-        for (const run of sim.running.flatMap((life) => [...life.producers])) {
+        for (const run of sim.running.flatMap((proc) => [...proc.producers])) {
           const sent = connectedConsumers(sim, run).reduce((sum, { info }) => sum + info.stats.datums, 0)
           const before = standstills.get(run)
           const waits = run.unsettled > 0 && run.closingAt === undefined && run.producer.isOnline && everythingWasRead(sim, run)
           if (!waits || before?.sent !== sent) standstills.set(run, { sent, since: sim.now })
           else if (sim.now - before.since > UNDER_WAY_MS) {
             fail(
-              `${run.unsettled} sends of producer ${run.id} on ${run.life.name} wait since ${Math.round(before.since)} ms for consumers that wait for items`,
+              `${run.unsettled} sends of producer ${run.id} on ${run.proc.name} wait since ${Math.round(before.since)} ms for consumers that wait for items`,
             )
           }
         }
@@ -37,18 +37,18 @@ export const progress: Invariant = {
 }
 
 /** Nobody has anything of this producer that its application has not taken, and nothing is or was lately between them. */
-function everythingWasRead(sim: Sim, run: ProducerRun): boolean {
+function everythingWasRead(sim: NetworkSim, run: ProducerRun): boolean {
   return connectedConsumers(sim, run).every(({ info }) => {
     const machine = sim.machineOf(info.peerId)
-    if (machine?.life?.isOpen !== true || sim.wasDisturbed(run.life.machine, machine, sim.now - AFTERMATH_MS)) return false
-    const readers = [...machine.life.consumers].filter(({ plan }) => plan.stream === run.plan.stream)
+    if (machine?.proc?.isOpen !== true || sim.wasDisturbed(run.proc.machine, machine, sim.now - AFTERMATH_MS)) return false
+    const readers = [...machine.proc.consumers].filter(({ plan }) => plan.stream === run.plan.stream)
     return readers.every((reader) => hasRead(sim, run, reader))
   })
 }
 
 /** A reader's room is for a peer: items of an earlier producer of that peer take it, too. */
-function hasRead(sim: Sim, run: ProducerRun, reader: ConsumerRun): boolean {
-  const { peerId } = run.life
-  const ofPeer = new Set(sim.producerRuns.filter(({ life }) => life.peerId === peerId).map(({ id }) => id))
+function hasRead(sim: NetworkSim, run: ProducerRun, reader: ConsumerRun): boolean {
+  const { peerId } = run.proc
+  const ofPeer = new Set(sim.producerRuns.filter(({ proc }) => proc.peerId === peerId).map(({ id }) => id))
   return channelTo(sim, reader, peerId) !== undefined && !reader.waiting.some((item) => ofPeer.has(item.run))
 }

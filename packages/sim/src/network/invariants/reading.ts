@@ -1,13 +1,13 @@
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
-export const reading: Invariant = {
+export const reading: NetworkInvariant = {
   name: 'nothing-lost-in-reading',
   rule: 'the application takes every item in the order of arrival; `break` and an aborted `receive` lose nothing (Consumer.receive)',
   watch: (_sim, fail) => ({
     onReceived: (run, item, oldest) => {
       if (oldest?.run === item.run && oldest.seq === item.seq) return
       const expected = oldest === undefined ? 'nothing' : `#${oldest.seq} of producer ${oldest.run}`
-      fail(`consumer ${run.id} on ${run.life.name} read #${item.seq} of producer ${item.run}, and ${expected} was due`)
+      fail(`consumer ${run.id} on ${run.proc.name} read #${item.seq} of producer ${item.run}, and ${expected} was due`)
     },
     quiet: () => undefined,
   }),

@@ -1,27 +1,27 @@
-import type { Life } from '../world/records.ts'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NodeProcess } from '../world/records.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
 /** Nothing hangs. */
-export const settled: Invariant = {
+export const settled: NetworkInvariant = {
   name: 'everything-settles',
   rule: 'every send settles, at the latest when its producer closes, and every close keeps its bound (Producer.send, Network.close)',
   watch: (sim, fail) => {
-    const check = (life: Life): void => {
-      for (const { what, since, within } of life.awaited.values()) {
-        if (sim.now - Math.max(since, life.runsSince) > within)
-          fail(`${what} on ${life.name} has been waited for since ${Math.round(since)} ms, at most ${within} ms were promised`)
+    const check = (proc: NodeProcess): void => {
+      for (const { what, since, within } of proc.awaited.values()) {
+        if (sim.now - Math.max(since, proc.runsSince) > within)
+          fail(`${what} on ${proc.name} has been waited for since ${Math.round(since)} ms, at most ${within} ms were promised`)
       }
     }
     return {
       tick: () => {
-        for (const { life } of sim.machines) {
-          if (life?.state === 'running' || life?.state === 'leaving') check(life)
+        for (const { proc } of sim.machines) {
+          if (proc?.state === 'running' || proc?.state === 'leaving') check(proc)
         }
       },
       end: () => {
-        for (const { life } of sim.machines) {
-          const [first] = life?.state === 'left' ? life.awaited.values() : []
-          if (first !== undefined) fail(`${first.what} on ${life?.machine.plan.label} never settled`)
+        for (const { proc } of sim.machines) {
+          const [first] = proc?.state === 'left' ? proc.awaited.values() : []
+          if (first !== undefined) fail(`${first.what} on ${proc?.machine.plan.label} never settled`)
         }
       },
     }

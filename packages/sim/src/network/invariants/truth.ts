@@ -1,8 +1,8 @@
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Invariant } from '../world/network-sim.ts'
+import type { NetworkInvariant } from '../world/network-sim.ts'
 
 /** Every entry that anyone shows says what its peer said at that version. */
-export const truth: Invariant = {
+export const truth: NetworkInvariant = {
   name: 'entries-are-genuine',
   rule: 'a signed entry is what its peer said of itself at that version (PeerEntry)',
   watch: (sim, fail) => {
@@ -10,12 +10,12 @@ export const truth: Invariant = {
     const version = ({ peerId, startedAt, updatedAt }: PeerEntry): string => `${peerId} ${startedAt} ${updatedAt}`
     return {
       onCatalog: (_life, { me }) => void said.set(version(me), me),
-      onEvent: (life, event) => {
+      onEvent: (proc, event) => {
         if ((event.type !== 'discovered' && event.type !== 'updated') || !event.entry.signed) return
         const { entry } = event
         const original = said.get(version(entry))
         if (original === undefined || content(original) === content(entry)) return
-        fail(`${life.name} shows ${content(entry)} for ${sim.nameOf(entry.peerId)}, who said ${content(original)}`)
+        fail(`${proc.name} shows ${content(entry)} for ${sim.nameOf(entry.peerId)}, who said ${content(original)}`)
       },
     }
   },

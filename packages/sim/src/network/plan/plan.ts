@@ -1,17 +1,17 @@
 import { createDraw, type Draw } from '../../draw.ts'
 import { WHERE_NAMES } from '../actors/filters.ts'
-import { type ConsumerPlan, FAULTS, type NetworkName, type NodePlan, type Plan, type ProducerPlan } from './types.ts'
+import { type ConsumerPlan, NETWORK_FAULT_NAMES, type NetworkName, type NodePlan, type NetworkPlan, type ProducerPlan } from './types.ts'
 
 export const TAGS = ['blue', 'green'] as const
 const STREAMS = ['prices', 'orders', 'news', 'logs'] as const
 export const MAX_NODES = 20
 
-export interface PlanLimits {
+export interface NetworkPlanLimits {
   /** Exactly so many nodes, instead of a number drawn between 3 and 20. */
   readonly nodes?: number
 }
 
-export function drawPlan(seed: string, limits: PlanLimits = {}): Plan {
+export function drawNetworkPlan(seed: string, limits: NetworkPlanLimits = {}): NetworkPlan {
   const draw = createDraw(`sim ${seed}`)
   const maxTimeDrift = draw.pick([3_000, 5_000, 10_000])
   const count = limits.nodes ?? drawSize(draw.under('size'))
@@ -31,7 +31,7 @@ export function drawPlan(seed: string, limits: PlanLimits = {}): Plan {
     nodes: drawNodes(draw.under('nodes'), count, streams.length, maxTimeDrift),
     safetyMs: draw.int(11_000, 28_000),
     faultEveryMs: draw.pick([1_000, 2_500, 5_000]),
-    faults: draw.some(FAULTS, draw.int(1, FAULTS.length)),
+    faults: draw.some(NETWORK_FAULT_NAMES, draw.int(1, NETWORK_FAULT_NAMES.length)),
   }
 }
 

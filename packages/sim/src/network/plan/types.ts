@@ -2,7 +2,7 @@ import type { Lagging } from '@mosaik/streams'
 import type { WhereName } from '../actors/filters.ts'
 
 /** Everything that a seed decides before the first event. What depends on how things go is drawn on the way. */
-export interface Plan {
+export interface NetworkPlan {
   readonly seed: string
   readonly world: {
     readonly latency: { readonly min: number; readonly max: number }
@@ -19,11 +19,11 @@ export interface Plan {
   /** The mean time between two faults, ms. */
   readonly faultEveryMs: number
   /** Only these are made in this run: a run that does a little of everything finds less than runs that are one-sided. */
-  readonly faults: readonly FaultName[]
+  readonly faults: readonly NetworkFaultName[]
 }
 
-export const FAULTS = ['partition', 'one-way', 'break', 'pause', 'crash', 'restart', 'leave', 'step', 'leap', 'slow'] as const
-export type FaultName = (typeof FAULTS)[number]
+export const NETWORK_FAULT_NAMES = ['partition', 'one-way', 'break', 'pause', 'crash', 'restart', 'leave', 'step', 'leap', 'slow'] as const
+export type NetworkFaultName = (typeof NETWORK_FAULT_NAMES)[number]
 
 export type NetworkName = 'main' | 'other'
 

@@ -1,25 +1,25 @@
-import type { Item } from '../actors/item.ts'
-import { WISHES } from '../actors/filters.ts'
+import type { StreamItem } from '../actors/item.ts'
+import { FILTERS } from '../actors/filters.ts'
 import { channelTo } from './channels.ts'
 import type { ConsumerChannel, ConsumerRun, ProducerRun } from './records.ts'
-import type { Sim } from './network-sim.ts'
+import type { NetworkSim } from './network-sim.ts'
 
 const RULE = 'an item that arrives was sent by somebody to whom the consumer shows a connection (ChannelInfo)'
 
 /** An item is being decoded for a consumer: finds the channel, says what was missed before it, and tells everyone. */
-export function arrive(sim: Sim, run: ConsumerRun, item: Item): void {
+export function arrive(sim: NetworkSim, run: ConsumerRun, item: StreamItem): void {
   if (sim.violation !== undefined) return
   const producer = sim.producerRuns[item.run]
   const sending = producer?.sendings[item.seq]
   if (producer === undefined || sending === undefined)
     return sim.fail('known-items', RULE, `consumer ${run.id} got an item that nobody has sent`)
-  const channel = channelTo(sim, run, producer.life.peerId)
-  const name = `consumer ${run.id} on ${run.life.name} got #${item.seq} of producer ${producer.id} on ${producer.life.name}`
+  const channel = channelTo(sim, run, producer.proc.peerId)
+  const name = `consumer ${run.id} on ${run.proc.name} got #${item.seq} of producer ${producer.id} on ${producer.proc.name}`
   if (channel === undefined) return sim.fail('known-items', RULE, `${name}, to whom it has no connected channel`)
   channel.from ??= producer
   if (channel.from !== producer) return sim.fail('known-items', RULE, `${name} through a channel to producer ${channel.from.id}`)
   channel.missed += missedBefore(channel, producer, item)
-  sim.tell((probe) => probe.onArrival?.(channel, sending, producer))
+  sim.notify((probe) => probe.onArrival?.(channel, sending, producer))
   channel.first ??= { dropped: channel.info.stats.dropped, missed: channel.missed }
   channel.last = Math.max(item.seq, channel.last ?? 0)
   channel.arrived += 1
@@ -27,8 +27,8 @@ export function arrive(sim: Sim, run: ConsumerRun, item: Item): void {
 }
 
 /** Between two items everything counts that was taken and asked for; before the first, what the channel was owed. */
-function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: Item): number {
-  const { holds } = WISHES[channel.run.plan.where]
+function missedBefore(channel: ConsumerChannel, producer: ProducerRun, { seq }: StreamItem): number {
+  const { holds } = FILTERS[channel.run.plan.where]
   let owed = 0
   channel.owed.delete(seq)
   for (const due of channel.owed.keys()) {

@@ -1,35 +1,35 @@
-import { Undoing } from '../../active-faults.ts'
+import { ActiveFaults } from '../../active-faults.ts'
 import type { Draw } from '../../draw.ts'
-import type { FaultName } from '../plan/types.ts'
-import { crash, leave, start } from './lifecycle.ts'
-import { type Disturbance, pass, type Sim } from './network-sim.ts'
-import type { Life, Machine } from './records.ts'
+import type { NetworkFaultName } from '../plan/types.ts'
+import { crashNode, leaveNode, startNode } from './lifecycle.ts'
+import { type Disturbance, elapseNetwork, type NetworkSim } from './network-sim.ts'
+import type { NodeProcess, NodeMachine } from './records.ts'
 
 /** Machines that are always there in the end: others have nobody else to begin with. */
-function isAnchor({ machine }: Life, sim: Sim): boolean {
+function isAnchor({ machine }: NodeProcess, sim: NetworkSim): boolean {
   return sim.plan.nodes.findIndex(({ network }) => network === machine.plan.network) === machine.plan.index
 }
 
 /** Makes faults until the first phase is over, and undoes them all then. */
-export class Nemesis {
-  readonly #sim: Sim
+export class NetworkNemesis {
+  readonly #sim: NetworkSim
   readonly #draw: Draw
-  readonly #faults: Undoing
+  readonly #faults: ActiveFaults
   /** The longest leap of a clock that was made: entries dated so far ahead are still about. */
   leapMs = 0
 
-  constructor(sim: Sim) {
+  constructor(sim: NetworkSim) {
     this.#sim = sim
     this.#draw = sim.draw.under('nemesis')
-    this.#faults = new Undoing((ms) => pass(sim, ms))
+    this.#faults = new ActiveFaults((ms) => elapseNetwork(sim, ms))
   }
 
-  async rage(until: number): Promise<void> {
+  async injectUntil(until: number): Promise<void> {
     const sim = this.#sim
     for (;;) {
-      await pass(sim, this.#draw.around(sim.plan.faultEveryMs))
+      await elapseNetwork(sim, this.#draw.around(sim.plan.faultEveryMs))
       if (sim.now >= until || sim.violation !== undefined) return
-      this.#strike(this.#draw.pick(sim.plan.faults))
+      this.#inject(this.#draw.pick(sim.plan.faults))
     }
   }
 
@@ -40,14 +40,14 @@ export class Nemesis {
     this.#faults.all()
     sim.world.heal()
     for (const machine of sim.machines) {
-      const { life } = machine
-      if (life === undefined || life.state === 'leaving') continue
-      const isNeeded = life.isOpen || isAnchor(life, sim) || sim.openIn(machine.plan.network).length < 2
-      if (!life.isOpen && (isNeeded || this.#draw.chance(0.3))) await start(sim, machine)
+      const { proc } = machine
+      if (proc === undefined || proc.state === 'leaving') continue
+      const isNeeded = proc.isOpen || isAnchor(proc, sim) || sim.openIn(machine.plan.network).length < 2
+      if (!proc.isOpen && (isNeeded || this.#draw.chance(0.3))) await startNode(sim, machine)
     }
   }
 
-  #strike(fault: FaultName): void {
+  #inject(fault: NetworkFaultName): void {
     const sim = this.#sim
     const draw = this.#draw
     const { running } = sim
@@ -64,13 +64,13 @@ export class Nemesis {
       case 'pause':
         return this.#pause(a)
       case 'crash':
-        return this.#end(a, () => crash(sim, a))
+        return this.#end(a, () => crashNode(sim, a))
       case 'restart':
         this.#disturb((x) => x === a.machine, sim.now)
-        crash(sim, a)
-        return void start(sim, a.machine)
+        crashNode(sim, a)
+        return void startNode(sim, a.machine)
       case 'leave':
-        return this.#end(a, () => void leave(sim, a))
+        return this.#end(a, () => void leaveNode(sim, a))
       case 'step':
         return this.#step(a.machine, Math.round(draw.float(-1, 1) * (sim.plan.discovery.maxTimeDrift / 3)))
       case 'leap':
@@ -80,7 +80,7 @@ export class Nemesis {
     }
   }
 
-  #cut(group: readonly Life[], oneWay: boolean): void {
+  #cut(group: readonly NodeProcess[], oneWay: boolean): void {
     const sim = this.#sim
     const ms = this.#draw.around(6_000)
     sim.log(`cut ${oneWay ? 'the way from ' : ''}${group.map(({ name }) => name).join(' ')} for ${Math.round(ms)} ms`)
@@ -97,57 +97,57 @@ export class Nemesis {
     })
   }
 
-  #pause(life: Life): void {
+  #pause(proc: NodeProcess): void {
     const sim = this.#sim
     const ms = this.#draw.around(3_000)
-    sim.log(`pause ${life.name} for ${Math.round(ms)} ms`)
-    life.state = 'paused'
-    sim.world.pause(life.network)
-    const calm = this.#disturb((x) => x === life.machine)
+    sim.log(`pause ${proc.name} for ${Math.round(ms)} ms`)
+    proc.state = 'paused'
+    sim.world.pause(proc.network)
+    const calm = this.#disturb((x) => x === proc.machine)
     this.#faults.after(ms, () => {
       calm()
-      if (life.state !== 'paused') return
-      sim.log(`resume ${life.name}`)
-      life.state = 'running'
-      life.runsSince = sim.now
-      sim.world.resume(life.network)
+      if (proc.state !== 'paused') return
+      sim.log(`resume ${proc.name}`)
+      proc.state = 'running'
+      proc.runsSince = sim.now
+      sim.world.resume(proc.network)
     })
   }
 
   /** Ends a process; mostly it comes back. Enough of them always stay. */
-  #end(life: Life, end: () => void): void {
+  #end(proc: NodeProcess, end: () => void): void {
     const sim = this.#sim
-    const gone = sim.machines.filter(({ life: there }) => there?.isOpen === false).length
+    const gone = sim.machines.filter(({ proc: there }) => there?.isOpen === false).length
     if (gone * 2 >= sim.machines.length) return
-    this.#disturb((x) => x === life.machine, sim.now)
+    this.#disturb((x) => x === proc.machine, sim.now)
     end()
-    if (!isAnchor(life, sim) && this.#draw.chance(0.4)) return
-    const again = (): void => void (life.state === 'leaving' || start(sim, life.machine))
-    void pass(sim, this.#draw.around(5_000)).then(() => sim.phase === 'safety' && life.machine.life === life && again())
+    if (!isAnchor(proc, sim) && this.#draw.chance(0.4)) return
+    const again = (): void => void (proc.state === 'leaving' || startNode(sim, proc.machine))
+    void elapseNetwork(sim, this.#draw.around(5_000)).then(() => sim.phase === 'safety' && proc.machine.proc === proc && again())
   }
 
   /** Makes a wall clock show so much too much. */
-  #step(machine: Machine, skewMs: number): void {
+  #step(machine: NodeMachine, skewMs: number): void {
     const sim = this.#sim
-    const { life, plan } = machine
+    const { proc, plan } = machine
     const ms = skewMs - machine.skewMs
-    if (life === undefined || ms === 0) return
+    if (proc === undefined || ms === 0) return
     sim.log(`step the clock of ${plan.label} by ${ms} ms, to ${skewMs} ms`)
     machine.skewMs = skewMs
     this.leapMs = Math.max(this.leapMs, skewMs)
-    sim.world.stepClock(life.network, ms)
-    sim.tell((probe) => probe.onStep?.(life, ms))
+    sim.world.stepClock(proc.network, ms)
+    sim.notify((probe) => probe.onStep?.(proc, ms))
   }
 
   /** Beyond what is allowed, for a while. */
-  #leap({ machine }: Life): void {
+  #leap({ machine }: NodeProcess): void {
     const { maxTimeDrift, purgeAfter } = this.#sim.plan.discovery
     const far = Math.round(maxTimeDrift * 1.5 + this.#draw.float(0, purgeAfter))
     this.#step(machine, this.#draw.chance(0.5) ? far : -far)
     this.#faults.after(this.#draw.around(6_000), () => this.#step(machine, machine.plan.skewMs))
   }
 
-  #slow(a: Life, b: Life): void {
+  #slow(a: NodeProcess, b: NodeProcess): void {
     const sim = this.#sim
     const { latency, jitter, bandwidth, loss } = sim.plan.world
     sim.log(`slow ${a.name} – ${b.name}`)
@@ -156,8 +156,8 @@ export class Nemesis {
     const calm = this.#disturb((one, other) => one === x && other === y)
     this.#faults.after(this.#draw.around(8_000), () => {
       calm()
-      if (x.life === undefined || y.life === undefined) return
-      sim.world.shapePath(x.life.network, y.life.network, { latency: (latency.min + latency.max) / 2, jitter, bandwidth, loss })
+      if (x.proc === undefined || y.proc === undefined) return
+      sim.world.shapePath(x.proc.network, y.proc.network, { latency: (latency.min + latency.max) / 2, jitter, bandwidth, loss })
     })
   }
 

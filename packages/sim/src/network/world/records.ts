@@ -1,18 +1,17 @@
 import type { Clock, CloseReason, PeerId } from '@mosaik/core'
-import type { PeerEntry } from '@mosaik/discovery'
 import type { Network } from '@mosaik/node'
 import type { ChannelInfo, Consumer, Producer } from '@mosaik/streams'
-import type { Item } from '../actors/item.ts'
+import type { StreamItem } from '../actors/item.ts'
 import type { ConsumerPlan, NodePlan, ProducerPlan } from '../plan/types.ts'
 
 /** A place for one process of one key, whatever happens to it. */
-export interface Machine {
+export interface NodeMachine {
   readonly plan: NodePlan
   peerId: PeerId | undefined
   /** What its wall clock shows too much, ms. */
   skewMs: number
   /** The process that runs here, or ran here last. */
-  life: Life | undefined
+  proc: NodeProcess | undefined
 }
 
 export interface Awaited {
@@ -22,16 +21,16 @@ export interface Awaited {
   readonly within: number
 }
 
-export type LifeState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
+export type NodeProcessState = 'running' | 'paused' | 'crashed' | 'leaving' | 'left'
 
 /** One process: from a start to a crash or a goodbye. */
-export class Life {
-  readonly machine: Machine
+export class NodeProcess {
+  readonly machine: NodeMachine
   readonly network: Network
   /** Which process of its machine, from 1. */
   readonly number: number
   readonly bornAt: number
-  state: LifeState = 'running'
+  state: NodeProcessState = 'running'
   endedAt: number | undefined
   /** When it last began to run: nothing of it went on while it was paused. */
   runsSince: number
@@ -42,7 +41,7 @@ export class Life {
   /** Promises of the library that this process waits for. */
   readonly awaited = new Map<Promise<unknown>, Awaited>()
 
-  constructor(machine: Machine, network: Network, number: number, bornAt: number) {
+  constructor(machine: NodeMachine, network: Network, number: number, bornAt: number) {
     this.machine = machine
     this.network = network
     this.number = number
@@ -83,8 +82,8 @@ export class Life {
 }
 
 /** One datum given to a producer. */
-export interface Sending {
-  readonly item: Item
+export interface SendRecord {
+  readonly item: StreamItem
   /** By `send`, not by `trySend`. */
   readonly waits: boolean
   /** The producer called itself online when it was sent. */
@@ -100,11 +99,11 @@ export interface Sending {
 /** One opening of one producer. */
 export interface ProducerRun {
   readonly id: number
-  readonly life: Life
+  readonly proc: NodeProcess
   readonly plan: ProducerPlan
-  readonly producer: Producer<Item>
+  readonly producer: Producer<StreamItem>
   readonly openedAt: number
-  readonly sendings: Sending[]
+  readonly sendings: SendRecord[]
   readonly channels: Map<ChannelInfo, ProducerChannel>
   /** Promises of `send` that have not settled. */
   unsettled: number
@@ -115,12 +114,12 @@ export interface ProducerRun {
 /** One opening of one consumer. */
 export interface ConsumerRun {
   readonly id: number
-  readonly life: Life
+  readonly proc: NodeProcess
   readonly plan: ConsumerPlan
-  readonly consumer: Consumer<Item>
+  readonly consumer: Consumer<StreamItem>
   readonly openedAt: number
   /** Arrived and not yet taken by the application. */
-  readonly waiting: Item[]
+  readonly waiting: StreamItem[]
   readonly channels: Map<ChannelInfo, ConsumerChannel>
   taken: number
   closingAt: number | undefined
@@ -150,12 +149,5 @@ export interface ConsumerChannel extends ChannelRecord {
   /** Its `dropped` when the first item came, and `missed` then. */
   first: { readonly dropped: number; readonly missed: number } | undefined
   /** Sent while it was connected, taken, and not here yet; by `seq`. */
-  readonly owed: Map<number, Sending>
-}
-
-/** What a node has said of itself, as others must show it. */
-export interface Published {
-  readonly peerId: PeerId
-  /** By `updatedAt`. */
-  readonly versions: Map<number, PeerEntry>
+  readonly owed: Map<number, SendRecord>
 }

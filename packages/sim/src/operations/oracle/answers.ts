@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Version } from '@mosaik/node'
-import type { Reporter } from '../rules.ts'
-import type { Write } from '../writes.ts'
-import { textOf, versionText } from './calls.ts'
+import type { RunReporter } from '../rules.ts'
+import type { DrawnWrite } from '../writes.ts'
+import { writeText, versionText } from './calls.ts'
 import { ensure } from './ensure.ts'
 
 /** A write with its version and result, as a call returned them or as `changes()` reported them. */
 interface Outcome {
-  readonly write: Pick<Write, 'method' | 'args'>
+  readonly write: Pick<DrawnWrite, 'method' | 'args'>
   readonly version: Version
   readonly result: unknown
 }
 
 /** Checks that each call of one replica gets its own version and its own result, in the order of the calls. */
-export class Answers {
-  readonly #reporter: Reporter
+export class CallResults {
+  readonly #reporter: RunReporter
   readonly #name: string
   /** The answered calls of each lineage, in the order in which they were made. */
   readonly #answered = new Map<string, (Outcome & { readonly number: number })[]>()
@@ -22,7 +22,7 @@ export class Answers {
   readonly #returned = new Map<string, Outcome>()
   readonly #reported = new Map<string, Outcome>()
 
-  constructor(reporter: Reporter, name: string) {
+  constructor(reporter: RunReporter, name: string) {
     this.#reporter = reporter
     this.#name = name
   }
@@ -52,11 +52,11 @@ export class Answers {
     const other = others.get(key)
     if (other === undefined) return void own.set(key, outcome)
     others.delete(key)
-    if (textOf(other.write) !== textOf(outcome.write) || !isDeepStrictEqual(other.result, outcome.result))
+    if (writeText(other.write) !== writeText(outcome.write) || !isDeepStrictEqual(other.result, outcome.result))
       this.#reporter.violate('own-version', `a call and the changes of ${this.#name} differ: ${describe(other)} and ${describe(outcome)}`)
   }
 }
 
 function describe({ write, version, result }: Outcome): string {
-  return `${textOf(write)} (${versionText(version)}, result ${JSON.stringify(result)?.slice(0, 40)})`
+  return `${writeText(write)} (${versionText(version)}, result ${JSON.stringify(result)?.slice(0, 40)})`
 }

@@ -1,6 +1,6 @@
-import type { Reporter } from '../rules.ts'
-import { textOf } from './calls.ts'
-import type { Call } from './calls.ts'
+import type { RunReporter } from '../rules.ts'
+import { writeText } from './calls.ts'
+import type { RecordedCall } from './calls.ts'
 import { ensure } from './ensure.ts'
 
 const GRACEFUL_PAUSE_MS = 1_000
@@ -9,7 +9,7 @@ const KILL_PAUSE_MS = 3_000
 const SIMULTANEOUS_MS = 2_000
 
 /** What an operation may cause until the system has settled: writes may wait; a lineage may also begin; lineages may also take turns. */
-export type Allowance = 'pause' | 'lineage' | 'fork'
+export type AllowedDisruption = 'pause' | 'lineage' | 'fork'
 const RANKS = { none: 0, pause: 1, lineage: 2, fork: 3 } as const
 
 /** Consecutive acknowledgements of one lineage. */
@@ -23,15 +23,15 @@ interface Turn {
 /** Checks that writes continue and that lineages begin and fork only for a reason. */
 export class Availability {
   lastKillAt = -Infinity
-  readonly #reporter: Reporter
+  readonly #reporter: RunReporter
   readonly #hasQuorum: boolean
-  #allowed: Allowance | 'none' = 'pause'
+  #allowed: AllowedDisruption | 'none' = 'pause'
   #settledAt = 0
   readonly #lineages = new Map<string, Set<string>>()
   readonly #turns = new Map<string, Turn[]>()
   readonly #forks = new Set<string>()
 
-  constructor(reporter: Reporter, hasQuorum: boolean) {
+  constructor(reporter: RunReporter, hasQuorum: boolean) {
     this.#reporter = reporter
     this.#hasQuorum = hasQuorum
   }
@@ -40,7 +40,7 @@ export class Availability {
     return this.#allowed === 'none'
   }
 
-  allow(allowance: Allowance, reason: string): void {
+  allow(allowance: AllowedDisruption, reason: string): void {
     if (RANKS[allowance] <= RANKS[this.#allowed]) return
     this.#allowed = allowance
     this.#reporter.log(`  (a ${allowance} is allowed: ${reason})`)
@@ -64,18 +64,18 @@ export class Availability {
   }
 
   /** Checks how long a call of a replica that had been online has waited so far. Returns whether a bound applies. */
-  checkWait(collection: string, call: Call): boolean {
+  checkWait(collection: string, call: RecordedCall): boolean {
     if (!this.isCalm || call.at < this.#settledAt) return false
     const { now } = this.#reporter
     if (now > Math.max(call.at + GRACEFUL_PAUSE_MS, this.lastKillAt + KILL_PAUSE_MS)) {
       const kill = this.lastKillAt > call.at - KILL_PAUSE_MS ? `, until ${Math.round(now - this.lastKillAt)} ms after the last kill` : ''
       const waited = `has waited ${Math.round(now - call.at)} ms${kill}`
-      this.#reporter.violate('writes-continue', `${collection}.${textOf(call)} of ${call.caller} ${waited}`)
+      this.#reporter.violate('writes-continue', `${collection}.${writeText(call)} of ${call.caller} ${waited}`)
     }
     return true
   }
 
-  answered(collection: string, lineage: string, call: Call): void {
+  answered(collection: string, lineage: string, call: RecordedCall): void {
     this.sawLineage(collection, lineage)
     const turns = ensure(this.#turns, collection, () => [])
     if (turns.at(-1)?.lineage !== lineage) turns.push({ lineage, firstEndedAt: call.endedAt, lastEndedAt: 0, lastCalledAt: 0 })

@@ -1,10 +1,10 @@
 import type { Version } from '@mosaik/node'
-import type { Reporter } from '../rules.ts'
-import type { Write } from '../writes.ts'
-import { numberOf } from './content.ts'
+import type { RunReporter } from '../rules.ts'
+import type { DrawnWrite } from '../writes.ts'
+import { valueNumberOf } from './content.ts'
 import { ensure } from './ensure.ts'
 
-export interface Call extends Write {
+export interface RecordedCall extends DrawnWrite {
   readonly caller: string
   readonly at: number
   state: 'pending' | 'acknowledged' | 'refused' | 'unsent' | 'unknown'
@@ -23,35 +23,35 @@ interface Run {
 
 /** Calls that `changes()` cannot tell apart, because they have the same method and arguments. */
 interface Alike {
-  readonly calls: Call[]
+  readonly calls: RecordedCall[]
   readonly runs: Map<string, Run>
 }
 
 const REMOVES_MANY = new Set(['clear', 'truncate', 'removeRange'])
 const REMOVES_ANY = new Set(['popBack', 'popFront', 'popMin', 'popMax'])
 
-export const textOf = ({ method, args }: Pick<Write, 'method' | 'args'>): string =>
-  `${method}(${JSON.stringify(args, (_, value: unknown) => (typeof value === 'string' ? numberOf(value) : value)).slice(1, -1)})`
+export const writeText = ({ method, args }: Pick<DrawnWrite, 'method' | 'args'>): string =>
+  `${method}(${JSON.stringify(args, (_, value: unknown) => (typeof value === 'string' ? valueNumberOf(value) : value)).slice(1, -1)})`
 
 export const versionText = ({ lineage, index }: Version): string => `${lineage.slice(0, 6)}@${index}`
 
 /** The calls on one collection, and their executions. */
-export class Calls {
-  readonly #reporter: Reporter
+export class CallLog {
+  readonly #reporter: RunReporter
   readonly #name: string
   readonly #alike = new Map<string, Alike>()
 
-  constructor(reporter: Reporter, name: string) {
+  constructor(reporter: RunReporter, name: string) {
     this.#reporter = reporter
     this.#name = name
   }
 
-  add(call: Call): void {
+  add(call: RecordedCall): void {
     this.#of(call).calls.push(call)
   }
 
   /** Records an execution. Returns false if another replica has reported it already. */
-  ran(write: Pick<Write, 'method' | 'args'>, version: Version, removed: readonly number[]): boolean {
+  ran(write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, removed: readonly number[]): boolean {
     const [{ runs }, key] = [this.#of(write), versionText(version)]
     if (runs.has(key)) return false
     runs.set(key, { version, at: this.#reporter.now, removed })
@@ -83,7 +83,7 @@ export class Calls {
   checkRuns(): void {
     for (const [text, { calls, runs }] of this.#alike) {
       const told = new Set(calls.map(({ version }) => version?.index))
-      const used = new Map<string, Set<Call>>()
+      const used = new Map<string, Set<RecordedCall>>()
       for (const { version, at, removed } of runs.values()) {
         if (told.has(version.index)) continue
         const spent = ensure(used, version.lineage, () => new Set())
@@ -104,7 +104,7 @@ export class Calls {
     }
   }
 
-  #of(write: Pick<Write, 'method' | 'args'>): Alike {
-    return ensure(this.#alike, textOf(write), () => ({ calls: [], runs: new Map() }))
+  #of(write: Pick<DrawnWrite, 'method' | 'args'>): Alike {
+    return ensure(this.#alike, writeText(write), () => ({ calls: [], runs: new Map() }))
   }
 }

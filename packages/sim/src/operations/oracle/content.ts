@@ -1,7 +1,7 @@
-import type { Kind } from '../plan.ts'
+import type { OperationsKind } from '../plan.ts'
 
 /** What one write did to the values of a collection. */
-export interface Effect {
+export interface WriteEffect {
   readonly added: number[]
   readonly removed: number[]
   /** Values that a `swap` moved, or that `updatePriority` wrote again. */
@@ -14,15 +14,15 @@ export interface Content {
   get(key: number): number | undefined
   /** Key and value of each entry. A Vec's are in order, and their keys are their values. */
   entries(): (readonly [key: number, value: number])[]
-  apply(method: string, args: readonly unknown[]): Effect
+  apply(method: string, args: readonly unknown[]): WriteEffect
 }
 
 /** The number of a value, which may be padded to a large text. */
-export const numberOf = (value: unknown): number => (typeof value === 'number' ? value : Number.parseInt(value as string, 10))
+export const valueNumberOf = (value: unknown): number => (typeof value === 'number' ? value : Number.parseInt(value as string, 10))
 
 /** Reads what a handle's `snapshot()` returned. */
-export function contentOf(kind: Kind, capacity: number | undefined, snapshot: unknown): Content {
-  if (kind === 'vec') return new List(Array.from(snapshot as Iterable<unknown>, numberOf))
+export function snapshotContentOf(kind: OperationsKind, capacity: number | undefined, snapshot: unknown): Content {
+  if (kind === 'vec') return new List(Array.from(snapshot as Iterable<unknown>, valueNumberOf))
   const table = new Table(kind, kind === 'queue' ? capacity : undefined)
   if (kind !== 'cell' && kind !== 'once') table.apply('extend', [snapshot])
   else if (snapshot !== undefined) table.apply('write', [snapshot])
@@ -48,10 +48,10 @@ class List implements Content {
     return this.#values.map((value) => [value, value])
   }
 
-  apply(method: string, [first, second]: readonly unknown[]): Effect {
+  apply(method: string, [first, second]: readonly unknown[]): WriteEffect {
     const [list, index] = [this.#values, first as number]
-    const splice = (at: number, count: number, ...values: unknown[]): Effect => {
-      const added = values.map(numberOf)
+    const splice = (at: number, count: number, ...values: unknown[]): WriteEffect => {
+      const added = values.map(valueNumberOf)
       return { added, removed: list.splice(at, count, ...added), touched: [] }
     }
     if (method === 'pushBack') return splice(list.length, 0, first)
@@ -74,12 +74,12 @@ class List implements Content {
 
 /** Every kind but Vec. A Set's key is its element; a Cell and a Once have the single key 0. */
 class Table implements Content {
-  readonly #kind: Kind
+  readonly #kind: OperationsKind
   readonly #capacity: number
   readonly #slots = new Map<number, { readonly value: number; priority: number }>()
-  #effect: Effect = { added: [], removed: [], touched: [] }
+  #effect: WriteEffect = { added: [], removed: [], touched: [] }
 
-  constructor(kind: Kind, capacity = Infinity) {
+  constructor(kind: OperationsKind, capacity = Infinity) {
     this.#kind = kind
     this.#capacity = capacity
   }
@@ -96,7 +96,7 @@ class Table implements Content {
     return Array.from(this.#slots, ([key, { value }]) => [key, value])
   }
 
-  apply(method: string, args: readonly unknown[]): Effect {
+  apply(method: string, args: readonly unknown[]): WriteEffect {
     this.#effect = { added: [], removed: [], touched: [] }
     this.#run(method, this.#kind === 'cell' || this.#kind === 'once' ? [0, ...args] : args)
     return this.#effect
@@ -148,7 +148,7 @@ class Table implements Content {
     const old = this.#slots.get(key)
     if (old !== undefined && old.value !== value) this.#effect.removed.push(old.value)
     if (value === undefined) return void this.#slots.delete(key)
-    this.#slots.set(key, { value: numberOf(value), priority: priority ?? old?.priority ?? 0 })
-    this.#effect.added.push(numberOf(value))
+    this.#slots.set(key, { value: valueNumberOf(value), priority: priority ?? old?.priority ?? 0 })
+    this.#effect.added.push(valueNumberOf(value))
   }
 }

@@ -1,17 +1,17 @@
 import type { Version } from '@mosaik/node'
-import type { Kind } from '../plan.ts'
-import type { Reporter } from '../rules.ts'
-import type { Write } from '../writes.ts'
-import { Calls, textOf, versionText } from './calls.ts'
-import type { Call } from './calls.ts'
-import type { Content, Effect } from './content.ts'
+import type { OperationsKind } from '../plan.ts'
+import type { RunReporter } from '../rules.ts'
+import type { DrawnWrite } from '../writes.ts'
+import { CallLog, writeText, versionText } from './calls.ts'
+import type { RecordedCall } from './calls.ts'
+import type { Content, WriteEffect } from './content.ts'
 import { ensure } from './ensure.ts'
 
 /** `v` says that the value v was stored; `-v` says that it was removed, overwritten or displaced. */
 type Fact = number
 
 /** The memory of one process, or one disk, for one collection. */
-export class Copy {
+export class DataCopy {
   /** The causal history of all states that this copy has had, as far as it was observed, with the virtual ms at which each fact arrived. */
   readonly facts = new Map<Fact, number>()
   isAlive = true
@@ -19,7 +19,7 @@ export class Copy {
 
 interface Value {
   /** More than one only if a Set's element is inserted again. */
-  readonly calls: Call[]
+  readonly calls: RecordedCall[]
   key: number | undefined
   /** When any replica last removed it, or reported it as displaced. */
   droppedAt: number | undefined
@@ -38,15 +38,15 @@ const UNSYNCED_MS = 100
  * has merged all that it ever had, so at that moment its copy and its lineage share their facts.
  */
 export class Oracle {
-  readonly kind: Kind
-  readonly calls: Calls
+  readonly kind: OperationsKind
+  readonly calls: CallLog
   /** Until when some process applied writes without reporting them, in virtual ms. */
   blindUntil = -1
-  readonly #reporter: Reporter
+  readonly #reporter: RunReporter
   readonly #isBounded: boolean
   readonly #values = new Map<number, Value>()
   readonly #valuesOfKey = new Map<number, number[]>()
-  readonly #copies: Copy[] = []
+  readonly #copies: DataCopy[] = []
   /** For each lineage, an index from which its state includes each fact. */
   readonly #lineages = new Map<string, Map<Fact, number>>()
   /** Facts that some copy has had, and those of them that went with their last copy. */
@@ -55,30 +55,30 @@ export class Oracle {
   readonly #excused = new Set<Fact>()
   #lastLossAt = -1
 
-  constructor(reporter: Reporter, kind: Kind, capacity: number | undefined) {
+  constructor(reporter: RunReporter, kind: OperationsKind, capacity: number | undefined) {
     this.#reporter = reporter
     this.kind = kind
     this.#isBounded = kind === 'queue' && capacity !== undefined
-    this.calls = new Calls(reporter, kind)
+    this.calls = new CallLog(reporter, kind)
   }
 
-  createCopy(): Copy {
-    const copy = new Copy()
+  createCopy(): DataCopy {
+    const copy = new DataCopy()
     this.#copies.push(copy)
     return copy
   }
 
-  called(call: Call): void {
+  called(call: RecordedCall): void {
     this.calls.add(call)
     for (const value of call.values) this.#value(value).calls.push(call)
   }
 
-  acknowledged(copy: Copy, call: Call): void {
+  acknowledged(copy: DataCopy, call: RecordedCall): void {
     for (const value of call.values) this.#learn(copy, value)
   }
 
   /** A replica has applied a write. `isCurrent`: it is online, and its facts are those of its lineage. */
-  applied(copy: Copy, write: Pick<Write, 'method' | 'args'>, version: Version, effect: Effect, isCurrent: boolean): void {
+  applied(copy: DataCopy, write: Pick<DrawnWrite, 'method' | 'args'>, version: Version, effect: WriteEffect, isCurrent: boolean): void {
     const { added, removed, touched } = effect
     if (this.calls.ran(write, version, removed)) {
       for (const value of added) this.#stored(copy, value, this.#keyOf(write, value))
@@ -86,14 +86,14 @@ export class Oracle {
       for (const value of touched) this.#value(value).wasTouched = true
     }
     for (const fact of [...added, ...removed.map((value) => -value)]) {
-      if (isCurrent && fact > 0 && copy.facts.has(-fact)) this.#checkReturn(fact, `${textOf(write)} at ${versionText(version)}`)
+      if (isCurrent && fact > 0 && copy.facts.has(-fact)) this.#checkReturn(fact, `${writeText(write)} at ${versionText(version)}`)
       this.#learn(copy, fact)
       if (isCurrent) ensure(this.#lineage(version), fact, () => version.index)
     }
   }
 
   /** A replica shows another state: a snapshot, or the result of a merge. */
-  replaced(copy: Copy, version: Version, content: Content, displaced: readonly (readonly [loser: number, kept?: number])[]): void {
+  replaced(copy: DataCopy, version: Version, content: Content, displaced: readonly (readonly [loser: number, kept?: number])[]): void {
     for (const [loser, kept] of displaced) {
       if (!this.#facts.has(-loser)) this.#reporter.count('displaced values')
       this.#value(loser).droppedAt = this.#reporter.now
@@ -110,7 +110,7 @@ export class Oracle {
   }
 
   /** Checks the state of a replica that is online against all that its copy and its lineage have seen. */
-  checkOnline(copy: Copy, version: Version, content: Content, name: string): void {
+  checkOnline(copy: DataCopy, version: Version, content: Content, name: string): void {
     const lineage = this.#lineage(version)
     for (const [fact, index] of lineage) if (index <= version.index) this.#learn(copy, fact)
     for (const fact of copy.facts.keys()) lineage.set(fact, Math.min(version.index, lineage.get(fact) ?? Infinity))
@@ -118,7 +118,7 @@ export class Oracle {
   }
 
   /** The process of a disk was killed. */
-  dropUnsynced(copy: Copy): void {
+  dropUnsynced(copy: DataCopy): void {
     for (const [fact, at] of copy.facts) if (at > this.#reporter.now - UNSYNCED_MS) copy.facts.delete(fact)
   }
 
@@ -173,7 +173,7 @@ export class Oracle {
     const entries = missing.map((number) => {
       // No replica may have shown the value. It is missing because it was acknowledged, so it has a call.
       const { key, calls } = this.#value(number)
-      const call = calls[0] as Call
+      const call = calls[0] as RecordedCall
       return { key: key ?? this.#keyOf(call, number), at: call.at }
     })
     if (this.calls.unexplained(entries, this.blindUntil, this.#isBounded) > 0) {
@@ -210,7 +210,7 @@ export class Oracle {
     }
   }
 
-  #stored(copy: Copy, number: number, key: number): void {
+  #stored(copy: DataCopy, number: number, key: number): void {
     this.#shown(number, key)
     const { successorOf } = this.#value(number)
     for (const other of this.#valuesOfKey.get(key)?.slice(-50) ?? []) if (other !== number && copy.facts.has(other)) successorOf.add(other)
@@ -224,14 +224,14 @@ export class Oracle {
     ensure(this.#valuesOfKey, key, () => []).push(number)
   }
 
-  #keyOf({ method, args }: Pick<Write, 'method' | 'args'>, value: number): number {
+  #keyOf({ method, args }: Pick<DrawnWrite, 'method' | 'args'>, value: number): number {
     if (this.kind === 'vec' || this.kind === 'set') return value
     if (this.kind === 'cell' || this.kind === 'once') return 0
     if (method === 'extend') return (args[0] as number[][]).find((entry) => entry.at(-1) === value)?.at(-2) as number
     return (method === 'insert' ? args.at(-2) : args[0]) as number
   }
 
-  #learn(copy: Copy, fact: Fact): void {
+  #learn(copy: DataCopy, fact: Fact): void {
     ensure(copy.facts, fact, () => this.#reporter.now)
     this.#facts.add(fact)
     this.#forfeited.delete(fact)
@@ -256,6 +256,6 @@ export class Oracle {
     const call = this.#value(number).calls.at(-1)
     if (call === undefined) return `${number}, which nobody wrote`
     const fate = `${call.state}${call.version === undefined ? '' : ` at ${versionText(call.version)}`}`
-    return `${number} (${call.caller} called ${this.kind}.${textOf(call)} after ${Math.round(call.at)} ms; ${fate})`
+    return `${number} (${call.caller} called ${this.kind}.${writeText(call)} after ${Math.round(call.at)} ms; ${fate})`
   }
 }
