@@ -11,8 +11,8 @@ function namesInSources(): string[] {
     const source = read(path)
     const whole = matches(source, /\.(?:counter|gauge|histogram)\(\s*'(mosaik\.[\w.]+)'/g)
     const parts = /(?:meters|metrics)\.ts$/.test(path)
-      ? /(?:\b(?:counter|gauge|name|probes|count|tell)\('(?!mosaik\.)|`\$\{PREFIX\}\.)([\w.]+)['`]/g
-      : /\bmeters\.count\('([\w.]+)'/g
+      ? /(?:\b(?:counter|gauge|name|sampler|count|addDelta)\('(?!mosaik\.)|`\$\{PREFIX\}\.)([\w.]+)['`]/g
+      : /\b(?:meters|metrics)\.count\('([\w.]+)'/g
     return [...whole, ...matches(source, parts).map((part) => `.${part}`)]
   })
 }

@@ -4,7 +4,7 @@ import type { CollectionKind } from '../machines/types.ts'
 
 const PREFIX = 'mosaik.collections'
 
-/** Names of the gauges, as in the README's table. */
+/** Names of the gauges, as in docs/reference/metrics.md. */
 const NAMES: Record<CollectionKind, string> = { map: 'map', vec: 'vec', set: 'set', cell: 'cell', once: 'once', 'priority-queue': 'depq' }
 
 export interface ReplicaMetricsInit {

@@ -1,5 +1,5 @@
 /**
- * The long run: kills members of durable collections every five seconds while all write. Prints the tables of README.md. Exit code 1:
+ * The long run: kills members of durable collections every five seconds while all write. Prints tables of the results. Exit code 1:
  * something was lost, applied twice, or did not go on.
  *
  * `node --conditions=@mosaik/source packages/collections/test/process/campaign.ts [--seconds 600] [--seed 1] [--transport tls|quic] [--in-memory 0] [--lanes 4] [--verbose]`

@@ -5,7 +5,7 @@ import { playKills } from './kills.ts'
 
 const SHORT = { seed: 'gate 3', period: 1_500, downtime: 500, patience: 30_000 * TIME_FACTOR, lanes: 2 } as const
 
-// The long form is `pnpm campaign`; README.md has its results.
+// The long form is `pnpm campaign`.
 it.each([
   ['on disk, over TLS,', { listen: LOOPBACK.tls, inMemory: 0, seconds: 6 }],
   ['in memory, over QUIC,', { listen: LOOPBACK.quic, inMemory: 5, seconds: 4 }],

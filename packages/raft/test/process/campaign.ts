@@ -1,6 +1,6 @@
 /**
  * The long run: kills members of a durable group, `--kills` times one, two or three at once, then as often the leader alone; then, in as
- * many rounds, a server with a disk and a client in memory (`restarts`). Prints a row for a table in README.md for each, with the median and
+ * many rounds, a server with a disk and a client in memory (`restarts`). Prints a table row for each, with the median and
  * the longest time to go on. Exit code 1: something was lost, applied twice, or did not go on.
  *
  * `node --conditions=@mosaik/source packages/raft/test/process/campaign.ts [--kills 200] [--seed 1] [--transport tls|quic] [--victims any|leader|restarts] [--verbose]`
