@@ -22,11 +22,14 @@ let eve: ChildProcess
 let me: Network
 
 /** Commands, and what they print: the two blocks that follow each other. */
-const steps = Array.from(page.matchAll(/^#{2,3} (.*)$|^```sh\n([^]*?)^```\n\n```text\n([^]*?)^```$/gm), ([, heading, commands, printed]) => ({
-  heading,
-  commands: (commands ?? '').split('\n').filter(Boolean),
-  printed: printed ?? '',
-}))
+const steps = Array.from(
+  page.matchAll(/^#{2,3} (.*)$|^```sh\n([^]*?)^```\n\n```text\n([^]*?)^```$/gm),
+  ([, heading, commands, printed]) => ({
+    heading,
+    commands: (commands ?? '').split('\n').filter(Boolean),
+    printed: printed ?? '',
+  }),
+)
 
 const startEve = (): ChildProcess => {
   const path = fileURLToPath(new URL('shop.ts', import.meta.url))

@@ -2,7 +2,7 @@ import { types } from 'node:util'
 
 /**
  * Error codes that several packages use. A package may add its own codes, which start with `ERR_` and are documented in
- * its README.
+ * docs/reference/errors.md.
  */
 export type ErrorCode =
   | 'ERR_CLOSED'

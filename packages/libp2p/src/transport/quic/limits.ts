@@ -1,4 +1,4 @@
-/** What the QUIC transport allows. Stated in the README. */
+/** What the QUIC transport allows. docs/reference/limits.md lists these limits. */
 export interface QuicLimits {
   /**
    * A connection without a sign of life ends after this, ms. It starts anew with the first keep-alive into the silence:

@@ -52,7 +52,7 @@ const GAUGES = [
 ] as const // prettier-ignore
 type GaugeName = (typeof GAUGES)[number]
 
-/** What one group of this node counts; the names are those of the README's table. */
+/** What one group of this node counts; the names are those in docs/reference/metrics.md. */
 export class GroupMetrics implements Traffic {
   /** From a write of the leader's to its commit. */
   readonly commits: LatencySampler
