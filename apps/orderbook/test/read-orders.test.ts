@@ -142,7 +142,7 @@ describe('JSON lines', () => {
       ':2: not a JSON object; in []',
       ':3: not a JSON object; in null',
       expect.stringMatching(/^:4: price is "7 EUR"/),
-      expect.stringContaining(`:6: a value has at most ${MAX_LINE} characters`),
+      expect.stringContaining(`:6: the value has more than ${MAX_LINE} characters`),
     ])
   })
 })
@@ -150,7 +150,7 @@ describe('JSON lines', () => {
 it('an overlong line is reported, even at the end of the file, and its remainder is ignored', async () => {
   const text = `${JSON.stringify(ORDER)}${' '.repeat(MAX_LINE)}x`
   for (const lines of [[text], [text, JSON.stringify(CANCEL)]]) {
-    expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(`:1: a value has at most ${MAX_LINE} characters`)
+    expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(`:1: the value has more than ${MAX_LINE} characters`)
   }
 })
 

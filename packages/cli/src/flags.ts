@@ -60,22 +60,22 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
   const tags = defaults.tags?.join(', ') ?? 'none'
   return [
     new Option('-n, --network-id <text>', 'network: a name, or 64 hex digits').default(defaults.networkId, defaults.networkId ?? 'random'),
-    new Option('-s, --secret <text>', 'identity: 64 hex digits are the key, other text is its seed; fresh when absent'),
+    new Option('-s, --secret <text>', 'secret key of this node: 64 hex digits, or text to derive it from; random if omitted'),
     storedAs('networkSecretText', new Option('--network-secret <text>', 'only nodes with this secret connect; prefer the variable')),
     storedAs(
       'previousNetworkSecretText',
       new Option('--previous-network-secret <text>', 'also accepted during a rotation; none admits nodes without a secret'),
     ),
     new Option('-p, --peers <address>', 'address or peer id of another node, repeatable').argParser(peers).default([], 'none'),
-    new Option('--zero-config <reach>', 'how far to look for others without an address')
+    new Option('--zero-config <reach>', 'how far to search for peers without an address')
       .choices(ZERO_CONFIG_SCOPES)
       .default(defaults.zeroConfig ?? 'machine'),
-    new Option('--relays <address>', 'be dialled through this node, too, repeatable').argParser(addresses).default([], 'none'),
-    new Option('--announce <address>', 'where others reach this node, if it cannot know, repeatable')
+    new Option('--relays <address>', 'address of a relay through which peers can dial this node, repeatable').argParser(addresses).default([], 'none'),
+    new Option('--announce <address>', 'address to advertise if the node cannot detect it, repeatable')
       .argParser(addresses)
       .default([], 'none'),
     new Option('-t, --tags <text>', 'tag of this node, repeatable').argParser(list).default([], tags),
-    new Option('--node-label <text>', 'what people call this node, like matcher@rack-7; everybody in the network can read it'),
+    new Option('--node-label <text>', 'display name of this node, like matcher@rack-7; visible to the whole network'),
     new Option('--listen <multiaddr>', 'where to listen, or a port for QUIC and TCP; repeatable')
       .argParser(listening)
       .default([], defaults.listen ?? 'QUIC and TLS on every interface, free ports'),
@@ -96,7 +96,7 @@ function storedAs(name: keyof ConnectionOptions, option: Option): Option {
 export function outputFlags(json: 'events' | 'values' = 'events'): readonly Option[] {
   return [
     new Option('-q, --quiet', `print nothing but errors, and with --json ${json}`).default(false),
-    new Option('-v, --verbose', 'say what happens; twice for every detail').argParser(level).default(0, '0'),
-    new Option('--json', json === 'events' ? 'print events, an object a line' : 'print JSON, a value a line').default(false),
+    new Option('-v, --verbose', 'log progress; twice for debug output').argParser(level).default(0, '0'),
+    new Option('--json', json === 'events' ? 'print events as JSON, one per line' : 'print JSON, one value per line').default(false),
   ]
 }

@@ -111,7 +111,7 @@ function addFlags(command: Command, program: string, line: CommandLine): void {
 function optionsOf(command: Command, line: CommandLine): ConnectionOptions & Record<string, unknown> {
   const given = command.opts<ConnectionOptions & Record<string, unknown>>()
   if (given.verbose > 2) command.error('error: give -v once or twice, not more often')
-  if (given.quiet && given.verbose > 0) command.error('error: --quiet and --verbose exclude each other')
+  if (given.quiet && given.verbose > 0) command.error('error: --quiet and --verbose cannot be used together')
   const operands = Object.fromEntries(command.registeredArguments.map((operand, i) => [operand.name(), command.processedArgs[i]]))
   if (line.isLocal === true) return { ...given, ...operands }
   try {

@@ -109,7 +109,7 @@ async function runCommand(name: string, { line, options }: Parsed<ProgramCommand
   const left = leaveBy === undefined ? LEAVE_TIMEOUT_MS : Math.max(0, leaveBy - performance.now())
   await Promise.all(connections.map((connection) => connection.close(left)))
   const code = await within(MAIN_GRACE_AFTER_CLOSE_MS, ended, () => {
-    process.stderr.write(`${name}: it did not end in time\n`)
+    process.stderr.write(`${name}: did not stop in time; exiting\n`)
     process.exit(FAILED)
   })
   shutdown.finish(code)

@@ -90,7 +90,7 @@ it('closes the network under a body that does not end by itself', async () => {
 
 it('ends whatever its body does', async () => {
   const { code, stderr, took } = await run(['--way', 'hangs', '--json'], 'SIGTERM')
-  expect([code, stderr]).toEqual([1, 'mosaik-test: it did not end in time\n'])
+  expect([code, stderr]).toEqual([1, 'mosaik-test: did not stop in time; exiting\n'])
   latencyBound(took, 5_000)
 })
 
@@ -105,7 +105,7 @@ it('is asked once by a signal that comes again at once', async () => {
 })
 
 it.each(['SIGHUP', 'SIGTERM'] as const)('is not asked twice by SIGHUP and %s: it has its time', async (signal) => {
-  expect(await run(['--way', 'hangs', '--json'], 'SIGHUP', signal)).toMatchObject({ stderr: 'mosaik-test: it did not end in time\n' })
+  expect(await run(['--way', 'hangs', '--json'], 'SIGHUP', signal)).toMatchObject({ stderr: 'mosaik-test: did not stop in time; exiting\n' })
 })
 
 it('is not asked twice by a signal after nobody reads its output any more', async () => {
@@ -117,7 +117,7 @@ it('is not asked twice by a signal after nobody reads its output any more', asyn
     errors.push(line)
     if (line.endsWith('it is asked to end')) child.kill('SIGINT')
   }
-  expect(errors.at(-1)).toBe('mosaik-test: it did not end in time')
+  expect(errors.at(-1)).toBe('mosaik-test: did not stop in time; exiting')
 })
 
 it('keeps its exit code when a signal comes after its end', async () => {

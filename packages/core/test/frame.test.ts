@@ -183,7 +183,7 @@ describe('reader', () => {
   const hostile: [string, Uint8Array[], RegExp][] = [
     ['an empty frame', [bytes('00000000 00')], /empty frame/],
     ['an unknown kind', [bytes('00000002 04 00')], /unknown frame kind 4/],
-    ['a length of 4 GiB', [bytes('ffffffff 00')], /travel in parts/],
+    ['a length of 4 GiB', [bytes('ffffffff 00')], /must be sent in parts/],
     ['a message above the limit', [bytes('00000402 00')], /above 1024 bytes/],
     ['a message of several parts above the limit', [part], /above 1024 bytes/],
     ['a part that is not 1 MiB', [frame(1, new Uint8Array(100))], /part of 100 bytes/],
@@ -195,7 +195,7 @@ describe('reader', () => {
     ['a close frame whose name is longer than itself', [frame(3, bytes('000000c8 05 6161'))], /name in a close frame/],
     ['a close frame with a long name', [frame(3, concat([bytes('000000c8 41'), new Uint8Array(65)]))], /name in a close frame/],
     ['a close frame that is not UTF-8', [frame(3, bytes('000000c8 02 c328'))], /not UTF-8/],
-    ['a close frame that says UnexpectedClose', [frame(3, bytes('00000067 01 61'))], /cannot say UnexpectedClose/],
+    ['a close frame that says UnexpectedClose', [frame(3, bytes('00000067 01 61'))], /must not carry UnexpectedClose/],
   ]
   it.each(hostile)('refuses %s', (_name, chunks, expected) => {
     expect(read(chunks, 1024).violation).toMatch(expected)

@@ -191,14 +191,14 @@ describe('the receiver', () => {
     expect(link.ended?.code).toBe(400)
   })
 
-  it('ends the link over more credit than anyone may have', async () => {
+  it('ends the link over the granted credit exceeds the maximum of 64 MiB', async () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.send(credit(64 * MEBIBYTE - 64 * KIBIBYTE))
     await clock.run(1)
     expect(link.ended).toBeUndefined()
     raw.stream.send(credit(1024))
     await clock.run(1)
-    expect(link.ended).toMatchObject({ code: 400, detail: 'more credit than anyone may have' })
+    expect(link.ended).toMatchObject({ code: 400, detail: 'the granted credit exceeds the maximum of 64 MiB' })
   })
 
   it('keeps going for ever on a small window, in both directions at once', async () => {

@@ -22,7 +22,7 @@ test.each([
   ['with a further word', { engine: { onFuel: 1 } }, 'engine has no option "onFuel", which is ignored; did you mean fuel?'],
   ['misplaced', { maxSpeed: 1 }, 'createCar has no option "maxSpeed", which is ignored; maxSpeed is an option of engine'],
   ['misplaced and misspelt', { maxSpeeds: 1 }, 'createCar has no option "maxSpeeds", which is ignored; did you mean maxSpeed of engine?'],
-  ['made up', { colour: 'red' }, 'createCar has no option "colour", which is ignored; it has engine, doors'],
+  ['made up', { colour: 'red' }, 'createCar has no option "colour", which is ignored; valid options: engine, doors'],
 ])('names an option that is %s', (_what, given, warning) => {
   expect(warnings(given)).toEqual([warning])
 })

@@ -51,7 +51,9 @@ describe('what the page of links shows', () => {
     expect(shown('\n  proof')).toBe(networkProof(uniqueId('my-app'), left as PeerId, right as PeerId))
   })
 
-  it('is every close code', () => {
-    for (const { code, name } of Object.values(CloseReasons)) expect(page).toContain(`| ${code} | ${name} |`)
+  it('links to a table with every close code', () => {
+    expect(page).toContain('(../PROTOCOL.md#close-codes)')
+    const overview = readFileSync(new URL('../../../docs/PROTOCOL.md', import.meta.url), 'utf8')
+    for (const { code, name } of Object.values(CloseReasons)) expect(overview).toContain(`| ${code} | ${name} |`)
   })
 })

@@ -15,7 +15,7 @@ it('names the second copy as the cause for a secret key and a watch', async () =
   const watches = await secondCopy<typeof Core>('../../core/src/async/watch.ts')
   expect(() => peerIdOf(keys.generateSecretKey())).toThrow(CAUSE)
   expect(() => mapWatch(watches.createWatch(1), String)).toThrow(CAUSE)
-  expect(() => peerIdOf('secret' as never)).toThrow('a secret key is made by secretKey(text)')
+  expect(() => peerIdOf('secret' as never)).toThrow('not a secret key; create one with secretKey(text)')
 })
 
 it('names the second copy as the cause for a group key and a collection definition', async () => {

@@ -122,7 +122,7 @@ class Scanner {
 }
 
 function valueOf(text: string, max: number): unknown {
-  if (text.length > max) return invalidRecord(`a value has at most ${max} characters`)
+  if (text.length > max) return invalidRecord(`the value has more than ${max} characters`)
   if (!text.isWellFormed()) return undecodable()
   try {
     return JSON.parse(text) as unknown

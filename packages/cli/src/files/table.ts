@@ -44,7 +44,7 @@ function asWritten(names: readonly string[]): ReadonlyMap<string, number> {
   const positions = new Map<string, number>()
   for (const [position, cell] of names.entries()) {
     const name = cell.trim()
-    if (positions.has(name)) throw invalidRecord(`the column ${name} is there twice; rename or remove one`)
+    if (positions.has(name)) throw invalidRecord(`the column ${name} appears twice; rename or remove one`)
     if (name !== '') positions.set(name, position)
   }
   return positions

@@ -85,7 +85,7 @@ class WorkScope implements Scope {
     return true
   }
 
-  close(reason: Error = new MosaikError('ERR_CLOSED', 'its owner was closed')): Promise<void> {
+  close(reason: Error = new MosaikError('ERR_CLOSED', 'the operation was cancelled because its owner was closed')): Promise<void> {
     return this.#closing.run(() => this.#end(reason))
   }
 
@@ -98,7 +98,7 @@ class WorkScope implements Scope {
     for (const entry of [...this.#disposers].reverse()) if (this.#disposers.delete(entry)) this.#track(entry.run)
     while (this.#work.size > 0) await Promise.all(this.#work)
     if (this.#errors.length === 1) throw this.#errors[0]
-    if (this.#errors.length > 1) throw new AggregateError(this.#errors, `${this.#errors.length} parts failed while closing`)
+    if (this.#errors.length > 1) throw new AggregateError(this.#errors, `${this.#errors.length} tasks failed while closing`)
   }
 
   /**

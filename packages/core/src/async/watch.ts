@@ -48,7 +48,7 @@ export function mapWatch<T, U>(source: Watch<T>, f: (value: T) => U): WatchSourc
   if (!(source instanceof ValueWatch)) {
     if (typeof (source as Partial<ValueWatch<T>> | undefined)?.subscribe === 'function' && 'until' in source)
       throw otherCopyError('the watch')
-    throw new MosaikError('ERR_INVALID_OPTION', 'mapWatch takes watches made by createWatch or mapWatch')
+    throw new MosaikError('ERR_INVALID_OPTION', 'mapWatch needs a watch created by createWatch or mapWatch')
   }
   let stop = (): void => {}
   const mapped = new ValueWatch(f(source.value), () => stop())

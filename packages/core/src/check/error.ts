@@ -80,7 +80,7 @@ export class MosaikError extends Error {
 export function closedError(what: string, detail?: ErrorDetail): MosaikError {
   return new MosaikError(
     'ERR_CLOSED',
-    `${what} is closed; await its calls first: \`await using\` closes a network at the end of its block`,
+    `${what} is closed; await pending calls before closing it (\`await using\` closes a network at the end of its block)`,
     detail,
   )
 }

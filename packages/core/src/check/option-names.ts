@@ -79,7 +79,7 @@ function advice(kind: OptionNames, name: string): string {
   const owners = kinds.filter(({ names }) => names.has(name)).map(({ of }) => of)
   if (owners.length > 0) return `${name} is an option of ${owners.toReversed().join(', ')}`
   for (const { of, names } of kinds) for (const other of names.keys()) if (isSimilar(name, other)) return `did you mean ${other} of ${of}?`
-  return `it has ${known.length === 0 ? 'none' : known.join(', ')}`
+  return `valid options: ${known.length === 0 ? 'none' : known.join(', ')}`
 }
 
 /**

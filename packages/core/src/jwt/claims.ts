@@ -45,7 +45,7 @@ function readTime(payload: object, name: string): number | undefined {
   const value = member(payload, name)
   if (value === undefined) return undefined
   if (typeof value !== 'number' || !(value >= 0 && value * 1000 <= LAST_MS)) {
-    throw jwtRefusal('malformed-claims', `${name} is not a number of seconds that a date can hold`, name)
+    throw jwtRefusal('malformed-claims', `${name} is not a valid time in seconds since the epoch`, name)
   }
   return Math.round(value * 1000)
 }

@@ -28,7 +28,7 @@ export function issueJwt(options: Omit<JwtIssueOptions, 'key'> & { readonly key:
   if (token.length > MAX_TOKEN_BYTES) {
     throw new MosaikError(
       'ERR_TOO_LARGE',
-      `the token has ${token.length} bytes, and validators read ${MAX_TOKEN_BYTES}: give it fewer claims`,
+      `the token has ${token.length} bytes, but validators accept at most ${MAX_TOKEN_BYTES}; give it fewer claims`,
     )
   }
   return createTicket(JWT_CLASS, token)
@@ -48,7 +48,7 @@ function payloadOf(options: Omit<JwtIssueOptions, 'key'>): object {
   const given = { iss: texts.iss, aud: texts.aud, jti: texts.jti, iat: issuedAt, nbf: notBefore, exp: expiresAt ?? expiresIn }
   for (const [name, value] of Object.entries(given)) {
     if (value !== undefined && Object.hasOwn(claims, name))
-      throw invalid(`claims.${name} and the option for it are both given: leave one out`)
+      throw invalid(`claims.${name} and the option for that claim are both set; remove one`)
   }
   check.oneOf('claims.sub', member(claims, 'sub'), [peer], { default: peer })
   return { ...texts, ...timesOf(options, registeredIn(claims)), ...claims }
@@ -62,7 +62,7 @@ function timesOf(
   { expiresAt, expiresIn, issuedAt, notBefore }: Omit<JwtIssueOptions, 'key'>,
   registered: Claims,
 ): Record<string, number | undefined> {
-  if (expiresAt !== undefined && expiresIn !== undefined) throw invalid('expiresAt and expiresIn exclude each other')
+  if (expiresAt !== undefined && expiresIn !== undefined) throw invalid('expiresAt and expiresIn cannot be used together')
   const issued = issuedAt === undefined ? (registered.issuedAt ?? systemClock.now()) : issuedAt
   const end = expiresAt !== undefined ? expiresAt : issued + check.duration('expiresIn', expiresIn, { min: 0, default: DEFAULT_EXPIRES_IN })
   return {
@@ -82,7 +82,7 @@ function registeredIn(claims: Readonly<Record<string, unknown>>): Claims {
   try {
     return readClaims(claims)
   } catch (error) {
-    throw new MosaikError('ERR_INVALID_OPTION', 'claims has a registered name with a value of the wrong type', { cause: error })
+    throw new MosaikError('ERR_INVALID_OPTION', 'claims contains a registered claim with a value of the wrong type', { cause: error })
   }
 }
 

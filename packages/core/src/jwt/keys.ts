@@ -29,7 +29,7 @@ export interface SigningKey {
 export function publicJwtKey(key: GivenJwtKey): JwtKey {
   const { algorithm, bytes } = material(key, 'key')
   if (algorithm.kind === 'hmac')
-    throw invalid('key', `is for ${algorithm.alg}, which has no public half: validators need the secret itself`)
+    throw invalid('key', `is for ${algorithm.alg}, which has no public key; give validators the secret itself`)
   return { alg: algorithm.alg, key: publicBytes(algorithm, bytes, 'key') }
 }
 
@@ -84,7 +84,7 @@ function ofLength(length: number, check: VerifyingKey['verify']): VerifyingKey['
 
 function ed25519PublicKey(algorithm: EdAlgorithm, bytes: Uint8Array, name: string): KeyObject {
   if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size}, an Ed25519 public key`)
-  if (!isPublicPoint(bytes)) throw invalid(name, 'is not an Ed25519 public key: no point of the curve that can sign (a seed, perhaps?)')
+  if (!isPublicPoint(bytes)) throw invalid(name, 'is not an Ed25519 public key; if it is a seed, convert it with publicJwtKey')
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(bytes).toString('base64url') }, format: 'jwk' })
 }
 
@@ -108,7 +108,7 @@ function privateKeyOf(algorithm: EcAlgorithm | EdAlgorithm, bytes: Uint8Array, n
   if (bytes.length !== algorithm.size) throw wrongLength(algorithm, name, bytes, `${algorithm.size}, ${form}`)
   if (algorithm.kind === 'ed') return createPrivateKey({ key: Buffer.concat([ED25519_PKCS8, bytes]), format: 'der', type: 'pkcs8' })
   if (!isScalar(algorithm, bytes))
-    throw invalid(name, `is not a private scalar of ${algorithm.crv}: zero, or not below the order of the curve`)
+    throw invalid(name, `is not a private scalar of ${algorithm.crv}: it must be above zero and below the order of the curve`)
   return createPrivateKey({ key: ecPrivateJwk(algorithm, bytes), format: 'jwk' })
 }
 
@@ -130,7 +130,7 @@ function fingerprint(algorithm: Algorithm, bytes: Uint8Array): UniqueId {
 
 function algorithmOf(alg: unknown, name: string): Algorithm {
   const algorithm = algorithms.get(alg as string)
-  if (algorithm === undefined) throw invalid(name, `is ${JSON.stringify(alg)}; allowed are ${[...algorithms.keys()].join(', ')}`)
+  if (algorithm === undefined) throw invalid(name, `is ${JSON.stringify(alg)}; it must be one of ${[...algorithms.keys()].join(', ')}`)
   return algorithm
 }
 

@@ -62,16 +62,16 @@ function checkAudience(policy: Policy, { audiences }: Claims): void {
 function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, now: number): Expiration {
   const { leeway, maxAge, maxLifetime } = policy
   if (notBefore !== undefined && notBefore > now + leeway) {
-    throw jwtRefusal('not-yet-valid', `valid in ${notBefore - now} ms (nbf), leeway ${leeway} ms`, 'nbf')
+    throw jwtRefusal('not-yet-valid', `it becomes valid in ${notBefore - now} ms (nbf), leeway ${leeway} ms`, 'nbf')
   }
   if (expiresAt === undefined && !policy.allowNonExpiring) {
-    throw jwtRefusal('no-expiry', 'it has no exp, and this validator does not allow that', 'exp')
+    throw jwtRefusal('no-expiry', 'it has no exp, and allowNonExpiring is not set', 'exp')
   }
   if (expiresAt !== undefined && expiresAt + leeway <= now) {
-    throw jwtRefusal('expired', `it ended ${now - expiresAt} ms ago (exp), leeway ${leeway} ms`, 'exp')
+    throw jwtRefusal('expired', `it expired ${now - expiresAt} ms ago (exp), leeway ${leeway} ms`, 'exp')
   }
   if (expiresAt !== undefined && maxLifetime !== undefined && expiresAt - now > maxLifetime + leeway) {
-    throw jwtRefusal('lifetime-too-long', `it ends in ${expiresAt - now} ms (exp), allowed are ${maxLifetime} ms`, 'exp')
+    throw jwtRefusal('lifetime-too-long', `it expires in ${expiresAt - now} ms (exp), but maxLifetime is ${maxLifetime} ms`, 'exp')
   }
   const end = expiresAt === undefined ? Infinity : expiresAt + leeway
   const aged = maxAge === undefined ? Infinity : checkAge(issuedAt, maxAge, leeway, now)
@@ -83,12 +83,12 @@ function checkTimes(policy: Policy, { expiresAt, notBefore, issuedAt }: Claims, 
  * valid.
  */
 function checkAge(issuedAt: number | undefined, maxAge: number, leeway: number, now: number): number {
-  if (issuedAt === undefined) throw jwtRefusal('no-issue-time', 'it has no iat, and this validator limits the age', 'iat')
+  if (issuedAt === undefined) throw jwtRefusal('no-issue-time', 'it has no iat, which maxAge requires', 'iat')
   if (issuedAt > now + leeway) {
     throw jwtRefusal('issued-in-future', `issued ${issuedAt - now} ms from now (iat), leeway ${leeway} ms`, 'iat')
   }
   if (now - issuedAt > maxAge + leeway)
-    throw jwtRefusal('too-old', `issued ${now - issuedAt} ms ago (iat), allowed are ${maxAge} ms`, 'iat')
+    throw jwtRefusal('too-old', `issued ${now - issuedAt} ms ago (iat), but maxAge is ${maxAge} ms`, 'iat')
   return issuedAt + maxAge + leeway + 1
 }
 

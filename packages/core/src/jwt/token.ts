@@ -19,9 +19,9 @@ export interface ParsedToken {
  * padding.
  */
 export function parseToken(data: Uint8Array): ParsedToken {
-  if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `${data.length} bytes, at most ${MAX_TOKEN_BYTES} are read`)
+  if (data.length > MAX_TOKEN_BYTES) throw jwtRefusal('too-large', `it has ${data.length} bytes; the limit is ${MAX_TOKEN_BYTES}`)
   const parts = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1').split('.', 4)
-  if (parts.length !== 3) throw jwtRefusal('malformed', 'a token is three parts with two dots between them')
+  if (parts.length !== 3) throw jwtRefusal('malformed', 'a token must have three parts separated by dots')
   const [head, payload, tail] = parts as [string, string, string]
   const header = parseObject(head, 'header')
   return { header, payload, signed: data.subarray(0, head.length + 1 + payload.length), signature: fromBase64url(tail, 'signature') }

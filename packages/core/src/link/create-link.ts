@@ -88,7 +88,7 @@ class StreamLink implements Link {
       {
         onMessage: (payload) => this.#onMessage(payload),
         onCredit: (bytes) => {
-          if (!this.#outbox.grant(bytes)) this.#violation('more credit than anyone may have')
+          if (!this.#outbox.grant(bytes)) this.#violation('the granted credit exceeds the maximum of 64 MiB')
         },
         onClose: (reason) => this.#onCloseFrame(reason),
       },
@@ -115,7 +115,7 @@ class StreamLink implements Link {
 
   send(message: Uint8Array): boolean {
     if (message.length > MAX_MESSAGE_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `a message of ${message.length} bytes; a link carries at most ${MAX_MESSAGE_BYTES}`)
+      throw new MosaikError('ERR_TOO_LARGE', `the message has ${message.length} bytes; a link carries at most ${MAX_MESSAGE_BYTES}`)
     }
     if (this.#closing !== undefined || this.#ended !== undefined) return false
     return this.#outbox.send(message)
@@ -123,7 +123,7 @@ class StreamLink implements Link {
 
   receive({ signal }: WaitOptions = {}): Promise<Uint8Array> {
     if (this.#handler !== undefined) {
-      return Promise.reject(new MosaikError('ERR_INVALID_OPTION', 'receive() after onMessage(): the handler takes every message'))
+      return Promise.reject(new MosaikError('ERR_INVALID_OPTION', 'receive() cannot be used after onMessage(), whose handler gets every message'))
     }
     const message = this.#inbox.take(signal)
     this.#returnCredit()
@@ -131,7 +131,7 @@ class StreamLink implements Link {
   }
 
   onMessage(handler: (message: Uint8Array) => void, { borrow = false }: { readonly borrow?: boolean } = {}): void {
-    if (this.#inbox.awaited) throw new MosaikError('ERR_INVALID_OPTION', 'onMessage() while receive() waits for the next message')
+    if (this.#inbox.awaited) throw new MosaikError('ERR_INVALID_OPTION', 'onMessage() cannot be used while a receive() is pending')
     this.#handler = handler
     this.#reader.lends = borrow
     for (;;) {

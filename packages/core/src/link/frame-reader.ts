@@ -132,25 +132,25 @@ export class LinkFrameReader {
   /** Parses a frame header. The kind and length are validated before any byte of the body is buffered. */
   #begin(bytes: Uint8Array, at: number): string | undefined {
     const length = lengthAt(bytes, at)
-    if (length === 0) return 'an empty frame'
+    if (length === 0) return 'received an empty frame'
     const kind = bytes[at + 4] as number
     const rest = length - 1
     this.#kind = kind
     this.#missing = rest
     if (kind === FrameKind.Message || kind === FrameKind.Part) return this.#charge(kind, rest)
-    if (kind === FrameKind.Credit) return rest === CREDIT_REST_BYTES ? undefined : `a credit frame of ${length} bytes`
-    if (kind === FrameKind.Close) return rest <= MAX_CLOSE_REST_BYTES ? undefined : `a close frame of ${length} bytes`
+    if (kind === FrameKind.Credit) return rest === CREDIT_REST_BYTES ? undefined : `a credit frame of ${length} bytes has the wrong length`
+    if (kind === FrameKind.Close) return rest <= MAX_CLOSE_REST_BYTES ? undefined : `a close frame of ${length} bytes is too long`
     return `unknown frame kind ${kind}`
   }
 
   #charge(kind: number, payload: number): string | undefined {
-    if (payload > CHUNK_BYTES) return `a frame of ${payload} bytes: messages above ${CHUNK_BYTES} travel in parts`
-    if (this.#partsBytes + payload > this.#maxMessageBytes) return `a message above ${this.#maxMessageBytes} bytes`
+    if (payload > CHUNK_BYTES) return `a frame of ${payload} bytes is too long; messages above ${CHUNK_BYTES} bytes must be sent in parts`
+    if (this.#partsBytes + payload > this.#maxMessageBytes) return `received a message above ${this.#maxMessageBytes} bytes`
     if (this.#partsBytes === 0) {
-      if (this.#credit <= 0) return 'a message without credit for it'
+      if (this.#credit <= 0) return 'received a message without credit for it'
       this.#credit -= MESSAGE_COST_BYTES
-    } else if (payload === 0) return 'a message with an empty last part'
-    if (kind === FrameKind.Part && payload !== CHUNK_BYTES) return `a part of ${payload} bytes instead of ${CHUNK_BYTES}`
+    } else if (payload === 0) return 'received a message with an empty last part'
+    if (kind === FrameKind.Part && payload !== CHUNK_BYTES) return `received a part of ${payload} bytes instead of ${CHUNK_BYTES}`
     this.#credit -= payload
     return undefined
   }
@@ -186,7 +186,7 @@ export class LinkFrameReader {
     }
     if (this.#kind === FrameKind.Credit) {
       const bytes = new DataView(rest.buffer, rest.byteOffset).getUint32(0)
-      if (bytes < MIN_CREDIT_BYTES) return `a credit of ${bytes} bytes`
+      if (bytes < MIN_CREDIT_BYTES) return `a credit of ${bytes} bytes is below the minimum of ${MIN_CREDIT_BYTES}`
       this.#handler.onCredit(bytes)
       return undefined
     }

@@ -81,7 +81,7 @@ export function decodeClose(rest: Uint8Array): CloseReason | string {
   const nameEnd = FIXED_BYTES + (rest[CODE_BYTES] as number)
   if (nameEnd > FIXED_BYTES + MAX_CLOSE_NAME_BYTES || nameEnd > rest.length) return 'the name in a close frame is too long'
   if (rest.length - nameEnd > MAX_CLOSE_DETAIL_BYTES) return 'the detail in a close frame is too long'
-  if (code === CloseReasons.UnexpectedClose.code) return 'a close frame cannot say UnexpectedClose'
+  if (code === CloseReasons.UnexpectedClose.code) return 'a close frame must not carry UnexpectedClose'
   try {
     return boundedReason({
       code,

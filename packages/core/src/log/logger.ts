@@ -86,7 +86,7 @@ export function callUser(what: string, run: () => unknown): void {
 /** Time after which a wait is logged as a warning, in milliseconds. */
 const LATE_MS = 10_000
 const NO_PEERS_WARNING =
-  'no other node of this network has been found for 10 s; others need the same network name, and a way to here: the address of any node (discovery.bootstrap), or zeroConfig on all of them'
+  'no other node of this network has been found for 10 s; all nodes need the same network name, and either the address of any node (discovery.bootstrap) or zeroConfig on all of them'
 
 export interface LateWarningOptions {
   readonly clock: Pick<Clock, 'after'>

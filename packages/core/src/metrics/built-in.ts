@@ -123,7 +123,7 @@ const COUNTERS = {
   'groups.raft.diverged': "Times that this member's log or state differed from the majority's.",
   'groups.raft.returns': 'Times that this node rejoined as a new member.',
   'groups.raft.calls.gathered': 'Calls that were proposed together with others.',
-  'groups.raft.reads.gathered': 'Strong queries that shared their confirmation with others of the same turn.',
+  'groups.raft.reads.gathered': 'Strong queries that shared their confirmation with others of the same event-loop iteration.',
   'groups.raft.ignored': 'Messages dropped as outdated, impossible or unknown.',
   'groups.snapshots.taken': 'Snapshots that this member took.',
   'groups.snapshots.installed': 'Snapshots of other members that this member installed.',

@@ -133,9 +133,9 @@ class Registry implements Metrics {
       throw new MosaikError('ERR_INVALID_OPTION', `the metric ${name} is a ${existing.kind}; it cannot be a ${kind} too`)
     }
     if (!NAME.test(text))
-      throw new MosaikError('ERR_INVALID_OPTION', `a metric name has letters, digits, dots and underscores, not ${JSON.stringify(name)}`)
+      throw new MosaikError('ERR_INVALID_OPTION', `a metric name may contain only letters, digits, dots and underscores; got ${JSON.stringify(name)}`)
     if (buckets.some((bound, i) => !Number.isFinite(bound) || (i > 0 && bound <= (buckets[i - 1] as number)))) {
-      throw new MosaikError('ERR_INVALID_OPTION', `the buckets of ${name} must be finite and ascend`)
+      throw new MosaikError('ERR_INVALID_OPTION', `the buckets of ${name} must be finite and ascending`)
     }
     const help = this.#help.get(text) ?? builtInMetrics.get(name)?.help
     const family: Family = { name: text, kind, help, buckets: [...buckets], series: new Map() }
@@ -169,7 +169,7 @@ function handleOf(family: Family, series: Series): Counter | Gauge | Histogram {
 function counterOf(family: Family, series: Series): Counter {
   return {
     add: (n = 1) => {
-      if (!(n >= 0)) throw new MosaikError('ERR_INVALID_OPTION', `the counter ${family.name} cannot go down (by ${n})`)
+      if (!(n >= 0)) throw new MosaikError('ERR_INVALID_OPTION', `the counter ${family.name} cannot decrease; add() was called with ${n}`)
       series.value += n
     },
   }

@@ -30,7 +30,7 @@ export function joinAddress(address: string, peerId: PeerId): string {
   const { peerId: present } = splitAddress(address)
   if (present === undefined) return `${address}${PEER}${peerId}`
   if (present === peerId) return address
-  throw new MosaikError('ERR_INVALID_OPTION', `the address ${address} belongs to another peer than ${peerId}`)
+  throw new MosaikError('ERR_INVALID_OPTION', `the address ${address} ends in the id of a different peer; expected ${peerId}`)
 }
 
 /**

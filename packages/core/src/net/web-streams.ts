@@ -49,7 +49,7 @@ function attachStreams(stream: ByteStreamCalls): WebFaces {
     {
       start: (controller) => void (writer = controller),
       write: (chunk) => {
-        if (!isBytes(chunk)) throw new MosaikError('ERR_INVALID_OPTION', 'a byte stream takes chunks of Uint8Array only')
+        if (!isBytes(chunk)) throw new MosaikError('ERR_INVALID_OPTION', 'a byte stream accepts only Uint8Array chunks')
         const { promise } = drained // read before the call, because `send` may report a drain synchronously
         return stream.send(chunk) ? undefined : promise
       },

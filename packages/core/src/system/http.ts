@@ -38,7 +38,7 @@ async function fetchBounded(
   const { status, headers } = response
   if (status >= 300 && status < 400) {
     await response.body?.cancel()
-    throw new MosaikError('ERR_UNREACHABLE', `${url} redirects to ${headers.get('location')}; name that address if it is the right one`)
+    throw new MosaikError('ERR_UNREACHABLE', `${url} redirects to ${headers.get('location')}; use that URL if it is correct`)
   }
   return { status, body: await bodyOf(response, url, maxBytes), header: (name) => headers.get(name) ?? undefined }
 }
@@ -49,7 +49,7 @@ async function bodyOf(response: Response, url: string, maxBytes: number): Promis
   let size = 0
   for await (const chunk of response.body ?? []) {
     size += chunk.length
-    if (size > maxBytes) throw new MosaikError('ERR_UNREACHABLE', `${url} answers with more than ${maxBytes} bytes`)
+    if (size > maxBytes) throw new MosaikError('ERR_UNREACHABLE', `${url} returned more than ${maxBytes} bytes`)
     chunks.push(chunk)
   }
   return Uint8Array.from(Buffer.concat(chunks, size))

@@ -104,7 +104,7 @@ class StreamEnd implements ByteStream {
   }
 
   attach(sink: ByteSink): void {
-    if (this.#sink !== undefined) throw new Error('the stream has a reader already')
+    if (this.#sink !== undefined) throw new Error('the stream already has a reader')
     this.#sink = sink
     this.#schedule()
   }

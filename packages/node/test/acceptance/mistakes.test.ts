@@ -131,7 +131,7 @@ it('also one of something that was online when it was called', async () => {
     const failures = [prices.insert('a', 1), consumer.receive(), group.execute(1)].map((call) => call.catch((error: unknown) => error))
     await Promise.all([one.close(), two.close()])
     for (const error of await Promise.all(failures)) {
-      expect(error).toMatchObject({ code: 'ERR_CLOSED', message: expect.stringContaining('await its calls first') })
+      expect(error).toMatchObject({ code: 'ERR_CLOSED', message: expect.stringContaining('await pending calls before closing it') })
       expect((error as Error).stack).toContain('mistakes.test.ts')
     }
   })
@@ -195,7 +195,7 @@ it('a node that looks for others by the name of the network says when it finds n
     const one = await node({ logger })
     warnIfNoPeers(one)
     await pass(11_000)
-    expect(warnings.splice(0)).toEqual([expect.stringContaining('others need the same network name')])
+    expect(warnings.splice(0)).toEqual([expect.stringContaining('all nodes need the same network name')])
     warnIfNoPeers(await node({ logger }))
     await pass(11_000)
     expect(warnings).toEqual([])

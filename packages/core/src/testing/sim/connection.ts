@@ -111,7 +111,7 @@ export class ConnectionEnd implements StreamConnection {
     if (this.state === 'dead' || this.host.state === 'dead') return
     if (this.#waiting.length === 0 && !this.#isCut()) return this.#transmit(message)
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(message)
-    else this.die(new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: too much waits for it`))
+    else this.die(new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: too many packets are queued`))
   }
 
   /** Sends the queued packets if the route is no longer blocked. */
@@ -163,7 +163,7 @@ export class ConnectionEnd implements StreamConnection {
     const answered = other.state === 'dead' && !isSilent && !this.#isCut()
     if (this.#lossTimer !== undefined && (this.#lossTimer.answered || !answered)) return
     this.#cancelLossTimer()
-    const detail = answered ? 'the other side has forgotten it' : 'nothing was heard for too long'
+    const detail = answered ? 'the peer has already closed it' : 'idle timeout'
     const delayMs = answered ? this.#medium.refusedMs(host, other.host) : this.#medium.idleMs(host)
     const error = (): MosaikError => new MosaikError('ERR_CLOSED', `the connection to ${this.remotePeer} was lost: ${detail}`)
     this.#lossTimer = { answered, event: host.after(delayMs, 'idle', () => this.die(error())) }

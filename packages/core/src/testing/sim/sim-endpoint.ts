@@ -111,7 +111,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   open(to: string, protocol: string, { signal }: WaitOptions = {}): Promise<ByteStream> {
     return this.#calls.run(`open ${to} for ${protocol}`, OPEN_MS, signal, async (isLive) => {
       const end = await this.#reach(to)
-      if (!isLive()) throw new MosaikError('ERR_CLOSED', 'the call is over')
+      if (!isLive()) throw new MosaikError('ERR_CLOSED', 'the call was cancelled or timed out')
       return this.#request(end, protocol, isLive)
     })
   }
@@ -121,13 +121,13 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   }
 
   async disconnect(peer: PeerId): Promise<void> {
-    this.#ends.get(peer)?.goodbye(new MosaikError('ERR_CLOSED', `the connection to ${peer} was ended here`))
+    this.#ends.get(peer)?.goodbye(new MosaikError('ERR_CLOSED', `the connection to ${peer} was closed by this node`))
   }
 
   release(peer: PeerId): void {
     const end = this.liveEnd(peer)
     if (end?.dialled === true && end.streams.size === 0)
-      end.goodbye(new MosaikError('ERR_CLOSED', `the connection to ${peer} was given up here`))
+      end.goodbye(new MosaikError('ERR_CLOSED', `the connection to ${peer} was released by this node`))
   }
 
   learn(peer: PeerId, addresses: readonly string[]): void {
@@ -135,7 +135,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   }
 
   handle(protocol: string, accept: (stream: ByteStream) => void): void {
-    if (this.#handlers.has(protocol)) throw new MosaikError('ERR_ALREADY_EXISTS', `${protocol} is handled already`)
+    if (this.#handlers.has(protocol)) throw new MosaikError('ERR_ALREADY_EXISTS', `${protocol} already has a handler`)
     this.#handlers.set(protocol, accept)
   }
 
@@ -177,7 +177,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
 
   adopt(end: ConnectionEnd): void {
     const peer = end.remotePeer
-    this.#ends.get(peer)?.die(new MosaikError('ERR_CLOSED', `a newer connection to ${peer} took the place of this one`))
+    this.#ends.get(peer)?.die(new MosaikError('ERR_CLOSED', `the connection to ${peer} was replaced by a newer one`))
     this.#ends.set(peer, end)
     this.connections.set(new Set(this.#ends.keys()))
     this.gossip.onConnected(end)
@@ -186,7 +186,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
 
   onDifferentNetwork(peer: PeerId): void {
     this.metrics.counter('mosaik.endpoint.refused', { reason: 'different-network' }).add()
-    this.logger.info('turned away %s of a different network', peer)
+    this.logger.info('rejected %s, which is in a different network', peer)
   }
 
   onSecretMismatch(peer: PeerId, mismatch: SecretMismatch): MosaikError {
@@ -197,7 +197,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
   onRequest(end: ConnectionEnd, id: number, protocol: string): void {
     const accept = this.#handlers.get(protocol)
     if (!this.isOpen || accept === undefined || end.streams.size >= MAX_STREAMS) {
-      const reason = accept === undefined ? `it does not speak ${protocol}` : 'it takes no more streams'
+      const reason = accept === undefined ? `it does not speak ${protocol}` : 'it accepts no more streams'
       end.toStream(id, { kind: 'refusal', order: { last: 0 }, deliver: (near) => near.finish(new Error(reason)) })
       return
     }
@@ -241,7 +241,7 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     const live = peerId === undefined ? undefined : this.liveEnd(peerId)
     if (live !== undefined) return live
     const addresses = address === '' ? this.#book.of(peerId as PeerId) : [address]
-    if (addresses.length === 0) throw new MosaikError('ERR_UNREACHABLE', `no address of ${to} is known; learn one or pass one`)
+    if (addresses.length === 0) throw new MosaikError('ERR_UNREACHABLE', `no address of ${to} is known; dial an address, or add one with learn()`)
     try {
       return await Promise.any(addresses.map((one) => this.#attempt(one, peerId)))
     } catch (error) {

@@ -47,7 +47,7 @@ export class SimGossip implements Gossip {
   }
 
   join(topic: string, receive: Subscription['receive']): GossipTopic {
-    if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} is joined already`)
+    if (this.#joined.has(topic)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${topic} has already been joined`)
     const subscription: Subscription = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()), seen: new Map(), prunedAt: 0 }
     this.#joined.set(topic, subscription)
     for (const end of this.#ends.keys()) this.#sendTopic(end, topic, true)

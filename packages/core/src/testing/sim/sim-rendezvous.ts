@@ -47,7 +47,7 @@ export class SimRendezvous implements Rendezvous {
   async join(table: RendezvousTable): Promise<RendezvousSession> {
     if (table.kind === 'private') check.list('bootstrap', table.bootstrap, (name, value) => check.address(name, value))
     if (!this.#me.isOpen) throw new MosaikError('ERR_CLOSED', 'the endpoint is closed')
-    if (this.#sessions.has(table.kind)) throw new MosaikError('ERR_ALREADY_EXISTS', `a ${table.kind} table is joined already`)
+    if (this.#sessions.has(table.kind)) throw new MosaikError('ERR_ALREADY_EXISTS', `a ${table.kind} DHT has already been joined`)
     const onClose = (): unknown => this.#sessions.delete(table.kind)
     const session = new DhtMembership({ medium: this.#medium, hub: this.#hub, me: this.#me, table, onClose })
     this.#sessions.set(table.kind, session)
@@ -124,7 +124,7 @@ class DhtMembership implements RendezvousSession {
       const round = (): void => void this.#ask(put, done)
       const repeat = (): void => {
         if (this.#medium.timeline.now - began < PROVIDE_MS * 1000) round()
-        else fail(new MosaikError('ERR_UNREACHABLE', `no node that serves the table answered; asked: ${[...this.#servers].join(', ')}`))
+        else fail(new MosaikError('ERR_UNREACHABLE', `no DHT server responded; asked: ${[...this.#servers].join(', ')}`))
         timer = host.after(ANSWER_MS, 'timer', repeat)
       }
       const stop = (): void => {

@@ -84,7 +84,7 @@ export class SimStream implements ByteStream {
   }
 
   attach(sink: ByteSink): void {
-    if (this.#sink !== undefined) throw new MosaikError('ERR_ALREADY_EXISTS', `the ${this.protocol} stream has a reader already`)
+    if (this.#sink !== undefined) throw new MosaikError('ERR_ALREADY_EXISTS', `the ${this.protocol} stream already has a reader`)
     this.#sink = sink
     this.#deliverSoon()
   }
@@ -119,7 +119,7 @@ export class SimStream implements ByteStream {
     if (this.#closed !== undefined) return
     // The reset has its own `order`, so it can overtake data.
     this.#connection.toStream(this.id, { kind: 'reset', order: { last: 0 }, deliver: (far) => far.#resetByPeer() })
-    this.finish(reason instanceof Error ? reason : new MosaikError('ERR_CLOSED', `the ${this.protocol} stream was aborted here`))
+    this.finish(reason instanceof Error ? reason : new MosaikError('ERR_CLOSED', `the ${this.protocol} stream was aborted by this node`))
   }
 
   get readable(): ReadableStream<Uint8Array> {
@@ -260,5 +260,5 @@ export class SimStream implements ByteStream {
 
 function unreachable(stream: SimStream, cause: unknown): MosaikError {
   const why = cause instanceof Error ? `: ${cause.message}` : ''
-  return new MosaikError('ERR_UNREACHABLE', `${stream.peerId} did not take a ${stream.protocol} stream${why}`, { cause })
+  return new MosaikError('ERR_UNREACHABLE', `${stream.peerId} did not accept a ${stream.protocol} stream${why}`, { cause })
 }

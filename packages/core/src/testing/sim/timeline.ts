@@ -140,7 +140,7 @@ export class Timeline {
 
   #step(): void {
     if (++this.#standstill > STANDSTILL_STEPS)
-      throw this.#error('ERR_TIMEOUT', `time stands still: ${STANDSTILL_STEPS} events at one instant`)
+      throw this.#error('ERR_TIMEOUT', `time stands still: ${STANDSTILL_STEPS} events ran at one instant, which suggests an endless loop`)
     if (this.#turn.length > 0) return this.#runTurn()
     const event = this.#queue.peek()
     const first = this.#firstWaiter()
@@ -192,7 +192,7 @@ export class Timeline {
   }
 
   #deadlock(): void {
-    const error = this.#error('ERR_TIMEOUT', 'deadlock: nothing is left to happen, so what is waited for will never settle')
+    const error = this.#error('ERR_TIMEOUT', 'deadlock: no events remain, so the awaited promise will never settle')
     for (const waiter of this.#waiters) waiter.onDeadlock?.(error)
     this.#waiters.clear()
   }

@@ -126,7 +126,7 @@ class World implements SimWorld {
 
   settle<T>(work: Promise<T> | (() => Promise<T>), options: { readonly within?: Duration } = {}): Promise<T> {
     const within = check.duration('within', options.within, { default: '10m' })
-    return this.#timeline.drive(typeof work === 'function' ? work() : work, within * 1000, 'what the world was run for')
+    return this.#timeline.drive(typeof work === 'function' ? work() : work, within * 1000, 'the work passed to world.run()')
   }
 
   partition(group: Group, others?: Group, { oneWay = false }: { readonly oneWay?: boolean } = {}): () => void {
@@ -232,7 +232,7 @@ class World implements SimWorld {
 
   #own(endpoint: Endpoint): SimEndpoint {
     if (endpoint instanceof SimEndpoint && this.#origins.has(endpoint)) return endpoint
-    throw new MosaikError('ERR_INVALID_OPTION', `endpoint: ${endpoint.id} is not of this world`)
+    throw new MosaikError('ERR_INVALID_OPTION', `endpoint: ${endpoint.id} does not belong to this simulated world`)
   }
 
   #machinesOf(group: Group): ReadonlySet<string> {

@@ -133,7 +133,7 @@ export const openCases: readonly EndpointCase[] = [
       )
       const controller = new AbortController()
       const opening = a.open(dead, ECHO, { signal: controller.signal })
-      controller.abort(reason) // in the same turn: some transports refuse a dead address at once
+      controller.abort(reason) // synchronously, because some transports reject a dead address immediately
       await assert.rejects(rig.wait(opening, 'the rejection', 1000), (error) => error === reason)
     },
   },
@@ -162,14 +162,14 @@ export const openCases: readonly EndpointCase[] = [
   },
 ]
 
-/** Two endpoints, the second of which echoes. */
+/** Creates two endpoints. The second serves the echo protocol. */
 async function served(rig: Rig): Promise<[Endpoint, Endpoint]> {
   const endpoints: [Endpoint, Endpoint] = [await rig.create(), await rig.create()]
   serveEcho(endpoints[1])
   return endpoints
 }
 
-/** Where an endpoint was until just now. */
+/** Returns the address of an endpoint that has just been closed. */
 async function deadAddress(rig: Rig): Promise<string> {
   const gone = await rig.create()
   const address = addressOf(gone)

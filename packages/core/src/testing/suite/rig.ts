@@ -37,7 +37,7 @@ function createRig(name: string, builder: EndpointBuilder, timeFactor: number, m
     },
     wait: (promise, what, ms = 5000) =>
       new Promise((resolve, reject) => {
-        const cancel = clock.after(ms * timeFactor, () => reject(new Error(`waited ${ms * timeFactor} ms in vain for ${what}`)))
+        const cancel = clock.after(ms * timeFactor, () => reject(new Error(`timed out after ${ms * timeFactor} ms waiting for ${what}`)))
         promise.then(resolve, reject).finally(cancel)
       }),
     quiet: (ms) => new Promise((resolve) => void clock.after(ms, resolve)),
