@@ -1,6 +1,13 @@
 import { isPlain } from './data-form.ts'
 
-/** Decoded data with a `Buffer` over each `Uint8Array` in it. Returns `data` itself if it holds no bytes. */
+/**
+ * Returns decoded data with each `Uint8Array` replaced by a `Buffer` over the same memory. Returns `data` itself if it
+ * contains no bytes.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function withBuffers(data: unknown): unknown {
   let hasBytes = false
   const convert = (part: unknown): unknown => {

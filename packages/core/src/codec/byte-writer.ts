@@ -1,42 +1,45 @@
 const START_BYTES = 512
-/** A larger buffer is not kept for the next value. */
+/** `reset` releases a buffer that has grown beyond this size. */
 const MAX_KEPT_BYTES = 1024 * 1024
 const SHORT_TEXT = 24
 const UINT32_RANGE = 2 ** 32
 
-/** A growing buffer that knows CBOR's heads. */
+/**
+ * A growable buffer with methods for writing CBOR. A head is the first bytes of a CBOR item: its major type and an
+ * argument.
+ */
 export class ByteWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(START_BYTES)
   #view: DataView = new DataView(this.#buffer.buffer)
-  /** The same bytes: unlike that of a buffer, a slice of it is a copy. */
+  /** A plain view of the same memory. Its `slice` copies, unlike that of a Buffer. */
   #bytes: Uint8Array = new Uint8Array(this.#buffer.buffer)
   #length = 0
 
-  /** A copy of what was written. */
+  /** Returns a copy of the written bytes. */
   finish(): Uint8Array {
     return this.#bytes.slice(0, this.#length)
   }
 
-  /** The same, a small one in Node's shared pool. */
+  /** Like `finish`, but a small result is allocated from Node's shared buffer pool. */
   finishPooled(): Uint8Array {
     const copy = Buffer.allocUnsafe(this.#length)
     this.#buffer.copy(copy, 0, 0, this.#length)
     return copy
   }
 
-  /** Copies what was written to `target`, unless it does not fit. Returns the offset of its end in either case. */
+  /** Copies the written bytes into `target` if they fit. Returns their end offset in either case. */
   finishInto(target: Uint8Array, offset: number): number {
     const end = offset + this.#length
     if (end <= target.length) this.#buffer.copy(target, offset, 0, this.#length)
     return end
   }
 
-  /** Bytes so far: a place to come back to with `rewind`. */
+  /** Number of bytes written so far, which can be passed to `rewind` later. */
   get length(): number {
     return this.#length
   }
 
-  /** Forgets what was written from there on. */
+  /** Discards everything written after the first `length` bytes. */
   rewind(length: number): void {
     this.#length = length
   }
@@ -57,7 +60,7 @@ export class ByteWriter {
     this.#length += value.length
   }
 
-  /** A major type and its argument (0 to 2⁵³ − 1) in the fewest bytes. */
+  /** Writes a head with this major type and argument (0 to 2⁵³ − 1) in its shortest form. */
   head(major: number, argument: number): void {
     this.#reserve(9)
     const initial = major << 5
@@ -82,7 +85,7 @@ export class ByteWriter {
     }
   }
 
-  /** A head with an argument of 64 bits. */
+  /** Writes a head with a 64-bit argument. */
   head64(major: number, argument: bigint): void {
     this.#reserve(9)
     this.#buffer[this.#length] = (major << 5) | 27
@@ -90,11 +93,12 @@ export class ByteWriter {
     this.#length += 9
   }
 
-  /** A text with its head. */
+  /** Writes a text string, including its head. */
   text(value: string): void {
     if (value.length < SHORT_TEXT && this.#shortText(value)) return
     this.#reserve(9 + 3 * value.length)
-    // The head is written when the length is known; its place is guessed, and right for ASCII.
+    // The head depends on the UTF-8 length, which is known only after writing. Assume ASCII, and move the text if the
+    // head's size differs.
     const guess = this.#length + headBytes(value.length)
     const length = this.#buffer.write(value, guess)
     const start = this.#length + headBytes(length)
@@ -103,7 +107,7 @@ export class ByteWriter {
     this.#length = start + length
   }
 
-  /** A float in the fewest bytes that keep its value; one NaN for all. */
+  /** Writes a float in the shortest form that preserves its value. All NaNs have the same encoding. */
   float(value: number): void {
     this.#reserve(9)
     const at = this.#length
@@ -126,7 +130,7 @@ export class ByteWriter {
     }
   }
 
-  /** Most keys and many values are a few ASCII characters: written in place. False, with nothing written, for others. */
+  /** Fast path for short ASCII strings, such as most keys. Returns false and writes nothing for other strings. */
   #shortText(value: string): boolean {
     this.#reserve(1 + value.length)
     const start = this.#length + 1

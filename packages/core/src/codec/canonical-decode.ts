@@ -5,8 +5,9 @@ import { dateOfSeconds } from './dates.ts'
 import { MAX_SHORT_TEXT, shortName, shortText } from './short-text.ts'
 import { typedArrayOf } from './typed-arrays.ts'
 
+/** Options of `decodeCanonical`. */
 export interface CanonicalLimits {
-  /** Values inside each other, default 32. */
+  /** Maximum nesting depth. Default 32. */
   readonly depth?: number
 }
 
@@ -15,9 +16,12 @@ const TAG_POSITIVE = 2
 const TAG_NEGATIVE = 3
 const TAG_SET = 258
 const TAG_MAP = 259
-/** The heads of the texts that have fewer than 24 bytes. */
+/** Range of the initial bytes of text strings shorter than 24 bytes. */
 const [FIRST_SHORT_HEAD, LAST_SHORT_HEAD] = [0x60, 0x77]
-/** Arrays of up to this many items are allocated with their exact size. V8 gives an array that grows room for 17. */
+/**
+ * Arrays of up to this many items are allocated with their exact size, because V8 reserves 17 slots for an array that
+ * grows.
+ */
 const SMALL_ARRAY = 16
 const REPLACED = '\ufffd'
 const MAX_SAFE = BigInt(Number.MAX_SAFE_INTEGER)
@@ -27,11 +31,11 @@ const scratch = Buffer.allocUnsafeSlow(2_048)
 const scratchView = new DataView(scratch.buffer)
 
 /**
- * The value of canonical bytes, strictly: what `canonical` would not have written (longer heads, unsorted or repeated
- * keys, open-ended lengths, other tags, bytes after the value) throws `ERR_PROTOCOL`, in time and memory bounded
- * by the length of the bytes. So equal values have equal bytes also when somebody else wrote them.
+ * Decodes canonical CBOR strictly. Throws `ERR_PROTOCOL` for any bytes that `canonical` would not have written:
+ * oversized heads, unsorted or duplicate keys, indefinite lengths, unknown tags or trailing bytes. Equal values
+ * therefore have equal bytes, even if a peer wrote them. Time and memory are bounded by the input's length.
  *
- * Objects are plain and never have a property `__proto__`; byte strings are copies.
+ * Decoded objects are plain and never have a `__proto__` property. Byte strings are copies.
  */
 export function decodeCanonical(bytes: Uint8Array, limits: CanonicalLimits = {}): CanonicalValue {
   const reader = new Reader(bytes, limits.depth ?? CANONICAL_DEPTH)
@@ -65,14 +69,14 @@ class Reader {
     const argument = this.#argument(initial & 31)
     if (major <= 1) return integer(major, argument)
     if (typeof argument === 'bigint') return refuse('a length beyond the end')
-    if (major === 2) return new Uint8Array(this.#take(argument)) // a slice of a Buffer would be no copy
+    if (major === 2) return new Uint8Array(this.#take(argument)) // copies; `slice` would return a view of a Buffer
     if (major === 3) return this.#text(argument)
     if (depth >= this.#depth) return refuse(`nested deeper than ${this.#depth}`)
     if (major === 4) return this.#array(argument, depth + 1)
     return major === 5 ? this.#record(argument, depth + 1) : this.#tagged(argument, depth)
   }
 
-  /** The number in a head, refused when fewer bytes would do. A bigint beyond 2⁵³ − 1. */
+  /** Reads the argument of a head, and rejects one that is not in its shortest form. Returns a bigint above 2⁵³ − 1. */
   #argument(info: number): number | bigint {
     if (info < 24) return info
     if (info > 27) return refuse('an open-ended or reserved length')
@@ -119,7 +123,8 @@ class Reader {
     const short = length <= MAX_SHORT_TEXT ? readShort(this.#bytes, start, end) : undefined
     if (short !== undefined) return short
     const text = this.#bytes.toString('utf8', start, end)
-    // The sign for what is no UTF-8 may also be part of a text: then the strict decoder tells, which takes twice as long.
+    // U+FFFD marks invalid UTF-8, but may also occur in valid text. Only then use the strict decoder, which takes twice
+    // as long.
     return text.includes(REPLACED) ? this.#strictText(start, end) : text
   }
 
@@ -156,7 +161,7 @@ class Reader {
     return record
   }
 
-  /** Like `value`, where a property name is expected. */
+  /** Like `value`, with a faster path for short property names. */
   #key(depth: number): CanonicalValue {
     this.#need(1)
     const initial = this.#bytes[this.position] as number
@@ -191,7 +196,10 @@ class Reader {
     return refuse(`tag ${tag}`)
   }
 
-  /** Reads `length` keys (or elements), each handed to `use`, which reads what follows it; their bytes must ascend. */
+  /**
+   * Reads `length` map keys or set elements, whose encodings must ascend. Passes each to `use`, which reads the map
+   * value if there is one.
+   */
   #sorted(length: number, use: (key: CanonicalValue) => void, depth: number): void {
     let [previousStart, previousEnd] = [this.position, this.position]
     for (let i = 0; i < length; i++) {
@@ -204,7 +212,7 @@ class Reader {
     }
   }
 
-  /** Whether the bytes from `start` to the position come after those of the key before, which is never their prefix. */
+  /** Returns true if the key just read sorts after the previous key. One encoded key is never a prefix of another. */
   #ascends(previousStart: number, previousEnd: number, start: number): boolean {
     for (let i = 0; previousStart + i < previousEnd && start + i < this.position; i++) {
       const difference = (this.#bytes[start + i] as number) - (this.#bytes[previousStart + i] as number)
@@ -230,7 +238,7 @@ class Reader {
     return this.#bytes.subarray(this.#skip(length), this.position)
   }
 
-  /** Returns the position before the skipped bytes. */
+  /** Skips `length` bytes and returns their start position. */
   #skip(length: number): number {
     this.#need(length)
     return (this.position += length) - length
@@ -243,7 +251,7 @@ class Reader {
 
 function integer(major: number, argument: number | bigint): number | bigint {
   if (typeof argument === 'bigint') return major === 0 ? argument : -1n - argument
-  // -2⁵³ has the argument 2⁵³ − 1, yet is no safe integer: a bigint like everything beyond.
+  // -2⁵³ has the argument 2⁵³ − 1 but is not a safe integer, so it becomes a bigint.
   if (argument === Number.MAX_SAFE_INTEGER && major === 1) return -1n - BigInt(argument)
   return major === 0 ? argument : -1 - argument
 }
@@ -253,7 +261,10 @@ function floatOf(value: number, shortest: boolean): number {
   return Number.isSafeInteger(value) ? refuse('an integer written as a float') : value
 }
 
-/** Collections keep the message in their replicated state: to members of other versions it is a code, so none of these reasons ever changes. */
+/**
+ * Collections store this message in their replicated state, where members of all versions must agree. Never change
+ * these reasons.
+ */
 function refuse(reason: string): never {
   throw new MosaikError('ERR_PROTOCOL', `not canonical: ${reason}`)
 }

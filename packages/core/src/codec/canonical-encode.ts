@@ -7,8 +7,9 @@ import { typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
 import type { TypedArray } from './typed-arrays.ts'
 
 /**
- * What has canonical bytes. Two values have the same bytes exactly when they are the same data: `1` and `1n`, or an
- * object and a Map, are not; `0` and `-0` are. There is no `undefined`: a property without a value is left out.
+ * A value that `canonical` can encode. Two values have the same bytes exactly when they are the same data: `1` differs
+ * from `1n`, and an object from a Map, but `0` equals `-0`. `undefined` cannot be encoded; a property that is undefined
+ * is omitted.
  */
 export type CanonicalValue =
   | null
@@ -24,9 +25,9 @@ export type CanonicalValue =
   | ReadonlyMap<CanonicalValue, CanonicalValue>
   | { readonly [key: string]: CanonicalValue }
 
-/** Values inside each other that canonical bytes may have. */
+/** Maximum nesting depth of a canonical value. */
 export const CANONICAL_DEPTH: number = 32
-/** Bytes of the largest canonical bigint. */
+/** Maximum size of a canonical bigint, in bytes. */
 export const CANONICAL_BIGINT_BYTES: number = 64
 
 const TAG_DATE = 1
@@ -39,27 +40,42 @@ const FEW_NAMES = 16
 let pooled: ByteWriter | undefined = new ByteWriter()
 
 /**
- * Deterministic CBOR (RFC 8949 §4.2.1): shortest heads, map keys sorted by their encoded bytes, floats in the shortest
- * form that keeps the value. Safe integers are CBOR integers; bigints are CBOR integers beyond ±(2⁵³ − 1), else (and
- * beyond 64 bits) big integers (tags 2, 3), so that the two never meet. Sets have tag 258, Maps tag 259, Dates tag 1 with
- * their seconds, typed arrays those of RFC 8746, little end first.
+ * Encodes a value as deterministic CBOR (RFC 8949 §4.2.1), for data that is hashed, signed or compared.
  *
- * For what is hashed, signed or compared. Objects of classes and of other realms are encoded as the data that they have. Throws
- * `ERR_INVALID_DATUM` for anything else, with the path of the part: `cannot be stored: value.total is a Promise`, where `name` stands for `value`.
+ * - Heads and floats have their shortest form, and map keys are sorted by their encoded bytes.
+ * - Safe integers are CBOR integers. A bigint is a CBOR integer only if it is beyond ±(2⁵³ − 1) and fits 64 bits;
+ *   otherwise it has tag 2 or 3. A number and a bigint therefore never have the same bytes.
+ * - Sets have tag 258, Maps tag 259, and Dates tag 1 with their time in seconds. Typed arrays have the little-endian
+ *   tags of RFC 8746.
+ * - Class instances and objects from other realms are encoded as the data that they contain.
+ *
+ * Throws `ERR_INVALID_DATUM` for anything else. The message gives the path of the offending part, starting with `name`:
+ * `cannot be stored: value.total is a Promise`.
  */
 export function canonical(value: CanonicalValue, name: string = 'value'): Uint8Array {
   return checked(value, name, finish)
 }
 
 /**
- * The bytes of `canonical`, small ones in Node's shared pool of buffers: memory of their own takes longer than encoding them. For bytes that are
- * soon copied or dropped, since they keep their whole piece of the pool alive.
+ * Like `canonical`, but allocates small results from Node's shared buffer pool, since a separate allocation costs more
+ * than the encoding. Use it for bytes that are soon copied or dropped, because they keep their whole pool block alive.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function canonicalPooled(value: CanonicalValue): Uint8Array {
   return checked(value, 'value', (writer) => writer.finishPooled())
 }
 
-/** Writes the bytes of `canonical` to `target` at `offset`, and returns the offset of their end. Writes nothing if that is beyond `target`. */
+/**
+ * Like `canonical`, but writes into `target` at `offset` and returns the end offset. If the bytes do not fit, it writes
+ * nothing and still returns that offset.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function canonicalInto(value: CanonicalValue, target: Uint8Array, offset: number): number {
   return checked(value, 'value', (writer) => writer.finishInto(target, offset))
 }
@@ -77,7 +93,7 @@ function finish(writer: ByteWriter): Uint8Array {
 }
 
 function encode<T>(value: unknown, take: (writer: ByteWriter) => T): T {
-  // One buffer for all calls; a getter that calls back finds none and makes its own.
+  // All calls share one writer. A nested call, made by a getter, finds it taken and creates its own.
   const writer = pooled ?? new ByteWriter()
   pooled = undefined
   try {
@@ -137,7 +153,7 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
     if (key === '__proto__') return refuse('has a property __proto__')
     const property = value[key]
     if (property === undefined) {
-      out.rewind(start) // its head counts one that is not there
+      out.rewind(start) // the head counted an undefined property, so start again without it
       return writeRecord(out, definedOf(value), depth)
     }
     out.text(key)
@@ -145,7 +161,9 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
   }
 }
 
-/** Returns the names in the order of their encoded bytes. May change `names`. Throws for a name that UTF-8 cannot represent. */
+/**
+ * Returns the names sorted by their encoded bytes. May modify `names`. Throws for a name that UTF-8 cannot represent.
+ */
 function sortedNames(names: string[], depth: number): string[] {
   if (!names.every(isAscii)) {
     names.forEach(checkName)
@@ -162,7 +180,10 @@ function sortedNames(names: string[], depth: number): string[] {
   return names
 }
 
-/** Heads grow with the length, and ASCII orders as its bytes do. */
+/**
+ * Compares ASCII names by their encoded bytes. The head comes first and grows with the length, so shorter names sort
+ * first.
+ */
 function compareAscii(a: string, b: string): number {
   return a.length - b.length || (a < b ? -1 : 1)
 }
@@ -210,7 +231,7 @@ function writeTypedArray(out: ByteWriter, tag: number, value: TypedArray): void 
   out.bytes(bytes)
 }
 
-/** The bytes of one key or element, which must be known before its place is. */
+/** Encodes one key or element separately, because its bytes determine where it sorts. */
 function alone(value: unknown, depth: number): Uint8Array {
   const writer = new ByteWriter()
   write(writer, value, depth)

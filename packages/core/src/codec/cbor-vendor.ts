@@ -1,14 +1,14 @@
 /**
- * The only module that knows cbor-x. The build bundles it, so that installing Mosaik installs nothing with a
- * script, and so that nobody else's extensions reach this copy.
+ * The only module that imports cbor-x. The build bundles it, so that installing Mosaik runs no install scripts, and
+ * extensions that other code registers cannot affect this copy.
  */
 import { Decoder, Encoder, Tag } from 'cbor-x'
 
-/** What cbor-x writes into; it takes a new one of the same size when this is full. */
+/** Size of the block that cbor-x writes into. When the block is full, cbor-x allocates another of the same size. */
 const BLOCK_BYTES = 8192
 
-// Encoding and decoding never share an instance: definitions in a received message must not touch what is written or
-// read later. No option here may make one message depend on another.
+// The encoder and decoder are separate instances, so that record definitions in a received message cannot affect later
+// messages. No option here may make one message depend on another.
 const encoder = new Encoder({ useRecords: false, variableMapSize: true, tagUint8Array: false, mapsAsObjects: true })
 const decoder = new Decoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true })
 const { useBuffer } = encoder as unknown as { useBuffer(buffer: Uint8Array): void }
@@ -18,9 +18,9 @@ newBlock()
 let encoding = false
 
 /**
- * The value's bytes in a plain array. Small results lie behind each other in blocks of 8 KiB, as Node's own buffers do:
- * an allocation for each would cost three times the encoding. So a result keeps at most such a block alive. Larger ones are
- * copied out, or they would keep alive what the block had to grow to for them.
+ * Encodes a value with cbor-x and returns a plain `Uint8Array`. Small results share blocks of 8 KiB, as Node's buffers
+ * do, because a separate allocation would cost three times as much as the encoding. Larger results are copied, so that
+ * they do not keep an enlarged block alive.
  */
 export function encodeCbor(value: unknown): Uint8Array {
   if (encoding) throw new Error('a value was encoded while another one was')
@@ -37,14 +37,17 @@ export function encodeCbor(value: unknown): Uint8Array {
   }
 }
 
-/** Is encoded as a big integer (tag 2 or 3), however small the bigint is. */
+/** Wraps a bigint so that it is encoded with tag 2 or 3, however small it is. */
 export function bigInteger(value: bigint): object {
   const hex = (value < 0n ? -1n - value : value).toString(16)
   return new Tag(Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex'), value < 0n ? 3 : 2)
 }
 
-/** The value of these bytes; byte strings in it are copies. The caller has checked that the bytes are well-formed. */
+/**
+ * Decodes bytes with cbor-x. Byte strings in the result are copies. The caller must have checked that the bytes are
+ * well-formed.
+ */
 export function decodeCbor(bytes: Uint8Array): unknown {
-  // A view of its own: a Buffer would make its byte strings Buffers, and cbor-x leaves a property on its input.
+  // Pass a new view: for a Buffer, cbor-x would return byte strings as Buffers, and it adds a property to its input.
   return decoder.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
 }

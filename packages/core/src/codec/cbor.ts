@@ -9,10 +9,14 @@ import { encodePlain } from './plain-encode.ts'
 import { portable } from './portable.ts'
 import { scanCbor } from './scan.ts'
 
+/** Options of `cbor`. */
 export interface CborOptions {
   /**
-   * Reads and writes exactly as the first release did: for bytes that a program has stored with it, and for states that members of both versions compare.
-   * Whole numbers from 2³² to 2⁵³ with 64 bits are then bigints, and values that change in transit (`Headers`, lone surrogates, objects whose content is lost) are not refused. Default: false.
+   * Reads and writes exactly as Mosaik's first release did. Use it for bytes stored with that release, and for state
+   * that members of both versions compare. Default: false.
+   *
+   * In this mode, 64-bit integers from 2³² to 2⁵³ decode as bigints, and values that would change in transit
+   * (`Headers`, lone surrogates, objects whose content is lost) are not rejected.
    */
   readonly compatible?: boolean
 }
@@ -20,24 +24,32 @@ export interface CborOptions {
 const LIMITS = { depth: 64 }
 
 /**
- * The default codec: CBOR of plain data, with `Uint8Array`, `bigint`, `Date`, `Map`, `Set` and typed arrays. Unchecked: the
- * reader gets whatever the writer sent, so give a schema (`Datum`) where the writer is not trusted.
+ * Returns the default codec. It encodes plain data as CBOR, including `Uint8Array`, `bigint`, `Date`, `Map`, `Set` and
+ * typed arrays. It does not check that a value is a `T`, so use a schema ({@link Datum}) if the writer is not trusted.
+ * For hashes and signatures, use `canonical` instead.
  *
- * Objects of classes arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`, iterators and other sequences as arrays.
+ * Class instances arrive as plain objects with their own properties, Buffers and ArrayBuffers as `Uint8Array`, and
+ * other iterables as arrays.
  *
- * Both directions throw `ERR_INVALID_DATUM` (`error.datum` is the value or the bytes) for what is not data (functions, Promises,
- * regular expressions, cycles, keyed collections such as `Headers` and `URLSearchParams`, text with a lone surrogate), nested deeper than 64, a bigint of more than 64 bytes, and anything malformed. `encode` gives the path:
- * `cannot be sent: value.total is a Promise`.
+ * Both directions throw `ERR_INVALID_DATUM`, with the value or the bytes in `error.datum`, for:
  *
- * `encode` answers a plain `Uint8Array` that nobody changes. As with `Buffer.from`, small ones share blocks of 8 KiB: keep
- * `bytes.slice()` where a few of many are stored for long, and never transfer `bytes.buffer`. `decode` shares nothing.
- * Not for hashes and signatures: `canonical` is.
+ * - values that are not data: functions, Promises, regular expressions, cycles, keyed collections such as `Headers` and
+ *   `URLSearchParams`, and strings with a lone surrogate;
+ * - nesting deeper than 64 levels, and bigints of more than 64 bytes;
+ * - malformed bytes.
+ *
+ * An error from `encode` gives the path: `cannot be sent: value.total is a Promise`.
+ *
+ * `encode` returns a plain `Uint8Array` that is never modified afterwards. As with `Buffer.from`, small results share
+ * blocks of 8 KiB, so never transfer `bytes.buffer`, and use `bytes.slice()` if you keep only a few of many results for
+ * long. The result of `decode` shares no memory with its input.
  */
 export function cbor<T>({ compatible = false }: CborOptions = {}): Codec<T> {
   return (compatible ? first : current) as Codec<T>
 }
 
-// Nearly every value is plain and takes the short way in both directions; the general one decides about the rest, and about errors.
+// Nearly all values are plain and take the fast path in both directions. The general path handles the rest and reports
+// errors.
 const current = codecOf(
   (value) => encodePlain(value) ?? encodeCbor(portable(value, (each) => (mayBeNumber(each) ? bigInteger(each) : each))),
   (bytes, int64) => decodeCbor(int64.length > 0 ? withNumbers(bytes, int64) : bytes),
@@ -71,13 +83,15 @@ function codecOf(
   })
 }
 
-/** To the byte. What that release refused is refused with today's reason. */
+/**
+ * Encodes byte for byte as the first release did. A value that it rejected is rejected with the current error message.
+ */
 function encodeAsFirst(value: unknown): Uint8Array {
   try {
     const bytes = encodeCbor(value)
     if (scanCbor(bytes, LIMITS) === undefined) return bytes
   } catch {
-    // Found again below.
+    // `portable` below finds the reason and throws it.
   }
   portable(value, (each) => each)
   throw new NotData('is not plain data')

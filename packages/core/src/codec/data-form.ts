@@ -3,10 +3,12 @@ import { isBytes } from '../check/bytes.ts'
 import { copyOfDate } from './dates.ts'
 import { typedArrayCopy } from './typed-arrays.ts'
 
-/** Why a value is not data, said of the value itself: `is a Promise`. */
+/**
+ * Thrown for a value that cannot be encoded. The message is written to follow the value's path, as in `is a Promise`.
+ */
 export class NotData extends Error {}
 
-/** Elements of an iterable at most: each takes a byte, and nothing larger than 16 MiB is sent. */
+/** Maximum number of elements read from an iterable. Each takes at least a byte, and no message exceeds 16 MiB. */
 const MAX_ELEMENTS = 2 ** 24
 
 const HALF_A_PAIR = 'half a surrogate pair, as text has that was cut within a character'
@@ -22,12 +24,14 @@ export function checkName(name: string): void {
 }
 
 /**
- * The one place that decides what an object is sent as, whatever class or realm it is of: an array, a Map, a Set, a Date, bytes, a typed array or a
- * plain object, all of this realm. Nested values are not converted. Other iterables are arrays of their elements, and objects of classes are their own
- * enumerable properties. Throws `NotData` for objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
+ * Converts an object of any class or realm to the form in which it is encoded: an array, Map, Set, Date, `Uint8Array`,
+ * typed array or plain object of this realm. All encoders share this decision. Nested values are not converted.
+ *
+ * Other iterables become arrays, and class instances become their own enumerable properties. Throws `NotData` for
+ * objects whose content would be lost, and for keyed collections other than Maps, such as `Headers`.
  */
 export function dataForm(value: object): object {
-  if (isPlain(value)) return { ...value } // first: most are
+  if (isPlain(value)) return { ...value } // the most common case
   if (Array.isArray(value)) return Array.from(value)
   if (types.isDate(value)) return copyOfDate(value)
   if (types.isMap(value)) return new Map(value)
@@ -41,7 +45,7 @@ export function dataForm(value: object): object {
   return Object.keys(value).length > 0 ? { ...value } : refuse(value)
 }
 
-/** An object of no class: its prototype is that of all objects of its realm, or there is none. */
+/** Returns true if the object's prototype is null or the `Object.prototype` of any realm. */
 export function isPlain(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === null || prototype === Object.prototype || Object.getPrototypeOf(prototype) === null

@@ -1,21 +1,24 @@
-// A moment that was given is data like any other; what is not allowed is to ask for the present one.
+// `Date` is restricted so that nothing reads the current time. This file only converts dates that are data.
 // oxlint-disable-next-line no-restricted-globals
 const Moment = Date
 
-/** A date of this realm. */
+/** Copies a Date of any realm into this realm. */
 export function copyOfDate(date: Date): Date {
   return new Moment(Moment.prototype.getTime.call(date))
 }
 
-/** Milliseconds since 1970, NaN for an invalid date; undefined for what is no date of this realm. */
+/**
+ * Returns a Date's milliseconds since the epoch, or NaN if it is invalid. Returns undefined if `value` is not a Date of
+ * this realm.
+ */
 export function timeOf(value: object): number | undefined {
   return value instanceof Moment ? value.getTime() : undefined
 }
 
-/** Undefined for seconds that `timeOf(date) / 1000` of no date is. */
+/** Returns the Date whose time divided by 1000 is exactly `seconds`, or undefined if there is none. */
 export function dateOfSeconds(seconds: number): Date | undefined {
   const near = Math.round(seconds * 1000)
-  // Seconds are rounded, so the millisecond that they were made of may be the one beside.
+  // Floating-point rounding may put the original millisecond one above or below `near`.
   for (const time of [near, near - 1, near + 1]) {
     const date = new Moment(time)
     if (time / 1000 === seconds && !Number.isNaN(date.getTime())) return date

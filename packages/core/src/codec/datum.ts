@@ -8,34 +8,43 @@ import { createSlabAllocator } from './slab.ts'
 const SHOWN_ISSUES = 5
 
 /**
- * The codec of a payload type. Without one: CBOR, unchecked. A codec: itself, with its errors made uniform and its input and output copied. A schema: CBOR,
- * validated in both directions; `encode` sends the value given, `decode` answers what the schema makes of it.
+ * Returns the codec for a {@link Datum}:
  *
- * `general` is used instead of `cbor()`, also where that was given.
+ * - For undefined, it is CBOR without validation.
+ * - For a codec, it is a wrapper that copies input and output bytes and converts errors.
+ * - For a schema, it is CBOR with validation in both directions. `encode` sends the given value, and `decode` returns
+ *   the schema's output.
  *
- * What does not fit throws `ERR_INVALID_DATUM`, with `error.datum` the value (or the bytes that are none). A schema that
- * answers with a Promise throws `ERR_INVALID_OPTION` at its first use; what is neither schema nor codec, at once.
+ * `general` replaces `cbor()` everywhere, even if `datum` is `cbor()`.
+ *
+ * The codec throws `ERR_INVALID_DATUM` for invalid input, with the value or the undecodable bytes in `error.datum`. A
+ * schema that returns a Promise causes `ERR_INVALID_OPTION` on first use. A `datum` that is neither a schema nor a
+ * codec causes it immediately.
  */
 export function datumCodec<T>(datum?: Datum<T>, general: Codec<unknown> = cbor()): Codec<T> {
   if (datum === undefined || datum === cbor()) return general as Codec<T>
-  // arktype's types are functions: `'in'` and not `typeof` decides.
+  // An arktype schema is a function, so check for the property instead of using `typeof`.
   if (isObject(datum) && '~standard' in datum) return schemaCodec(datum, general)
   if (isObject(datum) && isCodec(datum)) return guardedCodec(datum)
   throw new MosaikError(
     'ERR_INVALID_OPTION',
-    'a datum type is a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
+    'a datum type must be a Standard Schema (zod, valibot, arktype …) or a codec with encode and decode',
   )
 }
 
 /**
- * What a schema makes of a value. Throws `ERR_INVALID_DATUM` with `error.datum` the value, and `ERR_INVALID_OPTION` when the schema
- * answers with a Promise.
+ * Validates a value and returns the schema's output. Throws `ERR_INVALID_DATUM`, with the value in `error.datum`, if it
+ * is invalid. Throws `ERR_INVALID_OPTION` if the schema returns a Promise.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: unknown): T {
   return guard(value, () => {
     const result = schema['~standard'].validate(value)
     if ('then' in result) {
-      Promise.resolve(result).catch(() => {}) // its answer comes too late to matter
+      Promise.resolve(result).catch(() => {}) // avoids an unhandled rejection
       throw new MosaikError(
         'ERR_INVALID_OPTION',
         `the ${schema['~standard'].vendor} schema validates asynchronously; use one that answers at once`,
@@ -48,7 +57,14 @@ export function validateDatum<T>(schema: StandardSchemaV1<unknown, T>, value: un
   })
 }
 
-/** Like `validateDatum`, for decoded data. Bytes are decoded as `Uint8Array`; a schema that rejects them gets Buffers instead. */
+/**
+ * Like `validateDatum`, for decoded data. Bytes decode as `Uint8Array`; if the schema rejects the data, it is tried
+ * again with Buffers.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function validateDecoded<T>(schema: StandardSchemaV1<unknown, T>, data: unknown): T {
   try {
     return validateDatum(schema, data)
@@ -72,7 +88,10 @@ function schemaCodec<T>(schema: StandardSchemaV1<unknown, T>, general: Codec<unk
   }
 }
 
-/** Bigints of the first release can look like numbers: the schema knows which they are. Undefined when they do not fit, either. */
+/**
+ * Decodes again in compatible mode, because bigints written by the first release can look like numbers. Returns
+ * undefined if the schema rejects that result too.
+ */
 function asBigints<T>(schema: StandardSchemaV1<unknown, T>, received: Uint8Array): T | undefined {
   try {
     return validateDecoded(schema, cbor({ compatible: true }).decode(received))
@@ -98,7 +117,7 @@ function guardedCodec<T>(codec: Codec<T>): Codec<T> {
   }
 }
 
-/** Runs code of the user's; what it throws becomes the one error that callers know. */
+/** Runs a user's codec or schema, and wraps its errors in `ERR_INVALID_DATUM`. */
 function guard<R>(datum: unknown, run: () => R): R {
   try {
     return run()

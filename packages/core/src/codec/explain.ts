@@ -1,7 +1,7 @@
 import { MosaikError } from '../check/error.ts'
 import { dataForm, NotData } from './data-form.ts'
 
-/** Is said of a value as a whole: no part of it is at fault. */
+/** Thrown for excessive nesting or a cycle. It is reported for the whole value, without the path of a part. */
 export class TooDeep extends NotData {
   constructor(depth: number) {
     super(`is nested deeper than ${depth} levels, or contains itself`)
@@ -11,15 +11,18 @@ export class TooDeep extends NotData {
 const MAX_STEPS = 64
 const NAME = /^[\p{ID_Start}$_][\p{ID_Continue}$]*$/u
 
-/** The error for a value that `encode` has refused with this cause: `cannot be sent: value.total is a Promise`. */
+/**
+ * Returns the error for a value that `encode` rejected with `cause`, such as
+ * `cannot be sent: value.total is a Promise`.
+ */
 export function refusal(what: string, name: string, value: unknown, encode: (value: unknown) => unknown, cause: unknown): MosaikError {
   const message = `${what}: ${explain(value, name, encode)}`
   return new MosaikError('ERR_INVALID_DATUM', message, { datum: value, ...(!(cause instanceof NotData) && { cause }) })
 }
 
 /**
- * Which part of a value cannot be encoded, and why, as in `value.total is a Promise`. Finds it by encoding the parts alone, so that encoders need not
- * know where they are: only for a value that was refused.
+ * Describes which part of a rejected value cannot be encoded, and why, as in `value.total is a Promise`. It finds the
+ * part by encoding each one separately, so the encoders do not have to track paths.
  */
 function explain(value: unknown, name: string, encode: (value: unknown) => unknown): string {
   let path = name
@@ -48,7 +51,7 @@ function firstFailure(value: unknown, encode: (value: unknown) => unknown): Fail
       if (cause !== undefined) return { step, part, cause }
     }
   } catch {
-    // The value itself is at fault: a getter that throws, or no data.
+    // The value itself is the problem: it is not data, or one of its getters throws.
   }
   return undefined
 }
@@ -76,7 +79,7 @@ function* partsOf(value: unknown): Generator<readonly [step: string, part: unkno
     for (const each of form) yield ['.values()', each]
   } else if (!ArrayBuffer.isView(form)) {
     for (const [name, each] of Object.entries(form)) {
-      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each] // without a value it is left out, or sent
+      if (each !== undefined) yield [NAME.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`, each] // undefined properties never fail
     }
   }
 }

@@ -1,15 +1,18 @@
-/** Smaller ones have a shorter head: who writes them with 64 bits means a bigint. */
+/** Smaller integers have a shorter head, so an encoder that writes one with 64 bits means a bigint. */
 const LEAST = 2n ** 32n
 
 /**
- * Whether this whole number, written with 64 bits, may be meant as a number: other encoders write all numbers from 2³² on so, and the first
- * release of Mosaik wrote bigints so.
+ * Returns true if this 64-bit integer is ambiguous: other encoders write numbers from 2³² upwards in this form, and
+ * Mosaik's first release wrote bigints in it.
  */
 export function mayBeNumber(value: bigint): boolean {
   return (value < 0n ? -1n - value : value) >= LEAST && Number.isSafeInteger(Number(value))
 }
 
-/** The bytes with those whole numbers as floats, which take as much room. `places`: of the heads of all with 64 bits. */
+/**
+ * Returns a copy in which each ambiguous 64-bit integer is replaced by a float, which has the same size. `places` are
+ * the offsets of all 64-bit integers.
+ */
 export function withNumbers(bytes: Uint8Array, places: readonly number[]): Uint8Array {
   const copy = new Uint8Array(bytes)
   const view = new DataView(copy.buffer)

@@ -5,8 +5,8 @@ const MAX_DEPTH = 64
 const BIGINT_END = 1n << 512n
 
 /**
- * The same data, made of nothing but what the general encoder knows: containers of this realm and no classes. `bigintOf` says what it gets
- * for a bigint. Throws `NotData` for what could not be read on the other side.
+ * Returns a deep copy that contains only what the general encoder supports: containers of this realm, and no class
+ * instances. `bigintOf` converts each bigint. Throws `NotData` for a value that the receiver could not decode.
  */
 export function portable(value: unknown, bigintOf: (value: bigint) => unknown, depth: number = 0): unknown {
   switch (typeof value) {

@@ -1,6 +1,6 @@
-/** What makes CBOR from others safe to decode. */
+/** Limits that make CBOR from peers safe to decode. */
 export interface ScanLimits {
-  /** Arrays, maps and tags inside each other. */
+  /** Maximum nesting depth of arrays, maps and tags. */
   readonly depth: number
 }
 
@@ -11,8 +11,9 @@ const INDEFINITE = -1
 const TYPED_ARRAYS = new Set([64, 65, 66, 67, 68, 69, 70, 71, 72, 73, 74, 75, 77, 78, 79, 81, 82, 85, 86])
 
 /**
- * Why a tag before this byte is not plain data, or undefined when it is: dates, big integers, typed arrays, sets and
- * maps. Others could make cbor-x build cyclic values, functions or definitions.
+ * Checks a tag whose content starts at `position`. Returns undefined for dates, big integers, typed arrays, sets and
+ * maps, and the reason for rejecting anything else. Other tags could make cbor-x build cyclic values, functions or
+ * record definitions.
  */
 function tagFault(tag: number, bytes: Uint8Array, position: number): string | undefined {
   const head = bytes[position] ?? 0xff
@@ -39,13 +40,13 @@ function isPlainTag(tag: number, major: number): boolean {
 }
 
 /**
- * Why these bytes are not exactly one well-formed, bounded CBOR item, or undefined when they are. One pass, no
- * recursion, nothing allocated but the open containers: cheap enough to stand before every decode. `int64` collects the places of whole
- * numbers with 64 bits.
+ * Checks that the bytes are exactly one well-formed CBOR item within the limits. Returns undefined if so, and otherwise
+ * the reason. It makes one pass without recursion and allocates only a stack of open containers, so it is cheap enough
+ * to run before every decode. `int64` collects the offsets of 64-bit integers.
  */
 export function scanCbor(bytes: Uint8Array, limits: ScanLimits, int64?: number[]): string | undefined {
   const length = bytes.length
-  const open: number[] = [] // items that each open container still needs
+  const open: number[] = [] // number of items that each open container still needs
   let position = 0
   let needed = 1
 

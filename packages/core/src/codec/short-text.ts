@@ -2,7 +2,7 @@
 export const MAX_SHORT_TEXT = 24
 const CACHED_NAMES = 1_024
 
-/** One argument list for each length. */
+/** Reusable argument arrays for `String.fromCharCode`, one for each length. */
 const codes = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) => Array.from({ length }, () => 0))
 /** Recently read property names, by a hash of their bytes. A name replaces the one that has the same hash. */
 const names = Array.from({ length: CACHED_NAMES }, () => '')
@@ -15,7 +15,10 @@ export function shortText(bytes: Uint8Array, start: number, end: number): string
   return bits < 0x80 ? String.fromCharCode.apply(null, list) : undefined
 }
 
-/** Like `shortText`, for property names. V8 must look up a new string in its table of names before it can use it, but not a string that it has seen. */
+/**
+ * Like `shortText`, but caches the result. V8 must intern a new string before using it as a property name, and a cached
+ * string is already interned.
+ */
 export function shortName(bytes: Uint8Array, start: number, end: number): string | undefined {
   let hash = 0
   for (let at = start; at < end; at++) hash = (hash * 31 + (bytes[at] as number)) % CACHED_NAMES

@@ -4,8 +4,13 @@ const MIN_SLAB_BYTES = 256
 const MAX_SLAB_BYTES = 16 * 1024
 
 /**
- * Memory for the byte strings of one queue or log. A small view of a network chunk or of Node's buffer pool keeps that whole buffer alive. Copies
- * made here share a slab only with their neighbours in the queue, which are released at about the same time.
+ * Allocates memory for the byte strings of one queue or log. A small view of a network chunk or of Node's buffer pool
+ * keeps that whole buffer alive. Copies made by this allocator share a slab only with their neighbours in the queue,
+ * which are released at about the same time.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
  */
 export interface SlabAllocator {
   /** Returns `length` bytes for the caller to fill. */
@@ -13,13 +18,20 @@ export interface SlabAllocator {
   /** Returns a copy, which later changes to `bytes` do not affect. */
   copy(bytes: Uint8Array): Uint8Array
   /**
-   * Like `copy`, for bytes that nobody changes. Returns them as they are where that keeps little else alive: a large byte string that fills its
-   * buffer, and small ones while they come in runs that fill at least half of a buffer no larger than a slab.
+   * Like `copy`, for bytes that are never modified. Skips the copy if keeping them wastes little memory: for a large
+   * byte string that fills its buffer, and for small ones that arrive in runs filling at least half of a buffer no
+   * larger than a slab.
    */
   adopt(bytes: Uint8Array): Uint8Array
 }
 
-/** Allocates nothing until the first copy. Slabs then grow from 256 bytes to 16 KiB. */
+/**
+ * Creates a {@link SlabAllocator}. It allocates nothing until first use; its slabs then grow from 256 bytes to 16 KiB.
+ *
+ * Internal: shared by Mosaik's packages; programs should not need it.
+ *
+ * @category Internal
+ */
 export function createSlabAllocator(): SlabAllocator {
   return new Slabs()
 }
@@ -31,7 +43,10 @@ class Slabs implements SlabAllocator {
   #buffer = NO_BUFFER
   #slab = NO_BYTES
   #used = 0
-  /** The buffer of the latest small byte strings given to `adopt`, their total size, and whether they stay in that buffer. */
+  /**
+   * State of the current run of small byte strings passed to `adopt`: their buffer, their total size, and whether they
+   * are kept without copying.
+   */
   #source: ArrayBufferLike = NO_BUFFER
   #runBytes = 0
   #isDense = false
@@ -56,7 +71,8 @@ class Slabs implements SlabAllocator {
     if (buffer !== this.#source) {
       const { byteLength } = buffer
       if (byteLength > MAX_SLAB_BYTES) return this.copy(bytes)
-      // The previous run pays for this buffer, so the buffers that stay alive are at most twice as large as the runs.
+      // Keep this buffer only if the previous run had at least half its size, so retained buffers total at most twice
+      // the adopted bytes.
       this.#isDense = 2 * this.#runBytes >= byteLength
       this.#source = buffer
       this.#runBytes = 0

@@ -1,4 +1,4 @@
-/** Numbers in a row that are not bytes. */
+/** The supported typed arrays other than `Uint8Array`. */
 export type TypedArray =
   | Int8Array
   | Uint8ClampedArray
@@ -16,7 +16,7 @@ interface Form {
   readonly size: number
 }
 
-/** By their tags, RFC 8746: those of little-endian numbers. */
+/** The typed arrays by their little-endian tag in RFC 8746. */
 const FORMS: ReadonlyMap<number, Form> = new Map<number, Form>([
   [68, { make: Uint8ClampedArray, size: 1 }],
   [69, { make: Uint16Array, size: 2 }],
@@ -32,29 +32,29 @@ const FORMS: ReadonlyMap<number, Form> = new Map<number, Form>([
 const TAGS: ReadonlyMap<string, number> = new Map(Array.from(FORMS, ([tag, { make }]) => [make.name, tag]))
 const IS_LITTLE = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1
 
-/** Undefined for what is none of them. */
+/** Returns the CBOR tag of a supported typed array, or undefined for any other object. */
 export function typedArrayTag(value: object): number | undefined {
   if (!ArrayBuffer.isView(value)) return undefined
   return TAGS.get((value as { readonly [Symbol.toStringTag]?: string })[Symbol.toStringTag] ?? '')
 }
 
-/** The same numbers in an array of this realm. Undefined for what is none of them. */
+/** Copies a supported typed array into this realm. Returns undefined for any other view. */
 export function typedArrayCopy(value: ArrayBufferView): TypedArray | undefined {
   const form = FORMS.get(typedArrayTag(value) ?? 0)
   return form && new form.make(new Uint8Array(new Uint8Array(value.buffer, value.byteOffset, value.byteLength)).buffer)
 }
 
-/** The numbers, little end first, whatever this machine's own order is. */
+/** Returns the array's bytes in little-endian order, regardless of this machine's byte order. */
 export function typedArrayBytes(value: TypedArray): Uint8Array {
   const bytes = new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   return IS_LITTLE ? bytes : swapped(bytes, value.BYTES_PER_ELEMENT)
 }
 
-/** Undefined for another tag, and for bytes that are no whole number of elements. */
+/** Decodes a typed array. Returns undefined if the tag is unknown or the bytes are not a whole number of elements. */
 export function typedArrayOf(tag: number, bytes: Uint8Array): TypedArray | undefined {
   const form = FORMS.get(tag)
   if (form === undefined || bytes.length % form.size !== 0) return undefined
-  const own = IS_LITTLE ? new Uint8Array(bytes) : swapped(bytes, form.size) // a slice of a Buffer would be no copy
+  const own = IS_LITTLE ? new Uint8Array(bytes) : swapped(bytes, form.size) // copies; `slice` would return a view of a Buffer
   return new form.make(own.buffer as ArrayBuffer)
 }
 
