@@ -150,7 +150,9 @@ describe('JSON lines', () => {
 it('an overlong line is reported, even at the end of the file, and its remainder is ignored', async () => {
   const text = `${JSON.stringify(ORDER)}${' '.repeat(MAX_LINE)}x`
   for (const lines of [[text], [text, JSON.stringify(CANCEL)]]) {
-    expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(`:1: the value has more than ${MAX_LINE} characters`)
+    expect((await readAll(file('long.jsonl', [lines.join('\n')], ''))).bad[0]).toContain(
+      `:1: the value has more than ${MAX_LINE} characters`,
+    )
   }
 })
 

@@ -70,7 +70,9 @@ export function connectionFlags(defaults: ConnectionDefaults = {}, json?: 'event
     new Option('--zero-config <reach>', 'how far to search for peers without an address')
       .choices(ZERO_CONFIG_SCOPES)
       .default(defaults.zeroConfig ?? 'machine'),
-    new Option('--relays <address>', 'address of a relay through which peers can dial this node, repeatable').argParser(addresses).default([], 'none'),
+    new Option('--relays <address>', 'address of a relay through which peers can dial this node, repeatable')
+      .argParser(addresses)
+      .default([], 'none'),
     new Option('--announce <address>', 'address to advertise if the node cannot detect it, repeatable')
       .argParser(addresses)
       .default([], 'none'),

@@ -14,7 +14,7 @@ import type { RecordRules } from '../src/files/index.ts'
 const directory = mkdtempSync(join(tmpdir(), 'mosaik-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-/** Each record as its line and its value or error message. */
+/** Reads a file with this content, and returns the line number and the value or error message of each record. */
 async function read(content: string | Uint8Array, name = 'file', rules: RecordRules = {}): Promise<unknown[]> {
   writeFileSync(join(directory, name), content)
   const records = await Readable.from(readRecords(join(directory, name), rules)).toArray()
@@ -53,7 +53,7 @@ describe('the CSV parser', () => {
     )
   })
 
-  it('reads any text alike in pieces of any size, and begins each row at its line', () => {
+  it('parses any text the same for every piece size, with the right line numbers', () => {
     const text = fc.string({ unit: fc.constantFrom('a', ',', '"', '\n', '\r', ' '), maxLength: 60, size: 'max' })
     const dialect = { separator: ',', maxLine: 12, width: 2 }
     fc.assert(
@@ -104,7 +104,7 @@ describe('a table', () => {
   }) // prettier-ignore
 })
 
-it('takes a title that is not valid CSV for a title', async () => {
+it('recognizes a title that is not valid CSV', async () => {
   expect(await read('"Stock" of today\na,b\n1,2\n', 'file', { required: ['a'] })).toEqual([[3, { a: '1', b: '2' }]])
 })
 
@@ -144,7 +144,7 @@ describe('the encoding', () => {
     ['UTF-8', Buffer.concat([Buffer.from('a\né\n'), Buffer.from('é\n', 'latin1')])],
     ['Windows-1252', Buffer.concat([Buffer.from('a\né\n', 'latin1'), Buffer.from('é\n')])],
     ['UTF-16', Buffer.from('a\né\n\ud800\n', 'utf16le')],
-  ])('%s with foreign bytes invalidates their line alone', async (_, bytes) => {
+  ])('%s with undecodable bytes invalidates only their line', async (_, bytes) => {
     expect(await read(bytes)).toEqual([[2, { a: 'é' }], [3, expect.stringContaining('save the file as UTF-8')]]) // prettier-ignore
   })
 })

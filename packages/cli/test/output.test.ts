@@ -10,7 +10,7 @@ function written(flags: { quiet: boolean; json: boolean }): string {
   return text
 }
 
-it('is text for people, or an object a line for programs', () => {
+it('prints text, or one JSON object per line with --json', () => {
   expect(written({ quiet: false, json: false })).toBe('hello\n')
   expect(written({ quiet: true, json: false })).toBe('')
   const lines = written({ quiet: true, json: true }).trimEnd().split('\n')
@@ -20,7 +20,7 @@ it('is text for people, or an object a line for programs', () => {
   ])
 })
 
-describe('text of others', () => {
+describe('untrusted text', () => {
   it.each([
     ['\u001b[2Jgone\u0007', '�[2Jgone�'],
     ['a\r\nb\u0085c\u2028d', 'a��b�c�d'],
@@ -34,7 +34,7 @@ describe('text of others', () => {
 
   const odd = '\u001b[2J\u007f\u009b\u2028\n\u202e👋'
 
-  it('is one line for people, and for programs what it was', () => {
+  it('is printed as one line of text, and unchanged as a JSON value', () => {
     let text = ''
     const write = (more: string): void => void (text += more)
     createOutput({ quiet: false, json: false }, write).say(odd)
@@ -45,7 +45,7 @@ describe('text of others', () => {
     expect(printable(text.slice(0, -1))).toBe(text.slice(0, -1))
   })
 
-  it('is logged with its lines', () => {
+  it('keeps its line breaks in the log', () => {
     using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     createLog({ quiet: false, verbose: 0 }).warn('%s said', odd)
     expect(stderr.mock.calls).toEqual([[expect.stringMatching(/ WARN {2}mosaik �\[2J���\n�👋 said\n$/)]])

@@ -44,7 +44,7 @@ describe('a program without a node', () => {
     expect(printed((configure) => parseProgram(check, ['a.txt', '--peers', 'x'], {}, configure))).toContain("unknown option '--peers'")
   })
 
-  it('needs its operands, and takes no others', () => {
+  it('rejects missing and extra operands', () => {
     expect(printed((configure) => parseProgram(check, [], {}, configure))).toContain("missing required argument 'file'")
     expect(printed((configure) => parseProgram(check, ['a', 'low', 'b'], {}, configure))).toContain('too many arguments')
     expect(printed((configure) => parseProgram(check, ['a', 'some'], {}, configure))).toContain('Allowed choices are low, high')
@@ -52,7 +52,7 @@ describe('a program without a node', () => {
 })
 
 describe('flags of its own', () => {
-  it('stand beside those that all programs have', () => {
+  it('are parsed together with the shared flags', () => {
     expect(parseProgram(talk, ['--room', 'kitchen', '--count', '3', '-n', 'net', '--json'], {}).options).toMatchObject({
       room: 'kitchen',
       count: 3,
@@ -76,7 +76,7 @@ describe('flags of its own', () => {
     },
   )
 
-  it('are helped with, whatever is in the environment, and without telling secrets', () => {
+  it('appear in --help regardless of the environment, without revealing secrets', () => {
     const env = { MOSAIK_SECRET: 'do not tell', MOSAIK_TALK_MOOD: 'odd' }
     const help = printed((configure) => parseProgram(talk, ['--help'], env, configure))
     expect(help).toMatch(/--room <text>.*\(environment:\s+MOSAIK_TALK_ROOM\)/s)
@@ -102,7 +102,7 @@ describe('mistakes', () => {
     ['mosaik_secret', 'did you mean MOSAIK_SECRET?'],
     ['MOSAIK_TAGS', 'did you mean MOSAIK_TALK_TAGS?'],
     ['MOSAIK_TALK_COLOUR', '--help lists the variables'],
-  ])('warns of %s and goes on', (name, hint) => {
+  ])('warns of %s and continues', (name, hint) => {
     const warned = (argv: readonly string[]): string => {
       let text = ''
       const configure = (command: Command): unknown => command.configureOutput({ writeErr: (more) => (text += more) })
@@ -145,7 +145,7 @@ describe('mistakes', () => {
     expect(peers('4001,shop:4001,[::1]:4001')).toEqual(['127.0.0.1:4001', 'shop:4001', '[::1]:4001'])
   })
 
-  it('says what to write for a port and for host:port where one transport is meant', () => {
+  it('suggests a multiaddr for a port or host:port where a single transport is required', () => {
     const said = (...flags: string[]): string => printed((configure) => parseProgram(market, ['buyer', ...flags], {}, configure))
     expect(said('--announce', '4001')).toContain('Give /ip4/127.0.0.1/udp/4001/quic-v1 for QUIC, or /ip4/127.0.0.1/tcp/4001 for TCP.')
     expect(said('--announce', 'example.com:4001')).toContain('Give /dns/example.com/udp/4001/quic-v1 for QUIC')
@@ -185,12 +185,12 @@ describe('networkOptionsOf', () => {
     expect(options).toEqual({ discovery: { bootstrap: [], tags: ['a'] } })
   })
 
-  it('finds others on this machine, and leaves the other defaults of the library what they are', () => {
+  it('finds peers on this machine, and keeps the other defaults of the library', () => {
     const options = networkOptionsOf(parseProgram(market, ['buyer'], {}).options)
     expect(options).toEqual({ zeroConfig: 'machine', discovery: { bootstrap: [], tags: [] } })
   })
 
-  it('looks for others as far as it is told', () => {
+  it('passes --zero-config through', () => {
     const far = { name: 'x', description: 'X.', defaults: { zeroConfig: 'lan' } } as const
     const reachOf = (argv: string[], env = {}): unknown => networkOptionsOf(parseProgram(far, argv, env).options).zeroConfig
     const env = { MOSAIK_ZERO_CONFIG: 'internet' }
@@ -199,7 +199,7 @@ describe('networkOptionsOf', () => {
     expect(refused).toMatch(/MOSAIK_ZERO_CONFIG is 'wan'\. .*off, machine, lan, internet/)
   })
 
-  it('takes peer ids for addresses of peers, and for nothing else', () => {
+  it('accepts peer ids only for --peers', () => {
     const id = peerIdOf(secretKey('seed'))
     expect(networkOptionsOf(parseProgram(market, ['buyer', '-p', `${id},/dns4/a/tcp/1`], {}).options)).toMatchObject({
       discovery: { bootstrap: [id, '/dns4/a/tcp/1'] },
@@ -207,7 +207,7 @@ describe('networkOptionsOf', () => {
     expect(printed((configure) => parseProgram(market, ['buyer', '--listen', id], {}, configure))).toContain(`'${id}' is not an address`)
   })
 
-  it('gives what createNetwork takes', () => {
+  it('maps the flags to the options of createNetwork', () => {
     const argv = ['buyer', '-s', 'seed', '-p', '/dns4/a/tcp/1,/dns4/b/tcp/1', '-t', 'x', '--listen', '/ip4/127.0.0.1/tcp/0']
     const options = networkOptionsOf(parseProgram(market, argv, {}).options)
     expect(options).toMatchObject({
@@ -217,19 +217,19 @@ describe('networkOptionsOf', () => {
     expect(options.secretKey && peerIdOf(options.secretKey)).toBe(peerIdOf(secretKey('seed')))
   })
 
-  it('has itself dialled through the relays that it is given', () => {
+  it('passes --relays through', () => {
     const relays = ['/dns4/a/tcp/1/p2p/x', '/dns4/b/tcp/1/p2p/y']
     const options = networkOptionsOf(parseProgram(market, ['buyer'], { MOSAIK_RELAYS: relays.join() }).options)
     expect(options.relay).toEqual({ servers: relays })
   })
 
-  it('announces what it is told to', () => {
+  it('passes --announce through', () => {
     const [flag, variable] = ['/dns4/a/tcp/1', '/dns4/b/tcp/1']
     expect(networkOptionsOf(parseProgram(market, ['buyer', '--announce', flag], {}).options).announce).toEqual([flag])
     expect(networkOptionsOf(parseProgram(market, ['buyer'], { MOSAIK_ANNOUNCE: variable }).options).announce).toEqual([variable])
   })
 })
 
-it('refuses with an error that programs can tell', () => {
+it('rejects with a recognizable error', () => {
   expect(() => wholeNumber(1)('none')).toThrow(InvalidArgumentError)
 })

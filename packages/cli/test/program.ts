@@ -1,4 +1,4 @@
-/** A program that behaves as it is told, for `run.process.test.ts`. */
+/** The program that `run.process.test.ts` starts. Its flags select how it behaves. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { Option, runProgram } from '@mosaik/cli'
 
@@ -31,12 +31,12 @@ await runProgram<{ way: (typeof WAYS)[number] }>({
     output.event('ready')
     if (way === 'done') return
     if (way === 'waits') await delay(2 ** 30, undefined, { signal })
-    if (way === 'ignores') for await (const _event of network.discovery.events()) continue // ends with the network
+    if (way === 'ignores') for await (const _event of network.discovery.events()) continue // ends when the network closes
     if (way === 'hangs-telling') {
       setInterval(() => output.event('told'), 50).unref()
       signal.addEventListener('abort', () => logger.warn('it is asked to end'))
     }
-    // A second signal from the test could come after the program has given up on its body.
+    // The program signals itself, because a second signal from the test could arrive after the shutdown timeout.
     if (way === 'hangs-asked-twice') signal.addEventListener('abort', () => process.kill(process.pid, 'SIGTERM'))
     if (way === 'floods') {
       setInterval(() => output.event('told', { text: 'x'.repeat(2 ** 20) }), 10).unref()

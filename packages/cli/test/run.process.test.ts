@@ -58,7 +58,7 @@ it.each(['SIGHUP', 'SIGINT', 'SIGTERM'] as const)('exits 0 when %s asks it to en
   latencyBound(took, 5_000)
 })
 
-it('goes on, and ends well, when nobody takes its log any more', async () => {
+it('continues and exits cleanly when stderr is closed', async () => {
   const child = start(['--way', 'waits', '--json', '-vv'])
   const exit = once(child, 'exit')
   child.stderr.destroy()
@@ -74,41 +74,43 @@ it('goes on, and ends well, when nobody takes its log any more', async () => {
   ])
 })
 
-it('ends well when nobody reads its output, before that takes all memory', async () => {
+it('stops cleanly when its output is not read, before memory runs out', async () => {
   const child = start(['--way', 'floods', '--json'])
   const exit = once(child, 'exit')
   expect(await text(child.stderr)).toMatch(/^.* stopping: too much unread output\n$/)
   expect(await exit).toEqual([0, null])
 })
 
-it('closes the network under a body that does not end by itself', async () => {
+it('closes the network if main does not return', async () => {
   const { code, stderr, took } = await run(['--way', 'ignores', '--json'], 'SIGTERM')
-  // Its events have ended, and what it does then is a failure of its own.
+  // Closing the network ends the program's `for await`; the error that it throws afterwards counts as a real failure.
   expect([code, stderr]).toEqual([1, 'mosaik-test: as it was told\n'])
   latencyBound(took, 5_000)
 })
 
-it('ends whatever its body does', async () => {
+it('exits even if main hangs', async () => {
   const { code, stderr, took } = await run(['--way', 'hangs', '--json'], 'SIGTERM')
   expect([code, stderr]).toEqual([1, 'mosaik-test: did not stop in time; exiting\n'])
   latencyBound(took, 5_000)
 })
 
-it('ends at once, with 1, when it is asked twice', async () => {
+it('exits immediately with 1 on a second signal', async () => {
   const { code, stderr, took } = await run(['--way', 'hangs-asked-twice', '--json'], 'SIGINT')
   expect([code, stderr]).toEqual([1, ''])
   latencyBound(took, 1_000)
 })
 
-it('is asked once by a signal that comes again at once', async () => {
+it('treats an immediately repeated signal as one', async () => {
   expect(await run(['--way', 'is-told-again', '--json'], 'SIGINT')).toMatchObject({ code: 0, stderr: '' })
 })
 
-it.each(['SIGHUP', 'SIGTERM'] as const)('is not asked twice by SIGHUP and %s: it has its time', async (signal) => {
-  expect(await run(['--way', 'hangs', '--json'], 'SIGHUP', signal)).toMatchObject({ stderr: 'mosaik-test: did not stop in time; exiting\n' })
+it.each(['SIGHUP', 'SIGTERM'] as const)('does not count SIGHUP and %s as two signals', async (signal) => {
+  expect(await run(['--way', 'hangs', '--json'], 'SIGHUP', signal)).toMatchObject({
+    stderr: 'mosaik-test: did not stop in time; exiting\n',
+  })
 })
 
-it('is not asked twice by a signal after nobody reads its output any more', async () => {
+it('does not count a signal after a closed stdout as a second one', async () => {
   const child = start(['--way', 'hangs-telling', '--json'])
   const errors: string[] = []
   await once(createInterface({ input: child.stdout }), 'line')
@@ -124,7 +126,7 @@ it('keeps its exit code when a signal comes after its end', async () => {
   expect(await run(['--way', 'lingers', '--json'], 'SIGTERM')).toMatchObject({ code: 0, stderr: '' })
 })
 
-it('keeps its exit code when signals come while Node tidies up', async () => {
+it('keeps its exit code when signals arrive while Node is exiting', async () => {
   const child = start(['--way', 'exits', '--json'])
   const exit = once(child, 'exit')
   let signals: NodeJS.Timeout | undefined
@@ -141,11 +143,11 @@ it.each(['fails', 'fails-late'])('exits 1 when it %s, and says why', async (way)
   expect([code, stderr, events.at(-1)]).toMatchObject([1, 'mosaik-test: as it was told\n', { event: 'failed', message: 'as it was told' }])
 })
 
-it('says why it fails without anything that a terminal might obey', async () => {
+it('prints its error without terminal control characters', async () => {
   expect(await run(['--way', 'fails-oddly', '--json'])).toMatchObject({ code: 1, stderr: 'mosaik-test: �[2Jas it was told\n' })
 })
 
-it('exits 2 when its arguments cannot be used, and 0 when it was only asked about them', async () => {
+it('exits 2 for invalid arguments, and 0 for help', async () => {
   expect(await run(['--way', 'nowhere', '--json'])).toMatchObject({ code: 2, events: [], stderr: expect.stringContaining("'nowhere'") })
   expect((await run([])).code).toBe(2)
   expect(await once(start(['--help']), 'exit')).toEqual([0, null])

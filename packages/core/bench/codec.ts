@@ -1,6 +1,6 @@
 /**
- * What safety costs: `cbor()` beside bare cbor-x, which it wraps in a scan, and `canonical()` beside both. Values per second
- * of processor time, measured in turns in one run; the ratio to bare cbor-x is what counts.
+ * Measures the cost of validation: compares `cbor()` and `canonical()` with bare cbor-x, in values per second of
+ * processor time. The variants alternate within one run; the result to look at is the ratio to cbor-x.
  *
  *     node --conditions=@mosaik/source packages/core/bench/codec.ts [rounds]
  */

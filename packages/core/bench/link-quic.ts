@@ -1,4 +1,4 @@
-/** The link bench over QUIC. The acceptor runs in a process of its own: this file forks itself. */
+/** The link benchmark over QUIC. This file forks itself to run the acceptor in a separate process. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +15,7 @@ const PROTOCOL = '/bench/link/1.0'
 const ACCEPTOR = 'acceptor'
 const LISTEN = ['/ip4/127.0.0.1/udp/0/quic-v1']
 
-/** Measures both styles, each over a fresh stream of one connection. */
+/** Measures the bare and the link variant, each over a new stream of the same connection. */
 export async function overQuic(rounds: number): Promise<void> {
   const child = fork(fileURLToPath(import.meta.url), [ACCEPTOR], { execArgv: process.execArgv })
   const [address] = (await once(child, 'message')) as [string]

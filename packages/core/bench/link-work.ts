@@ -1,16 +1,16 @@
-/** What both link benches run. */
+/** The workload that the in-memory and QUIC link benchmarks share. */
 import { createLink, type ByteStream } from '@mosaik/core'
 import { systemClock } from '@mosaik/core/system'
 
 const BATCH_BYTES = 64 * 1024
 export const SIZES: readonly number[] = [64, 256, 1024, 16 * 1024, 256 * 1024]
 
-/** Enough messages for about half a second in memory. */
+/** Returns a number of messages that takes about half a second in memory. */
 export function messageCount(size: number): number {
   return Math.round(Math.min(1_500_000, (400 * 1024 * 1024) / size))
 }
 
-/** Sends `count` messages with nothing between them and the stream but a length. */
+/** Sends `count` messages directly over the stream, each with only a length prefix. */
 export async function sendBare(stream: ByteStream, size: number, count: number, drained: () => Promise<void>): Promise<void> {
   const message = new Uint8Array(size).fill(7)
   const frame = size + 4
@@ -29,7 +29,7 @@ export async function sendBare(stream: ByteStream, size: number, count: number, 
   }
 }
 
-/** Cuts messages out again. */
+/** Returns a chunk handler that parses the messages of `sendBare`. */
 export function bareReader(take: (message: Uint8Array) => void): (chunk: Uint8Array) => void {
   let rest = new Uint8Array(0)
   return (chunk) => {
@@ -51,14 +51,14 @@ export function bareReader(take: (message: Uint8Array) => void): (chunk: Uint8Ar
   }
 }
 
-/** Attaches to a stream that is only written to; answers a wait for its drain. */
+/** Attaches to a write-only stream, and returns a function that waits for its next drain. */
 export function drainOf(stream: ByteStream): () => Promise<void> {
   let wake: (() => void) | undefined
   stream.attach({ onData: () => {}, onDrain: () => wake?.(), onEnd: () => {}, onClose: () => {} })
   return () => new Promise((resolve) => void (wake = resolve))
 }
 
-/** Sends `count` messages as an application does: one by one, waiting when told to. */
+/** Sends `count` messages as an application would: one by one, respecting backpressure. */
 export async function sendByLink(stream: ByteStream, size: number, count: number): Promise<void> {
   const link = createLink(stream, { clock: systemClock, firstMessageMs: 0 })
   const message = new Uint8Array(size).fill(7)
@@ -67,7 +67,7 @@ export async function sendByLink(stream: ByteStream, size: number, count: number
   }
 }
 
-/** Settles with the milliseconds from the first message to the last. */
+/** Receives `count` messages, and resolves with the milliseconds from the first to the last. */
 export function takeAll(stream: ByteStream, style: 'bare' | 'link', count: number): Promise<number> {
   return new Promise((resolve) => {
     let seen = 0
@@ -97,7 +97,7 @@ export async function compare(
     for (let round = 0; round < rounds + 1; round++) {
       for (const style of round % 2 === 0 ? (['bare', 'link'] as const) : (['link', 'bare'] as const)) {
         const rate = await run(style, size)
-        if (round > 0) rates[style].push(rate) // the first one warms up
+        if (round > 0) rates[style].push(rate) // the first round is a warm-up
       }
     }
     const [bare, link] = [median(rates.bare), median(rates.link)]

@@ -1,9 +1,10 @@
 /**
- * How much of a bare byte stream a link leaves: messages per second over one stream, in memory or over QUIC between two processes.
+ * Measures the overhead of a link over a bare byte stream, in messages per second, in memory or over QUIC between two
+ * processes.
  *
- * *bare* is what anyone would write by hand: messages with a 4-byte length copied into 64 KiB buffers, one `send` per
- * buffer, waiting for the drain; the reader cuts them out again and hands each to a function. *link* sends and takes
- * the same messages one by one. Both are measured in turns in one run; the ratio is what counts.
+ * *bare* is a hand-written baseline: messages with a 4-byte length prefix are copied into 64 KiB buffers, with one
+ * `send` per buffer and a wait for each drain; the reader parses them and passes each to a function. *link* sends and
+ * receives the same messages one by one. The variants alternate within one run; the result to look at is their ratio.
  *
  *     node --conditions=@mosaik/source packages/core/bench/link.ts [memory|quic] [rounds]
  */

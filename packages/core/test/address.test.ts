@@ -27,7 +27,7 @@ describe('joinAddress', () => {
     expect(joinAddress(`${quic}/p2p/${a}`, a)).toBe(`${quic}/p2p/${a}`)
     expect(joinAddress(`${quic}/p2p/${a}/p2p-circuit`, b)).toBe(`${quic}/p2p/${a}/p2p-circuit/p2p/${b}`)
   })
-  test('refuses to put one peer at the address of another', () => {
+  test('rejects an address that ends in a different peer id', () => {
     expect(caught(() => joinAddress(`${quic}/p2p/${a}`, b)).message).toContain(b)
   })
 })
@@ -51,7 +51,7 @@ describe('isAddress', () => {
     null,
     undefined,
   ])('not %s', (text) => expect(isAddress(text)).toBe(false))
-  test('answers at once whatever comes', () => {
+  test('returns quickly for any input', () => {
     fc.assert(fc.property(fc.string({ maxLength: 2000, unit: fc.constantFrom('/', 'a', ' ') }), (text) => void isAddress(text)))
   })
 })

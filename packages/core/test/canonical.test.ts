@@ -32,11 +32,11 @@ const { value: anyValue } = fc.letrec<{ value: CanonicalValue }>((tie) => ({
 function distinct(items: fc.Arbitrary<CanonicalValue[]>): fc.Arbitrary<CanonicalValue[]> {
   return items.map((all) => [...new Map(all.map((item) => [hex(canonical(item)), item])).values()])
 }
-// Objects without a prototype and with one are the same data.
+// Normalizes prototypes, since objects with and without one are the same data.
 const plain = (value: unknown): unknown => structuredClone(value)
 
 describe('canonical', () => {
-  // RFC 8949, appendix A, where this profile agrees with it.
+  // The examples of RFC 8949, appendix A, that Mosaik's canonical form shares.
   test.each<[CanonicalValue, string]>([
     [0, '00'], [23, '17'], [24, '1818'], [255, '18ff'], [256, '190100'], [65535, '19ffff'], [65536, '1a00010000'], [1000000000000, '1b000000e8d4a51000'],
     [-1, '20'], [-24, '37'], [-25, '3818'], [-1000, '3903e7'], [Number.MAX_SAFE_INTEGER, '1b001fffffffffffff'], [Number.MIN_SAFE_INTEGER, '3b001ffffffffffffe'],
@@ -92,7 +92,7 @@ describe('canonical', () => {
     )
   })
 
-  test('comes back as it was', () => {
+  test('round-trips values', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
         expect(plain(decodeCanonical(canonical(value)))).toEqual(plain(value))
@@ -104,7 +104,7 @@ describe('canonical', () => {
   test.each([
     undefined, () => 1, Symbol('x'), [1, undefined], new Map([['a', undefined]]), new Date(NaN), /x/, new Float16Array(1), new DataView(new ArrayBuffer(1)), new (class Point {})(), 'a\ud800', { 'a\ud800': 1 },
     2n ** 512n, -(2n ** 512n) - 1n, JSON.parse('{"__proto__":1}'), new Map([[[1], 1], [[1], 2]]), new Set([{}, {}]), new Array(2),
-  ])('has no bytes for example %#', (value) => {
+  ])('rejects example %#', (value) => {
     const error = caught(() => canonical(value as CanonicalValue))
     expect(error.code).toBe('ERR_INVALID_DATUM')
     expect(error.datum).toBe(value)
@@ -125,7 +125,7 @@ describe('canonical', () => {
     expect(decodeCanonical(canonical(value))).toEqual({ a: '83010203', b: 1 })
   })
 
-  test('answers bytes of its own, also for large values', () => {
+  test('returns bytes that share no memory, also for large values', () => {
     const large = new Uint8Array(200_000).fill(7)
     const first = canonical(large)
     canonical(new Uint8Array(200_000).fill(8))
@@ -202,7 +202,7 @@ describe('decodeCanonical', () => {
     expect([floats, floats.buffer.byteLength]).toEqual([Float32Array.of(1, 2), 8])
   })
 
-  test('whatever is accepted is what canonical writes; the rest is ERR_PROTOCOL', () => {
+  test('accepts only bytes that canonical would write, and throws ERR_PROTOCOL otherwise', () => {
     const judge = (bytes: Uint8Array): void => {
       let value: CanonicalValue
       try {

@@ -31,7 +31,7 @@ const plain = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 })).value
 const hex = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString('hex')
-/** What the general way makes of these bytes. */
+/** Decodes bytes with the general decoder instead of the fast path. */
 const general = (bytes: Uint8Array): unknown => (scanCbor(bytes, { depth: 64 }) === undefined ? decodeCbor(bytes) : OTHER)
 
 test('states that members of different versions compare have the bytes of the first release (property)', () => {
@@ -67,7 +67,7 @@ describe('the fast path', () => {
     )
   })
 
-  test('takes no bytes that the general way refuses, and no mutation of good ones for something else (property)', () => {
+  test('agrees with the general decoder on invalid and mutated bytes (property)', () => {
     const judge = (bytes: Uint8Array): void => {
       const value = decodePlain(bytes)
       if (value !== OTHER) expect(value).toEqual(general(bytes))
@@ -78,7 +78,7 @@ describe('the fast path', () => {
       fc.property(plain, fc.array(change, { minLength: 1, maxLength: 3 }), (value, changes) => {
         const bytes = Uint8Array.from(encodePlain(value) ?? [])
         for (const [at, to] of changes) if (bytes.length > 0) bytes[at % bytes.length] = to
-        // Text that is no UTF-8 is replaced in one way here and in another there.
+        // The two decoders replace invalid UTF-8 differently, so non-ASCII input is skipped.
         if (!hex(bytes).match(/[89a-f]./)) judge(bytes)
         else if (decodePlain(bytes) !== OTHER) expect(general(bytes)).not.toBe(OTHER)
       }),
@@ -143,12 +143,12 @@ describe('the fast path', () => {
     expect(decodePlain(Uint8Array.of(0x61, 0xe9))).toBe('\ufffd')
   })
 
-  test('a remembered text is told from all that differ in two letters, also where they take its place', () => {
+  test('a cached string is distinguished from all that differ in two letters, also in the same slot', () => {
     const decoded = (text: string): unknown => decodePlain(Uint8Array.of(0x60 + text.length, ...Buffer.from(text)))
     const wrong: string[] = []
     for (let length = 1; length <= 13; length++) {
       const usual = 'a'.repeat(length)
-      // Many more variants than the table has places, so that some share one.
+      // There are many more variants than cache slots, so some of them collide.
       for (let n = 0; n < 9_000; n++) {
         const at = n % length
         const letters = String.fromCharCode(32 + (Math.floor(n / length) % 95), 32 + (Math.floor(n / length / 95) % 95))
@@ -159,7 +159,7 @@ describe('the fast path', () => {
     expect(wrong).toEqual([])
   })
 
-  test('a name that is expected is told from all that differ in one letter, and from one that is cut off', () => {
+  test('a cached name is distinguished from all that differ in one letter, and from a truncated one', () => {
     const encoded = (value: unknown): Uint8Array => Uint8Array.from(encodePlain(value) as Uint8Array)
     for (let length = 1; length <= 13; length++) {
       const name = 'abcdefghijklm'.slice(0, length)

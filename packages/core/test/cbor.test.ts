@@ -100,7 +100,7 @@ describe('memory', () => {
   })
 })
 
-describe('what cannot be written', () => {
+describe('values that cannot be encoded', () => {
   const cycle: Record<string, unknown> = {}
   cycle['self'] = cycle
   const deep = (depth: number): unknown => (depth === 0 ? 1 : [deep(depth - 1)])
@@ -110,7 +110,7 @@ describe('what cannot be written', () => {
       const error = caught(() => codec.encode(value))
       expect(error.code).toBe('ERR_INVALID_DATUM')
       expect(error.datum).toBe(value)
-      expect(hex(codec.encode([1]))).toBe('8101') // nothing is left over
+      expect(hex(codec.encode([1]))).toBe('8101') // the failed call left no bytes behind
     },
   )
   test('64 levels are fine', () => expect(codec.decode(codec.encode(deep(64)))).toEqual(deep(64)))
@@ -132,7 +132,7 @@ describe('hostile bytes', () => {
 
   test('open-ended arrays are read', () => expect(codec.decode(bytesOf('9f01820203ff'))).toEqual([1, [2, 3]]))
 
-  test('a big integer of 200 kB does not stop the world', () => {
+  test('a big integer of 200 kB does not block the event loop', () => {
     const bytes = new Uint8Array(200_006).fill(255)
     bytes.set([0xc2, 0x5a, 0, 3, 0x0d, 0x40])
     const started = performance.now()
@@ -140,7 +140,7 @@ describe('hostile bytes', () => {
     latencyBound(performance.now() - started, 50)
   })
 
-  test('depth is judged without recursion', () => {
+  test('depth is checked without recursion', () => {
     expect(refused(new Uint8Array(1_000_000).fill(0x81)).message).toContain('nested deeper')
     expect(refused(new Uint8Array(1_000_000).fill(0x9f)).message).toContain('nested deeper')
   })
@@ -198,7 +198,7 @@ describe('hostile bytes', () => {
   })
 })
 
-/** What CBOR keeps of a value: -0 is 0, integers of any size are numbers of the same value. */
+/** Normalizes a value as a CBOR round trip does: -0 becomes 0, and integers of any size become numbers. */
 function normal(value: unknown): unknown {
   if (Object.is(value, -0)) return 0
   if (Array.isArray(value)) return Array.from(value, normal)

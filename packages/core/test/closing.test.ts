@@ -1,7 +1,7 @@
 import { createClosing } from '@mosaik/core'
 import { expect, test } from 'vitest'
 
-test('an end runs once, also when it leads to itself, and everyone waits for the same', async () => {
+test('the shutdown runs once, even if re-entered, and all callers get the same promise', async () => {
   const closing = createClosing()
   const { promise, resolve } = Promise.withResolvers<void>()
   let runs = 0
@@ -19,7 +19,7 @@ test('an end runs once, also when it leads to itself, and everyone waits for the
   expect(runs).toBe(1)
 })
 
-test('an end that fails fails for everyone', async () => {
+test('a failed shutdown rejects for all callers', async () => {
   const closing = createClosing()
   const close = (): Promise<void> => closing.run(() => Promise.reject(new Error('stuck')))
   await expect(close()).rejects.toThrow('stuck')

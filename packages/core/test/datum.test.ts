@@ -20,9 +20,9 @@ describe('a schema', () => {
     expect(wrong).toBe(Order)
   })
 
-  test('lets through what fits, in both directions', () => expect(codec.decode(codec.encode(order))).toEqual(order))
+  test('accepts valid values in both directions', () => expect(codec.decode(codec.encode(order))).toEqual(order))
 
-  test('refuses the rest before it is sent, naming the paths', () => {
+  test('rejects invalid values on encode, naming their paths', () => {
     const bad = { ...order, side: 'buy', legs: [{ price: 1 }, { price: -1 }] } as unknown as Order
     const error = caught(() => codec.encode(bad))
     expect(error.code).toBe('ERR_INVALID_DATUM')
@@ -30,7 +30,7 @@ describe('a schema', () => {
     expect(error.message).toMatch(/side: .*legs\[1\]\.price: /)
   })
 
-  test('refuses the rest when it arrives, with what arrived', () => {
+  test('rejects invalid values on decode, and attaches the received value', () => {
     const error = caught(() => codec.decode(cbor().encode({ id: 'x' })))
     expect(error.code).toBe('ERR_INVALID_DATUM')
     expect(error.datum).toEqual({ id: 'x' })
@@ -38,25 +38,25 @@ describe('a schema', () => {
     expect(caught(() => codec.decode(garbage)).datum).toBe(garbage)
   })
 
-  test('sends the value given and answers the value made of it', () => {
+  test('encodes the input and decodes to the output of the schema', () => {
     const trimmed = datumCodec(z.string().trim())
     expect(cbor().decode(trimmed.encode(' a '))).toBe(' a ')
     expect(trimmed.decode(trimmed.encode(' a '))).toBe('a')
   })
 
-  test('of many issues names the first few', () => {
+  test('reports only the first few issues', () => {
     const error = caught(() => datumCodec(z.array(z.number())).encode(Array.from({ length: 20 }, String) as never))
     expect(error.message).toContain('and 15 more')
   })
 
-  test('knows bigints of the first release from numbers', () => {
+  test('distinguishes bigints of the first release from numbers', () => {
     const sent = cbor<unknown>({ compatible: true }).encode({ id: 2n ** 40n })
     expect(datumCodec(z.object({ id: z.bigint() })).decode(sent)).toEqual({ id: 2n ** 40n })
     expect(datumCodec(z.object({ id: z.number() })).decode(sent)).toEqual({ id: 2 ** 40 })
     expect(caught(() => datumCodec(z.object({ id: z.string() })).decode(sent)).datum).toEqual({ id: 2 ** 40 })
   })
 
-  test('that answers with a Promise is refused then, and its rejection is not left alone', async () => {
+  test('that returns a Promise is rejected, without an unhandled rejection', async () => {
     const later = (promise: () => Promise<{ value: number }>): StandardSchemaV1<unknown, number> => ({
       '~standard': { version: 1, vendor: 'test', validate: promise },
     })
@@ -98,7 +98,7 @@ describe('a codec', () => {
     expect(caught(() => datumCodec(broken).encode(5)).datum).toBe(5)
   })
 
-  test('keeps its receiver', () => {
+  test('is called with itself as this', () => {
     class Shift {
       readonly by = 1
       encode(value: number): Uint8Array {
@@ -112,17 +112,17 @@ describe('a codec', () => {
     expect(codec.decode(codec.encode(4))).toBe(4)
   })
 
-  test('must answer bytes', () => {
+  test('must return bytes', () => {
     expect(caught(() => datumCodec({ encode: () => 'text' as never, decode: () => 1 }).encode(1)).code).toBe('ERR_INVALID_DATUM')
   })
 })
 
-test('nothing is CBOR, unchecked', () => {
+test('the default is unchecked CBOR', () => {
   const codec = datumCodec<Order>()
   expect(codec.decode(codec.encode(order))).toEqual(order)
 })
 
-test('anything else is no datum type', () => {
+test('a value that is neither a schema nor a codec is rejected', () => {
   for (const datum of [1, 'string', {}, { encode: () => new Uint8Array() }, null]) {
     expect(caught(() => datumCodec(datum as never)).code).toBe('ERR_INVALID_OPTION')
   }

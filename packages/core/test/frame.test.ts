@@ -17,7 +17,7 @@ function written(write: (writer: LinkFrameWriter) => void): Uint8Array {
   return concat(batches)
 }
 
-/** Everything a reader finds in these chunks. */
+/** Returns the frames and the violation, if any, that a reader finds in these chunks. */
 function read(chunks: readonly Uint8Array[], maxMessageBytes = MEBIBYTE) {
   const found: { messages: Uint8Array[]; credits: number[]; reasons: CloseReason[]; violation: string | undefined } = {
     messages: [],
@@ -41,7 +41,7 @@ function read(chunks: readonly Uint8Array[], maxMessageBytes = MEBIBYTE) {
   return found
 }
 
-/** The bytes cut into chunks of the given sizes, over and over. */
+/** Splits the bytes into chunks, cycling through the given sizes. */
 function cut(all: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   const chunks: Uint8Array[] = []
   for (let at = 0, i = 0; at < all.length; i++) {
@@ -87,7 +87,7 @@ describe('golden vectors', () => {
 })
 
 describe('writer', () => {
-  it('never writes into what was taken, and hands out whole frames', () => {
+  it('never overwrites a batch that was taken, and returns only complete frames', () => {
     const writer = new LinkFrameWriter()
     const taken: { batch: Uint8Array; copy: Uint8Array }[] = []
     let expected = 0
@@ -114,7 +114,7 @@ describe('writer', () => {
     expect(sizes.length).toBeLessThan(24)
   })
 
-  it('forgets on clear', () => {
+  it('discards its frames on clear', () => {
     const writer = new LinkFrameWriter()
     for (let i = 0; i < 1000; i++) writer.message(new Uint8Array(256))
     writer.clear()
@@ -124,7 +124,7 @@ describe('writer', () => {
 })
 
 describe('reader', () => {
-  it('finds the same messages in any cut of the bytes', () => {
+  it('parses the same messages however the bytes are chunked', () => {
     fc.assert(
       fc.property(
         fc.array(fc.oneof({ weight: 9, arbitrary: fc.nat(300) }, fc.nat(20_000)), { maxLength: 40 }),
@@ -199,7 +199,7 @@ describe('reader', () => {
   ]
   it.each(hostile)('refuses %s', (_name, chunks, expected) => {
     expect(read(chunks, 1024).violation).toMatch(expected)
-    // the same, byte by byte where that is affordable
+    // Short inputs are also fed byte by byte.
     if (chunks[0] !== undefined && chunks[0].length < 2000) expect(read(cut(concat(chunks), [1]), 1024).violation).toMatch(expected)
   })
 
@@ -207,7 +207,7 @@ describe('reader', () => {
     expect(read([part, frame(0, new Uint8Array(0))], 2 * MEBIBYTE).violation).toMatch(/empty last part/)
   })
 
-  it('refuses a part when no message that long is taken', () => {
+  it('rejects a part if the message limit is below its size', () => {
     expect(read([part, part], 2 * MEBIBYTE - 1).violation).toMatch(/above 2097151 bytes/)
   })
 
@@ -216,7 +216,7 @@ describe('reader', () => {
     expect(read([written((w) => w.close(boundedReason(reason)))]).reasons).toEqual([reason])
   })
 
-  it('does not allocate what a header promises', () => {
+  it('does not allocate the announced length in advance', () => {
     const before = process.memoryUsage().arrayBuffers
     const readers: LinkFrameReader[] = []
     for (let i = 0; i < 500; i++) {
@@ -228,7 +228,7 @@ describe('reader', () => {
     expect(readers.length).toBe(500)
   })
 
-  it('says nothing after stop, not even of the chunk it is reading', () => {
+  it('calls no handler after stop, even for the current chunk', () => {
     const seen: number[] = []
     const reader: LinkFrameReader = new LinkFrameReader(
       {
@@ -248,7 +248,7 @@ describe('reader', () => {
 })
 
 describe('close reasons on the wire', () => {
-  it('are cut at a character, cleaned of control characters, and survive the way', () => {
+  it('are truncated at a character boundary, lose their control characters, and round-trip', () => {
     fc.assert(
       fc.property(
         fc.nat(70_000),
@@ -271,7 +271,7 @@ describe('close reasons on the wire', () => {
     expect(decodeClose(rest)).toEqual({ code: 200, name: 'a b', detail: 'x [2J  y' })
   })
 
-  it('codes that are none become Cancelled', () => {
+  it('with an invalid code become Cancelled', () => {
     expect(boundedReason({ code: -1, name: 'x' }).code).toBe(102)
     expect(boundedReason({ code: 1.5, name: 'x' }).code).toBe(102)
   })
@@ -279,7 +279,7 @@ describe('close reasons on the wire', () => {
 
 describe('memory of batches', () => {
   const payload = (n: number): Uint8Array => new Uint8Array(1000).fill(n)
-  /** Takes batches that fill slabs, and gives back those of `from`. */
+  /** Writes enough frames to fill slabs, and returns the batches. */
   const fill = (writer: LinkFrameWriter, rounds: number): FrameBatch[] => {
     const batches: FrameBatch[] = []
     for (let n = 0; n < rounds; n += 1) {
@@ -289,7 +289,7 @@ describe('memory of batches', () => {
     return batches
   }
 
-  it('is written again once its batch is done, and only then', () => {
+  it('is reused once its batch is done, and not before', () => {
     const writer = new LinkFrameWriter()
     const kept = fill(writer, 1000)
     const copies = kept.map(({ bytes }) => bytes.slice())
@@ -304,7 +304,7 @@ describe('memory of batches', () => {
     expect(kept.slice(0, -2).some(({ bytes }) => again.includes(bytes.buffer))).toBe(false)
   })
 
-  it('is written again for payloads of 64 KiB with a header, between small ones', () => {
+  it('is reused for payloads of 64 KiB with a header, between small ones', () => {
     const writer = new LinkFrameWriter()
     const buffers = new Set<ArrayBufferLike>()
     for (let n = 0; n < 100; n += 1) {
@@ -318,7 +318,7 @@ describe('memory of batches', () => {
     expect(buffers.size).toBeLessThan(12)
   })
 
-  it('of a slab that served several batches is written again when all of them are done', () => {
+  it('of a slab with several batches is reused when all of them are done', () => {
     const writer = new LinkFrameWriter()
     fill(writer, 1000)
     const parts: FrameBatch[] = []

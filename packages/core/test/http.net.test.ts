@@ -16,7 +16,7 @@ async function serve(answer: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/a?b=c`
 }
 
-it('resolves with whatever is answered', async () => {
+it('resolves with a response of any status', async () => {
   const url = await serve((request, response) => response.writeHead(404, { 'x-path': request.url }).end('nothing'))
   const answer = await systemHttp.get(url)
   expect([answer.status, answer.header('X-Path'), answer.header('x-other'), Buffer.from(answer.body).toString()]).toEqual([
@@ -47,7 +47,7 @@ it('follows a redirect if it is asked to', async () => {
   expect(Buffer.from((await systemHttp.get(url, { followRedirects: true })).body).toString()).toBe('here')
 })
 
-it('rejects when nobody is there, and with the reason of its signal', async () => {
+it('rejects when no server listens, and with the reason of its signal', async () => {
   const url = await serve(() => {})
   const controller = new AbortController()
   const asked = systemHttp.get(url, { signal: controller.signal })

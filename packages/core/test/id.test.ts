@@ -28,13 +28,13 @@ describe('uniqueId', () => {
     }
   })
 
-  test('bytes are read as the text they are: raw ones are hashed', () => {
+  test('bytes are treated as text, so raw bytes are hashed', () => {
     expect(uniqueId(new TextEncoder().encode('my-app'))).toBe(MY_APP)
     expect(uniqueId(new TextEncoder().encode('AB'.repeat(32)))).toBe('ab'.repeat(32))
     expect(uniqueId(toBytes(uniqueId('my-app')))).toBe('21f05ec6832d1ad19b928e6081ef5012203fa09a16a189e0ddbea9fcdb5b472f')
   })
 
-  test('text and its UTF-8 name the same', () => {
+  test('a string and its UTF-8 bytes give the same id', () => {
     fc.assert(fc.property(fc.string({ unit: 'grapheme' }), (text) => uniqueId(text) === uniqueId(new TextEncoder().encode(text))))
   })
 })
@@ -63,7 +63,7 @@ describe('deriveId', () => {
   })
 })
 
-test('bytes and ids are the same thing', () => {
+test('ids round-trip through bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (bytes) => {
       const id = idFromBytes(bytes)

@@ -63,7 +63,7 @@ describe('keys', () => {
     expect(() => structuredClone({ seed: (key as unknown as { seed: unknown }).seed })).not.toThrow()
   })
 
-  test('what came out cannot change the key', () => {
+  test('modifying returned bytes does not change the key', () => {
     const key = generateSecretKey()
     const before = hex(seedOf(key))
     seedOf(key).fill(0)
@@ -72,7 +72,7 @@ describe('keys', () => {
 
   test('generated keys differ', () => expect(peerIdOf(generateSecretKey())).not.toBe(peerIdOf(generateSecretKey())))
 
-  test('what is no key is refused', () => {
+  test('a value that is not a key is rejected', () => {
     expect(caught(() => secretKey('')).code).toBe('ERR_INVALID_OPTION')
     for (const value of [{}, 'text', null, undefined] as unknown[]) {
       expect(caught(() => peerIdOf(value as SecretKey)).code).toBe('ERR_INVALID_OPTION')
@@ -82,13 +82,13 @@ describe('keys', () => {
 
 describe('peer ids', () => {
   test('known to libp2p', () => {
-    // The identity of js-libp2p's own documentation for the key of RFC 8032 test 1 is the multihash 0024 0801 1220 ‖ key.
+    // A libp2p peer id is the multihash 0024 0801 1220 ‖ key.
     const id = peerIdOf(secretKey('mysecret'))
     expect(id).toMatch(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/)
     expect(peerIdFromPublicKey(publicKeyOf(id))).toBe(id)
   })
 
-  test('any other text is none', () => {
+  test('other strings are not peer ids', () => {
     const id = peerIdOf(secretKey('mysecret'))
     const wrong = [
       '', id.slice(1), `${id}a`, ` ${id}`, id.toLowerCase(), 'QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N',
@@ -115,7 +115,7 @@ describe('signatures', () => {
   const key = secretKey('signer')
   const id = peerIdOf(key)
 
-  test('hold for exactly these bytes of this peer', () => {
+  test('verify only for the same bytes and peer', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 100 }), fc.nat(), fc.integer({ min: 0, max: 7 }), (bytes, where, bit) => {
         const signature = signWith(key, bytes)
@@ -133,14 +133,14 @@ describe('signatures', () => {
     expect(verify(peerIdOf(generateSecretKey()), Uint8Array.of(1), signWith(key, Uint8Array.of(1)))).toBe(false)
   })
 
-  test('nonsense is false, never an error', () => {
+  test('malformed input returns false instead of throwing', () => {
     const bytes = Uint8Array.of(1, 2)
     for (const length of [0, 1, 63, 65]) expect(verify(id, bytes, new Uint8Array(length))).toBe(false)
     expect(verify('nobody' as PeerId, bytes, new Uint8Array(64))).toBe(false)
     expect(verify(peerIdFromPublicKey(new Uint8Array(32).fill(255)), bytes, new Uint8Array(64))).toBe(false)
   })
 
-  test('more peers than keys are kept', () => {
+  test('verify for more peers than the key cache holds', () => {
     const bytes = Uint8Array.of(1)
     for (let i = 0; i < 4200; i++) {
       const publicKey = new Uint8Array(32)

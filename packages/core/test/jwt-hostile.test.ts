@@ -41,7 +41,7 @@ describe('shape', () => {
   })
 
   it('the spare bits of the last character must be zero', () => {
-    // 32 bytes are 43 characters, of the last one two bits are spare: three other spellings decode to the same MAC.
+    // 32 bytes take 43 characters, and the last has two spare bits, so three other spellings decode to the same MAC.
     const alphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
     const last = alphabet.indexOf(tail.at(-1) ?? '')
     for (const spare of [1, 2, 3]) {
@@ -142,7 +142,7 @@ describe('mutation', () => {
   it.each(algorithms)('%s: a changed byte is noticed', (alg) => {
     const validator = validators.get(alg)
     const token = tokens.get(alg) as Uint8Array
-    const step = alg === 'ES384' || alg === 'ES512' ? 5 : 1 // the slow ones
+    const step = alg === 'ES384' || alg === 'ES512' ? 5 : 1 // these algorithms are slow
     for (let i = 0; i < token.length; i += step) {
       for (const value of [(token[i] as number) ^ 1, 0x2e]) {
         if (value !== token[i]) refused(() => validator?.validate(token.with(i, value), holder))
@@ -190,7 +190,7 @@ describe('mutation', () => {
     )
   })
 
-  it('property: rightly signed payloads of any JSON are judged or refused with a reason', () => {
+  it('property: correctly signed payloads of any JSON are accepted, or rejected with a reason', () => {
     const time = fc.oneof(fc.double(), fc.integer(), fc.constantFrom(now / 1000, now / 1000 + 1, null, '1', undefined))
     const claims = fc.record({
       sub: fc.constantFrom<unknown>(peer, 'x', 1, undefined),
@@ -211,7 +211,7 @@ describe('mutation', () => {
           expect(MosaikError.is(error, 'ERR_INVALID_TICKET')).toBe(true)
           return
         }
-        // What it answers is the first millisecond at which it refuses.
+        // The returned expiration must be the first millisecond at which the token is rejected.
         if (end === 'never') return
         expect(end).toBeGreaterThan(now)
         expect(() => validator.validate(data, { ...holder, now: end - 1 })).not.toThrow()

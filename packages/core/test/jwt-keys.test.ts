@@ -33,7 +33,7 @@ describe('known vectors', () => {
     },
   ]
 
-  // None of them names a peer, so none is a ticket: what they fail at comes after the signature.
+  // These tokens name no peer, so they are rejected, but only after their signature has been verified.
   it.each(vectors)('$name: the signature holds, and no other does', ({ key: theirs, token, reason }) => {
     const at = { now: 1_300_819_379_000 }
     expect(refused(() => judge({ keys: [theirs] }, bytesOf(token), at)).reason).toBe(reason)
@@ -178,7 +178,7 @@ describe('malformed keys and options', () => {
     for (let i = 0; i < 20; i++) expect(() => validator({ keys: [publicJwtKey(generateJwtKey('EdDSA'))] })).not.toThrow()
   })
 
-  it('keys that are no keys, and options of the wrong kind', () => {
+  it('invalid keys, and options of the wrong type', () => {
     const bad = [
       undefined,
       null,
@@ -266,7 +266,7 @@ describe('the signature of a validator', () => {
     expect(new Set(configurations.map(signature)).size).toBe(configurations.length)
   })
 
-  it('does not tell apart what means the same', () => {
+  it('is the same for equivalent configurations', () => {
     const es = publicJwtKey(generateJwtKey('ES256'))
     const same: readonly (readonly [Partial<JwtValidatorOptions>, Partial<JwtValidatorOptions>])[] = [
       [{ keys: [key, es] }, { keys: [es, key, es] }],
@@ -280,7 +280,7 @@ describe('the signature of a validator', () => {
   })
 
   it('property: claims share a signature exactly when they are the same JSON', () => {
-    // What is called __proto__ is refused.
+    // A member named __proto__ is rejected, so it is filtered out.
     const plainJson = fc.jsonValue({ maxDepth: 2 }).filter((value) => !JSON.stringify(value).includes('"__proto__"'))
     const claims = fc.dictionary(fc.string({ maxLength: 3 }), plainJson, { maxKeys: 3 }) as fc.Arbitrary<Record<string, unknown>>
     fc.assert(

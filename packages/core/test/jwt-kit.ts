@@ -25,7 +25,7 @@ export function judge(
   return jwtValidator({ keys: [key], ...options }).validate(data, { ...holder, ...who })
 }
 
-/** The refusal, and the claim that decided. */
+/** Returns the reason and the claim for which `act` rejects a token. */
 export function refused(act: () => unknown): JwtRefusal {
   try {
     act()
@@ -53,7 +53,7 @@ export function base64url(data: string | Uint8Array): string {
   return Buffer.from(data as string).toString('base64url')
 }
 
-/** A token that `issueJwt` would not write, rightly signed with `key`. */
+/** Signs an arbitrary payload with `key`, including one that `issueJwt` would reject. */
 export function sign(payload: object): Uint8Array {
   return signRaw('{"alg":"HS256","typ":"JWT"}', JSON.stringify(payload))
 }

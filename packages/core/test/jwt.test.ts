@@ -128,7 +128,7 @@ describe('issuing and validating', () => {
 })
 
 describe('refusals', () => {
-  it('binds the holder, and a wanted subject besides', () => {
+  it('requires sub to match the holder, and the subject option', () => {
     expect(refused(() => judge({}, issue(), { peerId: other }))).toEqual({ reason: 'wrong-subject', claim: 'sub' })
     expect(refused(() => judge({ subject: other }, issue()))).toEqual({ reason: 'wrong-subject', claim: 'sub' })
     expect(refused(() => judge({ subject: other }, issue(), { peerId: other }))).toEqual({ reason: 'wrong-subject', claim: 'sub' })
@@ -161,7 +161,7 @@ describe('refusals', () => {
     expect(warnings).toEqual([expect.stringMatching(/made for .*`audiences`.*shop/)])
   })
 
-  it('exp: needed, unless not; the end is the first refused millisecond', () => {
+  it('exp: required unless allowNonExpiring; the expiration is the first invalid millisecond', () => {
     const data = issue({ expiresAt: now + 1500 })
     expect(judge({}, data)).toBe(now + 1500)
     expect(judge({}, data, { now: now + 1499 })).toBe(now + 1500)
@@ -178,7 +178,7 @@ describe('refusals', () => {
     expect(judge({}, data, { now: now + 1000 })).toBe(now + 3_600_000)
   })
 
-  it('maxLifetime: what is left, not what was given', () => {
+  it('maxLifetime: limits the remaining lifetime, not the total', () => {
     const data = issue({ expiresIn: '10m' })
     expect(refused(() => judge({ maxLifetime: '5m' }, data))).toEqual({ reason: 'lifetime-too-long', claim: 'exp' })
     expect(judge({ maxLifetime: '5m' }, data, { now: now + 300_000 })).toBe(now + 600_000)
@@ -248,7 +248,7 @@ describe('refusals', () => {
     expect(judge({}, sign({ sub: peer, exp: 8.64e12 }))).toBe(8.64e15)
   })
 
-  it('a message quotes strangers briefly, escaped and on one line', () => {
+  it('a message quotes untrusted values truncated, escaped and on one line', () => {
     const data = sign({ sub: `evil\n${'x'.repeat(5000)}`, exp: now })
     try {
       judge({}, data)

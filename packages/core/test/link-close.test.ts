@@ -38,7 +38,7 @@ describe('close', () => {
     await clock.run(10)
     await both
     expect([a.ended, b.ended]).toEqual([Success, Success])
-    await a.close(GracefulShutdown) // long over
+    await a.close(GracefulShutdown) // the link has already ended
   })
 
   it('from both sides at once: both keep that of the side that opened the stream', async () => {
@@ -50,7 +50,7 @@ describe('close', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('of the other side that arrives before ours could leave is the reason', async () => {
+  it('uses the reason of the peer if that arrives before the local one is sent', async () => {
     const { clock, link, raw } = linkAndRaw()
     for (let i = 0; i < 100; i++) link.send(new Uint8Array(1000)) // more than there is credit for
     const closing = link.close(Success)
@@ -94,7 +94,7 @@ describe('close', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('waits for the hang-up of the other side, 2 s by default, then resets the stream', async () => {
+  it('waits for the peer to close its side, 2 s by default, then resets the stream', async () => {
     const { clock, link, raw } = linkAndRaw()
     let done = false
     void link.close(Success).then(() => (done = true))
@@ -143,7 +143,7 @@ describe('close', () => {
     expect([a.ended?.code, b.ended?.code]).toEqual([103, 103])
   })
 
-  it('ends the stream of a peer that has said close but does not hang up', async () => {
+  it('resets the stream of a peer that sent a close frame but keeps its side open', async () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.send(closeFrame(204, 'GracefulShutdown'))
     await clock.run(1)
@@ -156,7 +156,7 @@ describe('close', () => {
   })
 })
 
-describe('an end that nobody announced', () => {
+describe('an end without a close frame', () => {
   it('is UnexpectedClose when the stream ends', async () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.end()
@@ -185,7 +185,7 @@ describe('an end that nobody announced', () => {
     expect(a.ended?.code).toBe(103)
   })
 
-  it('leaves our reason when it had been said before the stream broke', async () => {
+  it('keeps the local reason if it was sent before the stream broke', async () => {
     const { clock, link, lose } = linkAndRaw()
     const closing = link.close(Success)
     await clock.run(1)
@@ -196,7 +196,7 @@ describe('an end that nobody announced', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('within a frame delivers no half of it', async () => {
+  it('within a frame delivers no partial message', async () => {
     const { clock, link, raw } = linkAndRaw()
     const got = collect(link)
     raw.stream.send(bytes('00000002 00 01 00000009 00 0102'))
@@ -231,7 +231,7 @@ describe('abort', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('drops messages that wait here, and rejects who waits for one', async () => {
+  it('drops received messages, and rejects pending receive calls', async () => {
     const { clock, a, b } = linked()
     a.send(new Uint8Array([1]))
     await clock.run(1)

@@ -18,7 +18,7 @@ describe('the sender', () => {
     const size = 1000
     for (let i = 0; i < 100; i++) link.send(pattern(size, i))
     await clock.run(10)
-    // a message begins while the balance is above zero: 64 KiB carries ⌈65536 / 1032⌉
+    // A message may start while the balance is positive, so 64 KiB of credit carries ⌈65536 / 1032⌉ messages.
     const first = Math.ceil((64 * KIBIBYTE) / (size + COST))
     expect(raw.bytes().length).toBe(first * (size + 5))
     expect(link.queuedBytes).toBe((100 - first) * (size + 5))
@@ -81,7 +81,7 @@ describe('the sender', () => {
     expect(kinds.filter((kind) => kind === 1).length).toBe(3)
   })
 
-  it('is told by send and onReady when to wait and when to go on', async () => {
+  it('reports backpressure through send and onReady', async () => {
     const { clock, link, raw } = linkAndRaw({ highWaterBytes: 10_000 })
     const asked: number[] = []
     link.onReady = () => void asked.push(link.queuedBytes)
@@ -92,7 +92,7 @@ describe('the sender', () => {
     expect(asked).toEqual([0])
     while (link.send(new Uint8Array(995)) || link.queuedBytes < 80_000);
     await clock.run(1)
-    expect(asked.length).toBe(1) // still above half of the mark: what is left waits for credit
+    expect(asked.length).toBe(1) // the rest waits for credit, so the queue is still above half of the high-water mark
     raw.stream.send(credit(link.queuedBytes - 8_000))
     await clock.run(1)
     expect(link.queuedBytes).toBeGreaterThan(5_000)
@@ -105,7 +105,7 @@ describe('the sender', () => {
     expect(asked.length).toBe(2)
   })
 
-  it('is not asked again by an onReady that throws: that ends the link', async () => {
+  it('ends the link if onReady throws, and does not call it again', async () => {
     const { clock, link } = linkAndRaw({ highWaterBytes: 10 })
     link.onReady = () => {
       throw new Error('bug')
@@ -126,12 +126,12 @@ describe('the receiver', () => {
     expect(raw.bytes().length).toBe(0)
     raw.stream.send(message)
     await clock.run(10)
-    // 16 KiB taken, and the window grows from 64 KiB to 1 MiB
+    // The first grant returns the 16 KiB consumed, and widens the window from 64 KiB to 1 MiB.
     const first = credit(16 * KIBIBYTE + MEBIBYTE - 64 * KIBIBYTE)
     expect(hex(raw.bytes())).toBe(hex(first))
     for (let i = 0; i < 256; i++) raw.stream.send(message)
     await clock.run(10)
-    // from then on exactly what was taken returns, a quarter of the window at a time
+    // Later grants return exactly what was consumed, a quarter of the window at a time.
     expect(hex(raw.bytes())).toBe(hex(concat([first, credit(256 * KIBIBYTE)])))
   })
 
@@ -149,7 +149,7 @@ describe('the receiver', () => {
     pump()
     await clock.run(1000)
     const window = Math.ceil((64 * KIBIBYTE) / (size + COST))
-    expect(sent).toBe(window + 1) // one more waits at the sender
+    expect(sent).toBe(window + 1) // one more message is queued at the sender
     for (let i = 1; i <= 500; i++) {
       const message = await b.receive()
       expect(hex(message)).toBe(hex(pattern(size, i)))
@@ -177,7 +177,7 @@ describe('the receiver', () => {
     expect(link.ended).toBeUndefined()
     raw.stream.send(messageFrame(new Uint8Array(0)))
     await clock.run(10)
-    expect(link.ended).toMatchObject({ code: 400, detail: 'a message without credit for it' })
+    expect(link.ended).toMatchObject({ code: 400, detail: 'received a message without credit for it' })
     expect(metrics.text()).toMatch(/mosaik_links_violations\S*\{protocol="\/test\/1.0"\} 1/)
   })
 
@@ -191,7 +191,7 @@ describe('the receiver', () => {
     expect(link.ended?.code).toBe(400)
   })
 
-  it('ends the link over the granted credit exceeds the maximum of 64 MiB', async () => {
+  it('ends the link if the granted credit exceeds the maximum', async () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.send(credit(64 * MEBIBYTE - 64 * KIBIBYTE))
     await clock.run(1)

@@ -6,7 +6,7 @@ import { bytes, collect, concat, frame, linkAndRaw, messageFrame, pattern, testC
 
 const MEBIBYTE = 1024 * 1024
 
-/** A conversation as an honest peer would write it. */
+/** A valid sequence of frames. */
 const honest = concat([
   messageFrame(pattern(40)),
   frame(2, bytes('00001000')),
@@ -15,7 +15,7 @@ const honest = concat([
   frame(3, concat([bytes('000000c8 07'), new TextEncoder().encode('Successall of it')])),
 ])
 
-describe('bytes of a stranger', () => {
+describe('untrusted bytes', () => {
   it('random or mutated, give messages and then one typed end', async () => {
     const mutated = fc.array(fc.tuple(fc.nat(honest.length - 1), fc.nat(255)), { minLength: 1, maxLength: 6 }).map((changes) => {
       const copy = honest.slice()
@@ -44,7 +44,7 @@ describe('bytes of a stranger', () => {
     )
   })
 
-  it('are told what was wrong', async () => {
+  it('get a close frame that names the violation', async () => {
     const { clock, link, raw } = linkAndRaw()
     raw.stream.send(bytes('00000001 09'))
     await clock.run(5)
@@ -62,7 +62,7 @@ describe('bytes of a stranger', () => {
     expect(got).toEqual([])
   })
 
-  it('one at a time, take no memory that they do not fill', async () => {
+  it('sent one at a time cause no allocation in advance', async () => {
     const { clock, link, raw } = linkAndRaw({ maxMessageBytes: 16 * MEBIBYTE }, { chunk: () => 1 })
     const before = process.memoryUsage().arrayBuffers
     raw.stream.send(concat([bytes('00100001 00'), pattern(20_000)]))
@@ -106,7 +106,7 @@ describe('streams that behave oddly', () => {
     expect(link.ended).toEqual(CloseReasons.GracefulShutdown)
   })
 
-  it('that answer within the call find a link that is ready for it', async () => {
+  it('that call back synchronously are handled', async () => {
     const clock = testClock()
     const sent: Uint8Array[] = []
     let sink: ByteSink | undefined

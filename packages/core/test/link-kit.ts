@@ -1,11 +1,11 @@
 import { createLink, type ByteStream, type Clock, type Link, type LinkOptions } from '@mosaik/core'
 import { streamPair, type StreamPairOptions } from '../src/testing/stream-pair.ts'
 
-/** Time that passes only in `run`. */
+/** A clock that advances only in `run`. */
 export interface TestClock extends Clock {
-  /** Lets `ms` pass: every task that falls due runs, and every promise it settled. */
+  /** Advances the time by `ms`, running every task that becomes due and the promise callbacks that it causes. */
   run(ms: number): Promise<void>
-  /** Timers and turns that are still to come. */
+  /** Number of timers and `turn` tasks that have not run yet. */
   readonly pending: number
 }
 
@@ -44,7 +44,7 @@ export function testClock(): TestClock {
         const batch = due.filter((task) => task.at === next.at)
         time = Math.max(time, next.at)
         for (const task of batch) {
-          if (!tasks.includes(task)) continue // cancelled by one before it
+          if (!tasks.includes(task)) continue // cancelled by an earlier task
           tasks = tasks.filter((other) => other !== task)
           task.run()
         }
@@ -62,7 +62,7 @@ export interface Linked {
   readonly lose: (error?: Error) => void
 }
 
-/** Two links over one stream; `a` opened it. */
+/** Creates two links over one stream. `a` is the dialer. */
 export function linked(options: Partial<LinkOptions> = {}, pair: Partial<StreamPairOptions> = {}): Linked {
   const clock = testClock()
   const { dialer, acceptor, lose } = streamPair({ clock, ...pair })
@@ -74,7 +74,7 @@ export function linked(options: Partial<LinkOptions> = {}, pair: Partial<StreamP
   }
 }
 
-/** What a raw end of a stream has seen. */
+/** The end of a stream that has no link, with a record of what it has received. */
 export interface RawEnd {
   readonly stream: ByteStream
   readonly bytes: () => Uint8Array
@@ -83,7 +83,7 @@ export interface RawEnd {
   readonly closed: () => Error | 'cleanly' | undefined
 }
 
-/** One link, and the bare stream at its other side. */
+/** Creates a link whose peer is a bare stream. */
 export function linkAndRaw(
   options: Partial<LinkOptions> = {},
   pair: Partial<StreamPairOptions> = {},
@@ -120,7 +120,7 @@ export function concat(chunks: readonly Uint8Array[]): Uint8Array {
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text.replaceAll(/\s/g, ''), 'hex'))
 
-/** A message frame. */
+/** Encodes a message frame. */
 export function messageFrame(payload: Uint8Array): Uint8Array {
   return frame(0, payload)
 }
@@ -133,14 +133,14 @@ export function frame(kind: number, rest: Uint8Array): Uint8Array {
   return out
 }
 
-/** Bytes that show where they were cut or mixed. */
+/** Returns a byte pattern that reveals lost or reordered pieces. */
 export function pattern(length: number, seed = 0): Uint8Array {
   const out = new Uint8Array(length)
   for (let i = 0; i < length; i++) out[i] = (i * 31 + (i >>> 8) * 17 + seed * 7) & 0xff
   return out
 }
 
-/** Everything a link delivers, from now on. */
+/** Returns an array that collects all messages the link delivers from now on. */
 export function collect(link: Link): Uint8Array[] {
   const messages: Uint8Array[] = []
   link.onMessage((message) => void messages.push(message))

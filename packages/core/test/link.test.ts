@@ -21,7 +21,7 @@ describe('messages', () => {
     expect(a.queuedBytes).toBe(0)
   })
 
-  it('of one turn leave in one write', async () => {
+  it('of one event-loop iteration are sent in one write', async () => {
     const { clock, link, raw } = linkAndRaw()
     for (let i = 0; i < 20; i++) link.send(new Uint8Array([i]))
     expect(link.queuedBytes).toBe(20 * 6)
@@ -40,7 +40,7 @@ describe('messages', () => {
         fc.boolean(),
         async (sizes, cuts, pair, receiving) => {
           let turn = 0
-          // small cuts of long messages only cost time
+          // Long messages get larger chunks, since tiny ones would only slow the test down.
           const chunk = (available: number): number => Math.max(cuts[turn++ % cuts.length] as number, available >> 6)
           const { clock, a, b } = linked({ windowBytes: 64 * KIBIBYTE, highWaterBytes: 64 * KIBIBYTE }, { ...pair, chunk })
           const sent = sizes.map((bytes, i) => pattern(bytes, i))
@@ -82,19 +82,19 @@ describe('messages', () => {
     expect(a.ended).toBeUndefined()
   })
 
-  it('above what the protocol takes end the link for both', async () => {
+  it('above maxMessageBytes end the link on both sides', async () => {
     const { clock, a, b } = linked({ maxMessageBytes: KIBIBYTE })
     const got = collect(b)
     a.send(new Uint8Array(KIBIBYTE))
     a.send(new Uint8Array(KIBIBYTE + 1))
     await clock.run(10)
     expect(got.length).toBe(1)
-    for (const link of [a, b]) expect(link.ended).toMatchObject({ code: 400, detail: 'a message above 1024 bytes' })
+    for (const link of [a, b]) expect(link.ended).toMatchObject({ code: 400, detail: 'received a message above 1024 bytes' })
   })
 })
 
 describe('receive', () => {
-  it('answers messages one by one, whether they or it came first', async () => {
+  it('returns messages one by one, whether they arrive before or after the call', async () => {
     const { clock, a, b } = linked()
     const first = b.receive()
     const second = b.receive()
@@ -128,7 +128,7 @@ describe('receive', () => {
     expect(await b.receive({ signal: new AbortController().signal })).toEqual(new Uint8Array([5]))
   })
 
-  it('answers what came before the end, then rejects with the reason', async () => {
+  it('returns the messages that arrived before the end, then rejects with the reason', async () => {
     const { clock, a, b } = linked()
     a.send(new Uint8Array([1]))
     a.send(new Uint8Array([2]))
@@ -142,7 +142,7 @@ describe('receive', () => {
     expect(String(error)).toContain('NotAllowed (10403): no ticket')
   })
 
-  it('rejects when it waits at the end', async () => {
+  it('rejects if the link ends while it is pending', async () => {
     const { clock, b, lose } = linked()
     const waiting = b.receive()
     lose()

@@ -75,7 +75,7 @@ describe('metrics', () => {
     expect(caught(() => createMetrics({ help: { x: 1 as never } })).message).toContain('help of x')
   })
 
-  test('label values are escaped, so that nobody can write a line of his own', () => {
+  test('label values are escaped, so that they cannot inject lines', () => {
     const metrics = createMetrics()
     metrics.counter('x', { name: 'a"b\\c\nd 1' }).add()
     expect(metrics.text()).toBe('# TYPE x counter\nx{name="a\\"b\\\\c\\nd 1"} 1\n')
@@ -87,7 +87,7 @@ describe('metrics', () => {
     expect(metrics.text().match(/^[a-d] .*$/gm)).toEqual(['a +Inf', 'b -Inf', 'c NaN', 'd 1e+21'])
   })
 
-  test('who counts in batches is asked before the text is made, once, unless it was faster', () => {
+  test('a beforeText task runs once before the text is rendered, unless it was cancelled', () => {
     const metrics = createMetrics()
     const counter = metrics.counter('items')
     const tell = (): void => counter.add(3)
@@ -114,7 +114,7 @@ describe('metrics', () => {
     expect(metrics.text()).not.toContain('NaN')
   })
 
-  test('labels that never end do not fill the memory: the rest is shared, and said', () => {
+  test('label sets above maxSeries share one series, and are counted', () => {
     const metrics = createMetrics({ maxSeries: 3 })
     for (let i = 0; i < 10; i++) metrics.counter('peers', { id: String(i) }).add()
     metrics.counter('peers', { id: '0' }).add()
@@ -134,7 +134,7 @@ describe('metrics', () => {
     expect(metrics.text()).toBe('# TYPE x counter\nx{network="n"} 1\nx{a="1",network="n"} 1\n')
   })
 
-  test('two registries do not notice each other; none counts nothing', () => {
+  test('registries are independent, and noMetrics records nothing', () => {
     const [a, b] = [createMetrics(), createMetrics()]
     a.counter('x').add()
     expect(b.text()).toBe('')
@@ -144,7 +144,7 @@ describe('metrics', () => {
     expect(noMetrics.text()).toBe('')
   })
 
-  test('a closed scope takes its series along, except those that others use', () => {
+  test('closing a scope removes its series, except those that are also used elsewhere', () => {
     const metrics = createMetrics({ maxSeries: 4 })
     metrics.counter('kept', { of: 'node' }).add()
     const [first, second] = [metrics.scope?.(), metrics.scope?.()]
@@ -168,7 +168,7 @@ describe('metrics', () => {
 })
 
 describe('logger', () => {
-  test('a component has its own where it can', () => {
+  test('a component gets its own logger if forComponent exists', () => {
     const made: string[] = []
     const parent: Logger = { ...silentLogger, forComponent: (name) => (made.push(name), silentLogger) }
     expect(componentLogger(parent, 'mosaik:discovery')).toBe(silentLogger)

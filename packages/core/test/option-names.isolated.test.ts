@@ -12,7 +12,7 @@ const CAR = optionNames<{ engine?: Engine; doors?: number }>('createCar', { engi
 const warnings = (given: unknown): string[] => {
   const said: string[] = []
   const logger: Logger = { ...silentLogger, warn: (_format, text) => void said.push(String(text)) }
-  for (let time = 0; time < 2; time++) warnUnknownOptions(logger, CAR, given) // once for each cause
+  for (let time = 0; time < 2; time++) warnUnknownOptions(logger, CAR, given) // Called twice, to check that each warning is logged only once.
   return said
 }
 
@@ -27,7 +27,7 @@ test.each([
   expect(warnings(given)).toEqual([warning])
 })
 
-test('says nothing of options that exist, are unset, or are no object', () => {
+test('does not warn of known or undefined options, or of non-objects', () => {
   for (const given of [{ engine: { fuel: 'x' }, doors: 2 }, { engine: 'fast' }, { colour: undefined }, undefined, null, 'text', ['a']]) {
     expect(warnings(given)).toEqual([])
   }

@@ -106,7 +106,7 @@ describe('check', () => {
     refusal(() => check.peerId('peer', 'x'))
   })
 
-  test('what came is shown briefly, whatever it is', () => {
+  test('any invalid value is shown briefly', () => {
     expect(refusal(() => check.integer('x', 'y'.repeat(10_000) as never)).length).toBeLessThan(200)
     for (const value of [Symbol('s'), {}, [], () => 1, 5n, null]) refusal(() => check.integer('x', value as never))
   })

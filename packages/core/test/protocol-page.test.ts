@@ -16,7 +16,10 @@ function written(write: (writer: LinkFrameWriter) => void): Uint8Array {
   return concat(batches)
 }
 
-/** What the page shows behind a name, also in the lines below it that begin with a text in quotes. */
+/**
+ * Returns the hex digits that the page shows after `name`, including continuation lines that start with a quoted
+ * string.
+ */
 function shown(name: string): string {
   const at = vectors.indexOf(name)
   expect(at, name).toBeGreaterThan(0)

@@ -80,7 +80,7 @@ describe('mailbox', () => {
     )
   })
 
-  test('takers are served in turn', async () => {
+  test('pending takes are served in order', async () => {
     const box = createMailbox<number>({ capacity: 8, full: 'refuse' })
     const taken = [box.take(), box.take(), box.take()]
     for (const i of [1, 2, 3, 4]) box.push(i)
@@ -104,7 +104,7 @@ describe('mailbox', () => {
     expect(getEventListeners(signal, 'abort')).toHaveLength(0)
   })
 
-  test('after close: what is left, then the reason', async () => {
+  test('after close, returns the remaining items and then rejects with the reason', async () => {
     const box = createMailbox<number>({ capacity: 8, full: 'refuse' })
     box.push(1)
     box.push(2)
@@ -158,7 +158,7 @@ describe('broadcast', () => {
     expect(await collect(news.subscribe())).toEqual([])
   })
 
-  test('who fell behind hears how far, then the newest', async () => {
+  test('a slow reader receives lagged, then the newest events', async () => {
     const news = createBroadcast<number>({ backlog: 3 })
     const [slow, idle] = [news.subscribe(), news.subscribe()]
     news.publish(0)
@@ -201,7 +201,7 @@ describe('broadcast', () => {
     )
   })
 
-  test('wakes who waits, at an event, at the end, at an abort', async () => {
+  test('wakes pending reads on an event, on close and on abort', async () => {
     const news = createBroadcast<string>({ backlog: 4 })
     const controller = new AbortController()
     const [one, two, three] = [news.subscribe(), news.subscribe({ signal: controller.signal }), news.subscribe()]

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { canRun } from '../../../tools/test/prerequisite.ts'
 
-// Mounts are made in a namespace of their own, which ends with the program.
+// The test mounts in a private namespace, which disappears when the program exits.
 const namespaces = ['--user', '--map-root-user', '--mount']
 const canMount = spawnSync('unshare', [...namespaces, 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0
 const TITLE = 'a read-only file system is named as the cause'

@@ -37,7 +37,7 @@ describe('scope', () => {
     expect(scope.spawn(() => Promise.reject(new Error('never started')))).toBe(false)
   })
 
-  test('its own reason is no failure; others are collected', async () => {
+  test('its own abort reason is not a failure; other errors are collected', async () => {
     const quiet = createScope()
     quiet.spawn((signal) => new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason))))
     await quiet.close()
@@ -52,7 +52,7 @@ describe('scope', () => {
     expect((error as AggregateError).errors).toHaveLength(2)
   })
 
-  test('onError takes them as they happen', async () => {
+  test('onError receives failures as they happen', async () => {
     const errors: unknown[] = []
     const scope = createScope({ onError: (error) => errors.push(error) })
     scope.spawn(() => Promise.reject(new Error('a')))
@@ -97,7 +97,7 @@ describe('sleep', () => {
     await sleeping
   })
 
-  test('an abort takes its timer along', async () => {
+  test('an abort cancels its timer', async () => {
     const clock = manualClock()
     const controller = new AbortController()
     const sleeping = sleep(clock, 10, { signal: controller.signal })
@@ -112,7 +112,7 @@ describe('sleep', () => {
 describe('deadline', () => {
   const late = (): Error => new Error('late')
 
-  test('is its work, when that is in time', async () => {
+  test('resolves with the result of work that finishes in time', async () => {
     const clock = manualClock()
     const { signal } = new AbortController()
     expect(await deadline(clock, 10, async () => 5, late, { signal })).toBe(5)
@@ -122,7 +122,7 @@ describe('deadline', () => {
     expect(getEventListeners(signal, 'abort')).toHaveLength(0)
   })
 
-  test('rejects when it passes, even if the work does not listen', async () => {
+  test('rejects on timeout, even if the work ignores its signal', async () => {
     const clock = manualClock()
     let reason: unknown
     const waiting = deadline(clock, 10, (signal) => {
@@ -134,7 +134,7 @@ describe('deadline', () => {
     expect(reason).toBeInstanceOf(Error)
   })
 
-  test('an abort from outside cuts it too', async () => {
+  test('rejects when the outer signal aborts', async () => {
     const clock = manualClock()
     const controller = new AbortController()
     const waiting = deadline(clock, 10, () => new Promise(() => {}), late, { signal: controller.signal })
@@ -146,7 +146,7 @@ describe('deadline', () => {
 })
 
 describe('systemClock', () => {
-  test('keeps order, cancels, and never answers in the same turn', async () => {
+  test('keeps order, cancels, and never runs a task synchronously', async () => {
     const order: string[] = []
     const cancel = systemClock.after(1, () => order.push('cancelled'))
     cancel()
@@ -161,7 +161,7 @@ describe('systemClock', () => {
     expect(order).not.toContain('cancelled')
   })
 
-  test('a far future is not now', async () => {
+  test('a very long timer does not fire immediately', async () => {
     let fired = false
     const cancel = systemClock.after(2 ** 40, () => (fired = true))
     await sleep(systemClock, 5)

@@ -42,7 +42,7 @@ describe('streamPair', () => {
     expect(pair.dialer.send(pattern(60))).toBe(true)
   })
 
-  it('keeps what came before the reader', async () => {
+  it('buffers data that arrives before the reader attaches', async () => {
     const clock = testClock()
     const { dialer, acceptor } = streamPair({ clock })
     dialer.send(pattern(3))
@@ -51,7 +51,9 @@ describe('streamPair', () => {
     const late = rawEnd(acceptor)
     await clock.run(10)
     expect([late.bytes().length, late.ended(), late.closed()]).toEqual([3, true, undefined])
-    expect(() => acceptor.attach({ onData: () => {}, onDrain: () => {}, onEnd: () => {}, onClose: () => {} })).toThrow('reader already')
+    expect(() => acceptor.attach({ onData: () => {}, onDrain: () => {}, onEnd: () => {}, onClose: () => {} })).toThrow(
+      'already has a reader',
+    )
   })
 
   it('half closes, and closes cleanly when both sides have', async () => {
@@ -77,7 +79,7 @@ describe('streamPair', () => {
     expect(left.closed()).toMatchObject({ cause: { message: 'enough' } })
   })
 
-  it('loses both ends at once', async () => {
+  it('lose closes both ends at once', async () => {
     const { clock, pair, left, right } = ends({ delayMs: 5 })
     pair.acceptor.send(pattern(100))
     pair.lose()

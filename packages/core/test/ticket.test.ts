@@ -5,7 +5,7 @@ import { caught } from './support/caught.ts'
 
 const holder: TicketHolder = { peerId: peerIdOf(secretKey('holder')), networkId: uniqueId('net'), now: 1000 }
 
-/** Reads a ticket `until:<ms>` or `never`; counts how often it was asked. */
+/** Creates a validator for tickets of the form `until:<ms>` or `never`, which counts its calls. */
 function validator(cls: string, signature = cls): TicketValidator & { asked: number } {
   const self = {
     class: uniqueId(cls),
@@ -42,13 +42,13 @@ describe('createTicket', () => {
 })
 
 describe('validateTickets', () => {
-  test('one validator: the latest of what passes', () => {
+  test('one validator: the latest expiration of the valid tickets', () => {
     expect(validateTickets(validator('a'), tickets('until:2000', 'x', 'until:5000', 'until:3000'), holder)).toBe(5000)
     expect(validateTickets(validator('a'), tickets('until:2000', 'never'), holder)).toBe('never')
     expect(validateTickets(validator('a'), tickets('never', 'until:2000'), holder)).toBe('never')
   })
 
-  test('many validators: the earliest of all', () => {
+  test('several validators: the earliest expiration', () => {
     const both = [...tickets('until:2000'), createTicket('b', 'until:3000'), createTicket('c', 'never')]
     expect(validateTickets([validator('a'), validator('b'), validator('c')], both, holder)).toBe(2000)
     expect(validateTickets([validator('c')], both, holder)).toBe('never')
@@ -59,7 +59,7 @@ describe('validateTickets', () => {
     const error = caught(() => validateTickets(validator('a'), tickets('x', 'until:400', 'y'), holder))
     expect(error.code).toBe('ERR_INVALID_TICKET')
     expect(error.message).toContain(`peer ${holder.peerId} has no valid ticket of class ${uniqueId('a').slice(0, 10)}`)
-    expect(error.message).toContain('bad x; it expired 600 ms ago; bad y')
+    expect(error.message).toContain('bad x; the ticket expired 600 ms ago; bad y')
     expect((error.cause as Error).message).toBe('bad x')
     expect(caught(() => validateTickets(validator('a'), [createTicket('b', 'never')], holder)).message).toContain('it has none')
     expect(caught(() => validateTickets([validator('c'), validator('a')], [createTicket('c', 'never')], holder)).code).toBe(
@@ -69,7 +69,7 @@ describe('validateTickets', () => {
     expect(many.message).toContain('and 45 more')
   })
 
-  test('an expiration is exclusive, and nonsense is none', () => {
+  test('an expiration is exclusive, and an invalid one is rejected', () => {
     expect(caught(() => validateTickets(validator('a'), tickets('until:1000'), holder)).message).toContain('expired 0 ms ago')
     expect(validateTickets(validator('a'), tickets('until:1001'), holder)).toBe(1001)
     for (const text of ['until:NaN', 'until:Infinity', 'until:x'])
@@ -83,7 +83,7 @@ describe('validateTickets', () => {
 })
 
 describe('the cache', () => {
-  test('asks once until the expiry passes', () => {
+  test('validates once until the ticket expires', () => {
     const [cache, a] = [createTicketCache(), validator('a')]
     const judge = (now: number): Expiration => validateTickets(a, tickets('until:2000'), { ...holder, now }, cache)
     expect([judge(1000), judge(1500), judge(1999), a.asked]).toEqual([2000, 2000, 2000, 1])

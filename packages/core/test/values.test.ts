@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import { caught } from './support/caught.ts'
 
-/** What streams use, and what collections use: they take and refuse the same. */
+/** The encodings of streams and of collections, which must accept and reject the same values. */
 const codecs: readonly (readonly [string, (value: unknown) => unknown])[] = [
   ['cbor', (value) => cbor<unknown>().decode(cbor<unknown>().encode(value))],
   ['canonical', (value) => decodeCanonical(canonical(value as CanonicalValue))],
@@ -33,7 +33,7 @@ class Hidden {
   }
 }
 
-/** As query builders are. */
+/** A thenable that is not a Promise, like the query builders of database libraries. */
 const thenable = Object.fromEntries(['then', 'catch'].map((name) => [name, () => 1]))
 
 describe.each(codecs)('%s', (_, there) => {
@@ -48,9 +48,10 @@ describe.each(codecs)('%s', (_, there) => {
     expect(got).toStrictEqual(expected)
   })
 
-  test('a property without a value is none', () => expect(there({ a: 1, b: undefined, c: [{ d: undefined }] })).toEqual({ a: 1, c: [{}] }))
+  test('an undefined property counts as absent', () =>
+    expect(there({ a: 1, b: undefined, c: [{ d: undefined }] })).toEqual({ a: 1, c: [{}] }))
 
-  test('what another realm has made is as good as one’s own', () => {
+  test('values from another realm are accepted', () => {
     const make = `({
       object: { a: [1, { b: null }] }, bare: Object.assign(Object.create(null), { a: 1 }), date: new Date(5), bytes: new Uint8Array([1, 2]),
       floats: new Float32Array([1.5]), map: new Map([['a', new Set([1])]]), buffer: new ArrayBuffer(2),

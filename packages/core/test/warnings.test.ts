@@ -46,7 +46,7 @@ test('it remembers a hundred kinds, and nothing of a silent logger', () => {
   expect(rememberWarnings(silentLogger, clock).logger).toBe(silentLogger)
 })
 
-test('what is said once for a logger is said once for all that stand for it', () => {
+test('warnOnce treats a logger and its wrappers as one', () => {
   const { lines, logger } = recorded()
   const names = optionNames<{ a: 1 }>('test', { a: true })
   for (let i = 0; i < 2; i++) warnUnknownOptions(rememberWarnings(logger, { now: () => 0 } as Clock).logger, names, { b: 1 })

@@ -3,7 +3,7 @@ import { abortable, componentLogger, createWatch, mapWatch, MosaikError, silentL
 import type { Watch } from '@mosaik/core'
 import { describe, expect, expectTypeOf, test } from 'vitest'
 
-/** 'open' while a promise has not settled a full turn later. */
+/** Returns the promise's outcome, or 'open' if it has not settled after one event-loop iteration. */
 const settled = async (promise: Promise<unknown>): Promise<unknown> => {
   let result: unknown = 'open'
   promise.then(
@@ -15,7 +15,7 @@ const settled = async (promise: Promise<unknown>): Promise<unknown> => {
 }
 
 describe('set and listen', () => {
-  test('listeners hear every change at once, none that is none', () => {
+  test('listeners are called synchronously for every change, and not for an equal value', () => {
     const watch = createWatch(1)
     const heard: number[] = []
     const stop = watch.listen((value) => heard.push(value))
@@ -59,7 +59,7 @@ describe('what a listener throws', () => {
     throw fault
   }
 
-  test('is logged by the newest logger in use, and the others hear the change', async () => {
+  test('is logged by the newest logger in use, and the other listeners still run', async () => {
     const lines: unknown[][] = []
     componentLogger({ ...silentLogger, forComponent: undefined as never, error: (...line) => void lines.push(line) }, 'a part')
     componentLogger(silentLogger, 'a part that writes nothing')
@@ -145,7 +145,7 @@ describe('until', () => {
     expect(await later).toBe(7)
   })
 
-  test('a current value counts after close, a missing one rejects', async () => {
+  test('after close, resolves if the current value matches and rejects otherwise', async () => {
     const watch = createWatch(5)
     watch.close()
     expect(await watch.until((value) => value === 5)).toBe(5)
@@ -224,7 +224,7 @@ describe('mapWatch', () => {
 })
 
 describe('abortable', () => {
-  test('is the promise, unless the abort is first', async () => {
+  test('settles like the promise, unless the signal aborts first', async () => {
     const { signal } = new AbortController()
     expect(await abortable(Promise.resolve(1), signal)).toBe(1)
     expect(await abortable(Promise.resolve(1), undefined)).toBe(1)

@@ -4,7 +4,7 @@ import { webFaces, type ByteSink } from '@mosaik/core'
 import { streamPair } from '../src/testing/stream-pair.ts'
 import { concat, pattern, rawEnd } from './link-kit.ts'
 
-/** A byte stream that only notes what is asked of it. */
+/** Creates a fake byte stream that records the calls made to it. */
 function noted() {
   const calls: string[] = []
   const sent: Uint8Array[] = []
@@ -97,7 +97,7 @@ describe('webFaces', () => {
     await expect(writer.write(pattern(1))).rejects.toThrow('gone')
   })
 
-  it('a clean close after the end is none', async () => {
+  it('a clean close after the end is not an error', async () => {
     const { faces, sink } = noted()
     const reader = faces.readable.getReader()
     const writer = faces.writable.getWriter()

@@ -25,7 +25,8 @@ export function uniqueId(input: string | Uint8Array): UniqueId {
   if (typeof input === 'string') {
     return input.length === HEX_DIGITS && HEX.test(input) ? (input.toLowerCase() as UniqueId) : hash(utf8.encode(input))
   }
-  if (!isBytes(input)) throw new MosaikError('ERR_INVALID_OPTION', `the name of an id must be a string or a Uint8Array, not ${typeof input}`)
+  if (!isBytes(input))
+    throw new MosaikError('ERR_INVALID_OPTION', `the name of an id must be a string or a Uint8Array, not ${typeof input}`)
   if (input.length !== HEX_DIGITS) return hash(input)
   const text = latin1.decode(input)
   return HEX.test(text) ? (text.toLowerCase() as UniqueId) : hash(input)

@@ -28,8 +28,7 @@ export interface SigningKey {
  */
 export function publicJwtKey(key: GivenJwtKey): JwtKey {
   const { algorithm, bytes } = material(key, 'key')
-  if (algorithm.kind === 'hmac')
-    throw invalid('key', `is for ${algorithm.alg}, which has no public key; give validators the secret itself`)
+  if (algorithm.kind === 'hmac') throw invalid('key', `is for ${algorithm.alg}, which has no public key; give validators the secret itself`)
   return { alg: algorithm.alg, key: publicBytes(algorithm, bytes, 'key') }
 }
 

@@ -79,7 +79,8 @@ function verifiedPayload(keys: readonly VerifyingKey[], data: Uint8Array): Reado
   const { header, payload, signed, signature } = parseToken(data)
   const alg = algorithms.get(header['alg'] as string)?.alg
   const candidates = keys.filter((key) => key.alg === alg)
-  if (candidates.length === 0) throw jwtRefusal('unknown-algorithm', `alg is ${quoteForLog(header['alg'])}, and the validator has no key for that algorithm`)
+  if (candidates.length === 0)
+    throw jwtRefusal('unknown-algorithm', `alg is ${quoteForLog(header['alg'])}, and the validator has no key for that algorithm`)
   if (Object.hasOwn(header, 'crit'))
     throw jwtRefusal('unknown-critical', `crit is ${quoteForLog(header['crit'])}, but no extensions are supported`)
   if (!candidates.some((key) => key.verify(signed, signature)))

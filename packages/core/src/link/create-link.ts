@@ -123,7 +123,9 @@ class StreamLink implements Link {
 
   receive({ signal }: WaitOptions = {}): Promise<Uint8Array> {
     if (this.#handler !== undefined) {
-      return Promise.reject(new MosaikError('ERR_INVALID_OPTION', 'receive() cannot be used after onMessage(), whose handler gets every message'))
+      return Promise.reject(
+        new MosaikError('ERR_INVALID_OPTION', 'receive() cannot be used after onMessage(), whose handler gets every message'),
+      )
     }
     const message = this.#inbox.take(signal)
     this.#returnCredit()

@@ -133,7 +133,10 @@ class Registry implements Metrics {
       throw new MosaikError('ERR_INVALID_OPTION', `the metric ${name} is a ${existing.kind}; it cannot be a ${kind} too`)
     }
     if (!NAME.test(text))
-      throw new MosaikError('ERR_INVALID_OPTION', `a metric name may contain only letters, digits, dots and underscores; got ${JSON.stringify(name)}`)
+      throw new MosaikError(
+        'ERR_INVALID_OPTION',
+        `a metric name may contain only letters, digits, dots and underscores; got ${JSON.stringify(name)}`,
+      )
     if (buckets.some((bound, i) => !Number.isFinite(bound) || (i > 0 && bound <= (buckets[i - 1] as number)))) {
       throw new MosaikError('ERR_INVALID_OPTION', `the buckets of ${name} must be finite and ascending`)
     }

@@ -109,9 +109,13 @@ function validateCached(validator: TicketValidator, ticket: Ticket, holder: Tick
   if (known !== undefined) return known
   const expiration = validator.validate(ticket.data, holder)
   if (expiration !== 'never' && !Number.isFinite(expiration)) {
-    throw new MosaikError('ERR_INVALID_TICKET', `the validator returned ${String(expiration)}; an expiration must be a finite number or 'never'`)
+    throw new MosaikError(
+      'ERR_INVALID_TICKET',
+      `the validator returned ${String(expiration)}; an expiration must be a finite number or 'never'`,
+    )
   }
-  if (hasPassed(expiration, holder.now)) throw new MosaikError('ERR_INVALID_TICKET', `the ticket expired ${holder.now - Number(expiration)} ms ago`)
+  if (hasPassed(expiration, holder.now))
+    throw new MosaikError('ERR_INVALID_TICKET', `the ticket expired ${holder.now - Number(expiration)} ms ago`)
   cache?.set(validator, ticket, holder, expiration)
   return expiration
 }

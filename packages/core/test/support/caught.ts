@@ -1,6 +1,6 @@
 import { MosaikError } from '@mosaik/core'
 
-/** The MosaikError that `run` throws; fails when it throws none or something else. */
+/** Returns the MosaikError that `run` throws. Fails if it throws anything else, or nothing. */
 export function caught(run: () => unknown): MosaikError {
   try {
     run()

@@ -1,4 +1,4 @@
-/** Everything that comes until the end. */
+/** Collects all items into an array. */
 export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   const all: T[] = []
   for await (const item of items) all.push(item)

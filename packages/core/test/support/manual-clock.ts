@@ -1,6 +1,6 @@
 import type { Clock } from '@mosaik/core'
 
-/** Time that moves only when told to. */
+/** A clock that the test advances manually. */
 export interface ManualClock extends Clock {
   advance(ms: number): void
   readonly pending: number

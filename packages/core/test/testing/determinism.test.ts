@@ -21,7 +21,7 @@ function serve(endpoint: Endpoint): void {
   endpoint.gossip.join('topic', () => 'accept')
 }
 
-/** Opens a stream and chats on it now and then, until it breaks. Whatever comes back must be a prefix of what was sent. */
+/** Opens an echo stream and sends on it at intervals until it breaks. The echo must be a prefix of what was sent. */
 async function chat(world: SimWorld, from: Endpoint, to: Endpoint, checkPrefix: (sent: string, got: string) => void): Promise<void> {
   const stream: ByteStream | undefined = await from.open(addressOf(to), ECHO).catch(() => undefined)
   if (stream === undefined) return
@@ -40,7 +40,7 @@ async function chat(world: SimWorld, from: Endpoint, to: Endpoint, checkPrefix: 
   more()
 }
 
-/** A network under random faults for 30 s of its time, and what it looked like at the end. */
+/** Runs a network under random faults for 30 s of virtual time, and returns its trace and final state. */
 async function campaign(seed: number): Promise<{ hash: string; events: number; lines: string[]; views: string[] }> {
   await using world = simWorld({ seed, latency: { min: 1, max: 80 }, jitter: 0.5, loss: 0.02, traceLines: 1000 })
   return await world.run(async () => {
@@ -89,7 +89,7 @@ async function campaign(seed: number): Promise<{ hash: string; events: number; l
 }
 
 describe('the same seed', () => {
-  it('gives the same history under random faults, twice', async () => {
+  it('gives the same trace twice under random faults', async () => {
     for (let seed = 0; seed < 5; seed++) {
       const [first, second] = [await campaign(seed), await campaign(seed)]
       expect(second.lines).toEqual(first.lines)
@@ -97,7 +97,7 @@ describe('the same seed', () => {
     }
   })
 
-  it('and another one another history', async () => {
+  it('gives a different trace than another seed', async () => {
     const hashes = await Promise.all([1, 2, 3].map((seed) => campaign(seed)))
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(3)
   })
@@ -121,7 +121,7 @@ describe('after any faults', () => {
 })
 
 describe('the event queue', () => {
-  it('is a sorted list (against one)', () => {
+  it('behaves like a sorted list', () => {
     const step = fc.oneof(
       fc.record({ op: fc.constant('push' as const), at: fc.integer({ min: 0, max: 50 }) }),
       fc.record({ op: fc.constant('pop' as const), at: fc.constant(0) }),

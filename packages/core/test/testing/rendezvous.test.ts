@@ -3,10 +3,10 @@ import { uniqueId } from '@mosaik/core'
 import type { Endpoint, RendezvousSession } from '@mosaik/core'
 import { addressOf, collect, within } from './support.ts'
 
-describe('meeting places', () => {
+describe('simulated rendezvous', () => {
   const key = uniqueId('where we meet')
 
-  it('nodes meet at a private table while its server is reachable', () =>
+  it('nodes find each other in a private DHT while its server is reachable', () =>
     within({}, async (world) => {
       const [server, a, b] = [await world.endpoint('other net'), await world.endpoint('net'), await world.endpoint('net')]
       await server.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
@@ -30,7 +30,7 @@ describe('meeting places', () => {
       await expect(a.rendezvous.join({ ...table, bootstrap: ['nonsense'] })).rejects.toMatchObject({ code: 'ERR_INVALID_OPTION' })
     }))
 
-  it('a serving node stands in for a bootstrap that has died', () =>
+  it('another DHT server replaces a bootstrap node that has crashed', () =>
     within({}, async (world) => {
       const [first, a, b] = [await world.endpoint('net'), await world.endpoint('net'), await world.endpoint('net')]
       await first.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
@@ -43,7 +43,7 @@ describe('meeting places', () => {
       expect(await collect(bt.find(key))).toEqual([a.addresses])
     }))
 
-  it('the public table is for those who are online', () =>
+  it('only online nodes can use the public DHT', () =>
     within({}, async (world) => {
       const [a, b, offline] = [
         await world.endpoint('net', { online: true }),

@@ -11,7 +11,7 @@ async function fresh(disk: SimDisk): Promise<Disk> {
   return view
 }
 
-/** Writes 2000 sevens durably, then 3000 nines beside them without a sync. */
+/** Writes 2000 bytes of value 7 and syncs them, then writes 3000 bytes of value 9 without a sync. */
 async function halfSynced(seed: number): Promise<SimDisk> {
   const disk = simDisk({ seed })
   const view = await fresh(disk)
@@ -39,7 +39,7 @@ describe('a power cut', () => {
     expect([...seen].toSorted()).toEqual(['a beginning', 'all', 'any sectors', 'nothing'])
   })
 
-  it('may take back names that were not synced, the newest first', async () => {
+  it('may lose directory entries that were not synced, the newest first', async () => {
     const seen = new Set<string>()
     for (let seed = 0; seed < 50; seed++) {
       const disk = simDisk({ seed })
@@ -54,7 +54,7 @@ describe('a power cut', () => {
     expect([...seen].toSorted()).toEqual(['/data/a,/data/b', '/data/b,/data/c', '/data/c'])
   })
 
-  it('ends locks and the calls of those who used the disk; a kill loses no bytes', async () => {
+  it('releases locks and rejects pending calls; a kill loses no bytes', async () => {
     const disk = await halfSynced(1)
     const view = disk.mount()
     await view.lock('/data/lock')
@@ -112,7 +112,7 @@ it('a copy and its original change independently, and a power cut separates sync
   expect([disk, copy].map((each) => each.read(PATH).join(''))).toEqual(['2111', '1211'])
 })
 
-it('in a world calls take virtual time, a paused process waits and a dead one never hears', async () => {
+it('in a world, calls take virtual time, stall while paused and never complete after a crash', async () => {
   await using world = simWorld({ seed: 3 })
   const node = await world.endpoint('disks')
   const disk = world.disk('one')
@@ -133,7 +133,7 @@ it('in a world calls take virtual time, a paused process waits and a dead one ne
   expect(answered).toBe(true)
 })
 
-it('keeps what it was given when that changes afterwards, Buffers too', async () => {
+it('copies written bytes, including Buffers', async () => {
   const disk = simDisk({ seed: 1 })
   const view = await fresh(disk)
   const content = Buffer.from([1, 2, 3])

@@ -52,13 +52,13 @@ describe('virtual time', () => {
     expect(ran).toBe(1000)
   })
 
-  it('says that nothing is left to happen, and when', async () => {
+  it('reports a deadlock, with the virtual time', async () => {
     await using world = simWorld({ seed: 1 })
     await world.run('2s')
     await expect(world.settle(new Promise(() => undefined))).rejects.toThrow(/deadlock.*virtual time is 2\.000000 s/)
   })
 
-  it('says that work took too long', async () => {
+  it('reports work that takes too long', async () => {
     await using world = simWorld({ seed: 1 })
     const tick = (): void => void world.clock.after(100, tick)
     tick()
@@ -66,14 +66,14 @@ describe('virtual time', () => {
     expect(error).toMatchObject({ code: 'ERR_TIMEOUT', message: expect.stringMatching(/within 5\.000 s.*virtual time is 5\.0/) })
   })
 
-  it('says that time stands still', async () => {
+  it('reports an endless loop at one instant', async () => {
     await using world = simWorld({ seed: 1 })
     const spin = (): void => world.clock.turn(spin)
     spin()
     await expect(world.run('1s')).rejects.toThrow('time stands still')
   })
 
-  it('hands on what a timer throws', async () => {
+  it('rejects with the error that a timer throws', async () => {
     await using world = simWorld({ seed: 1 })
     world.clock.after(1, () => {
       throw new Error('a bug')

@@ -3,8 +3,8 @@ import type { ByteStream } from '@mosaik/core'
 import { patternBytes, record, sendAll } from '@mosaik/core/testing'
 import { addressOf, gone, pairOf, streamBetween, TALK, within } from './support.ts'
 
-describe('the wires', () => {
-  it('take their latency and their bandwidth', () =>
+describe('simulated paths', () => {
+  it('apply latency and bandwidth', () =>
     within({ latency: { min: 10, max: 10 }, jitter: 0, bandwidth: 1e6 }, async (world) => {
       const [a, b] = await pairOf(world)
       const [near, far] = await streamBetween(a, b)
@@ -31,7 +31,7 @@ describe('the wires', () => {
       expect(world.now - began).toBeGreaterThanOrEqual(2000)
     }))
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('are emptied before an endpoint that closes is gone (seed %i)', (seed) =>
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('deliver pending data before a closing endpoint is gone (seed %i)', (seed) =>
     within({ seed, jitter: 1, bandwidth: 1e5 }, async (world) => {
       const [a, b] = await pairOf(world)
       const [near, far] = await streamBetween(a, b)
@@ -114,7 +114,7 @@ describe('faults', () => {
       }
     }))
 
-  it('healing one cut leaves the others', () =>
+  it('healing one partition leaves the others', () =>
     within({}, async (world) => {
       const [a, b] = await pairOf(world)
       const c = await world.endpoint('net')

@@ -241,7 +241,8 @@ export class SimEndpoint implements Endpoint, DialEndpoint {
     const live = peerId === undefined ? undefined : this.liveEnd(peerId)
     if (live !== undefined) return live
     const addresses = address === '' ? this.#book.of(peerId as PeerId) : [address]
-    if (addresses.length === 0) throw new MosaikError('ERR_UNREACHABLE', `no address of ${to} is known; dial an address, or add one with learn()`)
+    if (addresses.length === 0)
+      throw new MosaikError('ERR_UNREACHABLE', `no address of ${to} is known; dial an address, or add one with learn()`)
     try {
       return await Promise.any(addresses.map((one) => this.#attempt(one, peerId)))
     } catch (error) {

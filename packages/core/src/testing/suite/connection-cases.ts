@@ -201,7 +201,7 @@ export const connectionCases: readonly EndpointCase[] = [
 interface TenStreams {
   readonly a: Endpoint
   readonly b: Endpoint
-  /** Returns recorders for ten streams: first the ends at `a`, then the ends at `b`. */
+  /** Recorders of the ten streams: first the ends at `a`, then the ends at `b`. */
   readonly recorders: readonly ReturnType<typeof record>[]
 }
 
