@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { CHUNK_BYTES, type CloseReason, CloseReasons } from '@mosaik/core'
 import { describe, expect, it } from 'vitest'
 import { LinkFrameReader } from '../src/link/frame-reader.ts'
-import { type FrameBatch, LinkFrameWriter } from '../src/link/frame-writer.ts'
+import { type LinkBatch, LinkFrameWriter } from '../src/link/frame-writer.ts'
 import { boundedReason, decodeClose, encodeClose } from '../src/link/frame.ts'
 import { bytes, concat, frame, hex, messageFrame, pattern } from './link-kit.ts'
 
@@ -96,7 +96,7 @@ describe('writer', () => {
       writer.message(payload)
       expected += payload.length + 5
       if (i % 7 !== 0) continue
-      const { bytes: batch } = writer.take() as FrameBatch
+      const { bytes: batch } = writer.take() as LinkBatch
       taken.push({ batch, copy: batch.slice() })
       expect(read([batch]).violation).toBeUndefined()
     }
@@ -280,8 +280,8 @@ describe('close reasons on the wire', () => {
 describe('memory of batches', () => {
   const payload = (n: number): Uint8Array => new Uint8Array(1000).fill(n)
   /** Writes enough frames to fill slabs, and returns the batches. */
-  const fill = (writer: LinkFrameWriter, rounds: number): FrameBatch[] => {
-    const batches: FrameBatch[] = []
+  const fill = (writer: LinkFrameWriter, rounds: number): LinkBatch[] => {
+    const batches: LinkBatch[] = []
     for (let n = 0; n < rounds; n += 1) {
       writer.message(payload(n & 255))
       for (let batch = writer.takeFull(); batch !== undefined; batch = writer.takeFull()) batches.push(batch)
@@ -321,10 +321,10 @@ describe('memory of batches', () => {
   it('of a slab with several batches is reused when all of them are done', () => {
     const writer = new LinkFrameWriter()
     fill(writer, 1000)
-    const parts: FrameBatch[] = []
+    const parts: LinkBatch[] = []
     for (let n = 0; n < 200; n += 1) {
       writer.message(payload(n))
-      parts.push(writer.take() as FrameBatch)
+      parts.push(writer.take() as LinkBatch)
     }
     const first = parts.at(-150)?.bytes.buffer
     const served = parts.filter(({ bytes }) => bytes.buffer === first)

@@ -1,7 +1,7 @@
 import { compareBytes } from '../id/unique-id.ts'
 import { ByteWriter } from './byte-writer.ts'
-import { checkName, checkText, dataForm, NotData } from './data-form.ts'
-import { timeOf } from './dates.ts'
+import { checkPropertyName, checkText, dataForm, NotData } from './data-form.ts'
+import { millisecondsOfDate } from './dates.ts'
 import { refusal, TooDeep } from './explain.ts'
 import { typedArrayBytes, typedArrayTag } from './typed-arrays.ts'
 import type { TypedArray } from './typed-arrays.ts'
@@ -136,7 +136,7 @@ function writeObject(out: ByteWriter, value: object, depth: number): void {
   }
   if (value instanceof Map) return writeMap(out, value, depth)
   if (value instanceof Set) return writeSet(out, value, depth)
-  const time = timeOf(value)
+  const time = millisecondsOfDate(value)
   if (time !== undefined) return writeDate(out, time)
   const tag = typedArrayTag(value)
   if (tag !== undefined) return writeTypedArray(out, tag, value as TypedArray)
@@ -166,7 +166,7 @@ function writeRecord(out: ByteWriter, value: Record<string, unknown>, depth: num
  */
 function sortedNames(names: string[], depth: number): string[] {
   if (!names.every(isAscii)) {
-    names.forEach(checkName)
+    names.forEach(checkPropertyName)
     const encoded = names.map((name) => ({ name, bytes: alone(name, depth) }))
     return encoded.sort((a, b) => compareBytes(a.bytes, b.bytes)).map(({ name }) => name)
   }

@@ -19,7 +19,7 @@ export function checkText(text: string): void {
 }
 
 /** Like `checkText`, for the name of a property. */
-export function checkName(name: string): void {
+export function checkPropertyName(name: string): void {
   if (!name.isWellFormed()) throw new NotData(`has the property ${JSON.stringify(name)}, whose name has ${HALF_A_PAIR}`)
 }
 

@@ -11,7 +11,7 @@ export function copyOfDate(date: Date): Date {
  * Returns a Date's milliseconds since the epoch, or NaN if it is invalid. Returns undefined if `value` is not a Date of
  * this realm.
  */
-export function timeOf(value: object): number | undefined {
+export function millisecondsOfDate(value: object): number | undefined {
   return value instanceof Moment ? value.getTime() : undefined
 }
 

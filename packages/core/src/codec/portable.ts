@@ -1,4 +1,4 @@
-import { checkName, checkText, dataForm, isPlain, NotData } from './data-form.ts'
+import { checkPropertyName, checkText, dataForm, isPlain, NotData } from './data-form.ts'
 import { TooDeep } from './explain.ts'
 
 const MAX_DEPTH = 64
@@ -37,7 +37,7 @@ function portableForm(value: object, inner: (part: unknown) => unknown): unknown
   const fields = form as Record<string, unknown>
   if (Object.hasOwn(fields, '__proto__')) throw new NotData('has a property __proto__')
   for (const name of Object.keys(fields)) {
-    checkName(name)
+    checkPropertyName(name)
     fields[name] = inner(fields[name])
   }
   return fields

@@ -31,7 +31,7 @@ class Slab {
     this.#onFree = onFree
   }
 
-  lend(from: number, to: number): FrameBatch {
+  lend(from: number, to: number): LinkBatch {
     this.#lent++
     return { bytes: this.memory.subarray(from, to), done: this.#done }
   }
@@ -57,7 +57,7 @@ class Slab {
  * A run of complete frames, ready to send. Calling `done` lets the writer reuse the memory; otherwise the garbage
  * collector frees it.
  */
-export interface FrameBatch {
+export interface LinkBatch {
   readonly bytes: Uint8Array
   readonly done: () => void
 }
@@ -77,7 +77,7 @@ export class LinkFrameWriter {
   #slabBytes = SMALLEST_SLAB_BYTES
   #served = 0
   /** Finished batches, oldest first. */
-  #full: FrameBatch[] = []
+  #full: LinkBatch[] = []
   /** Number of bytes written and not yet taken. Callers must not modify it. */
   bytes = 0
 
@@ -100,13 +100,13 @@ export class LinkFrameWriter {
   }
 
   /** Removes and returns the oldest finished batch or, if there is none, the batch being written. */
-  take(): FrameBatch | undefined {
+  take(): LinkBatch | undefined {
     if (this.#full.length === 0) this.#cut()
     return this.takeFull()
   }
 
   /** Removes and returns the oldest finished batch. */
-  takeFull(): FrameBatch | undefined {
+  takeFull(): LinkBatch | undefined {
     const batch = this.#full.shift()
     if (batch !== undefined) this.bytes -= batch.bytes.length
     return batch

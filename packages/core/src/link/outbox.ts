@@ -2,7 +2,7 @@ import { createFifo } from '../async/fifo.ts'
 import type { ByteStream } from '../net/endpoint.ts'
 import type { Clock } from '../time/clock.ts'
 import type { CloseReason } from './close-reason.ts'
-import { type FrameBatch, BATCH_BYTES, LinkFrameWriter } from './frame-writer.ts'
+import { type LinkBatch, BATCH_BYTES, LinkFrameWriter } from './frame-writer.ts'
 import { FRAME_HEADER_BYTES, INITIAL_CREDIT_BYTES, MAX_CREDIT_BYTES, MESSAGE_COST_BYTES } from './frame.ts'
 import { CHUNK_BYTES } from './link.ts'
 
@@ -110,7 +110,7 @@ export class LinkOutbox {
     this.drop()
     this.#finished = true
     this.#writer.close(reason)
-    const { bytes, done } = this.#writer.take() as FrameBatch
+    const { bytes, done } = this.#writer.take() as LinkBatch
     this.#stream.send(bytes, done)
     this.#stream.end()
   }

@@ -89,7 +89,7 @@ export async function assertEcho(rig: Rig, from: Endpoint, to: string, text: str
 }
 
 /** A stream between two new endpoints. `near` is the end at the dialer `a`, and `far` is the end at `b`. */
-export interface OpenStream {
+export interface StreamUnderTest {
   readonly a: Endpoint
   readonly b: Endpoint
   readonly near: ByteStream
@@ -97,7 +97,7 @@ export interface OpenStream {
 }
 
 /** Creates two endpoints and opens a stream between them. Neither end is attached yet. */
-export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<OpenStream> {
+export async function openStream(rig: Rig, protocol = '/mosaik/suite/talk/1.0'): Promise<StreamUnderTest> {
   const [a, b] = [await rig.create(), await rig.create()]
   const [near, far] = await openBoth(rig, a, b, protocol)
   return { a, b, near, far }
