@@ -71,7 +71,7 @@ describe('check', () => {
     const logger = { info: run }
     expect([check.having('logger', logger, ['info']), check.having('logger', undefined, [])]).toEqual([logger, undefined])
     expect(refusal(() => check.having('logger', {} as typeof logger, ['info']))).toBe(
-      'logger is an object; it must be an object with the methods info',
+      'logger lacks info(); it must be an object with the methods info',
     )
     expect(refusal(() => check.having('logger', null as never, ['info']))).toContain('logger is null')
   })

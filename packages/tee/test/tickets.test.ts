@@ -183,7 +183,7 @@ describe('the signature of a validator', () => {
     ['roots[0] is not a certificate', { tdx: { measurements: 'any', roots: [new Uint8Array(1)] } }],
     ['leeway is "11m"', { tdx: policy, leeway: '11m' }],
     ['recheck is 0', { tdx: policy, recheck: 0 }],
-    ['collateral is an object', { tdx: policy, collateral: {} }],
+    ['collateral lacks find()', { tdx: policy, collateral: {} }],
   ])('is not made of options that cannot be used: %s', (message, options) => {
     expect(() => teeValidator(options as TeeValidatorOptions)).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining(message) }),

@@ -112,7 +112,11 @@ export const check = {
   /** Checks that the value is undefined or an object with all of `methods`. */
   having<T extends object>(name: string, value: T | undefined, methods: readonly (keyof T & string)[]): T | undefined {
     const has = (method: keyof T): boolean => typeof value === 'object' && value !== null && typeof value[method] === 'function'
-    return value === undefined || methods.every(has) ? value : refuse(name, value, `an object with the methods ${methods.join(', ')}`)
+    if (value === undefined || methods.every(has)) return value
+    const wanted = `an object with the methods ${methods.join(', ')}`
+    if (typeof value !== 'object' || value === null) return refuse(name, value, wanted)
+    const missing = methods.filter((method) => !has(method)).map((method) => `${method}()`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} lacks ${missing.join(', ')}; it must be ${wanted}`, { value })
   },
 
   /**
