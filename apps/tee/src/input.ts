@@ -4,24 +4,24 @@ import { MosaikError } from '@mosaik/node'
 import { inspectEvidence, readTeeTicket } from '@mosaik/tee'
 import type { Collateral, Evidence } from '@mosaik/tee'
 
-/** What a file holds: evidence alone, or a ticket, which may bring collateral. */
+/** The content of an input file: bare evidence, or a ticket, which may also include collateral. */
 export interface Input {
   readonly evidence: Evidence
   readonly collateral?: Collateral
 }
 
-/** How zstd begins, and so the data of a ticket. */
+/** Magic number of a zstd frame, with which a ticket's data begins. */
 const ZSTD = Buffer.from('28b52ffd', 'hex')
 const SNP_REPORT_BYTES = 1184
 const CBOR_TAG = 0xd9
-/** Far more than any platform gives, also as hex. */
+/** Size limit for an evidence file. It is far above what any platform produces, even as hex. */
 const MAX_EVIDENCE_BYTES = 2 ** 20
-/** Of other files: bundles are the largest. */
+/** Size limit for other input files, of which bundles are the largest. */
 const MAX_BYTES = 2 ** 26
 
-/** The evidence, of every command that takes some. */
+/** Returns the `<file>` operand shared by all commands that read evidence. */
 export function fileOperand(): Argument {
-  return new Argument('<file>', "what the platform gave, or a ticket's data; - is the standard input")
+  return new Argument('<file>', "evidence from the platform, or a ticket's data; - is the standard input")
 }
 
 export async function readEvidence(file: string): Promise<Input> {
@@ -34,7 +34,10 @@ export async function readEvidence(file: string): Promise<Input> {
   return { evidence: { platform: inspectEvidence(bytes).platform, report: bytes } }
 }
 
-/** Throws `ERR_INVALID_OPTION` when the file cannot be read, or has more bytes. Devices and pipes may never end. */
+/**
+ * Reads a file, or standard input for `-`. Throws `ERR_INVALID_OPTION` if it cannot be read or exceeds `maxBytes`. The
+ * limit is checked while reading, because a device or pipe may never end.
+ */
 export async function readBytes(file: string, maxBytes: number = MAX_BYTES): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []
   let size = 0
@@ -50,14 +53,20 @@ export async function readBytes(file: string, maxBytes: number = MAX_BYTES): Pro
   return Uint8Array.from(Buffer.concat(chunks))
 }
 
-/** Services and logs give evidence as hex or base64, which no platform's own bytes look like. */
+/**
+ * Decodes hex or base64, the forms in which services and logs show evidence. Raw evidence never looks like either, and
+ * is returned unchanged.
+ */
 function decoded(bytes: Uint8Array): Uint8Array {
   const text = Buffer.from(bytes).toString('latin1').replaceAll(/\s/g, '')
   if (/^(?:[0-9a-f]{2})+$/i.test(text)) return Uint8Array.from(Buffer.from(text, 'hex'))
   return /^[\w+/-]+={0,2}$/.test(text) ? Uint8Array.from(Buffer.from(text, 'base64')) : bytes
 }
 
-/** By what tells the platforms apart. A quote begins with its version and the type of its key. */
+/**
+ * Returns whether the bytes look like evidence. An SNP report is recognised by its size, a CCA token by its CBOR tag,
+ * and a TDX quote by its leading version and key type.
+ */
 function isEvidence(bytes: Uint8Array): boolean {
   const [first = 0, second, third = 0] = bytes
   return bytes.length === SNP_REPORT_BYTES || first === CBOR_TAG || (first > 0 && second === 0 && third > 0)

@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The program: inspects and verifies evidence of trusted execution environments, fetches what that takes, and makes some. */
+/**
+ * The `mosaik-tee` program: produces, inspects and verifies attestation evidence, fetches collateral, and builds guest
+ * images.
+ */
 import { runProgram } from '@mosaik/cli'
 import type { Program } from '@mosaik/cli'
 import { collateral } from './commands/collateral.ts'

@@ -2,7 +2,7 @@ import { Option } from '@mosaik/cli'
 import { amdKds, intelPcs } from '@mosaik/tee'
 import type { CollateralSource } from '@mosaik/tee'
 
-/** Of commands that ask the vendors. */
+/** Returns the `--url` flag shared by all commands that fetch collateral from a vendor. */
 export function urlFlag(): Option {
   return new Option('--url <url>', "service to ask in place of the vendor's, like a PCCS")
 }

@@ -1,6 +1,9 @@
 import type { Output } from '@mosaik/cli'
 
-/** Says what is known as lines of name and value, or with `--json` as an event. Bytes are hex, times ISO 8601. */
+/**
+ * Prints fields as lines of name and value, or as one event with `--json`. Bytes are shown as hex, and times as ISO
+ * 8601.
+ */
 export function tell(output: Output, event: string, facts: Readonly<Record<string, unknown>>): void {
   const fields = Object.entries(facts).filter(([, value]) => value !== undefined)
   output.event(event, Object.fromEntries(fields.map(([name, value]) => [name, plain(name, value)])))
@@ -18,7 +21,7 @@ function plain(name: string, value: unknown): unknown {
   return TIMES.has(name) ? new Date(value as number).toISOString() : value
 }
 
-/** Registers and versions get lines of their own. */
+/** Expands `measurements` and `tcb`, so that each register and version gets its own line. */
 function flat([name, value]: readonly [string, unknown]): readonly (readonly [string, unknown])[] {
   return name === 'measurements' || name === 'tcb' ? Object.entries(value as object) : [[name, value]]
 }

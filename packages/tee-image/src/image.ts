@@ -17,7 +17,8 @@ import { type FileEntry, writeCpio } from './wire/cpio.ts'
 
 export interface ImageOptions extends WaitOptions {
   /**
-   * What the program runs on: the smallest system of a distribution (shell, kernel, firmware), or a tar archive of the guest's files, with a shell and `mount`.
+   * The system on which the program runs. Name a distribution to get its smallest system (shell, kernel, firmware), or
+   * give a tar archive of the guest's files, which must include a shell and `mount`.
    */
   base: 'debian' | 'ubuntu' | 'alpine' | { readonly rootfs: string }
   /** The program: a JavaScript file, or an executable for x86-64. */
@@ -30,34 +31,40 @@ export interface ImageOptions extends WaitOptions {
   firmware?: string
   args?: readonly string[]
   env?: Readonly<Record<string, string>>
-  /** Further files: path in the guest → path on this machine. */
+  /** Additional files, as a map from the path in the guest to the path on this machine. */
   files?: Readonly<Record<string, string>>
-  /** Kernel modules to load before the program starts. With `rootfs` they must be part of it. */
+  /** Kernel modules to load before the program starts. With `rootfs`, the archive must contain them. */
   modules?: readonly string[]
-  /** Public keys, as in `authorized_keys`, whose owners may log in as root. Whoever may log in can change what runs. Default: nobody. */
+  /**
+   * Public keys, as in `authorized_keys`, whose owners may log in as root. Anyone who can log in can change what the
+   * guest runs. Default: none.
+   */
   sshKeys?: readonly string[]
-  /** Directory with all packages (`.deb`, `.apk`) of the image. Nothing is downloaded then. */
+  /** Directory that contains all packages (`.deb`, `.apk`) of the image. If set, nothing is downloaded. */
   packages?: string
-  /** Where packages are downloaded: lines like `http://deb.debian.org/debian trixie main`, of Alpine the address alone. Default: the distribution's own. */
+  /**
+   * Repositories to download packages from: lines like `http://deb.debian.org/debian trixie main`, or only the URL for
+   * Alpine. Default: the distribution's own.
+   */
   repositories?: readonly string[]
-  /** Public keys (RSA, PEM) that sign the repositories' lists. Default: the distribution's. */
+  /** Public keys (RSA, PEM) that sign the repositories' indexes. Default: the distribution's. */
   repositoryKeys?: readonly string[]
   /**
    * For Ubuntu: the time of the archive's snapshot, like `20260301T030000Z`. It also replaces Ubuntu's current archive in `repositories` and in a lock
    * file. Default: the last full hour, for the distribution's own repositories.
    */
   snapshot?: string
-  /** File that pins the packages; written when it is not there. Default `image.lock.json` in `output`. */
+  /** Lock file that pins the packages; created if it does not exist. Default: `image.lock.json` in `output`. */
   lock?: string
-  /** Default `console=ttyS0`. */
+  /** The kernel's command line. Default `console=ttyS0`. */
   commandLine?: string
-  /** Default 2. */
+  /** Number of virtual CPUs. Default 2. */
   cpus?: number
-  /** Bytes. Default 2 GiB. */
+  /** Memory of the guest, in bytes. Default 2 GiB. */
   memory?: number
-  /** Default: that of QEMU 10 with the distribution's firmware. */
+  /** How QEMU and the firmware measure the guest. Default: as QEMU 10 with the distribution's firmware does. */
   profile?: MachineProfile
-  /** Says what is downloaded. Default: nothing is logged. */
+  /** Receives progress messages about downloads. Default: nothing is logged. */
   logger?: Logger
 }
 
@@ -167,7 +174,7 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
   }
 }
 
-/** All files of the initrd. */
+/** Collects all files of the initrd. */
 async function filesOf(
   { files: tree, modules }: Base,
   { entry, args = [], env = {}, files = {}, sshKeys = [] }: ImageOptions,
@@ -177,7 +184,7 @@ async function filesOf(
     throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a variable name`)
   const program = await readProgram(check.text('entry', entry))
   for (const [path, file] of program.files) put(tree, path, file)
-  // The image's own programs need the libraries that they were built with, which newer ones can replace and older ones cannot.
+  // Libraries that the image already has are kept: its own programs need them, and those of this machine may be older.
   for (const [path, file] of program.libraries) putUnlessThere(tree, path, file)
   for (const [path, source] of Object.entries(files)) put(tree, path, fileOf(await readInput(`files[${path}]`, source)))
   put(tree, DHCP_SCRIPT, fileOf(Buffer.from(dhcpScript), 0o755))

@@ -6,18 +6,18 @@ import { patchKernel } from './wire/linux-header.ts'
 import { hashProgram } from './wire/pe.ts'
 import { readFirmware } from './wire/tdvf.ts'
 
-/** Files that a machine boots. */
+/** The kernel, initrd and command line that a guest boots. */
 export interface Boot {
   readonly kernel: Uint8Array
   readonly initrd: Uint8Array
   readonly commandLine: string
 }
 
-/** Registers after a boot, as lower-case hex. */
+/** Values of the measurement registers after a boot, as lower-case hex. */
 export interface BootMeasurements {
   readonly rtmr1: string
   readonly rtmr2: string
-  /** Of the kernel as the firmware logs it. */
+  /** Digest of the kernel, as it appears in the firmware's event log. */
   readonly kernelDigest: string
 }
 
@@ -76,7 +76,7 @@ export function measureBoot({ kernel, initrd, commandLine }: Boot, profile?: Mac
   }
 }
 
-/** A register after these digests have extended it. */
+/** Returns the value of a register after it has been extended with these digests. */
 function registerOf(digests: readonly Uint8Array[]): string {
   const register = digests.reduce<Uint8Array>((value, digest) => sha384(value, digest), new Uint8Array(REGISTER_BYTES))
   return Buffer.from(register).toString('hex')

@@ -4,18 +4,21 @@ import { check, MosaikError } from '@mosaik/core'
 export interface MachineProfile {
   /** Order in which pages are measured: `two-pass` (QEMU 8) or `interleaved` (QEMU 9 and newer). Default `interleaved`. */
   readonly mrtd?: 'two-pass' | 'interleaved'
-  /** `patched`: the machine writes into the kernel's header before the firmware measures it (QEMU 7.2). Default `as-is` (QEMU 10). */
+  /**
+   * `patched` if QEMU writes into the kernel's header before the firmware measures it, as QEMU 7.2 does. Default
+   * `as-is` (QEMU 10).
+   */
   readonly kernel?: 'as-is' | 'patched'
-  /** Whether the firmware puts a separator into RTMR1, as edk2 of 2025 does. Default true. */
+  /** Whether the firmware extends RTMR1 with a separator event, as edk2 from 2025 does. Default true. */
   readonly separator?: boolean
-  /** Memory of the machine in bytes: part of a patched header. Default 2 GiB. */
+  /** Memory of the guest in bytes, which affects a patched kernel header. Default 2 GiB. */
   readonly memory?: number
 }
 
 const NAMES: readonly (keyof MachineProfile)[] = ['mrtd', 'kernel', 'separator', 'memory']
 const DEFAULT_MEMORY = 2 ** 31
 
-/** Fills in the defaults. Throws `ERR_INVALID_OPTION`. */
+/** Validates a profile and fills in its defaults. Throws `ERR_INVALID_OPTION`. */
 export function checkProfile(profile: MachineProfile = {}): Required<MachineProfile> {
   const unknown = Object.keys(check.options('profile', profile)).find((name) => !(NAMES as readonly string[]).includes(name))
   if (unknown !== undefined) {

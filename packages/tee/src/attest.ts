@@ -12,7 +12,7 @@ export interface AttestOptions extends WaitOptions {
   lifetime?: Duration
   /** Source of the collateral to include in tickets, for verifiers without their own. Default: tickets include none. */
   collateral?: CollateralStore
-  /** `endpoint.clock`, for example. Default: the system's. */
+  /** Clock for renewals, for example `endpoint.clock`. Default: the system clock. */
   clock?: Pick<Clock, 'now' | 'after'>
   logger?: Logger
   /** Counts `mosaik.tee.renewals{result}`. */
@@ -84,7 +84,9 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   }
 }
 
-/** After its network has closed, the node has no entry to change. */
+/**
+ * Removes the ticket from the node's entry. Does nothing if the network has closed, since the node then has no entry.
+ */
 function withdraw(board: TicketBoard, { id }: Ticket): void {
   try {
     board.removeTicket(id)

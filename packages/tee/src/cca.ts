@@ -21,7 +21,7 @@ export function verifyCcaToken(token: Uint8Array, options: { readonly policy: Cc
   return judgeCcaToken(token, checkCcaPolicy('policy', options.policy))
 }
 
-/** Verifies with a checked policy. Stops at the first step that fails. */
+/** Verifies a token against an already validated policy. Stops at the first step that fails. */
 export function judgeCcaToken(bytes: Uint8Array, rules: CcaRules): CcaVerdict {
   const { platform, realm } = readCcaToken(bytes)
   checkPlatformSignature(platform, rules)
@@ -30,7 +30,7 @@ export function judgeCcaToken(bytes: Uint8Array, rules: CcaRules): CcaVerdict {
     refuseCca('bad-signature', "the realm's claims are not signed by the key in them")
   }
   if (compareBytes(realmKeyHash(realm), platform.challenge) !== 0)
-    refuseCca('bad-signature', "the platform attests another key than the realm's")
+    refuseCca('bad-signature', "the platform attests a key other than the realm's")
   if (!isSecured(platform.lifecycle) && !rules.allow.has('debug')) {
     refuseCca('debug', `the platform is not secured (lifecycle 0x${platform.lifecycle.toString(16)}); to accept this, allow 'debug'`)
   }

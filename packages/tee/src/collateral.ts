@@ -13,7 +13,12 @@ const OPTIONS = [
 ] as const satisfies readonly (keyof CollateralStoreOptions)[]
 const MAX_SOURCES = 16
 
-/** Rejects with `ERR_INVALID_OPTION` for an invalid bundle, and with `ERR_STORAGE` if the directory cannot be read. */
+/**
+ * Creates a store that fetches and caches collateral: the certificates, revocation lists and firmware status that a
+ * vendor publishes for verifying evidence.
+ *
+ * Rejects with `ERR_INVALID_OPTION` for an invalid bundle, and with `ERR_STORAGE` if the directory cannot be read.
+ */
 export async function createCollateralStore(options: CollateralStoreOptions = {}): Promise<CollateralStore> {
   checkNames('options', options, OPTIONS)
   const source = (name: string, one: CollateralSource): CollateralSource => check.having(name, one, ['fetch']) ?? one

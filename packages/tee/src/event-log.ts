@@ -5,11 +5,11 @@ import { hex } from './wire/hex.ts'
 
 /** An event that extended a register. */
 export interface LoggedEvent {
-  /** 0 for RTMR0, up to 3. */
+  /** Number of the register, from 0 for RTMR0 to 3 for RTMR3. */
   readonly register: number
-  /** Of the TCG's PC Client specification. */
+  /** Event type, as defined by the TCG PC Client specification. */
   readonly type: number
-  /** SHA-384, hex. */
+  /** SHA-384 digest with which the register was extended, as hex. */
   readonly digest: string
   readonly data: Uint8Array
 }
@@ -41,7 +41,7 @@ export function replayEventLog(log: Uint8Array): ReplayedLog {
   for (const { register, digest } of events) {
     const value =
       registers[register] ??
-      refuserOf('tdx', 'event log')('malformed', `an event of the register ${register + 1}; there are 1 to ${REGISTERS}`)
+      refuserOf('tdx', 'event log')('malformed', `an event names register ${register + 1}; expected 1 to ${REGISTERS}`)
     registers[register] = sha384(value, Buffer.from(digest, 'hex'))
   }
   const [rtmr0 = '', rtmr1 = '', rtmr2 = '', rtmr3 = ''] = registers.map(hex)

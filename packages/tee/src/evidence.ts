@@ -8,20 +8,20 @@ import { judgeSnpReport } from './snp.ts'
 import { judgeTdxQuote } from './tdx.ts'
 import type { CcaPolicy, Collateral, Evidence, SnpPolicy, TdxPolicy } from './types.ts'
 
-/** A checked policy of one platform. */
+/** Verifies evidence of one platform against one validated policy. */
 export interface Judge {
-  /** Enters the validator's signature. */
+  /** The validated policy, which becomes part of the ticket validator's `signature`. */
   readonly rules: TdxRules | SnpRules | CcaRules
   judge(evidence: Evidence, collateralOf: () => readonly (Collateral | undefined)[], now: number): Judged
 }
 
-/** The parts of a result that a ticket needs. */
+/** The parts of a verification result that are needed to validate a ticket. */
 export interface Judged {
   readonly reportData: Uint8Array
   readonly validUntil: number
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Creates the verifier for a TDX policy. Throws `ERR_INVALID_OPTION`. */
 export function tdxJudge(name: string, policy: TdxPolicy): Judge {
   const rules = checkTdxPolicy(name, policy)
   rootsOf(rules.roots, intelRoots)
@@ -32,7 +32,7 @@ export function tdxJudge(name: string, policy: TdxPolicy): Judge {
   }
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Creates the verifier for an SNP policy. Throws `ERR_INVALID_OPTION`. */
 export function snpJudge(name: string, policy: SnpPolicy): Judge {
   const rules = checkSnpPolicy(name, policy)
   rootsOf(rules.roots, amdRoots)
@@ -48,7 +48,7 @@ export function snpJudge(name: string, policy: SnpPolicy): Judge {
   }
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Creates the verifier for a CCA policy. Throws `ERR_INVALID_OPTION`. */
 export function ccaJudge(name: string, policy: CcaPolicy): Judge {
   const rules = checkCcaPolicy(name, policy)
   rules.keys.forEach(({ key }, i) => platformKey(`${name}.keys[${i}].key`, key))

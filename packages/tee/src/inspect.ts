@@ -8,7 +8,7 @@ import { readCcaToken } from './wire/cca-token.ts'
 import { readSnpReport, SNP_REPORT_BYTES } from './wire/snp-report.ts'
 import { readTdxQuote } from './wire/tdx-quote.ts'
 
-/** First byte of CBOR with a tag, as CCA tokens have one. */
+/** First byte of a tagged CBOR value, with which a CCA token begins. */
 const CBOR_TAG = 0xd9
 
 /**
@@ -22,7 +22,10 @@ export function inspectEvidence(report: Uint8Array): Inspection {
   return platform === 'cca' ? inspectCca(report) : inspectTdx(report)
 }
 
-/** By its size and first byte; whatever is neither an SNP report nor a CCA token counts as a TDX quote. */
+/**
+ * Guesses the platform from the evidence's size and first byte. Anything other than an SNP report or a CCA token counts
+ * as a TDX quote.
+ */
 export function platformOf(report: Uint8Array): Platform {
   if (report.length === SNP_REPORT_BYTES) return 'snp'
   return report[0] === CBOR_TAG ? 'cca' : 'tdx'

@@ -35,7 +35,10 @@ export function verifySnpReport(
   return judgeSnpReport({ platform: 'snp', report }, [options.collateral], check.integer('now', options.now), rules)
 }
 
-/** Verifies with a checked policy, the certificates that came with the report, and the newest revocation list. Stops at the first step that fails. */
+/**
+ * Verifies a report against an already validated policy, using the certificates that came with it and the newest
+ * revocation list. Stops at the first step that fails.
+ */
 export function judgeSnpReport(
   evidence: Evidence,
   given: readonly (SnpCollateral | undefined)[],
@@ -68,12 +71,12 @@ export function judgeSnpReport(
   }
 }
 
-/** Common names of the key and its authority. */
+/** Returns the expected common names of the signing key's certificate and of its CA. */
 function namesOf({ signer, product = `(?:${PRODUCTS.join('|')})` as SnpProduct }: SnpReport): readonly RegExp[] {
   return signer === 'vcek' ? [/^SEV-VCEK$/, new RegExp(`^SEV-${product}$`)] : [/^SEV-VLEK$/, new RegExp(`^SEV-VLEK-${product}$`)]
 }
 
-/** AMD's list revokes CA certificates, not chips. */
+/** Checks that the CA has not been revoked. AMD's list revokes CA certificates, not individual chips. */
 function checkRevocation([, authority, root]: SnpChain, { crl }: ReadSnpCollateral, { now }: Trust, { allow }: SnpRules): void {
   if (crl === undefined) {
     if (!allow.has('no-crl')) refuseSnp('no-collateral', "the revocation list is missing; fetch it, or allow 'no-crl'")
@@ -83,11 +86,11 @@ function checkRevocation([, authority, root]: SnpChain, { crl }: ReadSnpCollater
   if (crl.revokes(authority.serial)) refuseSnp('revoked', `${authority.name} (serial number ${authority.serial}) has been revoked`)
 }
 
-/** The certificate must be for this chip and its reported firmware. */
+/** Checks that the certificate was issued for this chip and its reported firmware. */
 function checkChip({ tcb, chipId, signer }: SnpReport, key: Certificate): void {
   const chip = snpChipOf(key) ?? refuseSnp('bad-certificate', `${key.name} does not describe a chip`)
   if (!sameTcb(chip.tcb, tcb)) refuseSnp('wrong-collateral', `${key.name} is for ${tcbText(chip.tcb)}; the report has ${tcbText(tcb)}`)
-  if (signer === 'vlek' || isZero(chipId)) return // a masked id
+  if (signer === 'vlek' || isZero(chipId)) return // A VLEK is not bound to a chip, and a masked (zero) chip id cannot be compared.
   const { chipId: certified = new Uint8Array() } = chip
   if (certified.length === 0 || compareBytes(certified, chipId.subarray(0, certified.length)) !== 0) {
     refuseSnp('wrong-collateral', `${key.name} is for the chip ${hex(certified)}, not for ${hex(chipId)}`)

@@ -38,8 +38,9 @@ export function verifyTdxQuote(
 }
 
 /**
- * Verifies with a checked policy and the newest parts of all collateral. Stops at the first step that fails. Calls `collateralOf` only for machines that the
- * vendor has certified: it may start requests, and a stranger must not be able to cause any.
+ * Verifies a quote against an already validated policy, using the newest parts of all collateral. Stops at the first
+ * step that fails. `collateralOf` is called only for machines that the vendor has certified, because it may start
+ * network requests, which an untrusted peer must not be able to trigger.
  */
 export function judgeTdxQuote(
   bytes: Uint8Array,

@@ -12,8 +12,9 @@ export const TEE_CLASS: UniqueId = uniqueId('mosaik.tee.ticket.v1')
 const FIRST_LINE = 'mosaik.tee.ticket.v1'
 
 /**
- * Report data that binds evidence to these claims: SHA-512 of `mosaik.tee.ticket.v1`, peer id, network id, `quotedAt` and `expiresAt`, each as text
- * followed by a line feed. Throws `ERR_INVALID_OPTION` for malformed claims.
+ * Returns the report data that binds evidence to these claims: the SHA-512 of `mosaik.tee.ticket.v1`, peer id, network
+ * id, `quotedAt` and `expiresAt`, each as text followed by a line feed. Throws `ERR_INVALID_OPTION` for malformed
+ * claims.
  */
 export function reportDataOf(claims: TeeClaims): Uint8Array {
   const { peerId, networkId, quotedAt, expiresAt } = checkedClaims(claims)

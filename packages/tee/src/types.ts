@@ -13,19 +13,19 @@ export interface Evidence {
 
 /** Registers of a TDX guest, 96 lower-case hex digits each. */
 export interface TdxMeasurements {
-  /** Initial memory: the firmware only. */
+  /** Measurement of the guest's initial memory, which contains only the firmware. */
   readonly mrtd: string
   /** Configuration of firmware and virtual machine, which depends on the number of CPUs and the amount of memory. */
   readonly rtmr0: string
-  /** Kernel. */
+  /** Measurement of the kernel. */
   readonly rtmr1: string
-  /** Kernel command line and initrd. */
+  /** Measurement of the kernel command line and the initrd. */
   readonly rtmr2: string
   /** Register for use by the guest; zeros unless the guest extends it. */
   readonly rtmr3: string
-  /** The TDX module. */
+  /** Measurement of the TDX module. */
   readonly mrSeam: string
-  /** Values that the host sets at launch, like the next two. */
+  /** A value that the host sets at launch, as are the next two fields. */
   readonly mrConfigId: string
   readonly mrOwner: string
   readonly mrOwnerConfig: string
@@ -33,11 +33,14 @@ export interface TdxMeasurements {
 
 /** Registers of an SNP guest as lower-case hex: 96 digits, but 64 for `hostData` and 32 for `familyId` and `imageId`. */
 export interface SnpMeasurements {
-  /** Initial memory: the firmware, and what its launcher measures into it. */
+  /** Measurement of the guest's initial memory: the firmware, and anything that the launcher adds to it. */
   readonly measurement: string
-  /** Set by the host at launch. */
+  /** A value that the host sets at launch. */
   readonly hostData: string
-  /** Values from the identity block that the guest's owner has signed, like the next three; zeros without one. */
+  /**
+   * A value from the identity block that the guest's owner has signed, as are the next three fields. All are zero
+   * without such a block.
+   */
   readonly familyId: string
   readonly imageId: string
   readonly idKeyDigest: string
@@ -46,14 +49,14 @@ export interface SnpMeasurements {
 
 /** Registers of a CCA realm as lower-case hex; their length depends on the realm's hash algorithm. */
 export interface CcaMeasurements {
-  /** Initial contents of the realm. */
+  /** Measurement of the realm's initial contents. */
   readonly rim: string
-  /** Registers that the realm extends, like the next three. */
+  /** A register that the realm can extend, as are the next three fields. */
   readonly rem0: string
   readonly rem1: string
   readonly rem2: string
   readonly rem3: string
-  /** Set by the host at launch. */
+  /** A value that the host sets at launch. */
   readonly personalization: string
 }
 
@@ -86,7 +89,7 @@ export type Inspection = {
   | {
       readonly platform: 'cca'
       readonly measurements: CcaMeasurements
-      /** Hex. */
+      /** Id of the platform instance, as hex. */
       readonly instanceId: string
       readonly implementationId: string
     }
@@ -136,7 +139,7 @@ export interface TeeRefusal {
   /** Undefined if the platform could not be read. */
   readonly platform: Platform | undefined
   readonly reason: TeeRefusalReason
-  /** With `tcb-status` and `open-advisory`. */
+  /** The platform's status. Set for `tcb-status` and `open-advisory`. */
   readonly status?: TcbStatus
   /** Open advisories of the platform, like `INTEL-SA-01036`; with `tcb-status` and `open-advisory`. */
   readonly advisories?: readonly string[]
@@ -187,9 +190,9 @@ export interface TdxPolicy {
   readonly allow?: readonly TdxAllowance[]
   /** Advisories that may be open under a status in `allow`. Default: any. */
   readonly advisories?: readonly string[]
-  /** Least `tcbEvaluationDataNumber` of TCB info and QE identity. Default: any. */
+  /** Minimum `tcbEvaluationDataNumber` of TCB info and QE identity. Default: any. */
   readonly minEvaluation?: number
-  /** DER certificates trusted in place of Intel's root: for mocks. */
+  /** DER certificates to trust in place of Intel's root, for use with mocks. */
   readonly roots?: readonly Uint8Array[]
 }
 
@@ -212,7 +215,7 @@ export interface TdxVerdict {
   readonly validUntil: number
 }
 
-/** Security versions of an SNP platform. `fmc` since Turin. */
+/** Security versions of an SNP platform. Only Turin and later processors have `fmc`. */
 export interface SnpTcb {
   readonly bootloader: number
   readonly tee: number
@@ -243,7 +246,7 @@ export interface SnpPolicy {
   readonly vmpl?: number
   /** Minimum for the reported and the committed versions, field by field. Default: any. */
   readonly minTcb?: Partial<SnpTcb>
-  /** DER certificates (ARK) trusted in place of AMD's: for mocks. */
+  /** DER certificates (ARK) to trust in place of AMD's roots, for use with mocks. */
   readonly roots?: readonly Uint8Array[]
 }
 
@@ -253,11 +256,11 @@ export interface SnpVerdict {
   readonly measurements: SnpMeasurements
   /** 64 bytes that the guest chose. */
   readonly reportData: Uint8Array
-  /** Reported versions. */
+  /** Security versions that the platform reports. */
   readonly tcb: SnpTcb
   readonly product: string
   readonly signer: 'vcek' | 'vlek'
-  /** Hex; zeros if the platform masks it. */
+  /** Id of the chip, as hex. All zeros if the platform masks it. */
   readonly chipId: string
   readonly vmpl: number
   /** Earliest expiry of certificates and revocation list, ms since the epoch. */
@@ -268,7 +271,10 @@ export interface SnpVerdict {
 export interface CcaKey {
   /** Public key, PEM or JWK as text. */
   readonly key: string
-  /** Hex; limits the key to this instance, or with the next field to this implementation. Default: any. */
+  /**
+   * Restricts the key to the platform instance with this id (hex). `implementationId` restricts it to an
+   * implementation. Default: no restriction.
+   */
   readonly instanceId?: string
   readonly implementationId?: string
 }
@@ -289,7 +295,7 @@ export interface CcaVerdict {
   readonly measurements: CcaMeasurements
   /** 64 bytes that the realm chose. */
   readonly reportData: Uint8Array
-  /** Hex. */
+  /** Id of the platform instance, as hex. */
   readonly instanceId: string
   readonly implementationId: string
   /** Measurements of the platform's components, hex. */
@@ -308,11 +314,13 @@ export interface TeeClaims {
 /** Produces evidence about the guest that this program runs in. */
 export interface QuoteProvider {
   readonly platform: Platform
-  /** `reportData` is included in the evidence. It must be 64 bytes; anything else rejects with `ERR_INVALID_OPTION`. */
+  /**
+   * Produces evidence that includes `reportData`. Rejects with `ERR_INVALID_OPTION` unless `reportData` has 64 bytes.
+   */
   quote(reportData: Uint8Array, options?: WaitOptions): Promise<Evidence>
 }
 
-/** The part of `@mosaik/discovery` that `attest` uses: `network.discovery` is one. */
+/** The part of `@mosaik/discovery` that `attest` uses. `network.discovery` implements it. */
 export interface TicketBoard {
   readonly me: { readonly peerId: PeerId; readonly networkId: NetworkId }
   replaceTicket(ticket: Ticket): void
@@ -321,40 +329,46 @@ export interface TicketBoard {
 
 /** Synchronous lookup of collateral. */
 export interface CollateralLookup {
-  /** Returns undefined when none is known. */
+  /** Returns the collateral for this evidence, or undefined if none is known. */
   find(evidence: Evidence): Collateral | undefined
 }
 
 /** Fetches collateral for one platform: `intelPcs()`, `amdKds()`, or your own implementation. */
 export interface CollateralSource {
   readonly platform: Platform
-  /** Rejects with `ERR_UNREACHABLE`, naming the service and the cause. */
+  /** Fetches the collateral for this evidence. Rejects with `ERR_UNREACHABLE`, naming the service and the cause. */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
 }
 
 /** Collateral in memory, by machine type. Fetches what is missing, and refreshes an entry after half of its validity. */
 export interface CollateralStore extends CollateralLookup, AsyncDisposable {
-  /** If nothing is known and a source exists, starts a fetch in the background and returns undefined. */
+  /**
+   * Returns the collateral in memory for this evidence. If there is none, returns undefined, and starts a background
+   * fetch if the store has a source.
+   */
   find(evidence: Evidence): Collateral | undefined
   /**
    * Returns the entry in memory, after fetching it if it is missing or due for a refresh. If all sources fail and no valid entry exists, rejects with
    * `ERR_UNREACHABLE`, naming the service and the cause.
    */
   fetch(evidence: Evidence, options?: WaitOptions): Promise<Collateral>
-  /** All entries as one file, for the `bundle` option on a machine without a network. */
+  /** Returns all entries as one file, for the `bundle` option on a machine without a network. */
   export(): Uint8Array
   /** Cancels running fetches. `find` continues to return entries in memory. Idempotent. */
   close(): Promise<void>
 }
 
 export interface CollateralStoreOptions {
-  /** Tried in this order, until one returns collateral that is valid and newer than the store's. Default: none, so the store makes no requests. */
+  /**
+   * Sources to try in order, until one returns collateral that is valid and newer than the store's. Default: none, so
+   * the store makes no requests.
+   */
   readonly sources?: readonly CollateralSource[]
   /** Output of another store's `export()`. */
   readonly bundle?: Uint8Array
   /** Directory that keeps the entries across restarts. Default: memory only. */
   readonly directory?: string
-  /** Default: the system's. */
+  /** Clock for expiry and refreshes. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
   readonly logger?: Logger
   /** Counts `mosaik.tee.collateral.fetches{result}`. */

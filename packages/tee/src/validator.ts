@@ -103,7 +103,7 @@ function policiesValue(judges: readonly Judge[]): readonly Uint8Array[] {
   return unordered(judges.map(({ rules }) => policyValue(rules)))
 }
 
-/** Cheap checks come first. */
+/** Verifies a ticket's content. Cheap checks run first. */
 function judge(judges: Judges, rules: Rules, lookup: CollateralLookup | undefined, content: TicketContent, holder: TicketHolder): number {
   const { claims, evidence, collateral } = content
   const refuse = refuserOf(evidence.platform, 'ticket')

@@ -7,7 +7,7 @@ import { sourcesAt, urlFlag } from '../online.ts'
 
 export const collateral: ProgramCommand<{ file: string; out: string; url?: string }> = {
   name: 'collateral',
-  description: 'Fetches what judges this evidence, for machines without a network.',
+  description: 'Fetches the collateral needed to verify this evidence, for machines without a network.',
   isLocal: true,
   operands: [fileOperand()],
   flags: [new Option('--out <bundle>', 'file to write').makeOptionMandatory(), urlFlag()],
@@ -16,7 +16,7 @@ export const collateral: ProgramCommand<{ file: string; out: string; url?: strin
     await using store = await createCollateralStore({ sources: sourcesAt(options.url) })
     await store.fetch(evidence, { signal })
     await writeFile(options.out, store.export())
-    output.say(`${options.out} is for ${evidence.platform} machines like this one`)
+    output.say(`wrote ${options.out}, with collateral for ${evidence.platform} machines of this type`)
     output.event('fetched', { platform: evidence.platform, bundle: options.out })
   },
 }

@@ -7,7 +7,7 @@ import type { ImageOptions, MachineProfile } from '@mosaik/tee-image'
 import { readBytes } from '../input.ts'
 import { tell } from '../table.ts'
 
-/** An initrd holds a whole system. */
+/** Size limit for the files to measure. It is large because an initrd contains a whole system. */
 const MAX_BYTES = 2 ** 31
 
 type Pairs = Readonly<Record<string, string>>
@@ -44,19 +44,19 @@ export const image: ProgramCommand<Options> = {
     new Option('--firmware <file>', 'OVMF with TDX support. Build: default of the distribution'),
     new Option('--kernel <file>', 'Linux with the EFI stub. Build: default of the distribution'),
     new Option('--append <text>', "the kernel's command line").default('console=ttyS0'),
-    new Option('--profile <name=value>', 'how the machine measures, like kernel=patched, repeatable')
+    new Option('--profile <name=value>', 'how QEMU and the firmware measure the guest, like kernel=patched, repeatable')
       .argParser(pair)
       .default({}, 'QEMU 10'),
     new Option('--initrd <file>', 'measure: the initrd'),
-    new Option('--base <distribution>', 'build: what the program runs on').choices(['debian', 'ubuntu', 'alpine']),
+    new Option('--base <distribution>', 'build: distribution that the program runs on').choices(['debian', 'ubuntu', 'alpine']),
     new Option('--rootfs <file>', 'build: tar archive of the files in the image, in place of a distribution').conflicts('base'),
     new Option('--entry <file>', 'build: the program, a JavaScript file or an executable'),
     new Option('--args <text>', 'build: argument of the program, repeatable').argParser(list).default([], 'none'),
     new Option('--env <name=value>', 'build: environment variable of the program, repeatable').argParser(pair).default({}, 'none'),
-    new Option('--file <path=file>', 'build: further file by its path in the guest, repeatable').argParser(pair).default({}, 'none'),
+    new Option('--file <path=file>', 'build: additional file and its path in the guest, repeatable').argParser(pair).default({}, 'none'),
     new Option('--module <name>', 'build: kernel module to load, repeatable').argParser(list).default([], 'network and evidence'),
     new Option('--ssh-keys <file>', 'build: public keys whose owners may log in as root'),
-    new Option('--packages <directory>', 'build: packages of the distribution, in place of downloads'),
+    new Option('--packages <directory>', 'build: use the packages in this directory instead of downloading them'),
     new Option('--repository <line>', 'build: where packages are downloaded, like "http://deb.debian.org/debian trixie main", repeatable')
       .argParser(list)
       .default([], "the distribution's"),
@@ -64,7 +64,7 @@ export const image: ProgramCommand<Options> = {
       .argParser(list)
       .default([], "the distribution's"),
     new Option('--snapshot <time>', "build: snapshot of Ubuntu's archive, like 20260301T030000Z").default(undefined, 'the last full hour'),
-    new Option('--lock <file>', 'build: pins the packages').default(undefined, 'image.lock.json in the directory'),
+    new Option('--lock <file>', 'build: lock file that pins the packages').default(undefined, 'image.lock.json in the directory'),
     new Option('--out <directory>', 'build: directory to write to'),
   ],
   async main({ options, signal, output, logger }) {
@@ -73,7 +73,7 @@ export const image: ProgramCommand<Options> = {
   },
 }
 
-/** Missing options are reported by `buildImage`. */
+/** Builds an image and returns its measurements. `buildImage` reports missing options. */
 async function build(options: Options, signal: AbortSignal, logger: Logger): Promise<object> {
   const { rootfs, base = rootfs === undefined ? 'debian' : { rootfs }, repository, repositoryKey, sshKeys } = options
   const textOf = async (file: string): Promise<string> =>
@@ -116,7 +116,7 @@ async function measure({ firmware, kernel, initrd, append, profile }: Options): 
   return { mrtd, rtmr1, rtmr2 }
 }
 
-/** Names and values are checked where they are used. */
+/** Converts `--profile` pairs into a machine profile. The library validates the names and values. */
 function profileOf({ separator, memory, ...others }: Pairs): MachineProfile {
   return {
     ...others,

@@ -5,7 +5,7 @@ import { tell } from '../table.ts'
 
 export const inspect: ProgramCommand<{ file: string }> = {
   name: 'inspect',
-  description: 'Says what evidence says of itself. Nothing is verified.',
+  description: 'Shows the contents of evidence without verifying it.',
   isLocal: true,
   operands: [fileOperand()],
   async main({ options, output }) {

@@ -8,7 +8,7 @@ export const quote: ProgramCommand<{ reportData: Uint8Array }> = {
   name: 'quote',
   description: 'Writes evidence of this machine to the standard output.',
   isLocal: true,
-  flags: [new Option('--report-data <hex>', '64 bytes that the evidence repeats').argParser(bytes).default(new Uint8Array(64), 'zeros')],
+  flags: [new Option('--report-data <hex>', '64 bytes to include in the evidence').argParser(bytes).default(new Uint8Array(64), 'zeros')],
   async main({ options, signal }) {
     const { report } = await (await tsmProvider()).quote(options.reportData, { signal })
     process.stdout.write(report)

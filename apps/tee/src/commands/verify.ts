@@ -21,7 +21,7 @@ interface VerifyOptions {
 
 export const verify: ProgramCommand<VerifyOptions> = {
   name: 'verify',
-  description: 'Verifies evidence up to the vendor. Exit code 1 and the reason on stderr when it is refused.',
+  description: 'Verifies evidence up to the root certificate of the vendor. If it is refused, prints the reason to stderr and exits with 1.',
   isLocal: true,
   operands: [fileOperand()],
   flags: [
@@ -29,7 +29,7 @@ export const verify: ProgramCommand<VerifyOptions> = {
     new Option('--online', 'fetch the collateral').conflicts('bundle'),
     urlFlag(),
     new Option('--expect <register=hex>', 'value that a register must have, repeatable').argParser(register).default({}, 'any guest'),
-    new Option('--allow <what>', 'what is refused otherwise, like OutOfDate, repeatable').argParser(list).default([], 'nothing'),
+    new Option('--allow <what>', 'status or property to accept although it is refused by default, like OutOfDate, repeatable').argParser(list).default([], 'nothing'),
     new Option('--root <file>', "certificate (DER) trusted in place of the vendor's root"),
     new Option('--key <file>', "CCA: the platform's public key, PEM or JWK"),
     new Option('--at <time>', 'verify as if it were this time, like 2026-01-31T12:00:00Z').argParser(moment).default(undefined, 'now'),
@@ -51,7 +51,10 @@ async function collateralFor(
   return online === true ? await store.fetch(evidence, { signal }) : store.find(evidence)
 }
 
-/** The options are checked where they are used: a register or an allowance of another platform is an error. */
+/**
+ * Verifies the evidence for its platform. The library validates the options, and rejects a register or an allowance of
+ * another platform.
+ */
 async function judge({ platform, report }: Evidence, collateral: Collateral | undefined, options: VerifyOptions): Promise<object> {
   const now = options.at ?? Date.now()
   const policy = {

@@ -6,10 +6,10 @@ import { selectModules } from './modules.ts'
 import { collectPackages } from './packages.ts'
 import type { PackageOptions } from './packages.ts'
 
-/** What an image is built on. */
+/** The base system of an image, to which the program is added. */
 export interface Base {
   readonly files: Tree
-  /** Undefined unless packages have them. */
+  /** The kernel, or undefined if no package contains one. The same applies to `firmware`. */
   readonly kernel: Uint8Array | undefined
   readonly firmware: Uint8Array | undefined
   /** Kernel modules to load. */
@@ -30,7 +30,10 @@ const NOT_NEEDED = /^usr\/share\/(?:bug|doc|info|lintian|locale|man)\//
 const link = (target: string): FileEntry => ({ kind: 'link', mode: 0o777, data: Buffer.from(target) })
 const text = (content: string): FileEntry => ({ kind: 'file', mode: 0o644, data: Buffer.from(content) })
 
-/** Where every image has its programs, whatever its distribution does. The shell's other tools are linked when the guest starts. */
+/**
+ * The directory layout for programs that every image has, regardless of its distribution. The shell's other tools are
+ * linked when the guest starts.
+ */
 const SKELETON: readonly (readonly [string, FileEntry])[] = [
   ['bin', link('usr/bin')],
   ['sbin', link('usr/bin')],
@@ -44,7 +47,10 @@ const SKELETON: readonly (readonly [string, FileEntry])[] = [
   ['etc/group', text('root:x:0:\n')],
 ]
 
-/** The smallest system of a distribution that starts a program: shell, kernel with the modules it needs, and firmware. */
+/**
+ * Assembles the smallest system of a distribution that can start a program: a shell, a kernel with the modules that it
+ * needs, and firmware.
+ */
 export async function readDistribution(options: DistributionOptions): Promise<Base> {
   const { packages, ssh } = distributions[options.base]
   const files: Tree = new Map(SKELETON)
@@ -53,7 +59,7 @@ export async function readDistribution(options: DistributionOptions): Promise<Ba
   for (const unpacked of await collectPackages({ ...options, names: options.hasSsh ? [...packages, ssh] : packages })) {
     const image = unpacked.files.get(FIRMWARE)
     firmware ??= image?.data
-    if (image !== undefined) continue // the rest are firmware for other machines
+    if (image !== undefined) continue // The package's other files are firmware for other machines.
     for (const [path, file] of unpacked.files) {
       if (KERNEL.test(path) || MODULES.test(path)) kernelFiles.set(path, file)
       else if (file.kind !== 'directory' && !path.startsWith('boot/') && !NOT_NEEDED.test(path)) put(files, path, file)

@@ -3,7 +3,7 @@ import type { FileEntry } from '../wire/cpio.ts'
 import { decompressed } from './unpack.ts'
 
 interface Module {
-  /** Below the directory of the kernel's version, not compressed. */
+  /** Path of the uncompressed module, relative to the directory of the kernel version. */
   readonly file: string
   readonly data: Uint8Array
   readonly needs: readonly string[]
@@ -17,13 +17,14 @@ const USUAL = ['virtio_pci', 'virtio_net', 'af_packet', 'tdx_guest']
 
 export interface SelectedModules {
   readonly files: ReadonlyMap<string, FileEntry>
-  /** Those that the guest has to load; the kernel has others built in. */
+  /** Names of the modules that the guest has to load. Modules built into the kernel are not listed. */
   readonly names: readonly string[]
 }
 
 /**
- * The usual modules and the named ones, with all that they need, and the list by which `modprobe` finds them. They are not compressed, since not every
- * `modprobe` can read what a distribution compresses. Throws `ERR_INVALID_OPTION` for a name that the kernel does not know.
+ * Selects the default modules and those in `names`, with their dependencies and the index that `modprobe` reads. The
+ * modules are decompressed, because not every `modprobe` supports the compression of every distribution. Throws
+ * `ERR_INVALID_OPTION` for a module that the kernel does not have.
  */
 export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, names: readonly string[]): Promise<SelectedModules> {
   const found = new Map<string, readonly [path: string, directory: string, file: string]>()
@@ -47,10 +48,10 @@ export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, name
   const modules = new Map<string, Module>()
   const loaded = [...new Set([...USUAL, ...names].map(keyOf))].filter((name) => found.has(name))
   const wanted = new Set(loaded)
-  // Grows while it is gone through.
+  // Dependencies are added to `wanted` during the loop, and are visited too.
   for (const name of wanted) {
     const [path, , file] = found.get(name) ?? []
-    if (path === undefined || file === undefined) continue // built in
+    if (path === undefined || file === undefined) continue // The module is built into the kernel.
     const data = await decompressed(kernel.get(path)?.data ?? new Uint8Array())
     const needs = (NEEDS.exec(Buffer.from(data).toString('latin1'))?.[1] ?? '')
       .split(',')
@@ -68,7 +69,7 @@ export async function selectModules(kernel: ReadonlyMap<string, FileEntry>, name
   return { files: new Map([...files, ...lists]), names: loaded }
 }
 
-/** `modules.dep`: each module with all that it needs, what is loaded last first. */
+/** Generates `modules.dep`, which lists each module with all its dependencies in reverse load order. */
 function dependencyList(modules: ReadonlyMap<string, Module>): string {
   const lines = Array.from(modules.values(), (module) => {
     const order = new Set<Module>()
@@ -86,7 +87,7 @@ function dependencyList(modules: ReadonlyMap<string, Module>): string {
   return lines.toSorted().join('')
 }
 
-/** Modules are named with dashes or underscores, which mean the same. */
+/** Normalises a module name, in which dashes and underscores are equivalent. */
 function keyOf(name: string): string {
   return name.replaceAll('-', '_')
 }

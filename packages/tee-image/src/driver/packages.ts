@@ -13,13 +13,13 @@ import { unpackPackage } from './unpack.ts'
 import type { Unpacked } from './unpack.ts'
 
 export interface PackageOptions {
-  /** The distribution, by which a lock of another one is noticed. */
+  /** Name of the distribution. A lock file written for a different one is rejected. */
   readonly base: string
-  /** File that says which packages the image is made of. Written when it is not there. */
+  /** Path of the lock file, which lists the image's packages. It is created if it does not exist. */
   readonly lock: string
-  /** Directory with package files. Undefined: they are downloaded. */
+  /** Directory that provides the package files. If undefined, they are downloaded. */
   readonly given: string | undefined
-  /** Directory that keeps downloads for the next time. */
+  /** Directory in which downloads are cached for later builds. */
   readonly kept: string
   readonly names: readonly string[]
   readonly repositories: readonly string[]
@@ -29,7 +29,7 @@ export interface PackageOptions {
   readonly logger: Logger
 }
 
-/** A file that is downloaded unless it is kept. */
+/** A package file to download, unless it is already cached. */
 interface Wanted {
   readonly url: string
   isIn(bytes: Uint8Array): boolean
@@ -42,7 +42,10 @@ interface PackageFile {
 
 const PACKAGE = /\.(?:deb|apk)$/
 
-/** The packages of an image: those of the lock, or else what the directory or the repositories have now. */
+/**
+ * Returns the packages of an image. They are those in the lock file if it exists, and otherwise the current ones in the
+ * package directory or the repositories.
+ */
 export async function collectPackages(options: PackageOptions): Promise<readonly Unpacked[]> {
   const lock = await readLockFile(options)
   const files = options.given === undefined ? await downloadAll(lock, options) : await readDirectory(options.given)
@@ -64,7 +67,7 @@ async function readLockFile({ lock: path, base }: PackageOptions): Promise<Lock 
   if (text === undefined) return undefined
   const lock = readLock(Buffer.from(text).toString(), path)
   if (lock.base === base) return lock
-  throw new MosaikError('ERR_INVALID_OPTION', `${path} is for base ${lock.base}, not ${base}; delete it to choose packages anew`)
+  throw new MosaikError('ERR_INVALID_OPTION', `${path} is for base ${lock.base}, not ${base}; delete it to select the packages again`)
 }
 
 async function readDirectory(directory: string): Promise<readonly PackageFile[]> {
@@ -98,7 +101,7 @@ function lockedFiles({ packages }: Lock, { names, snapshot, lock: path }: Packag
   if (missing !== undefined)
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `${path} has no package ${missing}, which the image needs; delete it to choose packages anew`,
+      `${path} has no package ${missing}, which the image needs; delete it to select the packages again`,
     )
   return packages.map(({ name, url, sha256: checksum }) => {
     if (url !== undefined) return { url: atSnapshot(url, snapshot), isIn: (bytes) => sha256(bytes) === checksum }
@@ -112,7 +115,7 @@ async function fetchFile({ url, isIn }: Wanted, { kept, archive, logger }: Packa
   if (known !== undefined && isIn(known)) return known
   logger.info('downloading %s', url)
   const bytes = await download(url, archive)
-  if (!isIn(bytes)) refusePackage(url, 'it has another checksum than expected')
+  if (!isIn(bytes)) refusePackage(url, 'its checksum differs from the expected one')
   await writeWhole(path, bytes)
   return bytes
 }

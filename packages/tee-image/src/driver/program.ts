@@ -3,10 +3,10 @@ import { MosaikError } from '@mosaik/core'
 import type { FileEntry } from '../wire/cpio.ts'
 import { isForeign, readLinkage } from '../wire/elf.ts'
 
-/** Files that a program needs, and the words that start it in the guest. */
+/** The files that a program needs, and the command that starts it in the guest. */
 export interface Program {
   readonly files: ReadonlyMap<string, FileEntry>
-  /** What it is linked with, as this machine has it. */
+  /** The program's shared libraries, copied from this machine. */
   readonly libraries: ReadonlyMap<string, FileEntry>
   readonly command: readonly string[]
 }
@@ -17,7 +17,10 @@ const SCRIPT = /\.(?:[cm]?[jt]s)$/
 /** Where Linux distributions keep libraries for x86-64. */
 const LIBRARIES = ['/lib/x86_64-linux-gnu', '/usr/lib/x86_64-linux-gnu', '/lib64', '/usr/lib64', '/lib', '/usr/lib']
 
-/** An executable, or a JavaScript file together with the Node.js that runs this code. */
+/**
+ * Collects the files for `entry`: an executable, or a JavaScript file together with the Node.js binary that is running
+ * this code.
+ */
 export async function readProgram(entry: string): Promise<Program> {
   const script = SCRIPT.exec(entry)?.[0]
   const path = `${ENTRY}${script ?? ''}`
@@ -27,7 +30,7 @@ export async function readProgram(entry: string): Promise<Program> {
   if (script !== undefined) files.set(NODE, { kind: 'file', mode: 0o755, data: program })
   if (isForeign(program)) {
     const what = script === undefined ? 'entry' : 'the Node.js that runs this'
-    throw new MosaikError('ERR_INVALID_OPTION', `${what} is not a program for x86-64, which TDX guests are`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${what} is not a program for x86-64, the architecture of TDX guests`)
   }
   const libraries = new Map<string, FileEntry>()
   await addLibraries(libraries, program)

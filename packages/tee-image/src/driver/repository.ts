@@ -11,7 +11,7 @@ import { verifiedText } from '../wire/clearsigned.ts'
 import { readGzipMembers } from '../wire/gzip.ts'
 import { decompressed, readTar } from './unpack.ts'
 
-/** Where packages come from, and who is trusted to list them. */
+/** Settings for downloading from repositories, including the keys that are trusted to sign their indexes. */
 export interface Archive extends WaitOptions {
   readonly http: Http
   readonly keys: readonly KeyObject[]
@@ -21,7 +21,10 @@ const MAX_BYTES = 2 ** 28
 const TIMEOUT = '10m'
 const SIGNATURE = /^\.SIGN\.(RSA|RSA256)\./
 
-/** The keys that somebody trusts (PEM), or else those of a distribution (base64 of DER). Throws `ERR_INVALID_OPTION`. */
+/**
+ * Parses the signing keys given by the user (PEM), or else the distribution's default keys (base64 of DER). Throws
+ * `ERR_INVALID_OPTION`.
+ */
 export function readKeys(given: readonly string[] | undefined, usual: readonly string[]): readonly KeyObject[] {
   if (given === undefined) return usual.map((key) => createPublicKey({ key: Buffer.from(key, 'base64'), type: 'spki', format: 'der' }))
   return check.list('repositoryKeys', given, (name, key) => {
@@ -33,29 +36,30 @@ export function readKeys(given: readonly string[] | undefined, usual: readonly s
   })
 }
 
-/** What a repository has, by an index that one of the keys has signed. */
+/** Returns the packages in a repository's index, which must be signed by one of the trusted keys. */
 export async function readRepository(line: string, archive: Archive): Promise<readonly Listed[]> {
   const [url = '', suite, ...components] = line.trim().split(/\s+/)
   const address = url.replace(/\/+$/, '')
   return suite === undefined ? readApkRepository(address, archive) : readAptRepository(address, suite, components, archive)
 }
 
-/** Throws `ERR_UNREACHABLE` unless the file is there. */
+/** Downloads a file. Throws `ERR_UNREACHABLE` if that fails. */
 export async function download(url: string, { http, signal }: Archive): Promise<Uint8Array> {
-  // A snapshot may refer to another store for its files. Signatures and checksums cover whatever arrives.
+  // The snapshot service may redirect to another server. That is safe, because signatures and checksums cover every
+  // download.
   const followRedirects = url.startsWith(SNAPSHOT_SERVICE)
   const options: HttpOptions = { maxBytes: MAX_BYTES, timeout: TIMEOUT, followRedirects, ...(signal !== undefined && { signal }) }
   const { status, body } = await http.get(url, options)
   if (status === 200) return body
   const advice = status === 404 && isInArchive(url) ? '; Ubuntu removes old packages, so set snapshot to the time of the first build' : ''
-  throw new MosaikError('ERR_UNREACHABLE', `${url} answers with status ${status}${advice}`)
+  throw new MosaikError('ERR_UNREACHABLE', `${url} returned status ${status}${advice}`)
 }
 
-/** Whether a file is the one that the index means. */
+/** Returns whether a package file matches its checksum in the index. */
 export function isListed({ format, checksum }: Listed, file: Uint8Array): boolean {
   if (format === 'deb') return sha256(file) === checksum
   try {
-    // The part before the files, which has the checksum of the files.
+    // An apk's checksum covers only its control part, which in turn contains the checksum of the files.
     const control = readGzipMembers(file).at(-2)
     return control !== undefined && createHash('sha1').update(control.bytes).digest('hex') === checksum
   } catch {
@@ -65,7 +69,7 @@ export function isListed({ format, checksum }: Listed, file: Uint8Array): boolea
 
 /** Throws `ERR_PACKAGE`. */
 export function refusePackage(what: string, why: string, cause?: unknown): never {
-  throw new MosaikError('ERR_PACKAGE', `${what} is not used: ${why}`, { cause })
+  throw new MosaikError('ERR_PACKAGE', `${what} was rejected: ${why}`, { cause })
 }
 
 async function readAptRepository(url: string, suite: string, components: readonly string[], archive: Archive): Promise<readonly Listed[]> {
@@ -79,7 +83,7 @@ async function readAptRepository(url: string, suite: string, components: readonl
     const at = `${url}/dists/${suite}/${file.path}`
     const bytes = await download(at, archive)
     if (sha256(bytes) !== file.checksum)
-      refusePackage(at, 'it has another checksum than its release says; the mirror may be changing, so try again')
+      refusePackage(at, 'its checksum differs from the one in the release file; the mirror may be updating, so try again')
     return readPackagesFile(Buffer.from(await decompressed(bytes)).toString(), url)
   })
   return (await Promise.all(lists)).flat()

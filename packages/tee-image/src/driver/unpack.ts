@@ -10,11 +10,11 @@ import { readAr } from '../wire/ar.ts'
 import type { FileEntry } from '../wire/cpio.ts'
 import { readGzipMembers } from '../wire/gzip.ts'
 
-/** A package file, taken apart. */
+/** An unpacked package. */
 export interface Unpacked {
   readonly name: string
   readonly version: string
-  /** By their paths, without a leading slash. */
+  /** The package's files by path, without a leading slash. */
   readonly files: ReadonlyMap<string, FileEntry>
 }
 
@@ -22,13 +22,13 @@ const GZIP = 0x8b1f
 const ZSTD = 0xb528
 const XZ = 0x37fd
 
-/** A package of Debian, Ubuntu or Alpine. Throws an `Error` for anything else. */
+/** Unpacks a Debian, Ubuntu or Alpine package. Throws an `Error` for any other file. */
 export async function unpackPackage(file: Uint8Array): Promise<Unpacked> {
   const members = readAr(file)
   return members === undefined ? unpackApk(file) : unpackDeb(members)
 }
 
-/** Contents of what gzip, zstd or xz has compressed; anything else as it is. */
+/** Decompresses gzip, zstd or xz data. Returns other data unchanged. */
 export async function decompressed(bytes: Uint8Array): Promise<Uint8Array> {
   const magic = (bytes[0] ?? 0) + 256 * (bytes[1] ?? 0)
   if (magic === GZIP) return gunzipSync(bytes)
@@ -38,7 +38,10 @@ export async function decompressed(bytes: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await new Response(stream).arrayBuffer())
 }
 
-/** Files of a tar archive by their paths without a leading slash. Devices are left out: the kernel creates them. Throws an `Error` for anything else. */
+/**
+ * Returns the files of a tar archive by path, without a leading slash. Device files are skipped, because the kernel
+ * creates them. Throws an `Error` for an invalid archive.
+ */
 export async function readTar(archive: Uint8Array): Promise<Map<string, FileEntry>> {
   const files = new Map<string, FileEntry>()
   for (const { header, data = new Uint8Array() } of await unpackTar(archive, { strict: true })) {
@@ -65,12 +68,15 @@ async function unpackDeb(members: ReadonlyMap<string, Buffer>): Promise<Unpacked
   return { ...readControl(textOf(control, 'control')), files: data ?? new Map() }
 }
 
-/** A signature, a description with the checksum of the files, the files. */
+/**
+ * Unpacks an Alpine package, which has three parts: a signature, metadata with the checksum of the files, and the
+ * files.
+ */
 async function unpackApk(file: Uint8Array): Promise<Unpacked> {
   const [control, data] = readGzipMembers(file).slice(-2)
   if (control === undefined || data === undefined) throw new Error('it is not a package')
   const { dataHash, ...described } = readPkgInfo(textOf(await readTar(control.content), '.PKGINFO'))
-  if (dataHash !== createHash('sha256').update(data.bytes).digest('hex')) throw new Error('its files have another checksum than it says')
+  if (dataHash !== createHash('sha256').update(data.bytes).digest('hex')) throw new Error('its files do not match the checksum in its metadata')
   return { ...described, files: await readTar(data.content) }
 }
 
@@ -85,7 +91,9 @@ function pathOf(name: string): string {
     .join('/')
 }
 
-/** Files of a tar archive, which may be compressed with gzip, zstd or xz, by their path without a leading slash. */
+/**
+ * Reads a tar archive, optionally compressed with gzip, zstd or xz. Returns its files by path, without a leading slash.
+ */
 export async function readRootfs(path: string): Promise<Map<string, FileEntry>> {
   try {
     return await readTar(await decompressed(await readFile(path)))

@@ -1,17 +1,20 @@
 import type { MachineProfile } from '../profile.ts'
 import { alpineKeys, debianKeys, ubuntuKeys } from './signing-keys.ts'
 
-/** What an image of a distribution is made of, unless options say otherwise. */
+/** The default ingredients of an image that is based on one distribution. */
 export interface Distribution {
-  /** Lines as in the distribution's own configuration: `URL suite component…` of Debian and Ubuntu, `URL` of Alpine. */
+  /**
+   * Repositories as in the distribution's own configuration: `URL suite component…` for Debian and Ubuntu, `URL` for
+   * Alpine.
+   */
   readonly repositories: readonly string[]
-  /** Public keys (RSA, base64 of DER) that sign what the repositories list. */
+  /** Public keys (RSA, base64 of DER) that sign the repositories' indexes. */
   readonly keys: readonly string[]
-  /** A shell with its tools, a kernel, and the firmware. */
+  /** Packages that provide a shell with its tools, a kernel, and the firmware. */
   readonly packages: readonly string[]
-  /** Added when somebody may log in. */
+  /** Package of the SSH server, which is added if `sshKeys` is set. */
   readonly ssh: string
-  /** How its firmware extends the registers. */
+  /** How the distribution's firmware extends the measurement registers. */
   readonly profile: MachineProfile
 }
 
@@ -29,9 +32,9 @@ export const distributions: Readonly<Record<'debian' | 'ubuntu' | 'alpine', Dist
     keys: ubuntuKeys,
     packages: ['busybox-static', 'linux-image-generic', 'ovmf'],
     ssh: 'dropbear-bin',
-    profile: { separator: false }, // OVMF of 2024
+    profile: { separator: false }, // Ubuntu's OVMF dates from 2024, and adds no separator.
   },
-  // Alpine's kernels cannot run as a TDX guest, so that kernel and firmware are Debian's.
+  // Alpine's kernels cannot run as a TDX guest, so the kernel and the firmware come from Debian.
   alpine: {
     repositories: ['https://dl-cdn.alpinelinux.org/alpine/latest-stable/main', ...DEBIAN],
     keys: [...alpineKeys, ...debianKeys],

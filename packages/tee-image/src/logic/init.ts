@@ -1,9 +1,9 @@
-/** What the first program of the guest does. */
+/** Settings for the guest's `/init` script. */
 export interface Start {
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly modules: readonly string[]
-  /** Whether those with a key in the image may log in. */
+  /** Whether to start an SSH server for the keys in the image. */
   readonly hasSsh: boolean
 }
 
@@ -16,10 +16,10 @@ const MOUNTS = [
   ['securityfs', '/sys/kernel/security'],
 ] as const
 
-/** Where `udhcpc` finds what to do with an address: it has no way of its own to set one. */
+/** Path of the script that `udhcpc` runs when it gets a lease. `udhcpc` cannot configure an address by itself. */
 export const DHCP_SCRIPT = 'usr/lib/mosaik/dhcp'
 
-/** Sets the address, the route and the name servers that the network has offered. */
+/** The script that applies the address, route and name servers of a DHCP lease. */
 export const dhcpScript = `#!/bin/sh
 [ "$1" = bound ] || [ "$1" = renew ] || exit 0
 ip addr show dev "$interface" | grep -q " $ip/" || { ip addr flush dev "$interface"; ip addr add "$ip/\${mask:-24}" dev "$interface"; }
@@ -29,14 +29,16 @@ for server in $dns; do echo "nameserver $server" >>/etc/resolv.conf; done
 `
 
 /**
- * `stty` changes nothing, but returns only when the console has printed everything; otherwise the program's last lines may be lost. Linux panics when its first
- * process ends, so the script must not.
+ * Shell commands that power the guest off. `stty` changes nothing, but blocks until the console has printed everything;
+ * without it, the program's last lines may be lost. The endless loop is needed because Linux panics when its first
+ * process exits.
  */
 const POWER_OFF = 'stty onlcr 2>/dev/null; echo o >/proc/sysrq-trigger; while :; do :; done'
 
 /**
- * `/init` as a script for the image's shell: mounts what programs expect, brings up the network if the image can, runs the program, and powers the guest off. In an
- * image whose only tool is busybox, that provides the commands.
+ * Generates the `/init` shell script. It mounts the usual file systems, brings up the network if the image has the
+ * tools for it, runs the program, and powers the guest off. If the image contains only busybox, the script uses busybox
+ * for all commands.
  */
 export function initScript({ command, env, modules, hasSsh }: Start): string {
   const mount = ([type, path]: readonly [string, string]): string =>
@@ -45,13 +47,13 @@ export function initScript({ command, env, modules, hasSsh }: Start): string {
   return [
     '#!/bin/sh',
     'export PATH=/usr/sbin:/usr/bin:/sbin:/bin',
-    // Not `command -v`, which also finds what busybox could run if /proc were there.
+    // `command -v` is unsuitable here: it also finds busybox commands that only work once /proc is mounted.
     'if ! [ -e /bin/mount ]; then busybox mkdir -p /proc; busybox mount -t proc proc /proc; busybox --install -s /usr/bin; fi',
     ...MOUNTS.map(mount),
     ...modules.map((name) => `modprobe ${quoted(name)} || echo ${quoted(`init: cannot load the module ${name}`)}`),
-    mount(['configfs', '/sys/kernel/config']), // may be one of the modules
+    mount(['configfs', '/sys/kernel/config']), // Mounted after the modules are loaded, because configfs may be one of them.
     'if command -v ip >/dev/null; then ip link set lo up; ip link set eth0 up 2>/dev/null; fi',
-    // Once before the program starts, then in the background: addresses are only lent.
+    // DHCP runs once before the program starts, and then in the background to renew the lease.
     `if command -v udhcpc >/dev/null && [ -e /sys/class/net/eth0 ]; then ${dhcp} -q -n >/dev/null 2>&1; ${dhcp} -f >/dev/null 2>&1 & fi`,
     ...(hasSsh ? ['mkdir -p /etc/dropbear; dropbear -R -s || echo "init: nobody can log in"'] : []),
     ...Object.entries(env).map(([name, value]) => `export ${name}=${quoted(value)}`),
@@ -62,7 +64,7 @@ export function initScript({ command, env, modules, hasSsh }: Start): string {
   ].join('\n')
 }
 
-/** For a shell. */
+/** Quotes a string for a POSIX shell. */
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,17 +1,20 @@
 import { quoted } from './init.ts'
 
-/** A machine that boots the image. */
+/** Settings of the virtual machine that boots the image. */
 export interface Machine {
   readonly commandLine: string
   readonly cpus: number
-  /** Bytes. */
+  /** Memory of the guest, in bytes. */
   readonly memory: number
 }
 
-/** Where Intel's quoting service listens on the host. Without it the guest gets no evidence. */
+/** Address of Intel's quoting service on the host. Without this service, the guest cannot obtain evidence. */
 const QUOTING_SERVICE = { type: 'vsock', cid: '2', port: '4050' }
 
-/** A script that boots the image beside it as a TDX guest. More arguments are passed to QEMU. */
+/**
+ * Generates a script that boots the image in its own directory as a TDX guest. The script passes its arguments on to
+ * QEMU.
+ */
 export function launcherScript({ commandLine, cpus, memory }: Machine): string {
   const guest = { 'qom-type': 'tdx-guest', id: 'tdx0', 'quote-generation-socket': QUOTING_SERVICE }
   const words = [
@@ -22,7 +25,7 @@ export function launcherScript({ commandLine, cpus, memory }: Machine): string {
     '-machine q35,kernel-irqchip=split,confidential-guest-support=tdx0',
     '-bios firmware.fd -kernel kernel -initrd initrd',
     `-append ${quoted(commandLine)}`,
-    // No boot program from the network card: the firmware would measure it, too.
+    // The network card gets no boot ROM, because the firmware would measure that too.
     '-netdev user,id=net0 -device virtio-net-pci,netdev=net0,romfile=',
     '-nographic -no-reboot "$@"',
   ]

@@ -1,12 +1,12 @@
 import { MosaikError } from '@mosaik/core'
 
-/** A package that an image is made of. */
+/** One package in a lock file. */
 export interface Locked {
   readonly name: string
   readonly version: string
-  /** Of the file, hex. */
+  /** SHA-256 of the package file, as hex. */
   readonly sha256: string
-  /** Where it was downloaded; undefined for what somebody has given. */
+  /** URL from which the package was downloaded. Undefined if it came from the `packages` directory. */
   readonly url?: string
 }
 
@@ -17,7 +17,7 @@ export interface Lock {
 
 const FORMAT = 'mosaik.image.lock.v1'
 
-/** The same packages in any order are the same text. */
+/** Serialises a lock file. The result does not depend on the order of the packages. */
 export function writeLock({ base, packages }: Lock): string {
   const sorted = packages
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -25,10 +25,10 @@ export function writeLock({ base, packages }: Lock): string {
   return `${JSON.stringify({ format: FORMAT, base, packages: sorted }, undefined, 2)}\n`
 }
 
-/** Throws `ERR_INVALID_OPTION` for another text. */
+/** Parses a lock file. Throws `ERR_INVALID_OPTION` if it is invalid. */
 export function readLock(text: string, path: string): Lock {
   const refuse = (why: string, cause?: unknown): never => {
-    throw new MosaikError('ERR_INVALID_OPTION', `${path} cannot be used: ${why}; delete it to choose packages anew`, { cause })
+    throw new MosaikError('ERR_INVALID_OPTION', `${path} cannot be used: ${why}; delete it to select the packages again`, { cause })
   }
   let lock: Partial<Lock & { readonly format: string }> | null
   try {
@@ -42,10 +42,10 @@ export function readLock(text: string, path: string): Lock {
   return { base, packages }
 }
 
-/** Throws `ERR_PACKAGE` unless exactly the locked packages are there. */
+/** Throws `ERR_PACKAGE` unless `found` contains exactly the locked packages. */
 export function checkLock(locked: readonly Locked[], found: readonly Locked[], path: string): void {
   const refuse = (what: string): never => {
-    throw new MosaikError('ERR_PACKAGE', `${what}; if that is meant, delete ${path}`)
+    throw new MosaikError('ERR_PACKAGE', `${what}; if this is intended, delete ${path}`)
   }
   for (const { name, version, sha256 } of found) {
     const known = locked.find((one) => one.name === name)

@@ -1,26 +1,32 @@
 import { MosaikError } from '@mosaik/core'
 
-/** A package as the index of a repository lists it. */
+/** A package as listed in a repository's index. */
 export interface Listed {
   readonly format: 'deb' | 'apk'
   readonly name: string
   readonly version: string
   readonly url: string
-  /** Hex. `deb`: SHA-256 of the file; `apk`: SHA-1 of the part that has the checksum of the rest. */
+  /**
+   * Checksum as hex. For `deb`, the SHA-256 of the file. For `apk`, the SHA-1 of the control part, which contains the
+   * checksum of the rest.
+   */
   readonly checksum: string
-  /** Other names by which packages need it. */
+  /** Virtual names under which other packages can depend on this one. */
   readonly provides: readonly string[]
-  /** One of the names in each list has to be there, too. */
+  /** Dependencies. Each inner list holds alternatives, of which one is required. */
   readonly needs: readonly (readonly string[])[]
 }
 
-/** A kernel also needs tools that write it to a disk and find its modules there, which an initrd has no use for. */
+/**
+ * Matches kernel packages. They depend on tools that install the kernel and its modules on a disk, which an initrd does
+ * not need.
+ */
 const KERNEL = /^linux-/
 const KERNEL_PART = /^linux-(?:image|modules)/
 
 /**
- * The named packages with all that they need. Of several versions the newest is taken; what repositories of another format have, only when no earlier one has
- * the name. Throws `ERR_INVALID_OPTION` for a package that no repository has.
+ * Returns the named packages with all their dependencies, each in its newest version. A package of another format is
+ * used only if no earlier repository has that name. Throws `ERR_INVALID_OPTION` for a package that no repository has.
  */
 export function choosePackages(names: readonly string[], listed: readonly Listed[]): readonly Listed[] {
   const known = new Map<string, Listed>()
@@ -39,7 +45,7 @@ export function choosePackages(names: readonly string[], listed: readonly Listed
     if (!found.some((one) => chosen.has(one))) chosen.add(first)
   }
   for (const name of names) add([name], 'the image')
-  // Grows while it is gone through.
+  // Dependencies are added to `chosen` during the loop, and are visited too.
   for (const { name, needs } of chosen) {
     for (const alternatives of KERNEL.test(name) ? needs.filter((one) => one.some((other) => KERNEL_PART.test(other))) : needs) {
       add(alternatives, name)
@@ -48,7 +54,7 @@ export function choosePackages(names: readonly string[], listed: readonly Listed
   return [...chosen]
 }
 
-/** Which of two versions is newer, as Debian's policy orders them (section 5.6.12): positive when it is the first. */
+/** Compares two versions as Debian's policy (section 5.6.12) defines. The result is positive if `a` is newer. */
 export function compareVersions(a: string, b: string): number {
   const [one, other] = [partsOf(a), partsOf(b)]
   return one.epoch - other.epoch || compareParts(one.upstream, other.upstream) || compareParts(one.revision, other.revision)
@@ -59,7 +65,7 @@ function partsOf(version: string): { readonly epoch: number; readonly upstream: 
   return { epoch: Number(epoch), upstream, revision }
 }
 
-/** Text and numbers in turn. */
+/** Compares two parts of a version by their alternating runs of non-digits and digits. */
 function compareParts(a: string, b: string): number {
   const [one, other] = [a, b].map((part) => Array.from(part.matchAll(/(\D*)(\d*)/g), ([, text = '', digits = '']) => ({ text, digits })))
   for (let i = 0; i < Math.max(one?.length ?? 0, other?.length ?? 0); i++) {
@@ -78,7 +84,10 @@ function compareText(a: string, b: string): number {
   return 0
 }
 
-/** A tilde comes before the end, letters before everything else. */
+/**
+ * Returns a character's sort rank. A tilde sorts before the end of the string, and letters sort before other
+ * characters.
+ */
 function orderOf(character: string | undefined): number {
   if (character === undefined) return 0
   if (character === '~') return -1

@@ -1,7 +1,7 @@
 /** Public keys (RSA, DER) that sign the indexes of distributions. */
 export type SigningKeys = readonly string[]
 
-/** Debian 13: archive, security archive. From the package debian-archive-keyring 2025.1. */
+/** Keys of Debian 13's archive and security archive, from the package debian-archive-keyring 2025.1. */
 export const debianKeys: SigningKeys = [
   `MIICIjANBgkqhkiG9w0BAQEFAAOCAg8AMIICCgKCAgEAsoJ1ixqCJS83HZRqKj4pS7IEkG/zzeKcPqN1CTH5ljbR7pYVZv26UK/rrf+Dzq6dfZMWmFNLQeb3DzwM+T6RtNJMOO3ONlztFgJ4Kvmf
 HP1+6Q7tKaxok1x51n9KyDR15+NN0jexCEhgpUok4lO5fIzoQpVMt2W1TTGBRs1WuVXwUs6fIu0AXAB92EvhXRNb0ECN72dd09ubN54IU+gBwpk50kXR43RKCmPPxaU05S3Psd0N4uaqlGMMI/az
@@ -15,7 +15,7 @@ HZCm75/UOEzSXcf69hgZQcYB32Watj++7hmZ9SYwMyhqTaVuClBt6eyzrMRg1D9ZIymza8qt+ZvwU1yI
 i0S3PKR/N0vx0pQK+BXumgEDM83XVKRubjQwYBYtLQVwf1b6Zc9D97dWH3U06551lNnrGKiIvwTLvIrv8k3tHk/DxTcCS4vbNukUp7Q+W5QJUZb04dJbKvGTkG8za2eF2yEoJs8CAwEAAQ==`,
 ]
 
-/** Ubuntu since 2018. From the package ubuntu-keyring 2023.11.28.1. */
+/** Ubuntu's archive key since 2018, from the package ubuntu-keyring 2023.11.28.1. */
 export const ubuntuKeys: SigningKeys = [
   `MIICIjANBgkqhkiG9w0BAQEFAAOCAg8AMIICCgKCAgEA7/xscrcfy3El2LjNDMCqI2wcnvNbNBtZxMfpc+lQFKSFGZ25KnVwRwvncKxkvwnni7gIz0S1PAKMRP4472VafMRRhFh2HZJalxmf4CXz
 +Xd3yFAbWR2RCZfAfJvaTB3/wEEHbAvmM4s0hubeTIZ6LcNOOC17XRBJMdreic9Dhq4fuSKMal+6WYqugr9fQaIWlIqCjHaexEukWHze6Jeh0ixZazF7VX4f4o6TfY92YVRlXkQvJCh0LCeT5CG5
@@ -24,7 +24,7 @@ qcd5FqKi97DdC4ZTCPNPnwOxk76DseLaalZc5ROk2o2Lvo31t0KThUuXsBDHS9uoc8bGYP4Hmb02wK3D
 ooTRFe5ZW9WYb2NBcbvQVXfwTZdK87sad6yIpwdk19kgoO8BOcV5MF7kP9nkwxNL9B5Rp7ZLmYxqMA2ZMR2UEsWVTs3WQkVWl/1hBS6SmtgEKcOUSa0OKGfzn4n18icz9u6NN8ECAwEAAQ==`,
 ]
 
-/** Alpine for x86-64, 6165ee59. From the package alpine-keys. */
+/** Alpine's key 6165ee59 for x86-64, from the package alpine-keys. */
 export const alpineKeys: SigningKeys = [
   `MIICIjANBgkqhkiG9w0BAQEFAAOCAg8AMIICCgKCAgEAutQkua2CAig4VFSJ7v54ALyu/J1WB3oni7qwCZD3veURw7HxpNAj9hR+S5N/pNeZgubQvJWyaPuQDm7PTs1+tFGiYNfAsiibX6Rv0wci
 3M+z2XEVAeR9Vzg6v4qoofDyoTbovn2LztaNEjTkB+oKtlvpNhg1zhou0jDVYFniEXvzjckxswHVb8cT0OMTKHALyLPrPOJzVtM9C1ew2Nnc3848xLiApMu3NBk0JqfcS3Bo5Y2b1FRVBvdt+2gF

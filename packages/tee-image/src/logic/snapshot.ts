@@ -1,6 +1,9 @@
 import { check, MosaikError } from '@mosaik/core'
 
-/** Ubuntu's archive as it was at any time since March 2023. The archive itself removes a package soon after it is superseded. */
+/**
+ * The service that provides Ubuntu's archive as it was at any time since March 2023. The current archive removes a
+ * package soon after it is superseded.
+ */
 export const SNAPSHOT_SERVICE = 'https://snapshot.ubuntu.com/ubuntu/'
 
 const ARCHIVE = /^\s*https?:\/\/(?:archive|security)\.ubuntu\.com\/ubuntu(?=[/\s])/
@@ -15,7 +18,10 @@ export function latestSnapshot(now: number): string {
   return idOf(now - (now % HOUR))
 }
 
-/** Throws `ERR_INVALID_OPTION` for anything but the id of a time in the past: a future snapshot still changes. */
+/**
+ * Validates a snapshot id. Throws `ERR_INVALID_OPTION` unless it names a time in the past, because a future snapshot
+ * can still change.
+ */
 export function checkSnapshot(value: string | undefined, now: number): string | undefined {
   const id = check.text('snapshot', value, { default: undefined })
   if (id === undefined) return undefined

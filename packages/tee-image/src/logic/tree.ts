@@ -5,22 +5,22 @@ export type Tree = Map<string, FileEntry>
 
 const DIRECTORY: FileEntry = { kind: 'directory', mode: 0o755, data: new Uint8Array() }
 
-/** Adds a file where programs look for it: links of directories, like `/lib` → `usr/lib`, are followed. */
+/** Adds a file to the image, following directory symlinks such as `/lib` → `usr/lib` in its path. */
 export function put(files: Tree, path: string, file: FileEntry): void {
   files.set(placeOf(files, path), file)
 }
 
-/** The same for a file that the image may have already. */
+/** Like `put`, but keeps a file that already exists at that path. */
 export function putUnlessThere(files: Tree, path: string, file: FileEntry): void {
   const place = placeOf(files, path)
   if (!files.has(place)) files.set(place, file)
 }
 
-/** Linux creates no missing directories when it unpacks an initrd. */
+/** Adds all missing parent directories, because Linux does not create them when it unpacks an initrd. */
 export function addDirectories(files: Tree): void {
   for (const path of files.keys()) {
     const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
-    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // comes up again in this loop, for its own directory
+    if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // The loop also visits this new entry, and adds its parent in turn.
   }
 }
 
@@ -35,7 +35,7 @@ function placeOf(files: Tree, path: string): string {
   return `${directory === '' ? '' : `${directory}/`}${parts.at(-1)}`
 }
 
-/** Where a link leads that is in this directory. */
+/** Resolves the target of a symlink that is located in `directory`. */
 function targetOf(directory: string, target: string): string {
   const parts = target.startsWith('/') ? [] : directory.split('/')
   for (const part of target.split('/')) {

@@ -2,7 +2,7 @@ import type { Listed } from '../logic/packages.ts'
 
 const SHA1 = 'Q1'
 
-/** The packages of an index of Alpine. Entries without a checksum that is known are left out. */
+/** Parses an Alpine package index. Entries without a supported checksum are skipped. */
 export function readApkIndex(text: string, repository: string): readonly Listed[] {
   return text.split('\n\n').flatMap((entry) => {
     const fields = new Map(Array.from(entry.matchAll(/^(\w):(.*)$/gm), ([, name = '', value = '']) => [name, value]))
@@ -25,14 +25,16 @@ export function readApkIndex(text: string, repository: string): readonly Listed[
   })
 }
 
-/** What a package says of itself, with the SHA-256 of its files. Throws an `Error` when it does not. */
+/**
+ * Parses a package's name, version and the SHA-256 of its files from `.PKGINFO`. Throws an `Error` if any is missing.
+ */
 export function readPkgInfo(text: string): { readonly name: string; readonly version: string; readonly dataHash: string } {
   const [name, version, dataHash] = ['pkgname', 'pkgver', 'datahash'].map((field) => new RegExp(`^${field} = (.*)$`, 'm').exec(text)?.[1])
-  if (name === undefined || version === undefined || dataHash === undefined) throw new Error('it has no name, version and checksum')
+  if (name === undefined || version === undefined || dataHash === undefined) throw new Error('its name, version or checksum is missing')
   return { name, version, dataHash }
 }
 
-/** Without the version that it asks for. */
+/** Returns the package name in a dependency, without the version constraint. */
 function nameOf(relation: string): string {
   return /^[^<>=~]*/.exec(relation)?.[0] ?? ''
 }

@@ -1,7 +1,10 @@
 const MAGIC = '!<arch>\n'
 const HEADER_BYTES = 60
 
-/** Members of an `ar` archive, such as a package of Debian, by their names. Undefined for other files. Throws an `Error` for a broken one. */
+/**
+ * Returns the members of an `ar` archive, such as a Debian package, by name. Returns undefined for other file types,
+ * and throws an `Error` for a corrupt archive.
+ */
 export function readAr(file: Uint8Array): ReadonlyMap<string, Buffer> | undefined {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   if (bytes.toString('latin1', 0, MAGIC.length) !== MAGIC) return undefined

@@ -11,14 +11,15 @@ const HASHES: Readonly<Record<number, string>> = { 8: 'sha256', 9: 'sha384', 10:
 
 interface Signature {
   readonly hash: string
-  /** What is signed behind the text: the signature's own properties. */
+  /** The signature's own fields, which are signed together with the text and follow it. */
   readonly suffix: Buffer
   readonly value: Buffer
 }
 
 /**
- * The text of a message that OpenPGP has signed in the clear (RFC 9580 section 7), as Debian and Ubuntu publish their indexes. Undefined unless one of the keys
- * (RSA) has signed it. Who holds a key, and until when, is not looked at: that is decided where keys are listed.
+ * Returns the text of an OpenPGP cleartext-signed message (RFC 9580 section 7), the form in which Debian and Ubuntu
+ * publish their indexes. Returns undefined unless one of the RSA `keys` has signed it. The owner and expiry of a key
+ * are not checked; the caller's list of keys decides what is trusted.
  */
 export function verifiedText(message: string, keys: readonly KeyObject[]): string | undefined {
   const [, body = '', armor = ''] = MESSAGE.exec(message) ?? []
@@ -28,7 +29,7 @@ export function verifiedText(message: string, keys: readonly KeyObject[]): strin
     const signatures = readSignatures(Buffer.from(armor, 'base64'))
     return signatures.some((one) => keys.some((key) => isSignedBy(signed, one, key))) ? text : undefined
   } catch {
-    return undefined // packets that end too early
+    return undefined // The packets are truncated.
   }
 }
 
@@ -38,7 +39,10 @@ function isSignedBy(text: Buffer, { hash, suffix, value }: Signature, key: KeyOb
   return verify(hash, Buffer.concat([text, suffix]), key, padded)
 }
 
-/** Signatures of other versions and algorithms are passed over, like those of keys that are not known. */
+/**
+ * Parses the signature packets. Signatures of unsupported versions or algorithms are skipped, just as those by unknown
+ * keys are.
+ */
 function readSignatures(packets: Buffer): readonly Signature[] {
   const signatures: Signature[] = []
   for (let at = 0; at < packets.length;) {
@@ -53,7 +57,7 @@ function readSignature(packet: Buffer): readonly Signature[] {
   const hash = HASHES[packet[3] ?? 0]
   if (packet[0] !== VERSION || packet[1] !== TEXT || packet[2] !== RSA || hash === undefined) return []
   const hashed = 6 + packet.readUInt16BE(4)
-  const value = hashed + 2 + packet.readUInt16BE(hashed) + 2 // behind what is not hashed, and two bytes of the digest
+  const value = hashed + 2 + packet.readUInt16BE(hashed) + 2 // The signature value follows the unhashed subpackets and two bytes of the digest.
   const trailer = Buffer.from([VERSION, 0xff, 0, 0, 0, 0])
   trailer.writeUInt32BE(hashed, 2)
   return [{ hash, suffix: Buffer.concat([packet.subarray(0, hashed), trailer]), value: packet.subarray(value + 2) }]

@@ -3,7 +3,7 @@ export interface FileEntry {
   readonly kind: 'file' | 'directory' | 'link'
   /** Permission bits. */
   readonly mode: number
-  /** Contents of a file, target of a link. */
+  /** The content of a file, or the target of a symlink. */
   readonly data: Uint8Array
 }
 
@@ -12,8 +12,9 @@ const KINDS: Readonly<Record<FileEntry['kind'], number>> = { file: 0o100000, dir
 const TRAILER: FileEntry = { kind: 'file', mode: 0, data: new Uint8Array() }
 
 /**
- * A `newc` archive as Linux reads it for an initrd. The same files result in the same bytes: paths are sorted, and there are no times, owners or inode numbers of
- * the machine that builds it. Uncompressed, since the output of compressors depends on their version.
+ * Writes a `newc` cpio archive, the format of a Linux initrd. The output is reproducible: paths are sorted, and it
+ * contains no times, owners or inode numbers from the build machine. It is not compressed, because a compressor's
+ * output depends on its version.
  */
 export function writeCpio(files: ReadonlyMap<string, FileEntry>): Uint8Array {
   const paths = [...files.keys()].toSorted((a, b) => (a < b ? -1 : 1))

@@ -6,15 +6,15 @@ const [NEEDED, STRING_TABLE] = [1, 5]
 const PROGRAM_HEADER_BYTES = 56
 const DYNAMIC_ENTRY_BYTES = 16
 
-/** Libraries that a program names, and the loader that finds them. */
+/** The shared libraries that a program depends on, and its dynamic loader. */
 export interface Linkage {
-  /** Absolute path; undefined for static programs and for libraries. */
+  /** Absolute path of the dynamic loader. Undefined for static programs and for libraries. */
   readonly interpreter: string | undefined
-  /** File names without a directory. */
+  /** File names of the libraries, without a directory. */
   readonly needed: readonly string[]
 }
 
-/** Whether it is a program for another processor. Scripts run on any. */
+/** Returns whether the file is a program for a processor other than x86-64. Returns false for scripts. */
 export function isForeign(file: Uint8Array): boolean {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   return bytes.length >= 20 && bytes.readUInt32LE(0) === MAGIC && bytes.readUInt16LE(18) !== X86_64

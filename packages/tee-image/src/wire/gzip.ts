@@ -1,8 +1,8 @@
 import { inflateRawSync } from 'node:zlib'
 
-/** One of the compressed files that a gzip file has in a row. */
+/** One of the concatenated compressed streams in a gzip file. */
 export interface GzipMember {
-  /** As it is in the file. */
+  /** The member's compressed bytes, as they are in the file. */
   readonly bytes: Buffer
   readonly content: Buffer
 }
@@ -10,13 +10,13 @@ export interface GzipMember {
 const MAGIC = 0x8b1f
 const HEADER_BYTES = 10
 const TRAILER_BYTES = 8
-/** Of the content of one member. */
+/** Maximum decompressed size of one member. */
 const MAX_BYTES = 2 ** 30
 const [HEADER_CHECKSUM, EXTRA, NAME, COMMENT] = [2, 4, 8, 16] as const
 
 /**
- * The members of a gzip file (RFC 1952 section 2.2). Packages of Alpine consist of several, each of which has a checksum or a signature of its own. Throws an
- * `Error` for anything else.
+ * Splits a gzip file into its members (RFC 1952 section 2.2). An Alpine package consists of several members, each with
+ * its own checksum or signature. Throws an `Error` for an invalid file.
  */
 export function readGzipMembers(file: Uint8Array): readonly GzipMember[] {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)

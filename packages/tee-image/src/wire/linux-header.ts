@@ -10,13 +10,13 @@ const CAN_USE_HEAP = 0x80
 const CAN_BE_LOADED_HIGH = 2
 const SETUP_ADDRESS = 0x10000
 const COMMAND_LINE_ADDRESS = 0x20000
-/** Kept free below the top of low memory for the tables of ACPI. */
+/** Bytes reserved for the ACPI tables at the top of low memory. */
 const ACPI_BYTES = 0x28000
 const PAGE = 4096
 
 /**
- * The kernel as QEMU hands it to the firmware when it fills in the setup header: where command line and initrd are, and who loads it. The address of the
- * initrd depends on its size and on the machine's memory (machine type q35).
+ * Returns the kernel with its setup header filled in as QEMU does: with the addresses of the command line and the
+ * initrd, and the loader type. The initrd's address depends on its size and on the guest's memory (machine type q35).
  */
 export function patchKernel(kernel: Uint8Array, initrdBytes: number, memory: number): Uint8Array {
   const bytes = Buffer.from(kernel)

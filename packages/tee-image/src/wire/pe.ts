@@ -7,7 +7,10 @@ const PE32_PLUS = 0x20b
 const SECTION_HEADER_BYTES = 40
 const MAX_SECTIONS = 96
 
-/** SHA-384 of an EFI program as firmware measures it (Authenticode): without its checksum and its signatures. Throws `ERR_INVALID_OPTION` for other files. */
+/**
+ * Returns the SHA-384 of an EFI program as the firmware measures it (Authenticode), which excludes its checksum and
+ * signatures. Throws `ERR_INVALID_OPTION` for other files.
+ */
 export function hashProgram(file: Uint8Array): Uint8Array {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   try {
@@ -15,7 +18,7 @@ export function hashProgram(file: Uint8Array): Uint8Array {
   } catch (cause) {
     throw new MosaikError(
       'ERR_INVALID_OPTION',
-      `kernel is not an EFI program: ${(cause as Error).message}; take one that has the EFI stub`,
+      `kernel is not an EFI program: ${(cause as Error).message}; use a kernel with the EFI stub`,
       { cause },
     )
   }

@@ -3,18 +3,18 @@ import { MosaikError } from '@mosaik/core'
 /** A part of TDX firmware that is put into the guest's memory before it starts. */
 export interface FirmwareSection {
   readonly data: Uint8Array
-  /** Where in the guest's memory. */
+  /** Address of the section in the guest's memory. */
   readonly address: number
-  /** Bytes there; behind the data zeros. */
+  /** Size of the section in memory, in bytes. Any space after the data is filled with zeros. */
   readonly size: number
-  /** Whether its contents are measured, not just that it is there. */
+  /** Whether the section's content is measured, and not only its presence. */
   readonly isMeasured: boolean
 }
 
 const TABLE_END = 0x20
-/** 96b582de-1fb2-45f7-baea-a366c55a082d */
+/** The GUID 96b582de-1fb2-45f7-baea-a366c55a082d, which ends the firmware's table of GUIDs. */
 const FOOTER = 'de82b596b21ff745baeaa366c55a082d'
-/** e47a6535-984a-4798-865e-4685a7bf8ec2 */
+/** The GUID e47a6535-984a-4798-865e-4685a7bf8ec2, which identifies the TDX metadata. */
 const TDX_METADATA = '35657ae44a989847865e4685a7bf8ec2'
 const GUID_BYTES = 16
 const ENTRY_BYTES = GUID_BYTES + 2
@@ -22,13 +22,16 @@ const SIGNATURE = 'TDVF'
 const DESCRIPTOR_BYTES = 16
 const SECTION_BYTES = 32
 const MAX_SECTIONS = 64
-/** Of the guest's first memory, which has a few MiB. */
+/** Maximum size of a section. A guest's initial memory has only a few MiB. */
 const MAX_SECTION_BYTES = 2 ** 28
 const MEASURED = 1
-/** Added when the guest asks for it, and so never measured. */
+/** Attribute of a section that is added only when the guest requests it, and is therefore never measured. */
 const ADDED_LATER = 2
 
-/** Sections in the order of the firmware's own list (TDX Virtual Firmware Design Guide, section 11). Throws `ERR_INVALID_OPTION` for other files. */
+/**
+ * Returns the firmware's sections in the order of its metadata (TDX Virtual Firmware Design Guide, section 11). Throws
+ * `ERR_INVALID_OPTION` for other files.
+ */
 export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
   const start = bytes.length - metadataOffset(bytes)
@@ -41,7 +44,10 @@ export function readFirmware(file: Uint8Array): readonly FirmwareSection[] {
   return sections.filter((section) => section !== undefined)
 }
 
-/** Distance of the metadata from the end: in a table of GUIDs that is read backwards from the reset vector. */
+/**
+ * Returns the distance of the metadata from the end of the file. It is stored in a table of GUIDs that is read
+ * backwards from the reset vector.
+ */
 function metadataOffset(bytes: Buffer): number {
   const end = bytes.length - TABLE_END
   if (end < ENTRY_BYTES || bytes.toString('hex', end - GUID_BYTES, end) !== FOOTER) return refuse('it has no table of GUIDs')
@@ -59,7 +65,7 @@ function readSection(bytes: Buffer, at: number): FirmwareSection | undefined {
   const [offset, length, attributes] = [bytes.readUInt32LE(at), bytes.readUInt32LE(at + 4), bytes.readUInt32LE(at + 28)]
   const [address, size] = [Number(bytes.readBigUInt64LE(at + 8)), Number(bytes.readBigUInt64LE(at + 16))]
   if (offset + length > bytes.length || length > size) return refuse('a section is larger than the file')
-  if (size > MAX_SECTION_BYTES) return refuse(`a section of ${size} bytes`)
+  if (size > MAX_SECTION_BYTES) return refuse(`a section is too large (${size} bytes)`)
   if ((attributes & ADDED_LATER) !== 0) return undefined
   return { data: bytes.subarray(offset, offset + length), address, size, isMeasured: (attributes & MEASURED) !== 0 }
 }

@@ -10,7 +10,10 @@ import { readKept, writeKept } from './disk-cache.ts'
 interface Entry {
   /** The store's own copy. */
   readonly collateral: Collateral
-  /** The object that callers get, as long as they leave it unchanged: verification caches its work by this object. */
+  /**
+   * The copy that is returned to callers. It is reused until a caller changes it, because verification caches its
+   * results by object identity.
+   */
   shared: Collateral
   readonly ends: number
   /** Time from which `find` and `fetch` start a refresh. */
@@ -51,7 +54,7 @@ class Store implements CollateralStore {
   readonly #entries = new Map<string, Entry>()
   readonly #fetching = new Map<string, Promise<Entry>>()
   readonly #retryAt = new Map<string, number>()
-  /** Completes when the last write to the directory has. */
+  /** Resolves when the latest write to the directory has finished. */
   #kept: Promise<void> = Promise.resolve()
 
   constructor(options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] }) {
@@ -138,7 +141,10 @@ class Store implements CollateralStore {
     return fetching
   }
 
-  /** Asks one source after the other, until one returns collateral that is valid and lasts longer than the store's. A cache may return neither. */
+  /**
+   * Tries the sources in order, until one returns valid collateral that expires later than the store's. A caching
+   * service may return expired or old collateral.
+   */
   async #ask(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()
     const failures: unknown[] = []
@@ -172,7 +178,7 @@ class Store implements CollateralStore {
     this.#retryAt.delete(key)
     this.#retryAt.set(key, this.#clock.now() + RETRY_AFTER_MS)
     if (this.#retryAt.size > MAX_ENTRIES) this.#retryAt.delete(this.#retryAt.keys().next().value as string)
-    const why = failures.length === 0 ? `no source is for ${platform}` : failures.map((error) => (error as Error).message).join('; ')
+    const why = failures.length === 0 ? `no source is configured for ${platform}` : failures.map((error) => (error as Error).message).join('; ')
     return new MosaikError('ERR_UNREACHABLE', `no collateral for ${key}: ${why}`, { cause: failures[0] })
   }
 
@@ -180,7 +186,10 @@ class Store implements CollateralStore {
     this.#metrics.counter('mosaik.tee.collateral.fetches', { result }).add()
   }
 
-  /** Returns the entry with the newest parts. Throws for collateral that cannot be read. */
+  /**
+   * Merges collateral into the store, keeping the newest parts, and returns the entry. Throws if the collateral cannot
+   * be parsed.
+   */
   #add(key: string, given: Collateral): Entry {
     const known = this.#entries.get(key)
     const newest = known === undefined ? given : newerOf(share(known), given)

@@ -5,7 +5,7 @@ import { type Bundle, readBundle } from '../wire/collateral.ts'
 
 const FILE = 'collateral.bundle'
 
-/** Reads the entries kept in this directory, creating the directory if needed. Logs and ignores a damaged file. */
+/** Reads the collateral cached in this directory, creating the directory if needed. Logs and ignores a corrupt file. */
 export async function readKept(directory: string, logger: Logger): Promise<Bundle> {
   const path = join(directory, FILE)
   try {
@@ -14,7 +14,7 @@ export async function readKept(directory: string, logger: Logger): Promise<Bundl
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return new Map()
     if (!MosaikError.is(cause)) throw new MosaikError('ERR_STORAGE', `${path} cannot be read: ${(cause as Error).message}`, { cause })
-    logger.warn('ignoring the damaged file %s: %s', path, cause.message)
+    logger.warn('ignoring the corrupt file %s: %s', path, cause.message)
     return new Map()
   }
 }

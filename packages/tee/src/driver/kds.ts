@@ -10,13 +10,17 @@ import { Service, SERVICE_OPTIONS } from './service.ts'
 import type { ServiceOptions } from './service.ts'
 
 export interface AmdKdsOptions extends ServiceOptions {
-  /** Default: AMD's service. */
+  /** URL of the service. Default: AMD's. */
   readonly url?: string
 }
 
 const AMD = 'https://kdsintf.amd.com'
 
-/** Collateral from AMD's Key Distribution Service, which sees the chip id. The certificate of a VLEK must be part of the evidence; the service does not have it. */
+/**
+ * Creates a source that fetches collateral from AMD's Key Distribution Service. Requests reveal the chip id to the
+ * service. For a report signed by a VLEK, the evidence must include the VLEK's certificate, which the service does not
+ * provide.
+ */
 export function amdKds(options: AmdKdsOptions = {}): CollateralSource {
   checkNames('options', options, ['url', ...SERVICE_OPTIONS])
   const url = check.text('url', options.url, { default: AMD }).replace(/\/$/, '')

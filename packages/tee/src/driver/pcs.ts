@@ -17,7 +17,10 @@ const INTEL = 'https://api.trustedservices.intel.com'
 const INTEL_ROOT_CRL = 'https://certificates.trustedservices.intel.com/IntelSGXRootCA.der'
 const DER_SEQUENCE = 0x30
 
-/** Collateral from Intel's Provisioning Certification Service or a cache of it. Requests contain the machine type, not the machine's identity. */
+/**
+ * Creates a source that fetches collateral from Intel's Provisioning Certification Service, or from a cache of it.
+ * Requests contain the machine type, not the machine's identity.
+ */
 export function intelPcs(options: IntelPcsOptions = {}): CollateralSource {
   checkNames('options', options, ['url', 'rootCrlUrl', ...SERVICE_OPTIONS])
   const url = check.text('url', options.url, { default: INTEL }).replace(/\/$/, '')
@@ -50,18 +53,18 @@ function textOf({ body }: Document): string {
   return Buffer.from(body).toString()
 }
 
-/** Percent-encoded PEM in a header. */
+/** Returns the certificate chain in a response header, where it is percent-encoded PEM. */
 function chainOf(answer: Document, name: string): string {
   const value = answer.header(name)
   try {
     if (value !== undefined) return decodeURIComponent(value)
   } catch {
-    // not percent-encoded: as good as missing
+    // A header that cannot be decoded is treated as missing.
   }
   throw new MosaikError('ERR_UNREACHABLE', `${answer.url} returned no certificates in the header ${name}`)
 }
 
-/** DER, or hex digits of it, as caches answer. */
+/** Returns the revocation list in a response as DER. Caching services send it as hex. */
 function listOf(answer: Document): Uint8Array {
   return answer.body[0] === DER_SEQUENCE && answer.body[1] !== DER_SEQUENCE
     ? new Uint8Array(answer.body)

@@ -3,13 +3,13 @@ import type { Clock, Duration, Http, HttpAnswer } from '@mosaik/core'
 import { systemClock, systemHttp } from '@mosaik/core/system'
 import { momentOfHttpDate } from '../wire/timestamps.ts'
 
-/** Options that the sources of both vendors have. */
+/** Options shared by `intelPcs` and `amdKds`. */
 export interface ServiceOptions {
-  /** For each request. Default '10s'. */
+  /** Timeout for each request. Default '10s'. */
   readonly timeout?: Duration
-  /** Default: the system's. */
+  /** HTTP client. Default: the system's. */
   readonly http?: Http
-  /** For the delays that a rate limit asks for. Default: the system's. */
+  /** Clock for the delays that a rate limit requires. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now' | 'after'>
 }
 
@@ -24,7 +24,7 @@ interface Request {
   callers: number
 }
 
-/** The last result for a URL, and the time at which it stops counting. */
+/** The last result for a URL, and the time at which it expires. */
 interface Recent {
   /** Undefined if the service has asked for a delay that is too long to wait for. */
   readonly document: Document | undefined
@@ -40,7 +40,7 @@ const FIRST_DELAY_MS = 1000
 const MAX_WAIT_MS = 30_000
 /** Maximum time for which `Retry-After` suspends the requests for a URL. */
 const MAX_SUSPENSION_MS = 3_600_000
-/** Maximum age of a document that replaces a rate-limited request. */
+/** Maximum age of a cached document that is returned in place of a rate-limited request. */
 const MAX_REUSE_MS = 60_000
 const MAX_RECENT = 32
 
@@ -58,7 +58,10 @@ export class Service {
     this.#timeout = check.duration<Duration>('timeout', options.timeout, { default: TIMEOUT })
   }
 
-  /** Concurrent callers share one request, which ends when the last of them has aborted. Rejects with `ERR_UNREACHABLE` for any status but 200. */
+  /**
+   * Fetches a document. Concurrent callers share one request, which is cancelled when all of them have aborted. Rejects
+   * with `ERR_UNREACHABLE` for any status but 200.
+   */
   async get(url: string, signal: AbortSignal | undefined): Promise<Document> {
     signal?.throwIfAborted()
     const request = this.#requests.get(url) ?? this.#start(url)

@@ -10,7 +10,7 @@ import { copyOfEvidence } from '../wire/copies.ts'
 export interface TicketMaker {
   readonly board: TicketBoard
   readonly provider: QuoteProvider
-  /** ms */
+  /** Lifetime of each ticket, in ms. */
   readonly lifetime: number
   readonly collateral: CollateralStore | undefined
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -26,10 +26,16 @@ export interface Made {
   readonly collateralEnds: number
 }
 
-/** First and longest delay between attempts, as parts of the lifetime. At least eight attempts fit into the second half. */
+/**
+ * First and longest delay between renewal attempts, as fractions of the ticket's lifetime. At least eight attempts fit
+ * into the second half of the lifetime.
+ */
 const FIRST_RETRY = 1 / 256
 const LONGEST_RETRY = 1 / 16
-/** Upper bounds of these delays for collateral, without which peers refuse the current ticket. */
+/**
+ * Upper bounds on the first and longest delay when fetching collateral, because peers may refuse the current ticket
+ * without it.
+ */
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
 
@@ -48,7 +54,10 @@ async function withCollateral(maker: TicketMaker, claims: TeeClaims, evidence: E
   return { ticket: createTeeTicket(claims, evidence, collateral), claims, evidence, collateralEnds: ends }
 }
 
-/** A failure does not prevent the ticket: verifiers may have their own collateral. */
+/**
+ * Fetches the collateral to include in a ticket. On failure the ticket is created without it, since verifiers may have
+ * their own.
+ */
 async function collateralFor(
   evidence: Evidence,
   { collateral: store, logger }: TicketMaker,
@@ -99,7 +108,7 @@ async function awaitRenewal(maker: TicketMaker, made: Made, signal: AbortSignal,
   await sleep(clock, Math.max(0, left), { signal })
 }
 
-/** Retries until it has shown a new ticket. Rejects only when the signal aborts or the network has closed. */
+/** Retries until a new ticket has been published. Rejects only when the signal aborts or the network has closed. */
 async function renew(maker: TicketMaker, signal: AbortSignal, show: (made: Made) => void): Promise<Made> {
   const { clock, lifetime, logger, metrics } = maker
   const delays = backoff({ initial: lifetime * FIRST_RETRY, factor: 2, max: lifetime * LONGEST_RETRY, jitter: 0.2 }, systemPrng)

@@ -8,7 +8,7 @@ import type { Evidence, Platform, QuoteProvider } from '../types.ts'
 import { readCertificateTable } from '../wire/certificate-table.ts'
 import { hex } from '../wire/hex.ts'
 
-/** Of `node:fs/promises`, what configfs takes. */
+/** The subset of `node:fs/promises` that is needed to use configfs. */
 export interface TsmFiles {
   mkdir(path: string): Promise<unknown>
   rmdir(path: string): Promise<void>
@@ -17,16 +17,16 @@ export interface TsmFiles {
 }
 
 export interface TsmOptions {
-  /** Where configfs has `tsm/report`. Default `/sys/kernel/config/tsm/report`. */
+  /** Path of the `tsm/report` directory in configfs. Default `/sys/kernel/config/tsm/report`. */
   readonly directory?: string
-  /** Default: the system's. */
+  /** File system functions. Default: those of Node.js. */
   readonly files?: TsmFiles
 }
 
 const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
-/** A larger answer may be CBOR, whose lists and maps begin with a high bit. */
+/** Size above which a report may be CBOR, in which a list or map begins with a byte whose high bit is set. */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT:
@@ -37,8 +37,9 @@ const REASONS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Evidence from configfs-tsm, the interface of Linux 6.7 and newer for all platforms. Rejects with `ERR_TEE_UNAVAILABLE`, whose message says what is missing:
- * configfs, the kernel module, a confidential guest, or permission.
+ * Creates a provider that gets evidence from configfs-tsm, the interface that Linux 6.7 and newer offers for all
+ * platforms. Rejects with `ERR_TEE_UNAVAILABLE`, whose message names what is missing: configfs, the kernel module, a
+ * confidential guest, or permission.
  */
 export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvider> {
   checkNames('options', options, ['directory', 'files'])
@@ -59,7 +60,10 @@ export async function tsmProvider(options: TsmOptions = {}): Promise<QuoteProvid
   }
 }
 
-/** Uses a separate entry for each report, since other processes may request reports at the same time. */
+/**
+ * Runs `work` in a fresh configfs entry. Each report gets its own entry, since other processes may request reports at
+ * the same time.
+ */
 async function withEntry<T>(directory: string, files: TsmFiles, work: (entry: string) => Promise<T>): Promise<T> {
   const entry = `${directory}/mosaik-${hex(systemPrng.bytes(8))}`
   try {
@@ -84,7 +88,7 @@ async function platformOf(entry: string, files: TsmFiles): Promise<Platform> {
   if (platform !== undefined) return platform
   throw new MosaikError(
     'ERR_TEE_UNAVAILABLE',
-    `the platform is ${JSON.stringify(provider)}; known are ${Object.keys(PLATFORMS).join(', ')}`,
+    `the platform is ${JSON.stringify(provider)}; expected one of ${Object.keys(PLATFORMS).join(', ')}`,
   )
 }
 
@@ -94,7 +98,8 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
   const before = await generation()
   await files.writeFile(`${entry}/inblob`, reportData)
   const report = Uint8Array.from(await files.readFile(`${entry}/outblob`))
-  // The kernel applies the input when the file is closed and does not report a failure; only the generation shows it.
+  // The kernel applies the input when the file is closed, and reports no failure. Only the `generation` counter shows
+  // whether it did.
   const written = (await generation()) - before
   if (written !== 1)
     throw new MosaikError('ERR_TEE_UNAVAILABLE', `no attestation report: its input was written ${written} times instead of once`)
@@ -109,7 +114,7 @@ async function readEvidence(platform: Platform, entry: string, files: TsmFiles, 
 
 /** A new entry requests VMPL 0, which the firmware refuses for a guest that runs at a higher VMPL, as under an SVSM. */
 async function setPrivilegeLevel(entry: string, files: TsmFiles): Promise<void> {
-  // Without a readable floor the default applies; if that is wrong, reading the report fails.
+  // If `privlevel_floor` cannot be read, the default level is used. If that level is wrong, reading the report fails.
   const floor = await files.readFile(`${entry}/privlevel_floor`).then(text, () => '0')
   if (Number(floor) > 0) await files.writeFile(`${entry}/privlevel`, Buffer.from(floor))
 }

@@ -6,7 +6,7 @@ import type { Refuse } from './refusal.ts'
 export interface ClaimRules {
   readonly maxAge: number
   readonly maxLifetime: number
-  /** Least `quotedAt`. */
+  /** Earliest accepted `quotedAt`, in ms since the epoch. */
   readonly notBefore: number | undefined
   readonly leeway: number
 }

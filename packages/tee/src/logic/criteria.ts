@@ -1,6 +1,6 @@
 import type { Refuse } from './refusal.ts'
 
-/** One item must match. Undefined: any guest is accepted. */
+/** Accepted sets of register values, of which one must match. If undefined, any guest is accepted. */
 export type CheckedCriteria = readonly Readonly<Record<string, string>>[] | undefined
 
 /** Refuses a guest whose registers match none of the criteria (`wrong-measurement`); the message names one differing register. */

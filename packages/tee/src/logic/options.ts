@@ -9,7 +9,10 @@ export type Registers<M> = Readonly<Record<keyof M, readonly number[]>>
 const MAX_ITEMS = 256
 const MAX_ROOTS = 16
 
-/** Throws `ERR_INVALID_OPTION` unless `options` is an object with these names only: ignoring a misspelled condition would accept guests that it excludes. */
+/**
+ * Throws `ERR_INVALID_OPTION` unless `options` is an object that has only known names. Ignoring a misspelled condition
+ * would admit the guests that it was meant to exclude.
+ */
 export function checkNames(name: string, options: object | undefined, known: readonly string[]): void {
   if (options === undefined) throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; it takes ${known.join(', ')}`)
   const unknown = Object.keys(check.options(name, options)).find((one) => !known.includes(one))
@@ -17,7 +20,7 @@ export function checkNames(name: string, options: object | undefined, known: rea
   throw new MosaikError('ERR_INVALID_OPTION', `${name} has no option ${JSON.stringify(unknown)}; it takes ${known.join(', ')}`)
 }
 
-/** Texts of a list without an order. */
+/** Validates a list of strings whose order does not matter. */
 export function checkTexts(name: string, texts: readonly string[] | undefined, allowed?: readonly string[]): ReadonlySet<string> {
   const text = (itemName: string, value: string): string =>
     allowed === undefined ? check.text(itemName, value) : check.oneOf<string>(itemName, value, allowed)
@@ -27,15 +30,18 @@ export function checkTexts(name: string, texts: readonly string[] | undefined, a
 export function checkCriteria<M extends object>(name: string, criteria: Criteria<M>, registers: Registers<M>): CheckedCriteria {
   if (criteria === 'any') return undefined
   if (criteria === undefined) {
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; give the expected registers, or 'any' to trust whatever runs there`)
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; give the expected registers, or 'any' to accept every guest`)
   }
   const item = (itemName: string, one: Partial<M>): Partial<M> => checkRegisters(itemName, one, registers)
   const checked = check.list(name, criteria, item, { min: 1, max: MAX_ITEMS })
   if (checked.every((one) => Object.keys(one).length > 0)) return checked as CheckedCriteria
-  throw new MosaikError('ERR_INVALID_OPTION', `${name} names no register; write 'any' to trust whatever runs there`)
+  throw new MosaikError('ERR_INVALID_OPTION', `${name} names no register; write 'any' to accept every guest`)
 }
 
-/** Hex made lower-case. Throws `ERR_INVALID_OPTION` for unknown registers and other lengths. */
+/**
+ * Validates expected register values, and returns them as lower-case hex. Throws `ERR_INVALID_OPTION` for an unknown
+ * register or a wrong length.
+ */
 export function checkRegisters<M extends object>(name: string, expected: Partial<M>, registers: Registers<M>): Partial<M> {
   checkNames(name, expected, Object.keys(registers))
   const entries = Object.entries(expected) as [keyof M & string, unknown][]
@@ -44,7 +50,10 @@ export function checkRegisters<M extends object>(name: string, expected: Partial
   ) as Partial<M>
 }
 
-/** Hex digits of either case, made lower-case. @param lengths allowed, in bytes; default: any */
+/**
+ * Validates a hex string, and returns it in lower case. `lengths` lists the allowed sizes in bytes; by default, any
+ * size is allowed.
+ */
 export function checkHex(name: string, value: unknown, lengths?: readonly number[]): string {
   const isHex = typeof value === 'string' && value.length % 2 === 0 && /^[0-9a-f]+$/i.test(value)
   if (isHex && lengths?.includes(value.length / 2) !== false) return value.toLowerCase()
@@ -52,7 +61,7 @@ export function checkHex(name: string, value: unknown, lengths?: readonly number
   throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${JSON.stringify(value)}; it must be ${wanted}hex digits`, { value })
 }
 
-/** Copies. Empty when the vendor's are meant. */
+/** Validates and copies a policy's root certificates. An empty result stands for the vendor's roots. */
 export function checkRoots(name: string, roots: readonly Uint8Array[] | undefined): readonly Uint8Array[] {
   const rootOf = (itemName: string, root: unknown): Uint8Array => {
     if (root instanceof Uint8Array) return Uint8Array.from(root)
@@ -61,7 +70,10 @@ export function checkRoots(name: string, roots: readonly Uint8Array[] | undefine
   return roots === undefined ? [] : check.list(name, roots, rootOf, { min: 1, max: MAX_ROOTS })
 }
 
-/** A checked policy as it enters a validator's signature: the order of lists says nothing. */
+/**
+ * Converts a validated policy into the canonical value for a validator's `signature`. The order of lists does not
+ * affect the result.
+ */
 export function policyValue(rules: object): CanonicalValue {
   const valueOf = (value: unknown): CanonicalValue => {
     if (value === undefined) return null
@@ -70,7 +82,7 @@ export function policyValue(rules: object): CanonicalValue {
   return Object.fromEntries(Object.entries(rules).map(([name, value]) => [name, valueOf(value)]))
 }
 
-/** Items by their bytes, each once. */
+/** Returns the canonical encodings of the items, sorted and without duplicates. */
 export function unordered(items: readonly CanonicalValue[]): readonly Uint8Array[] {
   const sorted = items.map((value) => canonical(value)).toSorted(compareBytes)
   return sorted.filter((bytes, i) => i === 0 || compareBytes(bytes, sorted[i - 1] as Uint8Array) !== 0)

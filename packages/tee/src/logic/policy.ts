@@ -18,10 +18,10 @@ import type { Registers } from './options.ts'
 export interface TdxRules {
   readonly measurements: CheckedCriteria
   readonly allow: ReadonlySet<string>
-  /** Undefined: any. */
+  /** Advisories that may be open. If undefined, any may be. */
   readonly advisories: ReadonlySet<string> | undefined
   readonly minEvaluation: number | undefined
-  /** DER. Empty: Intel's. */
+  /** Trusted root certificates as DER. If empty, Intel's root is used. */
   readonly roots: readonly Uint8Array[]
 }
 
@@ -31,7 +31,7 @@ export interface SnpRules {
   readonly allow: ReadonlySet<string>
   readonly vmpl: number
   readonly minTcb: Partial<SnpTcb>
-  /** DER. Empty: AMD's. */
+  /** Trusted root certificates as DER. If empty, AMD's roots are used. */
   readonly roots: readonly Uint8Array[]
 }
 
@@ -39,7 +39,7 @@ export interface SnpRules {
 export interface CcaRules {
   readonly measurements: CheckedCriteria
   readonly keys: readonly CcaKey[]
-  /** Undefined: any. */
+  /** Accepted measurements of platform components. If undefined, any are accepted. */
   readonly software: ReadonlySet<string> | undefined
   readonly allow: ReadonlySet<string>
 }
@@ -76,7 +76,7 @@ export const SNP_REGISTERS: Registers<SnpMeasurements> = {
   idKeyDigest: [48],
   authorKeyDigest: [48],
 }
-/** SHA-256, 384 or 512, as the realm was made. */
+/** Possible sizes of a realm's measurements, which use SHA-256, SHA-384 or SHA-512. */
 const HASH_BYTES = [32, 48, 64]
 const CCA_REGISTERS: Registers<CcaMeasurements> = {
   rim: HASH_BYTES,
@@ -90,7 +90,7 @@ const TCB_FIELDS: readonly (keyof SnpTcb)[] = ['bootloader', 'tee', 'snp', 'micr
 const MAX_KEYS = 64
 const MAX_VMPL = 3
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Validates and copies a TDX policy. Throws `ERR_INVALID_OPTION`. */
 export function checkTdxPolicy(name: string, policy: TdxPolicy): TdxRules {
   checkNames(name, policy, ['measurements', 'allow', 'advisories', 'minEvaluation', 'roots'] satisfies (keyof TdxPolicy)[])
   return {
@@ -102,7 +102,7 @@ export function checkTdxPolicy(name: string, policy: TdxPolicy): TdxRules {
   }
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Validates and copies an SNP policy. Throws `ERR_INVALID_OPTION`. */
 export function checkSnpPolicy(name: string, policy: SnpPolicy): SnpRules {
   checkNames(name, policy, ['measurements', 'allow', 'vmpl', 'minTcb', 'roots'] satisfies (keyof SnpPolicy)[])
   const { minTcb = {} } = policy
@@ -117,7 +117,7 @@ export function checkSnpPolicy(name: string, policy: SnpPolicy): SnpRules {
   }
 }
 
-/** Throws `ERR_INVALID_OPTION`. */
+/** Validates and copies a CCA policy. Throws `ERR_INVALID_OPTION`. */
 export function checkCcaPolicy(name: string, policy: CcaPolicy): CcaRules {
   checkNames(name, policy, ['measurements', 'keys', 'software', 'allow'] satisfies (keyof CcaPolicy)[])
   const software = check.list(`${name}.software`, policy.software, (itemName, value) => checkHex(itemName, value, HASH_BYTES))

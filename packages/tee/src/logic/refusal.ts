@@ -4,7 +4,7 @@ import type { Platform, TeeRefusal, TeeRefusalReason } from '../types.ts'
 /** Throws `ERR_ATTESTATION` with a {@link TeeRefusal} as its value. */
 export type Refuse = (reason: TeeRefusalReason, message: string, detail?: Pick<TeeRefusal, 'status' | 'advisories'>) => never
 
-/** @param subject of the message, like `TDX quote` */
+/** Returns a `Refuse` function whose messages name `subject`, for example `TDX quote`. */
 export function refuserOf(platform: Platform | undefined, subject: string): Refuse {
   return (reason, message, detail = {}) => {
     const value: TeeRefusal = { platform, reason, ...detail }

@@ -1,11 +1,11 @@
 import type { SnpTcb } from '../types.ts'
 
-/** Generations of processors whose root is known. */
+/** The AMD processor generations whose root certificates are built in. */
 export type SnpProduct = 'Milan' | 'Genoa' | 'Turin'
 
 export const PRODUCTS: readonly SnpProduct[] = ['Milan', 'Genoa', 'Turin']
 
-/** By family and model as CPUID has them; undefined for others. */
+/** Returns the processor generation for a CPUID family and model, or undefined if it is unknown. */
 export function productOf(family: number, model: number): SnpProduct | undefined {
   if (family === 0x19) {
     if (model <= 0x0f) return 'Milan'
@@ -14,7 +14,7 @@ export function productOf(family: number, model: number): SnpProduct | undefined
   return family === 0x1a && model <= 0x11 ? 'Turin' : undefined
 }
 
-/** Versions from the 8 bytes that a report packs them into, which Turin does another way. */
+/** Unpacks the security versions from their 8 bytes in a report. Turin uses a different layout. */
 export function tcbOf([a = 0, b = 0, c = 0, d = 0, , , snp = 0, microcode = 0]: Uint8Array, product: SnpProduct | undefined): SnpTcb {
   if (product === 'Turin') return { fmc: a, bootloader: b, tee: c, snp: d, microcode }
   return { bootloader: a, tee: b, snp, microcode }

@@ -9,9 +9,12 @@ const DEBUG = 0xffn
 const SEPT_VE_DISABLE = bit(28)
 const MIGRATABLE = bit(29)
 const PERFMON = bit(63)
-/** Protections that a guest may use: LASS, PKS, key locker. */
+/** Attributes that only add protection, and are always accepted: LASS, PKS and key locker. */
 const HARMLESS = bit(27, 30, 31)
-/** Processor state that a guest has to use, and may use: the TDX module's fixed bits, and APX (19). */
+/**
+ * The XFAM (processor state) bits that a guest must use, followed by those that it may use: the TDX module's fixed
+ * bits, and APX (bit 19).
+ */
 const XFAM_NEEDED = 0x3n
 const XFAM_KNOWN = 0x6dbe7n | bit(19)
 
@@ -39,7 +42,7 @@ export function checkAttributes(report: TdReport, { allow }: Pick<TdxRules, 'all
   const unknown = attributes & ~(DEBUG | SEPT_VE_DISABLE | MIGRATABLE | PERFMON | HARMLESS)
   if (unknown !== 0n) refuseTdx('attributes', `unknown attributes ${shown(unknown)}`)
   if ((xfam & XFAM_NEEDED) !== XFAM_NEEDED || (xfam & ~XFAM_KNOWN) !== 0n) {
-    refuseTdx('attributes', `the guest's processor state (XFAM) is ${shown(xfam)}; known are ${shown(XFAM_KNOWN)}`)
+    refuseTdx('attributes', `the guest's processor state (XFAM) is ${shown(xfam)}; the known bits are ${shown(XFAM_KNOWN)}`)
   }
 }
 

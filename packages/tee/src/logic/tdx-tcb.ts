@@ -4,7 +4,7 @@ import type { EnclaveReport, TdReport } from '../wire/tdx-quote.ts'
 import type { TdxRules } from './policy.ts'
 import { refuseTdx } from './refusal.ts'
 
-/** Status of a platform whose TDX module or quoting enclave is out of date: Intel's table. */
+/** Intel's table for the status of a platform whose TDX module or quoting enclave is out of date. */
 const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
   UpToDate: 'OutOfDate',
   SWHardeningNeeded: 'OutOfDate',
@@ -15,7 +15,7 @@ const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
   Revoked: 'Revoked',
 }
 
-/** One status for a machine and its components. */
+/** Combines the status of a machine with those of its components. */
 export function converge(machine: PublishedStatus, components: readonly Level[]): PublishedStatus {
   const has = (status: PublishedStatus): boolean => components.some((one) => one.status === status)
   if (has('Revoked')) return 'Revoked'
@@ -24,7 +24,10 @@ export function converge(machine: PublishedStatus, components: readonly Level[])
 
 const NO_ATTRIBUTES = '0000000000000000'
 
-/** Major version of the TDX module: the second of its security versions. Those above 0 have an identity of their own. */
+/**
+ * Returns the TDX module's major version, which is the second byte of its security versions. Each version above 0 has
+ * its own identity in the TCB info.
+ */
 function moduleVersion(tcb: Uint8Array): number {
   return tcb[1] ?? 0
 }
@@ -34,7 +37,7 @@ function moduleIdentity(info: TcbInfo, version: number): ModuleIdentity | undefi
   return info.modules.find((one) => one.id === id)
 }
 
-/** Refuses guests of a TDX module that Intel has not signed, or that has attributes. */
+/** Refuses a guest whose TDX module is not signed by Intel, or has any attributes set. */
 export function checkModule({ tcb, moduleSigner, moduleAttributes }: TdReport, info: TcbInfo): void {
   const version = moduleVersion(tcb)
   const expected = version === 0 ? info.module : moduleIdentity(info, version)
@@ -62,7 +65,7 @@ interface PlatformTcb {
  */
 export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): Level {
   const version = moduleVersion(tdx)
-  const first = version > 0 ? 2 : 0 // the first two components are the module's, whose own levels judge them
+  const first = version > 0 ? 2 : 0 // For module versions above 0, the first two components belong to the module, and are checked against its own levels.
   const machine = info.levels.find(
     (level) =>
       platform.pceSvn >= level.pce &&
@@ -92,7 +95,7 @@ function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Lev
 
 const FINE: readonly TcbStatus[] = ['UpToDate', 'SWHardeningNeeded', 'ConfigurationNeeded', 'ConfigurationAndSWHardeningNeeded']
 
-/** TCB level at the guest's launch. Its status takes into account updates of the platform since then. */
+/** Returns the TCB level at the guest's launch, with a status that takes later updates of the platform into account. */
 export function guestLevel(
   platform: PlatformTcb,
   { tcb, currentTcb }: TdReport,
@@ -104,7 +107,10 @@ export function guestLevel(
   return { ...atLaunch, status: relaunched(atLaunch.status, levelOf(platform, currentTcb, info, enclave).status) }
 }
 
-/** Status of a guest whose platform was updated after its launch: if the platform is now up to date, a relaunch is enough. */
+/**
+ * Returns the status of a guest whose platform was updated after its launch. If the platform is now up to date, a
+ * relaunch is enough.
+ */
 export function relaunched(atLaunch: PublishedStatus, today: PublishedStatus): TcbStatus {
   const wasOld = atLaunch === 'OutOfDate' || atLaunch === 'OutOfDateConfigurationNeeded'
   if (!wasOld || !FINE.includes(today)) return atLaunch
@@ -137,7 +143,7 @@ function shown(value: bigint | string | number): string {
 /** Refuses a TCB status (`tcb-status`) or open advisories (`open-advisory`) that the policy does not allow. */
 export function checkStatus(status: TcbStatus, advisories: readonly string[], { allow, advisories: accepted }: TdxRules): void {
   const detail = { status, advisories }
-  const open = advisories.length === 0 ? '' : `, open are ${advisories.join(', ')}`
+  const open = advisories.length === 0 ? '' : `, with open advisories ${advisories.join(', ')}`
   if (status === 'UpToDate') return
   if (!allow.has(status)) {
     const advice = status === 'Revoked' ? 'a status that cannot be allowed' : `update it, or allow '${status}'`
@@ -147,7 +153,10 @@ export function checkStatus(status: TcbStatus, advisories: readonly string[], { 
   if (other !== undefined) refuseTdx('open-advisory', `the platform is ${status}, and ${other} is not in advisories`, detail)
 }
 
-/** Refuses collateral that knows fewer advisories than the policy asks for. */
+/**
+ * Refuses collateral whose `tcbEvaluationDataNumber` is below the policy's minimum, and which therefore lacks recent
+ * advisories.
+ */
 export function checkEvaluation(evaluation: number, { minEvaluation = 0 }: TdxRules): void {
   if (evaluation >= minEvaluation) return
   refuseTdx('old-evaluation', `the collateral has tcbEvaluationDataNumber ${evaluation}; minEvaluation is ${minEvaluation}`)

@@ -4,10 +4,10 @@ import { MosaikError } from '@mosaik/core'
 import type { CcaRealm } from '../wire/cca-token.ts'
 import { readCbor } from '../wire/cose.ts'
 
-/** Names and sizes of the curves of COSE. */
+/** Name and coordinate size of each COSE curve, by its id. */
 const CURVES: Readonly<Record<number, readonly [name: string, bytes: number]>> = { 1: ['P-256', 32], 2: ['P-384', 48], 3: ['P-521', 66] }
 
-/** A platform's key from a policy. Throws `ERR_INVALID_OPTION` for text that is neither PEM nor JWK. */
+/** Parses a platform key from a policy. Throws `ERR_INVALID_OPTION` for text that is neither PEM nor JWK. */
 export function platformKey(name: string, text: string): KeyObject {
   try {
     return text.trimStart().startsWith('{') ? createPublicKey({ key: JSON.parse(text) as never, format: 'jwk' }) : createPublicKey(text)
@@ -16,7 +16,7 @@ export function platformKey(name: string, text: string): KeyObject {
   }
 }
 
-/** The key that a realm signs with; undefined when it is none. */
+/** Returns the key with which a realm signs, or undefined if the claim is not a valid key. */
 export function realmKey({ key }: CcaRealm): KeyObject | undefined {
   try {
     const [curve, x, y] = key[0] === 4 ? pointOf(key) : coseKeyOf(key)

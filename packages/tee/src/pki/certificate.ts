@@ -4,13 +4,13 @@ import { bytesOf, childrenOf, contentOf, numberOf, oidOf, readDer, SEQUENCE } fr
 import type { Node } from './der.ts'
 import { isSignedOnce } from './signature.ts'
 
-/** A certificate, read once. */
+/** A parsed X.509 certificate. */
 export interface Certificate {
   readonly x509: X509Certificate
   readonly key: KeyObject
   /** Common name of the subject; empty when there is none. */
   readonly name: string
-  /** Hex digits, as on revocation lists. */
+  /** Serial number as hex, in the form that `RevocationList.revokes` takes. */
   readonly serial: string
   readonly notBefore: number
   readonly notAfter: number
@@ -22,7 +22,10 @@ export interface Certificate {
 
 const MAX_CERTIFICATES = 8
 const MAX_BYTES = 16 * 1024
-/** Caches: parsing a certificate takes longer than verifying it, and a machine presents the same ones with each ticket. */
+/**
+ * Size of the certificate caches. Parsing a certificate takes longer than verifying it, and a machine presents the same
+ * certificates with each ticket.
+ */
 const MAX_REMEMBERED = 256
 const EXTENSIONS = 0xa3
 const PEM = /\s*-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----[\s\0]*/y
@@ -30,7 +33,7 @@ const certificates = new Map<string, Certificate>()
 const issuers = new WeakMap<Certificate, WeakMap<Certificate, boolean>>()
 const chains = new Map<string, readonly Certificate[]>()
 
-/** Returns undefined unless the bytes are exactly one certificate. */
+/** Parses a DER certificate. Returns undefined unless the bytes are exactly one certificate. */
 export function readCertificate(der: Uint8Array): Certificate | undefined {
   return der.length > MAX_BYTES ? undefined : remembered(certificates, textOf(der), () => parse(Buffer.from(der)))
 }
@@ -46,7 +49,9 @@ export function readCertificates(chain: Uint8Array | string): readonly Certifica
   return text.length > MAX_BYTES ? read() : remembered(chains, text, read)
 }
 
-/** What is known of the text, or else what `read` returns. The one unused for longest makes room. */
+/**
+ * Returns the cached value for `text`, or calls `read` and caches its result. The least recently used entry is evicted.
+ */
 function remembered<T>(known: Map<string, T>, text: string, read: () => T | undefined): T | undefined {
   const value = known.get(text) ?? read()
   if (value === undefined) return undefined
@@ -68,7 +73,7 @@ export function isSignedBy(certificate: Certificate, issuer: Certificate): boole
     try {
       return certificate.x509.verify(issuer.key)
     } catch {
-      return false // a key of another kind
+      return false // The issuer's key is of a different type.
     }
   })
 }
@@ -76,7 +81,7 @@ export function isSignedBy(certificate: Certificate, issuer: Certificate): boole
 function parse(der: Buffer): Certificate | undefined {
   try {
     const x509 = new X509Certificate(der)
-    if (!der.equals(x509.raw)) return undefined // bytes behind it, or PEM that stands inside
+    if (!der.equals(x509.raw)) return undefined // Reject trailing bytes, and PEM text embedded in the input.
     const fields = childrenOf(childrenOf(readDer(der))[0])
     return {
       x509,
@@ -93,7 +98,7 @@ function parse(der: Buffer): Certificate | undefined {
   }
 }
 
-/** Extensions are the last field, and only there when its tag says so. */
+/** Parses a certificate's extensions. They are its last field, if that field has the tag for extensions. */
 function extensionsOf(field: Node | undefined): ReadonlyMap<string, Uint8Array> {
   if (field?.tag !== EXTENSIONS) return new Map()
   return new Map(
@@ -118,7 +123,7 @@ function splitDer(chain: Uint8Array): Uint8Array[] | undefined {
   const parts: Uint8Array[] = []
   for (let rest = chain; rest.length > 0; rest = rest.subarray(parts.at(-1)?.length)) {
     const [, size = 0, high = 0, low = 0] = rest
-    // Certificates are longer than 255 and shorter than 65 536 bytes, so that their length has two bytes.
+    // Certificates are between 256 and 65 535 bytes long, so their DER length always has two bytes.
     if (size !== 0x82 || parts.length === MAX_CERTIFICATES) return undefined
     parts.push(rest.subarray(0, 4 + high * 256 + low))
   }

@@ -35,7 +35,7 @@ export function checkChain(certificates: readonly Certificate[], names: ChainNam
     refuse('bad-certificate', `the chain is ${namesOf(chain)}; expected ${names.map((name) => name.source).join(', ')} and a root`)
   }
   for (const { name, notBefore, notAfter } of chain) {
-    if (now < notBefore) refuse('expired-certificate', `${name} is valid only in ${notBefore - now} ms`)
+    if (now < notBefore) refuse('expired-certificate', `${name} becomes valid in ${notBefore - now} ms`)
     if (now >= notAfter) refuse('expired-certificate', `${name} expired ${now - notAfter} ms ago`)
   }
   return chain

@@ -9,22 +9,25 @@ import { sgxMachineOf } from './extensions.ts'
 import { readRevocationList } from './revocation.ts'
 import { newestTdxCollateral } from './tdx-collateral.ts'
 
-/** What TDX collateral is for: a type of machine, and the one of Intel's two authorities that certifies it. */
+/** Identifies the TDX collateral for a machine: the machine type, and which of Intel's two CAs certifies it. */
 export interface TdxMachineType {
   readonly fmspc: string
   readonly ca: 'platform' | 'processor'
 }
 
-/** What SNP collateral is for: a chip with its firmware. */
+/** Identifies the SNP collateral for a machine: the chip and its firmware versions. */
 export interface SnpChipType {
   readonly product: SnpProduct
   readonly signer: 'vcek' | 'vlek'
-  /** Hex. */
+  /** Id of the chip, as hex. */
   readonly chipId: string
   readonly tcb: SnpTcb
 }
 
-/** Refuses quotes that do not say what machine they are from (`malformed`, `unsupported`, `bad-certificate`). */
+/**
+ * Reads the machine type from a quote. Refuses a quote that does not identify its machine (`malformed`, `unsupported`,
+ * `bad-certificate`).
+ */
 export function tdxMachineType(report: Uint8Array): TdxMachineType {
   const certificates = readCertificates(readTdxQuote(report).certificates) ?? []
   const machine = certificates.map(sgxMachineOf).find((one) => one !== undefined)
@@ -33,7 +36,10 @@ export function tdxMachineType(report: Uint8Array): TdxMachineType {
   return { fmspc: machine.fmspc, ca: authority.name.includes('Platform') ? 'platform' : 'processor' }
 }
 
-/** Refuses reports that do not say what chip they are from (`malformed`, `unsupported`). */
+/**
+ * Reads the chip and its firmware versions from a report. Refuses a report that does not identify its chip
+ * (`malformed`, `unsupported`).
+ */
 export function snpChipType(report: Uint8Array): SnpChipType {
   const { product, signer, chipId, tcb } = readSnpReport(report)
   if (product === undefined)
@@ -41,7 +47,7 @@ export function snpChipType(report: Uint8Array): SnpChipType {
   return { product, signer, chipId: hex(product === 'Turin' ? chipId.subarray(0, 8) : chipId), tcb }
 }
 
-/** Evidence with the same key is judged by the same collateral. */
+/** Returns the cache key for the collateral that verifies this evidence. */
 export function collateralKey({ platform, report }: Evidence): string {
   if (platform === 'tdx') {
     const { fmspc, ca } = tdxMachineType(report)
@@ -52,7 +58,7 @@ export function collateralKey({ platform, report }: Evidence): string {
   return `snp ${product} ${signer} ${hex(chipId)} ${hex(packedTcb)}`
 }
 
-/** Since when, and until when, collateral judges anything. Refuses what cannot be read. */
+/** Returns the period in which the collateral is valid. Refuses collateral that cannot be parsed. */
 export function lifetimeOf(collateral: Collateral): { readonly issued: number; readonly ends: number } {
   if (isTdxCollateral(collateral)) {
     const { tcbInfo, enclaveIdentity, pckCrl, rootCrl } = newestTdxCollateral([collateral])
@@ -77,7 +83,7 @@ export function newerOf(known: Collateral, fetched: Collateral): Collateral {
   return Object.assign({}, known, ...after.filter((_, i) => (gains[i] ?? 0) > 0).map(({ fields }) => fields)) as TdxCollateral
 }
 
-/** The documents that Intel issues separately. */
+/** Splits collateral into the documents that Intel issues separately. */
 function partsOf(collateral: TdxCollateral): readonly { readonly issued: number; readonly fields: Partial<TdxCollateral> }[] {
   const { tcbInfo, tcbInfoChain, qeIdentity, qeIdentityChain, pckCrl, pckCrlChain, rootCrl } = collateral
   const read = newestTdxCollateral([collateral])

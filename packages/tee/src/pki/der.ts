@@ -1,8 +1,8 @@
 import { momentOf } from '../wire/timestamps.ts'
 
-/** A value of DER, by its place in the bytes that hold it. Its children are read when they are asked for. */
+/** A DER value, represented by its position in the source bytes. Its children are parsed on demand. */
 export interface Node {
-  /** Class, form and number as they are written: 0x30 is a sequence. */
+  /** The identifier byte, with class, form and tag number. For example, 0x30 is a sequence. */
   readonly tag: number
   readonly source: Buffer
   readonly start: number
@@ -15,23 +15,26 @@ export const SEQUENCE = 0x30
 const UTC_TIME = 0x17
 const GENERALIZED_TIME = 0x18
 const CONSTRUCTED = 0x20
-/** A tag number with these bits continues in the next byte; certificates and lists have none. */
+/**
+ * If all these bits are set, the tag number continues in the next byte. Certificates and revocation lists never use
+ * such tags.
+ */
 const LONG_TAG = 0x1f
 
-/** Throws an `Error` unless the bytes are one value with nothing behind it. */
+/** Parses a DER value. Throws an `Error` unless the bytes are exactly one value. */
 export function readDer(bytes: Uint8Array): Node {
   const node = nodeAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
-  if (node.end !== bytes.length) throw new Error(`${bytes.length - node.end} bytes behind the value`)
+  if (node.end !== bytes.length) throw new Error(`${bytes.length - node.end} bytes follow the value`)
   return node
 }
 
-/** The first value that a sequence, a set or an explicit tag holds. Throws an `Error` for anything else. */
+/** Returns the first child of a sequence, a set or an explicit tag. Throws an `Error` for any other value. */
 export function firstOf(node: Node | undefined): Node {
   const { source, contentStart, end } = constructed(node)
   return nodeAt(source, contentStart, end)
 }
 
-/** All values that a sequence, a set or an explicit tag holds. Throws an `Error` for anything else. */
+/** Returns all children of a sequence, a set or an explicit tag. Throws an `Error` for any other value. */
 export function childrenOf(parent: Node | undefined): readonly Node[] {
   const node = constructed(parent)
   const children: Node[] = []
@@ -43,19 +46,19 @@ export function childrenOf(parent: Node | undefined): readonly Node[] {
   return children
 }
 
-/** The whole value as it stands in its bytes: tag, length, content. */
+/** Returns the whole encoding of a value: tag, length and content. */
 export function bytesOf(node: Node | undefined): Uint8Array {
   if (node === undefined) throw new Error('a value is missing')
   return node.source.subarray(node.start, node.end)
 }
 
-/** The content alone. */
+/** Returns the content of a value, without its tag and length. */
 export function contentOf(node: Node | undefined): Uint8Array {
   if (node === undefined) throw new Error('a value is missing')
   return node.source.subarray(node.contentStart, node.end)
 }
 
-/** Object identifier in dotted decimal. */
+/** Returns an object identifier in dotted decimal notation. */
 export function oidOf(node: Node | undefined): string {
   const numbers: number[] = []
   let number = 0
@@ -70,7 +73,7 @@ export function oidOf(node: Node | undefined): string {
   return [root, first - 40 * root, ...others].join('.')
 }
 
-/** A non-negative integer of at most 4 bytes. */
+/** Returns a non-negative integer of at most 4 bytes. */
 export function integerOf(node: Node | undefined): number {
   const content = contentOf(node)
   const value = content.reduce((sum, byte) => sum * 256 + byte, 0)
@@ -78,7 +81,7 @@ export function integerOf(node: Node | undefined): number {
   return value
 }
 
-/** An integer of any size, as hex digits of its bytes without leading zeros. */
+/** Returns an integer of any size as hex, without leading zero bytes. */
 export function numberOf(node: Node | undefined): string {
   if (node?.tag !== INTEGER) throw new Error('not an integer')
   let start = node.contentStart
@@ -86,7 +89,9 @@ export function numberOf(node: Node | undefined): string {
   return node.source.toString('hex', start, node.end)
 }
 
-/** UTCTime or GeneralizedTime as certificates have them, to the second; ms since the epoch. */
+/**
+ * Parses a UTCTime or GeneralizedTime with a precision of seconds, as used in certificates. Returns ms since the epoch.
+ */
 export function timeOf(node: Node | undefined): number {
   const text = node?.source.toString('latin1', node.contentStart, node.end) ?? ''
   const century = node?.tag === UTC_TIME ? (text < '50' ? '20' : '19') : node?.tag === GENERALIZED_TIME ? '' : 'none'
@@ -103,7 +108,7 @@ function constructed(node: Node | undefined): Node {
   return node
 }
 
-/** @param limit where the surrounding value ends */
+/** Parses the value at `start`. `limit` is the offset at which the enclosing value ends. */
 function nodeAt(source: Buffer, start: number, limit: number): Node {
   const [tag = 0, first = 0] = [source[start], source[start + 1]]
   if ((tag & LONG_TAG) === LONG_TAG) throw new Error(`the tag 0x${tag.toString(16)} is not known`)
@@ -116,6 +121,6 @@ function nodeAt(source: Buffer, start: number, limit: number): Node {
     if (sizeBytes > 4 || length < 0x80 || length < 256 ** (sizeBytes - 1)) throw new Error('a length is not in its shortest form')
   }
   const end = contentStart + length
-  if (end > limit) throw new Error(`a value ends ${end - limit} bytes behind what holds it`)
+  if (end > limit) throw new Error(`a value ends ${end - limit} bytes after the value that contains it`)
   return { tag, source, start, contentStart, end }
 }

@@ -8,9 +8,9 @@ import type { Node } from './der.ts'
 export interface SgxMachine {
   /** Machine type, 12 hex digits. */
   readonly fmspc: string
-  /** Provisioning enclave, 4 hex digits. */
+  /** Id of the provisioning enclave, 4 hex digits. */
   readonly pceId: string
-  /** 16 security versions of its components. */
+  /** Security versions of the machine's 16 components. */
   readonly svns: readonly number[]
   readonly pceSvn: number
 }
@@ -22,7 +22,7 @@ const COMPONENTS = 16
 /** Cache: parsing the extension takes longer than verifying the certificate. */
 const machines = new WeakMap<Certificate, SgxMachine>()
 
-/** Undefined when the certificate does not describe a machine. */
+/** Reads Intel's SGX extension. Returns undefined if the certificate does not describe a machine. */
 export function sgxMachineOf(certificate: Certificate): SgxMachine | undefined {
   const known = machines.get(certificate)
   if (known !== undefined) return known
@@ -47,7 +47,7 @@ function readMachine(extension: Uint8Array): SgxMachine | undefined {
   }
 }
 
-/** A sequence of pairs: identifier and value. */
+/** Parses a sequence of (object identifier, value) pairs. */
 function fieldsOf(node: Node | undefined): ReadonlyMap<string, Node> {
   return new Map(
     childrenOf(node).map((pair) => {
@@ -60,7 +60,7 @@ function fieldsOf(node: Node | undefined): ReadonlyMap<string, Node> {
 
 function hexOf(node: Node | undefined, bytes: number): string {
   const content = contentOf(node)
-  if (content.length !== bytes) throw new Error(`${content.length} bytes in place of ${bytes}`)
+  if (content.length !== bytes) throw new Error(`expected ${bytes} bytes, found ${content.length}`)
   return hex(content)
 }
 
@@ -72,10 +72,10 @@ export interface SnpChip {
 }
 
 const AMD = '1.3.6.1.4.1.3704.1'
-/** Turin has the short ones. */
+/** Possible sizes of a chip id, in bytes. Turin uses the short form. */
 const CHIP_ID_BYTES = [64, 8]
 
-/** Undefined when the certificate does not describe a chip. */
+/** Reads AMD's extensions. Returns undefined if the certificate does not describe a chip. */
 export function snpChipOf({ extensions }: Certificate): SnpChip | undefined {
   const version = (field: number): number => integerOf(readDer(extensions.get(`${AMD}.3.${field}`) ?? new Uint8Array()))
   try {
@@ -83,7 +83,7 @@ export function snpChipOf({ extensions }: Certificate): SnpChip | undefined {
     const id = extensions.get(`${AMD}.4`)
     return {
       tcb: extensions.has(`${AMD}.3.9`) ? { ...tcb, fmc: version(9) } : tcb,
-      // Some certificates have the bare id, others an octet string of it.
+      // Some certificates contain the bare id, and others wrap it in an octet string.
       chipId: id === undefined || CHIP_ID_BYTES.includes(id.length) ? id : contentOf(readDer(id)),
     }
   } catch {

@@ -4,7 +4,7 @@ import type { Certificate } from './certificate.ts'
 import { bytesOf, childrenOf, contentOf, firstOf, INTEGER, numberOf, readDer, SEQUENCE, timeOf } from './der.ts'
 import { isSignature, isSignedOnce } from './signature.ts'
 
-/** A certificate revocation list (RFC 5280 section 5), read once. */
+/** A parsed certificate revocation list (RFC 5280 section 5). */
 export interface RevocationList {
   readonly signed: Uint8Array
   readonly signature: Uint8Array
@@ -12,26 +12,27 @@ export interface RevocationList {
   readonly issuer: Uint8Array
   readonly thisUpdate: number
   readonly nextUpdate: number
-  /** Takes hex digits, as certificates have them. */
+  /** Returns whether the list contains this serial number, given as hex like `Certificate.serial`. */
   revokes(serial: string): boolean
 }
 
-/** Throws an `Error` for anything but one whole list that says when the next one comes. */
+/** Parses a revocation list. Throws an `Error` unless the bytes are exactly one list with a `nextUpdate` time. */
 export function readRevocationList(der: Uint8Array): RevocationList {
-  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // a copy: the signature is checked once, and serial numbers are read later
+  const [list, , signature] = childrenOf(readDer(Buffer.from(der))) // The bytes are copied, because the signature is checked only once while serial numbers are read later.
   const fields = childrenOf(list)
-  const first = fields[0]?.tag === INTEGER ? 1 : 0 // the version may be left out
+  const first = fields[0]?.tag === INTEGER ? 1 : 0 // The leading version field is optional.
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
   const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstOf) : []
   if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number is not an integer')
   return {
     signed: bytesOf(list),
-    signature: contentOf(signature).subarray(1), // behind the number of unused bits
+    signature: contentOf(signature).subarray(1), // Skip the bit string's first byte, which counts its unused bits.
     issuer: bytesOf(issuer),
     thisUpdate: timeOf(thisUpdate),
     nextUpdate: timeOf(nextUpdate),
     revokes: (serial) => {
-      // Making text of every number would cost a fifth of a signature check; the last byte rules out nearly all.
+      // Compare the last byte first, which rules out nearly all entries. Converting every serial number to hex would
+      // cost a fifth of a signature check.
       const last = Number.parseInt(serial.slice(-2) || '0', 16)
       return serials.some((node) => node.source[node.end - 1] === last && numberOf(node) === serial)
     },
@@ -40,11 +41,11 @@ export function readRevocationList(der: Uint8Array): RevocationList {
 
 /** Refuses a list that this authority has not signed (`bad-crl`), or that is not valid now (`stale-collateral`). */
 export function checkRevocationList(list: RevocationList, issuer: Certificate, now: number, refuse: Refuse): void {
-  if (compareBytes(list.issuer, issuer.subject) !== 0) refuse('bad-crl', `the revocation list has another issuer than ${issuer.name}`)
+  if (compareBytes(list.issuer, issuer.subject) !== 0) refuse('bad-crl', `the revocation list was not issued by ${issuer.name}`)
   if (!isSignedOnce(list, issuer.key, () => isSignature(list.signature, list.signed, issuer.key)))
     refuse('bad-crl', `the revocation list is not signed by ${issuer.name}`)
   if (now < list.thisUpdate)
-    refuse('stale-collateral', `the revocation list of ${issuer.name} is valid only in ${list.thisUpdate - now} ms`)
+    refuse('stale-collateral', `the revocation list of ${issuer.name} becomes valid in ${list.thisUpdate - now} ms`)
   if (now >= list.nextUpdate)
     refuse('stale-collateral', `the revocation list of ${issuer.name} expired ${now - list.nextUpdate} ms ago; fetch a new one`)
 }

@@ -1,13 +1,16 @@
 import { constants, hash, verify } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 
-/** The key whose signature on an object has been verified. */
+/** For each signed object, the key with which its signature has been verified. */
 const signers = new WeakMap<object, KeyObject>()
 
-/** What stands before an uncompressed point of P-256 in a public key (RFC 5480). */
+/** The DER prefix that turns an uncompressed P-256 point into a public key (RFC 5480). */
 const P256_KEY = Buffer.from('3059301306072a8648ce3d020106082a8648ce3d03010703420004', 'hex')
 
-/** Remembers valid signatures on objects that are parsed once and used often: certificates, revocation lists, signed JSON. */
+/**
+ * Runs the signature `check`, and caches a success. Used for objects that are parsed once and verified often:
+ * certificates, revocation lists and signed JSON.
+ */
 export function isSignedOnce(signed: object, key: KeyObject, check: () => boolean): boolean {
   if (signers.get(signed) === key) return true
   if (!check()) return false
@@ -15,7 +18,10 @@ export function isSignedOnce(signed: object, key: KeyObject, check: () => boolea
   return true
 }
 
-/** Signatures in certificates and lists: ECDSA with SHA-256 as DER, RSA-PSS with SHA-384. False also for keys that cannot be used. */
+/**
+ * Verifies the signature of a certificate or revocation list: DER-encoded ECDSA with SHA-256, or RSA-PSS with SHA-384.
+ * Also returns false for an unusable key.
+ */
 export function isSignature(signature: Uint8Array, signed: Uint8Array, key: KeyObject): boolean {
   try {
     if (key.asymmetricKeyType === 'ec') return verify('sha256', signed, key, signature)
@@ -30,7 +36,10 @@ export function isSignature(signature: Uint8Array, signed: Uint8Array, key: KeyO
   }
 }
 
-/** Signatures in evidence and signed JSON: ECDSA, r and s in a row. False also for keys that cannot be used. */
+/**
+ * Verifies the signature of evidence or signed JSON: ECDSA, with r and s concatenated. Also returns false for an
+ * unusable key.
+ */
 export function isRawSignature(
   signature: Uint8Array,
   signed: Uint8Array,
@@ -45,14 +54,14 @@ export function isRawSignature(
   }
 }
 
-/** A key that is used once, and read when it is. */
+/** An encoded public key that is used only once, and is parsed at that time. */
 export interface EncodedKey {
   readonly key: Buffer
   readonly format: 'der'
   readonly type: 'spki'
 }
 
-/** The key whose point of P-256 is x and y in a row. */
+/** Returns the public key for a P-256 point, given as x and y concatenated. */
 export function p256Key(point: Uint8Array): EncodedKey {
   return { key: Buffer.concat([P256_KEY, point]), format: 'der', type: 'spki' }
 }

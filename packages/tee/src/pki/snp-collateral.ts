@@ -5,16 +5,16 @@ import type { Certificate } from './certificate.ts'
 import { readRevocationList } from './revocation.ts'
 import type { RevocationList } from './revocation.ts'
 
-/** `SnpCollateral` and what came with a report, read. */
+/** Parsed `SnpCollateral`, combined with the certificates that came with a report. */
 export interface ReadSnpCollateral {
-  /** The key that signs reports first. */
+  /** The certificates, starting with that of the key that signs reports. */
   readonly certificates: readonly Certificate[]
   readonly crl: RevocationList | undefined
 }
 
 const MAX_CRL_BYTES = 2 ** 20
 const REPORT_KEY = /^SEV-V[CL]EK$/
-/** Cache. The copy shows whether the caller has changed the bytes since. */
+/** Cache of parsed revocation lists. `copy` reveals whether the caller has changed the bytes since. */
 const remembered = new WeakMap<Uint8Array, { readonly copy: Uint8Array; readonly list: RevocationList }>()
 
 /**
@@ -43,7 +43,7 @@ function listOf(der: Uint8Array): RevocationList {
   const known = remembered.get(der)
   if (known !== undefined && Buffer.compare(der, known.copy) === 0) return known.list
   try {
-    if (der.length > MAX_CRL_BYTES) throw new Error(`it has ${der.length} bytes; at most ${MAX_CRL_BYTES} are read`)
+    if (der.length > MAX_CRL_BYTES) throw new Error(`it has ${der.length} bytes; the limit is ${MAX_CRL_BYTES}`)
     const list = readRevocationList(der)
     remembered.set(der, { copy: new Uint8Array(der), list })
     return list

@@ -8,12 +8,12 @@ import type { Certificate } from './certificate.ts'
 import { readRevocationList } from './revocation.ts'
 import type { RevocationList } from './revocation.ts'
 
-/** A signed body with the certificates of who signed it. Nothing of it is verified. */
+/** A signed JSON document with its signer's certificates. Neither has been verified yet. */
 export interface Attributed<T> extends SignedJson<T> {
   readonly chain: readonly Certificate[]
 }
 
-/** `TdxCollateral`, read. */
+/** Parsed `TdxCollateral`. */
 export interface ReadTdxCollateral {
   readonly tcbInfo: Attributed<TcbInfo>
   readonly enclaveIdentity: Attributed<EnclaveIdentity>
@@ -52,7 +52,7 @@ function readTdxCollateral(collateral: TdxCollateral): ReadTdxCollateral {
   for (const part of PARTS) {
     const length = collateral[part]?.length ?? 0
     if (length === 0) refuseTdx('no-collateral', `${part} is missing`)
-    if (length > MAX_CHARACTERS) refuseTdx('bad-collateral', `${part} has a length of ${length}; at most ${MAX_CHARACTERS} is read`)
+    if (length > MAX_CHARACTERS) refuseTdx('bad-collateral', `${part} has a length of ${length}; the limit is ${MAX_CHARACTERS}`)
   }
   const read = {
     tcbInfo: {

@@ -46,13 +46,16 @@ export function checkSigned(signed: Attributed<Dated>, id: string, version: numb
   if (value.id !== id || value.version < version) {
     refuseTdx('bad-collateral', `the collateral is ${value.id} version ${value.version}; expected ${id} version ${version} or newer`)
   }
-  if (trust.now < value.issued) refuseTdx('stale-collateral', `${id} is valid only in ${value.issued - trust.now} ms`)
+  if (trust.now < value.issued) refuseTdx('stale-collateral', `${id} becomes valid in ${value.issued - trust.now} ms`)
   if (trust.now >= value.nextUpdate)
     refuseTdx('stale-collateral', `${id} expired ${trust.now - value.nextUpdate} ms ago; fetch new collateral`)
   return chain
 }
 
-/** The machine's key signs the enclave's report, which contains a hash of the key that signs the quote. */
+/**
+ * Checks that the machine's key has signed the enclave's report, and that this report contains a hash of the key that
+ * signs the quote.
+ */
 export function checkEnclaveSignature(quote: TdxQuote, machine: Certificate): void {
   const { bytes, reportData } = quote.enclave
   if (!isRawSignature(quote.enclaveSignature, bytes, machine.key)) {

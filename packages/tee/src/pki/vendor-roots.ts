@@ -73,7 +73,10 @@ gGNSG+LOBWdif7KoQf9cIhKJtxGxZCn/tvHmwMzu4Jnx8N2vRnT+8DpBqhxtNvdXmrZUelSeQakx4djM
 JfzkDuojxpHWMm30wKnDo20mlDQk/zKCDa2Zc+YjtsTZCrTbvdgCukTKNZOUUVlWRu+sO/OwrmS2p16seHTIqHEbE1LntPv3gkCcHGDSUAKx9c0Aol+Dj9xpb2nmGqoDeJ
 59Ja6REkHCdw5TduXyqqMqfD1AX0/QDNdevCMKlWBRCQ7DFlog3H1a+r/kuMUZ/Ij9yyKlSgYZMJ4VgNKDgTQdcsAL0MCEMrzpacMwFusA==`
 
-/** The certificates that a policy names, or the vendor's. Throws `ERR_INVALID_OPTION` for what is not a certificate. */
+/**
+ * Returns the root certificates that a policy names, or else the vendor's. Throws `ERR_INVALID_OPTION` for an invalid
+ * certificate.
+ */
 export function rootsOf(named: readonly Uint8Array[], vendor: readonly Certificate[]): readonly Certificate[] {
   if (named.length === 0) return vendor
   return named.map((der, i) => {

@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'no
 import type { KeyObject } from 'node:crypto'
 import { momentText } from '../wire/timestamps.ts'
 
-/** What a certificate of a mock says. */
+/** The fields of a mock certificate. */
 export interface CertificateFields {
   subject: string
   issuer: string
@@ -10,15 +10,15 @@ export interface CertificateFields {
   notBefore: number
   notAfter: number
   isAuthority: boolean
-  /** Whose public key it is. */
+  /** The subject's key. */
   key: KeyObject
-  /** Of the issuer. */
+  /** The issuer's key, which signs the certificate. */
   signer: KeyObject
-  /** Object identifiers and values in DER. */
+  /** Extensions, as pairs of object identifier and DER value. */
   extensions: readonly (readonly [id: string, value: Uint8Array])[]
 }
 
-/** What a revocation list of a mock says. */
+/** The fields of a mock revocation list. */
 export interface ListFields {
   issuer: string
   thisUpdate: number
@@ -35,7 +35,7 @@ const SIGNS_CERTIFICATES_AND_LISTS = 0x06
 const SIGNS = 0x80
 const TRUE = Uint8Array.of(1, 1, 0xff)
 
-/** A value with the tag as it is written. Contents up to 64 KiB. */
+/** Encodes a DER value with this identifier byte. The contents may have up to 64 KiB. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Uint8Array {
   const content = Buffer.concat(contents)
   const { length } = content
@@ -47,7 +47,7 @@ export function sequence(...contents: readonly Uint8Array[]): Uint8Array {
   return der(0x30, ...contents)
 }
 
-/** Up to 32 bits. */
+/** Encodes an integer of up to 32 bits. */
 export function integer(value: number): Uint8Array {
   const bytes = Buffer.alloc(5)
   bytes.writeUInt32BE(value, 1)
@@ -59,13 +59,13 @@ export function octets(value: Uint8Array): Uint8Array {
   return der(4, value)
 }
 
-/** An object identifier in dotted decimal, whose first two numbers share a byte. */
+/** Encodes an object identifier given in dotted decimal notation. Its first two numbers share one byte. */
 export function oid(id: string): Uint8Array {
   const [first = 0, second = 0, ...others] = id.split('.').map(Number)
   return der(6, Uint8Array.from([40 * first + second, ...others].flatMap(base128)))
 }
 
-/** A fresh private key. */
+/** Generates a private key. */
 export function newKey(namedCurve: 'P-256' | 'P-384' = 'P-256'): KeyObject {
   return generateKeyPairSync('ec', { namedCurve }).privateKey
 }
@@ -120,7 +120,7 @@ export function pem(certificate: Uint8Array): string {
   return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`
 }
 
-/** 7 bits a byte, highest first; all but the last byte have the high bit. */
+/** Encodes a number in 7-bit groups, most significant first. All bytes but the last have the high bit set. */
 function base128(number: number): readonly number[] {
   const digits = [number & 0x7f]
   for (let rest = Math.floor(number / 128); rest > 0; rest = Math.floor(rest / 128)) digits.unshift((rest & 0x7f) | 0x80)

@@ -1,6 +1,6 @@
 import { momentText } from '../wire/timestamps.ts'
 
-/** One level of TCB info or of an identity, as Intel's service writes it. */
+/** One TCB level of a TCB info or an enclave identity, in the JSON format of Intel's service. */
 export interface LevelJson {
   tcb: {
     isvsvn?: number
@@ -44,13 +44,13 @@ export interface QeIdentityJson extends DatedJson {
   isvprodid: number
 }
 
-/** Of all machines of this vendor. */
+/** Machine type of all mock machines. */
 export const FMSPC = '00a06d080000'
 export const PCE_ID = '0000'
-/** Of the quoting enclave. */
+/** Signer of the mock quoting enclave. */
 export const ENCLAVE_SIGNER: string = 'dc'.repeat(32)
 export const ENCLAVE_PRODUCT = 2
-/** Security versions that everything of this vendor has. */
+/** Security version of all mock components. */
 export const SVN = 5
 export const MODULE_VERSION = 1
 

@@ -5,7 +5,7 @@ import type { SnpCollateral, SnpMeasurements } from '../types.ts'
 import { integer, newKey, pem, writeCertificate, writeList } from './der.ts'
 import type { CertificateFields, ListFields } from './der.ts'
 
-/** Keys of the vendor, and its root certificate: what reports of several processes have in common. */
+/** The mock vendor's keys and root certificate. Processes that share them produce reports with the same root. */
 export interface AmdVendor {
   readonly root: Uint8Array
   readonly keys: Readonly<Record<'root' | 'authority', KeyObject>>
@@ -17,16 +17,16 @@ export type AmdRole = 'root' | 'authority' | 'machine'
 export interface AmdChanges {
   readonly certificate?: (fields: CertificateFields, role: AmdRole) => void
   readonly list?: (fields: ListFields) => void
-  /** Without the signature. */
+  /** Modifies the report, which has no signature yet. */
   readonly report?: (bytes: Buffer) => void
 }
 
-/** A machine with SEV-SNP, made by the vendor. */
+/** A mock SEV-SNP machine, certified by the mock vendor. */
 export interface AmdMachine {
   report(reportData: Uint8Array, measurements?: Partial<SnpMeasurements>): Uint8Array
-  /** What the vendor's service answers, from `issued` on for 30 days. */
+  /** Returns collateral as the vendor's service would, valid for 30 days from `issued`. */
   collateral(issued: number): Required<SnpCollateral>
-  /** From now on the list of the vendor names the authority that certifies its machines. */
+  /** Adds the CA that certifies the vendor's machines to all later revocation lists. */
   revoke(): void
 }
 
@@ -37,7 +37,7 @@ const SERIALS: Readonly<Record<AmdRole, number>> = { root: 1, authority: 2, mach
 const AMD = '1.3.6.1.4.1.3704.1'
 const SIGNED_BYTES = 0x2a0
 const TCB = { bootloader: 4, tee: 1, snp: 24, microcode: 219 } as const
-/** Where registers are in the report. */
+/** Offsets of the registers in a report. */
 const OFFSETS: Readonly<Record<keyof SnpMeasurements, number>> = {
   familyId: 0x10,
   imageId: 0x20,
@@ -101,12 +101,12 @@ function certify(
   return writeCertificate(fields)
 }
 
-/** Version 3, of a Milan processor. */
+/** Encodes a version 3 report of a Milan processor. */
 function writeReport(reportData: Uint8Array, measurements: Partial<SnpMeasurements>, chipId: Uint8Array): Buffer {
   const report = Buffer.alloc(1184)
   const tcb = [TCB.bootloader, TCB.tee, 0, 0, 0, 0, TCB.snp, TCB.microcode]
   report.writeUInt32LE(3, 0)
-  report.writeUInt32LE(0x30000, 8) // multi-threading allowed, and a bit that is always one
+  report.writeUInt32LE(0x30000, 8) // Guest policy: multi-threading is allowed, and the reserved bit that must be one is set.
   report.writeUInt32LE(1, 0x34)
   report.set(reportData, 0x50)
   for (const [register, value] of Object.entries(measurements)) report.write(value, OFFSETS[register as keyof SnpMeasurements], 'hex')

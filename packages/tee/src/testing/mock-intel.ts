@@ -8,7 +8,7 @@ import type { CertificateFields, ListFields } from './der.ts'
 import { ENCLAVE_PRODUCT, ENCLAVE_SIGNER, FMSPC, MODULE_VERSION, PCE_ID, qeIdentityJson, SVN, tcbInfoJson } from './intel-json.ts'
 import type { QeIdentityJson, TcbInfoJson } from './intel-json.ts'
 
-/** Keys of the vendor, and its root certificate: what quotes of several processes have in common. */
+/** The mock vendor's keys and root certificate. Processes that share them produce quotes with the same root. */
 export interface IntelVendor {
   readonly root: Uint8Array
   readonly keys: Readonly<Record<'root' | 'authority' | 'signer', KeyObject>>
@@ -22,18 +22,18 @@ export interface IntelChanges {
   readonly list?: (fields: ListFields, role: 'root' | 'authority') => void
   readonly tcbInfo?: (info: TcbInfoJson) => void
   readonly qeIdentity?: (identity: QeIdentityJson) => void
-  /** Report of the quoting enclave. */
+  /** Modifies the report of the quoting enclave. */
   readonly enclave?: (report: Buffer) => void
-  /** Header and body of the quote. */
+  /** Modifies the header and body of the quote. */
   readonly quote?: (bytes: Buffer) => void
 }
 
-/** A machine with TDX, made by the vendor. */
+/** A mock TDX machine, certified by the mock vendor. */
 export interface IntelMachine {
   quote(reportData: Uint8Array, measurements?: Partial<TdxMeasurements>, body?: 2 | 3 | 4): Uint8Array
-  /** What the vendor's service answers, from `issued` on for 30 days. */
+  /** Returns collateral as the vendor's service would, valid for 30 days from `issued`. */
   collateral(issued: number): TdxCollateral
-  /** From now on the list of the vendor names the machine. */
+  /** Adds this machine to all later revocation lists. */
   revoke(): void
 }
 
@@ -49,7 +49,7 @@ const NAMES: Readonly<Record<IntelRole, string>> = {
 const SERIALS = { root: 1, authority: 2, signer: 3 } as const
 const SGX = '1.2.840.113741.1.13.1'
 const BODY_BYTES = { 2: 584, 3: 648, 4: 885 } as const
-/** Where registers are in the body. */
+/** Offsets of the registers in a quote's body. */
 const OFFSETS: Readonly<Record<keyof TdxMeasurements, number>> = {
   mrSeam: 16,
   mrtd: 136,
@@ -174,7 +174,7 @@ function writeQuote(
   return Uint8Array.from(Buffer.concat([signed, uint(4, signatures.length), signatures]))
 }
 
-/** Version 4 for bodies of TDX 1.0, else 5 with type and size of the body. */
+/** Encodes a quote's header: version 4 for a TDX 1.0 body, and otherwise version 5 with the body's type and size. */
 function header(body: 2 | 3 | 4): Buffer {
   const version = body === 2 ? 4 : 5
   const vendor = Buffer.from('939a7233f79c4ca9940a0db3957f0607', 'hex')
@@ -197,7 +197,7 @@ function tdReport(reportData: Uint8Array, measurements: Partial<TdxMeasurements>
 
 function enclaveReport(keyHash: Uint8Array): Buffer {
   const report = Buffer.alloc(384)
-  report[48] = 0x11 // attributes: initialised, 64 bits
+  report[48] = 0x11 // Enclave attributes: initialised, 64-bit.
   report.write(ENCLAVE_SIGNER, 128, 'hex')
   report.writeUInt16LE(ENCLAVE_PRODUCT, 256)
   report.writeUInt16LE(SVN, 258)

@@ -13,7 +13,7 @@ import { createIntelMachine, createIntelVendor } from './mock-intel.ts'
 export interface MockTee {
   readonly provider: QuoteProvider
   readonly collateral: CollateralLookup
-  /** For `roots` of a policy. */
+  /** The mock vendor's root certificates, for the `roots` of a policy. */
   readonly roots: readonly Uint8Array[]
   /** The vendor's keys, for other processes: `createMockTee({ vendor })`. */
   readonly vendor: Uint8Array
@@ -22,17 +22,20 @@ export interface MockTee {
 }
 
 export interface MockTeeOptions {
-  /** Default 'tdx'. */
+  /** The platform to simulate. Default 'tdx'. */
   readonly platform?: 'tdx' | 'snp'
   /** Registers of the guest. Default: zeros. */
   readonly measurements?: Partial<TdxMeasurements> | Partial<SnpMeasurements>
   /** `vendor` of another mock of the same platform, to share its root. Default: a new vendor. */
   readonly vendor?: Uint8Array
-  /** Ms since the epoch. Collateral is valid from one day earlier, for 30 days. Default: the system's time. */
+  /**
+   * The current time, in ms since the epoch. Collateral is valid for 30 days, starting one day earlier. Default: the
+   * system time.
+   */
   readonly now?: number
 }
 
-/** What both platforms can do. */
+/** The operations that the mock machines of both platforms have. */
 interface Machine {
   readonly root: Uint8Array
   readonly vendor: Uint8Array
@@ -64,7 +67,7 @@ export function createMockTee(options: MockTeeOptions = {}): MockTee {
     vendor: machine.vendor,
     revoke: () => {
       machine.revoke()
-      issued = Math.round((issued + now) / 2) // newer than the collateral in tickets, also of mocks that were created later
+      issued = Math.round((issued + now) / 2) // The new collateral must be newer than that in existing tickets, including those of mocks that were created later.
       collateral = undefined
     },
   }

@@ -5,9 +5,12 @@ import { readCbor, readCoseSign1 } from './cose.ts'
 import type { CoseSign1 } from './cose.ts'
 import { hex } from './hex.ts'
 
-/** A token of Arm CCA (draft-ffm-rats-cca-token): what the platform says, what the realm says, each signed by a key of its own. */
+/**
+ * An Arm CCA token (draft-ffm-rats-cca-token): the platform's claims and the realm's claims, each signed with its own
+ * key.
+ */
 export interface CcaToken {
-  /** 1: collections of earlier drafts (tag 399); 2: those of today (tag 907). */
+  /** 1 for the collection format of earlier drafts (tag 399), and 2 for the current one (tag 907). */
   readonly version: 1 | 2
   readonly platform: CcaPlatform
   readonly realm: CcaRealm
@@ -28,9 +31,9 @@ export interface CcaRealm {
   readonly sign: CoseSign1
   readonly challenge: Uint8Array
   readonly measurements: CcaMeasurements
-  /** As it is written: a COSE_Key, earlier a bare point. */
+  /** The realm's public key as encoded in the token: a COSE_Key or, in earlier drafts, a bare point. */
   readonly key: Uint8Array
-  /** Hash by which the platform's challenge is made of the key. */
+  /** The hash algorithm with which the platform's challenge is computed from the key. */
   readonly keyHash: 'sha256' | 'sha384' | 'sha512'
 }
 
@@ -41,7 +44,7 @@ const HASHES = { 'sha-256': 'sha256', 'sha-384': 'sha384', 'sha-512': 'sha512' }
 const REPORT_DATA_BYTES = 64
 
 export function readCcaToken(bytes: Uint8Array): CcaToken {
-  if (bytes.length > MAX_BYTES) refuseCca('malformed', `it has ${bytes.length} bytes; at most ${MAX_BYTES} are read`)
+  if (bytes.length > MAX_BYTES) refuseCca('malformed', `it has ${bytes.length} bytes; the limit is ${MAX_BYTES}`)
   try {
     const collection = readCbor(bytes, ...Object.keys(COLLECTIONS).map(Number))
     const version = collection instanceof Tagged ? COLLECTIONS[collection.tag] : undefined
@@ -80,11 +83,11 @@ function realmOf(sign: CoseSign1): CcaRealm {
     challenge,
     measurements: { rim: hex(claims.bytes(44238)), rem0, rem1, rem2, rem3, personalization: hex(claims.bytes(44235)) },
     key: claims.bytes(44237),
-    keyHash: Object.hasOwn(HASHES, algorithm) ? HASHES[algorithm] : refuseCca('unsupported', `the hash ${JSON.stringify(algorithm)}`),
+    keyHash: Object.hasOwn(HASHES, algorithm) ? HASHES[algorithm] : refuseCca('unsupported', `unknown hash algorithm ${JSON.stringify(algorithm)}`),
   }
 }
 
-/** A map of CBOR by numbers, whose values are read with their types. */
+/** Typed access to a CBOR map with integer keys. */
 class Claims {
   readonly #map: ReadonlyMap<unknown, unknown>
 

@@ -2,7 +2,10 @@ import { refuseSnp } from '../logic/refusal.ts'
 
 const ENTRY_BYTES = 24
 const MAX_ENTRIES = 8
-/** Certificates are DER sequences; the table may also hold lists and what hosts add. */
+/**
+ * GUIDs of the table entries that are certificates. The table may also contain revocation lists and entries specific to
+ * the host.
+ */
 const CERTIFICATE_IDS: ReadonlySet<string> = new Set([
   '63da758de6644564adc5f4b93be8accd', // VCEK
   'a8074bc2a25a483eaae639c045a0b8a1', // VLEK
@@ -10,7 +13,10 @@ const CERTIFICATE_IDS: ReadonlySet<string> = new Set([
   'c0b406a4a803495297433fb6014cd0ae', // ARK
 ])
 
-/** Certificates that an SNP host gives its guest: entries of id (16 bytes), offset and length (4 each), up to one of zeros. Refuses offsets beyond the end. */
+/**
+ * Parses the certificate table that an SNP host gives its guest. Each entry has an id (16 bytes), an offset and a
+ * length (4 bytes each); an all-zero entry ends the table. Refuses an entry that points beyond the end.
+ */
 export function readCertificateTable(table: Uint8Array): readonly Uint8Array[] {
   const bytes = Buffer.from(table)
   const certificates: Uint8Array[] = []

@@ -14,14 +14,14 @@ const SNP: Readonly<Record<keyof SnpCollateral, Kind>> = { key: 'bytes', chain: 
 
 type Kind = 'text' | 'bytes' | 'bytes or nothing'
 
-/** Collateral as a canonical value; what else the object holds is left out. */
+/** Converts collateral into a canonical value, omitting any unknown fields. */
 export function collateralValue(collateral: Collateral): CanonicalValue {
   const names = Object.keys('tcbInfo' in collateral ? TDX : SNP)
   const fields = collateral as unknown as Readonly<Record<string, CanonicalValue | undefined>>
   return Object.fromEntries(names.flatMap((name) => (fields[name] === undefined ? [] : [[name, fields[name]]])))
 }
 
-/** Undefined for anything but collateral. */
+/** Converts a canonical value back into collateral. Returns undefined if it has the wrong shape. */
 export function collateralFrom(value: CanonicalValue | undefined): Collateral | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const fields = new Map<string, unknown>(Object.entries(value))
@@ -35,17 +35,19 @@ function isOf(kind: Kind, value: unknown): boolean {
   return value instanceof Uint8Array || (kind === 'bytes or nothing' && value === undefined)
 }
 
-/** Collateral by the kind of machine it is for. */
+/** Collateral by machine type. */
 export type Bundle = ReadonlyMap<string, Collateral>
 
 const FORMAT = 'mosaik.tee.bundle.v1'
 
-/** One file for machines without a network: canonical CBOR `[format, {kind of machine: collateral}]`. */
+/**
+ * Encodes a bundle as one file for machines without a network: canonical CBOR `[format, {machine type: collateral}]`.
+ */
 export function writeBundle(bundle: Bundle): Uint8Array {
   return canonical([FORMAT, Object.fromEntries(Array.from(bundle, ([key, collateral]) => [key, collateralValue(collateral)]))])
 }
 
-/** Throws `ERR_INVALID_OPTION` for other bytes. */
+/** Decodes a bundle. Throws `ERR_INVALID_OPTION` if it is invalid. */
 export function readBundle(bytes: Uint8Array): Bundle {
   try {
     const [format, entries] = decodeCanonical(bytes) as [unknown, Record<string, never>]

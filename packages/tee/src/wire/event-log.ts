@@ -2,12 +2,15 @@ import { refuserOf } from '../logic/refusal.ts'
 import { hex } from './hex.ts'
 import { Reader } from './reader.ts'
 
-/** An event of a TCG log (PC Client Platform Firmware Profile, section 10), with its SHA-384 digest alone. */
+/** An event of a TCG log (PC Client Platform Firmware Profile, section 10). Only its SHA-384 digest is kept. */
 export interface TcgEvent {
-  /** Of a TPM a PCR; of a confidential guest 0 for MRTD and 1 to 4 for RTMR0 to RTMR3. */
+  /**
+   * The register that the event extends. For a TPM it is a PCR number; for a confidential guest, 0 is MRTD and 1 to 4
+   * are RTMR0 to RTMR3.
+   */
   readonly index: number
   readonly type: number
-  /** Hex. */
+  /** The SHA-384 digest, as hex. */
   readonly digest: string
   readonly data: Uint8Array
 }
@@ -16,13 +19,13 @@ const MAX_BYTES = 2 ** 20
 const SHA384 = 0x0c
 const SHA1_BYTES = 20
 const MAX_ALGORITHMS = 8
-/** Behind the last event: what flash memory and fresh memory hold. */
+/** Values that mark the end of the log: the content of erased flash memory, and of fresh memory. */
 const ENDS: ReadonlySet<number> = new Set([0xffff_ffff, 0])
 const refuse = refuserOf(undefined, 'event log')
 
-/** Refuses logs that cannot be read, or have no SHA-384 digests (`malformed`). */
+/** Parses an event log. Refuses a log that is invalid or has no SHA-384 digests (`malformed`). */
 export function readEventLog(log: Uint8Array): readonly TcgEvent[] {
-  if (log.length > MAX_BYTES) refuse('malformed', `it has ${log.length} bytes; at most ${MAX_BYTES} are read`)
+  if (log.length > MAX_BYTES) refuse('malformed', `it has ${log.length} bytes; the limit is ${MAX_BYTES}`)
   const reader = new Reader(log, refuse)
   const sizes = readHeader(reader)
   const events: TcgEvent[] = []
@@ -35,13 +38,13 @@ export function readEventLog(log: Uint8Array): readonly TcgEvent[] {
   return events
 }
 
-/** The first event is of an older form, and names the algorithms with the sizes of their digests. */
+/** Parses the first event, which has a legacy format. Returns the digest size of each algorithm that it lists. */
 function readHeader(reader: Reader): ReadonlyMap<number, number> {
   reader.skip(8 + SHA1_BYTES, 'the first event')
   const header = new Reader(reader.bytes(reader.uint(4, 'the size of the first event'), 'the first event'), refuse)
   header.skip(24, 'the specification')
   const count = header.uint(4, 'the number of algorithms')
-  if (count > MAX_ALGORITHMS) refuse('malformed', `it has ${count} algorithms; at most ${MAX_ALGORITHMS} are read`)
+  if (count > MAX_ALGORITHMS) refuse('malformed', `it has ${count} algorithms; the limit is ${MAX_ALGORITHMS}`)
   const sizes = new Map(
     Array.from({ length: count }, () => [header.uint(2, 'an algorithm'), header.uint(2, 'the size of a digest')] as const),
   )

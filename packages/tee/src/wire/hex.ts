@@ -1,4 +1,4 @@
-/** Lower-case hex digits. */
+/** Encodes bytes as lower-case hex. */
 export function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')
 }

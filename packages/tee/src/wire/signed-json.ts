@@ -1,18 +1,18 @@
 import type { TcbStatus } from '../types.ts'
 import { momentOf } from './timestamps.ts'
 
-/** The value of a signed body of Intel's service, and the bytes that its signature covers. */
+/** A signed JSON document from Intel's service: its parsed value, and the bytes that its signature covers. */
 export interface SignedJson<T> {
   readonly value: T
   readonly bytes: Uint8Array
-  /** r and s, 32 bytes each. */
+  /** The ECDSA values r and s, 32 bytes each. */
   readonly signature: Uint8Array
 }
 
-/** Statuses that Intel publishes. Those of a relaunch come from comparing two levels. */
+/** The statuses that Intel publishes. The two relaunch statuses are derived by comparing two levels. */
 export type PublishedStatus = Exclude<TcbStatus, 'TDRelaunchAdvised' | 'TDRelaunchAdvisedConfigurationNeeded'>
 
-/** How patched something is that reaches this level. */
+/** A TCB level: the patch status of a component that has at least this level's security versions. */
 export interface Level {
   readonly status: PublishedStatus
   readonly date: number
@@ -25,13 +25,13 @@ export interface SvnLevel extends Level {
 }
 
 export interface PlatformLevel extends Level {
-  /** 16 least versions each. */
+  /** Minimum security versions of the 16 SGX components. `tdx` has those of the 16 TDX components. */
   readonly sgx: readonly number[]
   readonly tdx: readonly number[]
   readonly pce: number
 }
 
-/** What TCB info and enclave identities have in common. */
+/** The fields that TCB info and enclave identities have in common. */
 export interface Dated {
   readonly id: string
   readonly version: number
@@ -50,10 +50,10 @@ export interface ModuleIdentity {
 export interface TcbInfo extends Dated {
   readonly fmspc: string
   readonly pceId: string
-  /** Of modules with version 0. */
+  /** Identity of TDX modules with major version 0. */
   readonly module: Omit<ModuleIdentity, 'id' | 'levels'>
   readonly modules: readonly ModuleIdentity[]
-  /** Highest first, as Intel lists them. */
+  /** The platform's TCB levels, highest first, as Intel lists them. */
   readonly levels: readonly PlatformLevel[]
 }
 
@@ -78,7 +78,7 @@ const STATUSES: readonly string[] = [
 ] satisfies PublishedStatus[]
 const COMPONENTS = 16
 
-/** Throws an `Error` that names the first field that is not as expected. */
+/** Parses TCB info. Throws an `Error` that names the first invalid field. */
 export function readTcbInfo(body: string): SignedJson<TcbInfo> {
   return readSigned(body, 'tcbInfo', (info) => ({
     ...datedOf(info),
@@ -95,7 +95,7 @@ export function readTcbInfo(body: string): SignedJson<TcbInfo> {
   }))
 }
 
-/** Throws an `Error` that names the first field that is not as expected. */
+/** Parses an enclave identity. Throws an `Error` that names the first invalid field. */
 export function readEnclaveIdentity(body: string): SignedJson<EnclaveIdentity> {
   return readSigned(body, 'enclaveIdentity', (identity) => ({
     ...datedOf(identity),
@@ -109,7 +109,10 @@ export function readEnclaveIdentity(body: string): SignedJson<EnclaveIdentity> {
   }))
 }
 
-/** The signature covers the value as it was written, so the value is cut out and never written again. */
+/**
+ * Parses a signed document. The signature covers the value's exact text, so that text is cut out of the body instead of
+ * being serialised again.
+ */
 function readSigned<T>(body: string, name: string, read: (fields: Fields) => T): SignedJson<T> {
   const start = `{"${name}":`
   const end = /,"signature":"([0-9a-fA-F]{128})"\}\s*$/.exec(body.slice(-200))
@@ -139,7 +142,7 @@ function svnLevelsOf(fields: Fields): SvnLevel[] {
 
 function levelOf(fields: Fields): Level {
   const status = fields.text('tcbStatus')
-  if (!STATUSES.includes(status)) throw new Error(`tcbStatus is ${JSON.stringify(status)}; known are ${STATUSES.join(', ')}`)
+  if (!STATUSES.includes(status)) throw new Error(`tcbStatus is ${JSON.stringify(status)}; expected one of ${STATUSES.join(', ')}`)
   return { status: status as PublishedStatus, date: fields.time('tcbDate'), advisories: fields.texts('advisoryIDs') }
 }
 
@@ -149,7 +152,7 @@ function svnsOf(fields: Fields, name: string): number[] {
   return svns
 }
 
-/** An object of JSON whose fields are read with their types. */
+/** Typed access to the fields of a JSON object. */
 class Fields {
   readonly #object: Readonly<Record<string, unknown>>
   readonly #name: string
@@ -188,12 +191,12 @@ class Fields {
     return Array.isArray(value) ? value.map((item) => new Fields(item, name)) : this.#refuse(name, 'a list')
   }
 
-  /** Empty when it is left out. */
+  /** Reads a list of objects. Returns an empty list if the field is missing. */
   optionalList(name: string): Fields[] {
     return this.#get(name) === undefined ? [] : this.list(name)
   }
 
-  /** Empty when it is left out. */
+  /** Reads a list of strings. Returns an empty list if the field is missing. */
   texts(name: string): string[] {
     const value = this.#get(name) ?? []
     return Array.isArray(value) && value.every((item) => typeof item === 'string') ? value : this.#refuse(name, 'a list of texts')

@@ -11,16 +11,16 @@ export interface SnpReport {
   readonly policy: bigint
   readonly vmpl: number
   readonly signer: 'vcek' | 'vlek'
-  /** Undefined for version 2, which does not contain it. */
+  /** The processor generation. Undefined for version 2 reports, which do not contain it. */
   readonly product: SnpProduct | undefined
-  /** Versions as 8 bytes, packed by product. */
+  /** The security versions packed into 8 bytes, in a layout that depends on the processor generation. */
   readonly packedTcb: Uint8Array
   readonly packedCommittedTcb: Uint8Array
   readonly tcb: SnpTcb
   readonly committedTcb: SnpTcb
   readonly chipId: Uint8Array
   readonly signed: Uint8Array
-  /** r and s, 48 bytes each, most significant byte first. */
+  /** The ECDSA values r and s, 48 big-endian bytes each. */
   readonly signature: Uint8Array
 }
 
@@ -29,7 +29,7 @@ export const SNP_REPORT_BYTES = 1184
 const SIGNED_BYTES = 0x2a0
 const ECDSA_P384 = 1
 const SIGNERS = ['vcek', 'vlek'] as const
-/** A signature has 72 bytes for each number, of which 48 are used. */
+/** Bytes that a report reserves for each of r and s. Only 48 are used. */
 const NUMBER_BYTES = 72
 const USED_BYTES = 48
 
@@ -38,13 +38,13 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const at = (offset: number, length: number): Uint8Array => bytes.subarray(offset, offset + length)
   const version = view.getUint32(0, true)
-  if (version < 2 || version > 5) refuseSnp('unsupported', `a report of version ${version}; known are 2 to 5`)
+  if (version < 2 || version > 5) refuseSnp('unsupported', `the report has version ${version}; expected 2 to 5`)
   const algorithm = view.getUint32(0x34, true)
-  if (algorithm !== ECDSA_P384) refuseSnp('unsupported', `a signature of type ${algorithm}; known is ${ECDSA_P384} (ECDSA P-384)`)
+  if (algorithm !== ECDSA_P384) refuseSnp('unsupported', `the signature has type ${algorithm}; expected ${ECDSA_P384} (ECDSA P-384)`)
   const signer = SIGNERS[(view.getUint32(0x48, true) >> 2) & 7] ?? refuseSnp('unsupported', 'it is not signed by a VCEK or VLEK')
   const [family, model] = [bytes[0x188] ?? 0, bytes[0x189] ?? 0]
   const product =
-    version === 2 ? undefined : (productOf(family, model) ?? refuseSnp('unsupported', `a processor of family ${family}, model ${model}`))
+    version === 2 ? undefined : (productOf(family, model) ?? refuseSnp('unsupported', `unknown processor of family ${family}, model ${model}`))
   const [packedTcb, packedCommittedTcb] = [at(0x180, 8), at(0x1e0, 8)]
   return {
     version,
@@ -71,7 +71,7 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   }
 }
 
-/** Written least significant byte first. */
+/** Converts r or s from the report's little-endian form to big-endian. */
 function numberAt(bytes: Uint8Array): Uint8Array {
   if (!isZero(bytes.subarray(USED_BYTES))) refuseSnp('malformed', 'its signature is larger than the curve')
   return bytes.subarray(0, USED_BYTES).toReversed()

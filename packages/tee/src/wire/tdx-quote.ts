@@ -3,31 +3,34 @@ import type { TdxMeasurements } from '../types.ts'
 import { hex, isZero } from './hex.ts'
 import { Reader } from './reader.ts'
 
-/** A quote as Intel's quoting enclave writes it, versions 4 and 5. All bytes are views. */
+/** A parsed quote from Intel's quoting enclave, version 4 or 5. All byte fields are views of the input. */
 export interface TdxQuote {
   readonly version: number
-  /** What the attestation key signs: header, type and size of the body (version 5 only), body. */
+  /** The bytes that the attestation key signs: the header, the body's type and size (version 5 only), and the body. */
   readonly signed: Uint8Array
   readonly report: TdReport
-  /** r and s, 32 bytes each. */
+  /** The quote's ECDSA signature: r and s, 32 bytes each. */
   readonly signature: Uint8Array
   /** Attestation key: x and y, 32 bytes each. */
   readonly key: Uint8Array
   readonly enclave: EnclaveReport
-  /** Of the enclave's report, by the machine's key. */
+  /** Signature of the enclave's report, made with the machine's key. */
   readonly enclaveSignature: Uint8Array
   readonly authData: Uint8Array
-  /** Certificates of the machine, its authority and the root: PEM, or DER values in a row. */
+  /** Certificates of the machine, its CA and the root, as PEM or concatenated DER. */
   readonly certificates: Uint8Array
 }
 
-/** What the TDX module says of the guest. */
+/** The TDX module's report about the guest. */
 export interface TdReport {
   readonly measurements: TdxMeasurements
   readonly reportData: Uint8Array
   /** Security versions of the TDX components at launch. */
   readonly tcb: Uint8Array
-  /** The same today: the module may have been updated since. TDX 1.5 only. */
+  /**
+   * Current security versions of the TDX components, which differ from `tcb` if the module was updated after launch.
+   * TDX 1.5 only.
+   */
   readonly currentTcb: Uint8Array | undefined
   readonly moduleSigner: string
   readonly moduleAttributes: string
@@ -37,7 +40,7 @@ export interface TdReport {
   readonly serviceTds: readonly string[]
 }
 
-/** What the processor says of the quoting enclave. */
+/** The processor's report about the quoting enclave. */
 export interface EnclaveReport {
   readonly bytes: Uint8Array
   readonly miscSelect: string
@@ -59,13 +62,13 @@ const CERTIFICATE_CHAIN = 5
 /** Sizes of bodies by their type: TDX 1.0, 1.5, and 1.5 with service guests. */
 const BODIES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 }
 
-/** Reads header and report; what signs them is left unread. */
+/** Parses a quote's header and report, but not its signature data. */
 export function readTdReport(bytes: Uint8Array): Pick<TdxQuote, 'version' | 'signed' | 'report'> {
-  if (bytes.length > MAX_QUOTE_BYTES) refuseTdx('malformed', `it has ${bytes.length} bytes; at most ${MAX_QUOTE_BYTES} are read`)
+  if (bytes.length > MAX_QUOTE_BYTES) refuseTdx('malformed', `it has ${bytes.length} bytes; the limit is ${MAX_QUOTE_BYTES}`)
   const reader = new Reader(bytes, refuseTdx)
   const version = readHeader(reader)
   const type = version === 4 ? 2 : reader.uint(2, 'the type of the body')
-  const size = BODIES[type] ?? refuseTdx('unsupported', `a body of type ${type}; known are ${Object.keys(BODIES).join(', ')}`)
+  const size = BODIES[type] ?? refuseTdx('unsupported', `the body has type ${type}; expected one of ${Object.keys(BODIES).join(', ')}`)
   const stated = version === 4 ? size : reader.uint(4, 'the size of the body')
   if (stated !== size) refuseTdx('malformed', `a body of type ${type} has ${size} bytes, not ${stated}`)
   const report = readReport(reader.bytes(size, 'the report'))
@@ -76,11 +79,11 @@ export function readTdxQuote(bytes: Uint8Array): TdxQuote {
   const head = readTdReport(bytes)
   const reader = new Reader(bytes.subarray(head.signed.length), refuseTdx)
   const section = reader.bytes(reader.uint(4, 'the size of the signature data'), 'the signature data')
-  if (!isZero(reader.bytes(reader.left, 'the padding'))) refuseTdx('malformed', 'bytes other than zeros behind the quote')
+  if (!isZero(reader.bytes(reader.left, 'the padding'))) refuseTdx('malformed', 'the quote is followed by non-zero bytes')
   return { ...head, ...readSignatures(section) }
 }
 
-/** The quote without the zeros behind it, by which platforms fill their buffers. Anything else is returned as it is. */
+/** Removes the trailing zeros with which platforms pad a quote. Returns any other input unchanged. */
 export function withoutPadding(bytes: Uint8Array): Uint8Array {
   const end = bytes.findLastIndex((byte) => byte !== 0) + 1
   const [version = 0] = bytes
@@ -93,15 +96,15 @@ export function withoutPadding(bytes: Uint8Array): Uint8Array {
 function readHeader(reader: Reader): number {
   const header = new Reader(reader.bytes(HEADER_BYTES, 'the header'), refuseTdx)
   const version = header.uint(2, 'version')
-  if (version !== 4 && version !== 5) refuseTdx('unsupported', `a quote of version ${version}; known are 4 and 5`)
+  if (version !== 4 && version !== 5) refuseTdx('unsupported', `the quote has version ${version}; expected 4 or 5`)
   const keyType = header.uint(2, 'key type')
   if (keyType !== TYPE_ECDSA_P256)
-    refuseTdx('unsupported', `an attestation key of type ${keyType}; known is ${TYPE_ECDSA_P256} (ECDSA P-256)`)
+    refuseTdx('unsupported', `the attestation key has type ${keyType}; expected ${TYPE_ECDSA_P256} (ECDSA P-256)`)
   const tee = header.uint(4, 'TEE type')
   if (tee !== TEE_TDX) refuseTdx('unsupported', `a TEE of type 0x${tee.toString(16)}; TDX is 0x${TEE_TDX.toString(16)}`)
   header.skip(4, 'versions of the enclaves')
   const vendor = header.hex(16, 'vendor')
-  if (vendor !== VENDOR_INTEL) refuseTdx('unsupported', `a quoting enclave of the vendor ${vendor}; Intel is ${VENDOR_INTEL}`)
+  if (vendor !== VENDOR_INTEL) refuseTdx('unsupported', `the quoting enclave's vendor is ${vendor}; expected Intel (${VENDOR_INTEL})`)
   return version
 }
 
@@ -124,7 +127,9 @@ function readReport(bytes: Uint8Array): TdReport {
   return { measurements, reportData, tcb, currentTcb, moduleSigner, moduleAttributes, attributes, xfam, serviceTds }
 }
 
-/** The end of a body of type 4, of which only the measurements of the first and the current service guest matter here. */
+/**
+ * Parses the extra fields of a type 4 body. Returns only the measurements of the first and the current service guest.
+ */
 function readServiceTds(reader: Reader): string[] {
   reader.skip(1 + 32 + 48, 'ids and devices')
   const first = reader.hex(48, 'first service guest')
@@ -139,7 +144,7 @@ function readSignatures(section: Uint8Array): Omit<TdxQuote, 'version' | 'signed
   const [signature, key] = [reader.bytes(64, 'the signature'), reader.bytes(64, 'the attestation key')]
   const type = reader.uint(2, 'type of the certification')
   if (type !== CERTIFIED_BY_ENCLAVE_REPORT)
-    refuseTdx('unsupported', `certification of type ${type}; known is ${CERTIFIED_BY_ENCLAVE_REPORT}`)
+    refuseTdx('unsupported', `the certification has type ${type}; expected ${CERTIFIED_BY_ENCLAVE_REPORT}`)
   const inner = new Reader(reader.bytes(reader.uint(4, 'the size of the certification'), 'the certification'), refuseTdx)
   reader.end('the signature data')
   const enclave = readEnclave(inner.bytes(384, 'the report of the enclave'))
@@ -147,7 +152,7 @@ function readSignatures(section: Uint8Array): Omit<TdxQuote, 'version' | 'signed
   const authData = inner.bytes(inner.uint(2, 'the size of the authentication data'), 'the authentication data')
   const innerType = inner.uint(2, 'type of the certificates')
   if (innerType !== CERTIFICATE_CHAIN)
-    refuseTdx('unsupported', `certificates of type ${innerType}; known is ${CERTIFICATE_CHAIN} (a chain)`)
+    refuseTdx('unsupported', `the certificates have type ${innerType}; expected ${CERTIFICATE_CHAIN} (a chain)`)
   const certificates = inner.bytes(inner.uint(4, 'the size of the certificates'), 'the certificates')
   inner.end('the certification')
   return { signature, key, enclave, enclaveSignature, authData, certificates }

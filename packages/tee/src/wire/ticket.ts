@@ -5,20 +5,23 @@ import { refuserOf } from '../logic/refusal.ts'
 import type { Collateral, Evidence, Platform, TeeClaims } from '../types.ts'
 import { collateralFrom, collateralValue } from './collateral.ts'
 
-/** What a ticket holds. */
+/** The decoded content of an attestation ticket. */
 export interface TicketContent {
   readonly claims: TeeClaims
   readonly evidence: Evidence
   readonly collateral?: Collateral
 }
 
-/** Bytes of a ticket's content before compression. */
+/** Maximum size of a ticket's content before compression. */
 const MAX_CONTENT_BYTES = 128 * 1024
 const MAX_CERTIFICATES = 8
 const PLATFORMS: readonly Platform[] = ['tdx', 'snp', 'cca']
 const refuse = refuserOf(undefined, 'ticket')
 
-/** Canonical CBOR `[peer, network, quotedAt, expiresAt, platform, report, certificates, collateral or null]`, in one frame of zstd. */
+/**
+ * Encodes a ticket's data: one zstd frame with the canonical CBOR of
+ * `[peer, network, quotedAt, expiresAt, platform, report, certificates, collateral or null]`.
+ */
 export function writeTicket({ claims, evidence, collateral }: TicketContent): Uint8Array {
   const { peerId, networkId, quotedAt, expiresAt } = claims
   const { platform, report, certificates = [] } = evidence
@@ -30,7 +33,7 @@ export function writeTicket({ claims, evidence, collateral }: TicketContent): Ui
   return Uint8Array.from(zstdCompressSync(content))
 }
 
-/** Refuses anything else (`malformed`), and evidence of a platform that is not known (`unsupported`). */
+/** Decodes a ticket's data. Refuses invalid data (`malformed`), and evidence of an unknown platform (`unsupported`). */
 export function readTicket(data: Uint8Array): TicketContent {
   const fields = readFields(data)
   if (!Array.isArray(fields) || fields.length !== 8) return refuse('malformed', 'its content is not a list of 8 fields')
@@ -40,7 +43,7 @@ export function readTicket(data: Uint8Array): TicketContent {
   if (typeof platform !== 'string') return refuse('malformed', 'it names no platform')
   if (!PLATFORMS.includes(platform as Platform)) return refuse('unsupported', `its platform is ${JSON.stringify(platform.slice(0, 20))}`)
   if (!(report instanceof Uint8Array) || !isListOfBytes(certificates)) return refuse('malformed', 'it holds no evidence')
-  const collateral = shown === null ? undefined : (collateralFrom(shown) ?? refuse('malformed', 'what it brings is not collateral'))
+  const collateral = shown === null ? undefined : (collateralFrom(shown) ?? refuse('malformed', 'its collateral is invalid'))
   return {
     claims: { peerId, networkId, quotedAt, expiresAt },
     evidence: { platform: platform as Platform, report, ...(certificates.length > 0 && { certificates }) },
@@ -53,7 +56,7 @@ function readFields(data: Uint8Array): CanonicalValue {
     const options = { maxOutputLength: MAX_CONTENT_BYTES, info: true }
     const { buffer, engine } = zstdDecompressSync(data, options) as unknown as { buffer: Uint8Array; engine: { bytesWritten: number } }
     // zstd ignores bytes after a frame; accepting them would allow any number of ids for one ticket.
-    if (engine.bytesWritten !== data.length) refuse('malformed', `${data.length - engine.bytesWritten} bytes behind its content`)
+    if (engine.bytesWritten !== data.length) refuse('malformed', `${data.length - engine.bytesWritten} bytes follow its content`)
     return decodeCanonical(buffer)
   } catch (error) {
     if (MosaikError.is(error, 'ERR_ATTESTATION')) throw error

@@ -1,22 +1,22 @@
-// A moment that is written down is data; what is not allowed is to ask for the present one.
+// `Date` is used only to parse and format timestamps, never to read the clock.
 // oxlint-disable-next-line no-restricted-globals
 const Moment = Date
 
 const TEXT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
 
-/** Ms since the epoch of a time like `2026-01-31T12:00:00Z`; undefined for other text. */
+/** Parses a time like `2026-01-31T12:00:00Z` into ms since the epoch. Returns undefined for other text. */
 export function momentOf(text: string): number | undefined {
   const time = TEXT.test(text) ? Moment.parse(text) : Number.NaN
   return Number.isNaN(time) ? undefined : time
 }
 
-/** Ms since the epoch of a time like `Sat, 31 Jan 2026 12:00:00 GMT`; undefined for other text. */
+/** Parses a time like `Sat, 31 Jan 2026 12:00:00 GMT` into ms since the epoch. Returns undefined for other text. */
 export function momentOfHttpDate(text: string): number | undefined {
   const time = text.endsWith(' GMT') ? Moment.parse(text) : Number.NaN
   return Number.isNaN(time) ? undefined : time
 }
 
-/** The inverse of `momentOf`, in whole seconds. */
+/** Formats a time like `2026-01-31T12:00:00Z`, in whole seconds. */
 export function momentText(time: number): string {
   return `${new Moment(time).toISOString().slice(0, 19)}Z`
 }
