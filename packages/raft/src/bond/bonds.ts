@@ -8,8 +8,10 @@ import type { Bond, BondingOptions, Bonds, BondsOptions, Membership } from './ty
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_GROUP_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 
 /**
- * Makes and keeps the bonds of a node, for all its groups. The discovery stays the caller's: close it afterwards. Throws
- * `ERR_INVALID_OPTION`, and `ERR_ALREADY_EXISTS` when the endpoint serves groups already.
+ * Creates the manager of a node's bonds, for all its groups. A bond is one stream between two peers, shared by every
+ * group that both have joined. The caller still owns `discovery`, and closes it after the bonds.
+ *
+ * Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` when the endpoint already serves groups.
  */
 export function createBonds(discovery: Discovery, options?: BondsOptions): Bonds {
   const given = check.options('options', options)
@@ -68,7 +70,7 @@ class BondedGroupTransport implements Membership {
   send(peer: PeerId, bytes: Uint8Array, { bulk = false }: { readonly bulk?: boolean } = {}): boolean {
     const max = bulk ? MAX_BULK_BYTES : MAX_GROUP_CONTROL_BYTES
     if (bytes.length > max) {
-      throw new MosaikError('ERR_TOO_LARGE', `a ${bulk ? 'bulk' : 'control'} frame of ${bytes.length} bytes; ${max} are allowed`)
+      throw new MosaikError('ERR_TOO_LARGE', `a ${bulk ? 'bulk' : 'control'} frame has ${bytes.length} bytes; the limit is ${max}`)
     }
     const isSent = this.#node.findPeer(peer)?.bond?.send(this.#group, bytes, bulk) ?? false
     if (isSent) this.#group.traffic?.sent(bytes.length)
@@ -112,7 +114,7 @@ class BondedGroupTransport implements Membership {
 
   setStatus(status: Uint8Array): void {
     if (status.length > MAX_STATUS_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `a status of ${status.length} bytes; ${MAX_STATUS_BYTES} are allowed`)
+      throw new MosaikError('ERR_TOO_LARGE', `the status has ${status.length} bytes; the limit is ${MAX_STATUS_BYTES}`)
     }
     this.#group.status = new Uint8Array(status)
     for (const { peerId } of this.#group.bonds.value) this.#node.findPeer(peerId)?.bond?.status(this.#group)

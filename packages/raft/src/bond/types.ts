@@ -2,115 +2,140 @@ import type { Clock, CloseReason, Duration, GroupId, PeerId, TicketValidator, Wa
 import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupKey } from '../group-key.ts'
 
-/** A connection to another member of a group, both having proved the key. */
+/** A connection to another member of a group. Both sides have proved that they know the group's key. */
 export interface Bond {
   readonly peerId: PeerId
-  /** When it came up, ms since the epoch by this node's clock. */
+  /** Time at which the bond came up, in ms since the epoch by this node's clock. */
   readonly since: number
 }
 
 export interface BondsOptions {
-  /** Within this every step of making a bond is answered. 100 ms to 60 s, default 5 s. */
+  /** Timeout for each step of setting up a bond. 100 ms to 60 s, default 5 s. */
   readonly handshakeTimeout?: Duration
-  /** What warnings call a group. Default: its id. */
+  /** Returns the name by which warnings refer to a group. Default: the group's id. */
   readonly labelOf?: (groupId: GroupId) => string
-  /** For links: its turns say when frames leave. Default: the endpoint's. */
+  /** Clock for the bonds' links, whose scheduling determines when frames are flushed. Default: the endpoint's clock. */
   readonly linkClock?: Clock
 }
 
-/** How often two members assure each other that they are there. All members of a group have the same. */
+/** Heartbeat settings of a group. They are the same on all its members. */
 export interface HeartbeatTiming {
-  /** ms, at least 1. */
+  /** Time between heartbeats, in ms. At least 1. */
   readonly interval: number
-  /** A heartbeat comes up to this much earlier, by chance, ms. */
+  /** Maximum random amount by which a heartbeat is sent early, in ms. */
   readonly jitter: number
-  /** A peer that has answered nothing for so many intervals is down. */
+  /** Number of intervals without a response after which a peer counts as down. */
   readonly maxMissed: number
 }
 
-/** What people see of a group. */
+/** Human-readable description of a group. */
 export interface GroupLabel {
-  /** Undefined: withheld, or none. */
+  /** The group's name. Undefined if the group has none, or the node withholds names. */
   readonly name: string | undefined
-  /** What the group holds: `group`, or the kind of a collection. */
+  /** `group` for a plain group, or the kind of the collection that the group holds. */
   readonly kind: string
 }
 
-/** Counts the messages of one group. Each call is one message, with its size. */
+/** Counts the messages of one group. Each call reports one message and its size. */
 export interface Traffic {
   sent(bytes: number): void
   received(bytes: number): void
 }
 
-/** A group of this node as its bonds see it. Callbacks come synchronously, one after the other, and never after `leave`. */
+/**
+ * Settings and callbacks with which a group joins the bonds. Callbacks are called synchronously, one at a time, and
+ * never after `leave`.
+ */
 export interface BondingOptions {
   readonly groupId: GroupId
   readonly key: GroupKey
-  /** What people see of the group in this node's entry. Default: its id alone. */
+  /** Description of the group to publish in this node's catalog entry. Default: only the group's id is published. */
   readonly label?: GroupLabel | undefined
   readonly traffic?: Traffic | undefined
-  /** A peer must have a valid ticket for each, for as long as it is bonded. */
+  /** Ticket validators. A peer needs a valid ticket for each of them for as long as it is bonded. */
   readonly validators?: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
-  /** Observers are bonded with everyone but other observers. Default false. */
+  /** Whether this node is an observer. Observers bond with every member except other observers. Default false. */
   readonly observer?: boolean
-  /** What is said to a peer that has proved the key, at most 1 KiB. Asked for at each handshake. */
+  /** Returns the message for a peer that has proved the key, at most 1 KiB. Called for each handshake. */
   readonly hello: () => Uint8Array
-  /** A peer is bonded from now on; `hello` is what it says of itself. */
+  /** Called when a peer has become bonded, with the peer's hello message. */
   onUp(peer: PeerId, hello: Uint8Array): void
-  /** It is no longer. Follows each `onUp` once, unless `leave` came before. What was sent last may not have arrived. */
+  /**
+   * Called when a peer is no longer bonded: once for each `onUp`, unless the group has left before. The frames that
+   * were sent last may not have arrived.
+   */
   onDown(peer: PeerId, reason: CloseReason): void
   /**
-   * A frame of a bonded peer. The bytes are valid only during the call: the group copies what it keeps. Frames of one kind
-   * come in order; control frames overtake bulk. A throw ends this group's part in the bond: `ERR_PROTOCOL` as a
-   * violation by the peer, anything else as a failure here. Both are tried again with growing pauses.
+   * Called for each frame from a bonded peer. The bytes are valid only during the call, so the group must copy any that
+   * it keeps. Frames of one kind arrive in order; control frames can overtake bulk frames.
+   *
+   * Throwing closes this group's channel on the bond. `ERR_PROTOCOL` counts as a protocol violation by the peer, and
+   * any other error as a local failure. In both cases the channel is reopened with backoff.
    */
   onFrame(peer: PeerId, bytes: Uint8Array, kind: 'control' | 'bulk'): void
-  /** The peer's `setStatus`, when it has changed, with a heartbeat. */
+  /** Called when a heartbeat delivers a new status that the peer has set with `setStatus`. */
   onStatus?(peer: PeerId, status: Uint8Array): void
-  /** There is room again after `send` answered false. */
+  /** Called when the send queue has room again after `send` returned false. */
   onReady?(peer: PeerId): void
 }
 
-/** This node's part in the bonds of one group. */
+/** The transport through which one local group exchanges frames with its bonded peers. */
 export interface Membership {
   readonly groupId: GroupId
-  /** By peer id. Waits reject with `ERR_CLOSED` after `leave`. */
+  /** The group's current bonds, sorted by peer id. After `leave`, waiting on this watch rejects with `ERR_CLOSED`. */
   readonly bonds: Watch<readonly Bond[]>
   /**
-   * Sends a frame to a bonded peer; the bytes must not change afterwards. Control frames (the default) go before bulk.
-   * False: it is lost, because the peer is not bonded or too much waits for it already; `onReady` tells when to send again.
-   * Throws `ERR_TOO_LARGE` above 64 KiB, for bulk above 16 MiB and 64 KiB.
+   * Sends a frame to a bonded peer. The caller must not change the bytes afterwards. Control frames (the default) are
+   * sent before bulk frames.
+   *
+   * Returns false if the frame was dropped, because the peer is not bonded or its send queue is full. `onReady` signals
+   * when the queue has room again. Throws `ERR_TOO_LARGE` for a control frame above 64 KiB, or a bulk frame above 16
+   * MiB plus 64 KiB.
    */
   send(peer: PeerId, bytes: Uint8Array, options?: { readonly bulk?: boolean }): boolean
-  /** When a piece from this peer last left a bulk frame incomplete, by the monotonic clock. Undefined if none has on the present bond. */
+  /**
+   * Returns the monotonic time at which a piece from this peer last left a bulk frame incomplete. Returns undefined if
+   * that has not happened on the current bond.
+   */
   lastPieceAt(peer: PeerId): number | undefined
-  /** Peers to be bonded with even when their entries do not list the group, instead of those named before. */
+  /** Sets the peers to bond with even if their catalog entries do not list the group. Replaces the previous set. */
   want(peers: Iterable<PeerId>): void
   setObserver(observer: boolean): void
-  /** Whether this node has been in the network for `ms`, and is bonded with every node that advertises the group, as far as it knows. */
+  /**
+   * Returns whether this node has been in the network for `ms`, and is bonded with every known node that advertises the
+   * group.
+   */
   hasMetAll(ms: number): boolean
-  /** The entries of nodes that advertise the group and have no bond with this one. */
+  /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */
   unbonded(): readonly PeerEntry[]
-  /** Whether the tickets in `entry` hold for the group now. */
+  /** Returns whether the tickets in `entry` are currently valid for the group. */
   admits(entry: PeerEntry): boolean
-  /** Told to every bonded peer with the next heartbeat, at most 64 bytes. Of several only the last. Throws `ERR_TOO_LARGE`. */
+  /**
+   * Sets the status that the next heartbeat delivers to every bonded peer. It replaces a status that has not been sent
+   * yet. Throws `ERR_TOO_LARGE` above 64 bytes.
+   */
   setStatus(status: Uint8Array): void
   /**
-   * Tells the peers why (default `Departed`), after the control frames that still wait, and takes the group out of the own
-   * entry. Nothing is called back from now on. Resolves when bonds that nobody else needs are closed, within 2 s. Idempotent.
+   * Leaves the group: sends the queued control frames, then `reason` (default `Departed`), and removes the group from
+   * this node's catalog entry. No callback is called afterwards. Resolves when the bonds that no other group needs are
+   * closed, within 2 s. Idempotent.
    */
   leave(reason?: CloseReason): Promise<void>
 }
 
-/** The bonds of a node: one stream for each peer, shared by all groups in common. */
+/** The bonds of a node: one stream for each peer, shared by all groups that both nodes have joined. */
 export interface Bonds extends AsyncDisposable {
   /**
-   * Advertises the group, makes bonds with everyone who does, and keeps them. Throws `ERR_ALREADY_EXISTS` while the group
-   * is joined, `ERR_INVALID_OPTION`, `ERR_TOO_LARGE` when this node's entry is full, and `ERR_CLOSED`.
+   * Advertises the group, and maintains a bond with every node that also advertises it. Throws `ERR_ALREADY_EXISTS` if
+   * the group is already joined, `ERR_TOO_LARGE` if this node's catalog entry is full, `ERR_INVALID_OPTION` and
+   * `ERR_CLOSED`.
    */
   join(options: BondingOptions): Membership
-  /** How many ms ago each bonded peer is known to have been there, by the heartbeats that it has acknowledged: of all groups alike. */
+  /**
+   * Returns, for each bonded peer, the ms since it was last known to be alive, based on the heartbeats that it has
+   * acknowledged. The values apply to all groups.
+   */
   heard(): ReadonlyMap<PeerId, number>
   /** Leaves every group and closes every bond, within 2 s. Idempotent. */
   close(): Promise<void>

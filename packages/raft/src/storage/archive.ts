@@ -8,11 +8,14 @@ import { fileOffset } from './wal/sectors.ts'
 import { segmentNumber, segmentPath } from './wal/segment.ts'
 import { LogState, readRange } from './wal/state.ts'
 
-/** Ended histories that are kept, and how many while their commands have not been handed over. */
+/**
+ * Numbers of ended lineages that stay on disk. A lineage is deleted once it is no longer among the latest 3, or among
+ * the latest 16 if its commands have not been handed over to the current lineage yet.
+ */
 const MAX_HANDED_OVER = 3
 const MAX_NOT_HANDED_OVER = 16
 
-/** The ended histories that a store names once `next` has been added: those that are kept, and those to be deleted. */
+/** Returns the list of ended lineages with `next` appended. The list still names those that are due for deletion. */
 export function withEnded(ended: readonly ArchivedLineage[], next: ArchivedLineage): readonly ArchivedLineage[] {
   return [...ended, next].slice(-MAX_NOT_HANDED_OVER - 1)
 }
@@ -22,9 +25,11 @@ export function retainedLineages(ended: readonly ArchivedLineage[]): readonly Ar
 }
 
 /**
- * Moves the files of the history that ended last to their directory, if a crash has left any, and deletes those that are kept no longer. The next
- * history counts once its first segment is durable, so everything before that segment belongs to the ended one. `accept` refuses the store
- * by throwing, before anything is changed.
+ * Moves any remaining files of the most recently ended lineage into its archive directory, and deletes the archives
+ * that are no longer retained. This also completes a move that a crash has interrupted.
+ *
+ * A new lineage takes effect when its first segment is durable, so all earlier segments belong to the ended lineage.
+ * `accept` is called before anything is changed, and can reject the store by throwing.
  */
 export async function archiveEnded(disk: Disk, directory: string, accept: (start: SegmentStart) => void): Promise<void> {
   const names = await disk.list(directory)
@@ -57,7 +62,7 @@ async function move(disk: Disk, directory: string, to: ArchivedLineage, names: r
   await disk.syncDirectory(directory)
 }
 
-/** What cannot be removed now is removed after the next `open`. */
+/** Deletes an archive directory. Errors are ignored, because the next `open` tries again. */
 async function remove(disk: Disk, directory: string): Promise<void> {
   const names = await disk.list(directory).catch(() => undefined)
   if (names === undefined) return
@@ -65,7 +70,10 @@ async function remove(disk: Disk, directory: string): Promise<void> {
   await disk.remove(directory).catch(() => {})
 }
 
-/** An ended history below `root`. Its segments are read when entries are first asked for. */
+/**
+ * Returns a read-only view of an ended lineage that is archived below `root`. Its segments are read on the first
+ * request for entries.
+ */
 export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, handedOver: () => Promise<void>): EndedLog {
   const directory = `${root}/${ended.directory}`
   let reading: Promise<LogState> | undefined
@@ -83,7 +91,7 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
     entries: async (from, to, maxBytes) => {
       reading ??= read()
       const state = await reading.catch((error: unknown) => {
-        reading = undefined // a disk that fails may recover
+        reading = undefined // The next call tries again, because the disk may recover.
         throw error
       })
       return readRange(disk, state, { from, to, maxBytes })
@@ -91,10 +99,13 @@ export function endedLog(disk: Disk, root: string, ended: ArchivedLineage, hande
   }
 }
 
-/** Enough for the head of the first frame. */
+/** Bytes to read in order to get the segment header and the head of the first frame. */
 const HEAD_BYTES = 512
 
-/** What a segment begins with, when that is all that its first frame holds. Throws for a later format. */
+/**
+ * Returns a segment's start record if its first frame contains nothing else, as at the beginning of a new lineage.
+ * Throws if the segment has a later format.
+ */
 async function readStart(disk: Disk, directory: string, number: number): Promise<SegmentStart | undefined> {
   const path = segmentPath(directory, number)
   const file = await disk.open(path, 'read')

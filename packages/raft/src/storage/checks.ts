@@ -5,14 +5,17 @@ import { pruned, rejectArgument } from './errors.ts'
 import { MAX_CHUNK_BYTES, MAX_ENTRY_BYTES, MAX_STATE_BYTES, MAX_LOG_WRITE_BYTES } from './limits.ts'
 import type { LogEntry, LogWrite, NewSnapshot, NextHistory, OpenOptions } from './types.ts'
 
-/** Where the log begins and ends once all accepted writes are done. */
+/** The index range that the log will have once all accepted writes have completed. */
 export interface Extent {
-  /** The position right before the first entry. */
+  /** Index just before the first entry. */
   readonly before: Index
   readonly last: Index
 }
 
-/** What a write makes of a log of this extent, and how large it is; throws when it cannot be done. */
+/**
+ * Validates a write against a log with the extent `now`. Returns the extent after the write, and the write's size in
+ * bytes. Throws if the write is invalid.
+ */
 export function checkWrite({ reset, truncateFrom, entries = [], hardState }: LogWrite, now: Extent): Extent & { readonly bytes: number } {
   let { before, last } = now
   if (reset !== undefined) {
@@ -40,7 +43,10 @@ function checkState(name: string, bytes: Uint8Array): number {
   throw new MosaikError('ERR_TOO_LARGE', `${name} has ${bytes.length} bytes; the limit is ${MAX_STATE_BYTES}`)
 }
 
-/** True when there is something to read; throws when it is not there, or not any more. */
+/**
+ * Validates a range to read, and returns false if it is empty. Throws if part of the range is pruned or beyond the last
+ * entry.
+ */
 export function checkRange(from: Index, to: Index, { before, last }: Extent): boolean {
   check.integer('from', from, { min: 1 })
   check.integer('to', to, { min: 0 })
@@ -50,7 +56,7 @@ export function checkRange(from: Index, to: Index, { before, last }: Extent): bo
   return true
 }
 
-/** True when there is something to prune. */
+/** Validates a prune request, and returns true if it would remove any entries. */
 export function checkPrune(upTo: Index, { before, last }: Extent): boolean {
   check.integer('upTo', upTo, { min: 0 })
   if (upTo > last) rejectArgument(`upTo is ${upTo}; the last entry is ${last}`)
@@ -62,7 +68,7 @@ function checkEntries(entries: readonly LogEntry[], last: Index): number {
   let expected = last
   for (const { index, term, bytes } of entries) {
     expected += 1
-    if (index !== expected) rejectArgument(`an entry has the index ${index}; the next one is ${expected}`)
+    if (index !== expected) rejectArgument(`an entry has index ${index}; expected index ${expected}`)
     if (!Number.isSafeInteger(term) || term < 0) rejectArgument(`entry ${index} has the term ${term}; it must be an integer of at least 0`)
     if (!(bytes instanceof Uint8Array)) rejectArgument(`entry ${index} has no bytes`)
     if (bytes.length > MAX_ENTRY_BYTES) {
@@ -94,7 +100,9 @@ export function checkChunk(chunk: Uint8Array, number: number): Uint8Array {
   throw new MosaikError('ERR_TOO_LARGE', `chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_CHUNK_BYTES}`)
 }
 
-/** The chunks, until the signal aborts: who makes them may never go on. */
+/**
+ * Yields a snapshot's chunks, and throws as soon as the signal aborts, because their producer may never yield again.
+ */
 export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal: AbortSignal): AsyncGenerator<Uint8Array, void, undefined> {
   const iterator = Symbol.asyncIterator in chunks ? chunks[Symbol.asyncIterator]() : chunks[Symbol.iterator]()
   try {
@@ -104,11 +112,14 @@ export async function* chunksUntilAborted(chunks: NewSnapshot['chunks'], signal:
       yield next.value
     }
   } finally {
-    Promise.resolve(iterator.return?.()).catch(() => {}) // not waited for, either
+    Promise.resolve(iterator.return?.()).catch(() => {}) // Not awaited, because the producer may hang here too.
   }
 }
 
-/** Returns a write that shares nothing mutable with the caller's, so the caller may reuse its buffers at once. Values that are not bytes are left for `checkWrite` to refuse. */
+/**
+ * Returns a copy of a write that shares nothing mutable with the original, so the caller may reuse its buffers
+ * immediately. Values that are not bytes are passed through for `checkWrite` to reject.
+ */
 export function copyWrite({ reset, truncateFrom, entries, hardState, isImmutable }: LogWrite, slabs: SlabAllocator): LogWrite {
   return {
     ...(reset !== undefined && { reset: { ...reset } }),
@@ -123,7 +134,10 @@ export function copyWrite({ reset, truncateFrom, entries, hardState, isImmutable
   }
 }
 
-/** Warns of options of a store that do not exist. A store is made before its node, so this waits for the logger that `open` is given. */
+/**
+ * Warns about unknown options of a store. A store is created before its node, so the warning is deferred until `open`
+ * provides a logger.
+ */
 export function warnUnknownStoreOptions(names: OptionNames, given: unknown, { logger = systemLogger }: OpenOptions): void {
   warnUnknownOptions(logger, names, given)
 }

@@ -1,17 +1,17 @@
 import { MosaikError } from '@mosaik/core'
 
-/** The disk, or what is on it, is to blame. */
+/** Creates the error for a failing disk, or for stored data that cannot be used. */
 export function storageError(message: string, cause?: unknown): MosaikError {
   return new MosaikError('ERR_STORAGE', message, cause === undefined ? {} : { cause })
 }
 
-/** Bytes that were written are not there any more. `offset` is that in the file. */
+/** Creates the error for stored bytes that have been changed or lost. `offset` is their position in the file. */
 export function corrupt(file: string, offset: number, detail: string): MosaikError {
   const advice = 'Check the disk. If other members have the data, move the directory away and restart: this node joins as a new member'
   return storageError(`${file} is corrupt at byte ${offset}: ${detail}. ${advice}. Never continue from a backup`)
 }
 
-/** The bytes are right, and this version cannot read them. */
+/** Creates the error for intact data in a format that only a later version can read. */
 export function laterVersion(file: string, detail: string): MosaikError {
   return storageError(`${file} was written by a later version: ${detail}. Run that version or a later one; the data is intact`)
 }
@@ -20,9 +20,9 @@ export function pruned(what: string, first: number): MosaikError {
   return new MosaikError('ERR_PRUNED', `${what}: the log begins at ${first}`)
 }
 
-/** What was asked for belongs to a history that another one has followed in this store. */
+/** Creates the error for an operation on a lineage that a newer one has replaced in this store. */
 export function lineageEndedError(what: string): MosaikError {
-  return new MosaikError('ERR_SUPERSEDED', `${what}: another history takes the place of this one`)
+  return new MosaikError('ERR_SUPERSEDED', `${what}: the store is switching or has switched to another lineage`)
 }
 
 export function rejectArgument(message: string): never {
@@ -33,7 +33,7 @@ export function notOpen(what: string): MosaikError {
   return new MosaikError('ERR_CLOSED', `${what} is not open`)
 }
 
-/** The text of whatever was thrown. */
+/** Returns the message of any thrown value. */
 export function thrownText(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

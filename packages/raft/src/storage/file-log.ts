@@ -25,24 +25,31 @@ import { readRange } from './wal/state.ts'
 const MIB = 2 ** 20
 
 export interface FileLogOptions {
-  /** Where the directory is. Default: this machine's files. */
+  /** The file system that holds the directory. Default: this machine's. */
   readonly disk?: Disk
-  /** A file of the log that has reached this size is followed by another one. 4 KiB to 256 MiB, default 16 MiB. */
+  /** Size in bytes at which the log continues in a new segment file. 4 KiB to 256 MiB, default 16 MiB. */
   readonly segmentBytes?: number
-  /** Bytes of the newest entries that are kept in memory, too, each entry counted 128 bytes larger. Default 8 MiB. */
+  /**
+   * Size in bytes of the in-memory cache of the newest entries. Each entry counts with 128 bytes of overhead. Default 8
+   * MiB.
+   */
   readonly cacheBytes?: number
 }
 
 const OPTIONS = optionNames<FileLogOptions>('fileLog', { disk: true, segmentBytes: true, cacheBytes: true })
 
 /**
- * A log in a directory of its own, made when it is not there. What is acknowledged has been synced; writes that come
- * while the disk is busy share the next sync. One process at a time: the kernel ends the lock with the process. A relative path is resolved
- * at this call. Once the directory or a file in it is deleted, moved or replaced, writes are refused with `ERR_STORAGE`.
+ * Creates a durable log store in a directory of its own. The directory is created if it does not exist, and a relative
+ * path is resolved at this call.
  *
- * `open` cuts what a crash has left half written and says so in `cut`. Everything else that cannot be read is refused
- * with `ERR_STORAGE`, naming the file and the byte. Beyond the entries in `cacheBytes` about 100 bytes of memory
- * per entry are used.
+ * A write is acknowledged after it has been synced to disk; writes that arrive while the disk is busy share the next
+ * sync. Only one process can open the store at a time, and the kernel releases the lock when that process ends. If the
+ * directory or a file in it is deleted, moved or replaced, further writes are rejected with `ERR_STORAGE`.
+ *
+ * `open` removes a write that a crash has left incomplete, and reports it in `cut`. It rejects any other unreadable
+ * data with `ERR_STORAGE`, naming the file and the byte offset. In addition to `cacheBytes`, the store uses about 100
+ * bytes of memory per entry.
+ *
  *
  * ```ts
  * const group = groups.join({ key, machine, storage: fileLog('/var/lib/orders') })
@@ -67,9 +74,9 @@ class FileLog implements LogStore {
   #opening = false
   #closing: Promise<void> | undefined
   #saving = false
-  /** The history has ended, and the next one has not begun yet. */
+  /** True while `succeed` switches from the ended lineage to the next one. */
   #isEnding = false
-  /** What the log will be when all that was accepted is done. */
+  /** The extent that the log will have once all accepted writes have completed. */
   #planned: Extent = { before: 0, last: 0 }
 
   constructor(options: StoreOptions, given: FileLogOptions) {
@@ -83,10 +90,10 @@ class FileLog implements LogStore {
     check.text('owner', owner, { max: MAX_OWNER_LENGTH, default: undefined })
     check.text('group', group, { max: MAX_OWNER_LENGTH, default: undefined })
     const { directory } = this.#options
-    if (this.#opening || this.#store !== undefined) throw storageError(`${directory} is locked: this store is open already`)
+    if (this.#opening || this.#store !== undefined) throw storageError(`${directory} is locked: this store is already open`)
     this.#opening = true
     try {
-      await this.#closing?.catch(() => {}) // whoever closes it is told
+      await this.#closing?.catch(() => {}) // The caller of `close` receives this error.
       const { store, opened } = await openDirectoryStore(this.#options, { owner, group })
       this.#store = store
       this.#plan(store)
@@ -143,7 +150,7 @@ class FileLog implements LogStore {
     } catch (error) {
       if (MosaikError.is(error, 'ERR_INVALID_OPTION')) throw error
       if (this.#needOpen().state !== state) throw lineageEndedError(`entries ${from} to ${to} cannot be read`)
-      if (from < this.first) throw pruned(`entries ${from} to ${to} are gone`, this.first)
+      if (from < this.first) throw pruned(`entries ${from} to ${to} have been pruned`, this.first)
       throw MosaikError.is(error) ? error : storageError(`entries ${from} to ${to} cannot be read: ${thrownText(error)}`, error)
     }
   }
@@ -173,7 +180,7 @@ class FileLog implements LogStore {
         await store.snapshots.discard(file)
         throw error
       }
-      await done // when this fails nobody knows which snapshot counts: the next `open` will
+      await done // If this fails, it is unknown which snapshot is current until the next `open`, so both are kept.
       await store.snapshots.use(file)
       return file.mark
     })
@@ -206,7 +213,7 @@ class FileLog implements LogStore {
   async space(): Promise<StoreSpace> {
     const { directory, disk } = this.#options
     const space = await disk.space?.(directory)
-    if (space === undefined) throw storageError(`${directory}: this disk does not know how much room it has`)
+    if (space === undefined) throw storageError(`${directory}: this disk cannot report its free space`)
     return { directory, ...space }
   }
 
@@ -227,7 +234,7 @@ class FileLog implements LogStore {
     return this.close()
   }
 
-  /** Saves a snapshot, which counts only once `use` has made it count. */
+  /** Writes a snapshot's files, then calls `use`, which must make it the current snapshot. */
   async #save<T>(snapshot: NewSnapshot, use: (store: OpenStore, file: SnapshotFile) => Promise<T>): Promise<T> {
     const store = this.#needOpen()
     checkNewSnapshot(snapshot)

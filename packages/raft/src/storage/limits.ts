@@ -1,18 +1,21 @@
 const MIB = 2 ** 20
 
-/** One entry: a command or a batch of 16 MiB, and what the group puts around it. */
+/** Maximum size of one entry: a command or batch of 16 MiB, plus room for the group's own framing. */
 export const MAX_ENTRY_BYTES: number = 17 * MIB
-/** One call of `write`. More is refused with `ERR_TOO_LARGE`. */
+/** Maximum size of one call of `write`. A larger write is rejected with `ERR_TOO_LARGE`. */
 export const MAX_LOG_WRITE_BYTES: number = 64 * MIB
-/** Of writes that wait for the disk. More is refused with `ERR_TOO_LARGE`: wait for those under way. */
+/**
+ * Maximum total size of the writes that are queued for the disk. Further writes are rejected with `ERR_TOO_LARGE` until
+ * earlier ones have completed.
+ */
 export const MAX_WAITING_BYTES: number = 256 * MIB
-/** One chunk of a snapshot. */
+/** Maximum size of one snapshot chunk. */
 export const MAX_CHUNK_BYTES: number = 16 * MIB
-/** Hard state, and what belongs to a snapshot. */
+/** Maximum size of the hard state, and of a snapshot's metadata. */
 export const MAX_STATE_BYTES: number = MIB
-/** The name of an owner, and of a group. */
+/** Maximum length of a store's owner and of its group id. */
 export const MAX_OWNER_LENGTH = 1024
-/** Writes that wait are joined up to this size. */
+/** Size up to which queued writes are combined into one frame. */
 export const WAL_BATCH_BYTES: number = 4 * MIB
-/** No segment comes near it; a larger file is not read. */
+/** Size above which a file is rejected without being read. Real segments are far smaller. */
 export const MAX_SEGMENT_BYTES: number = 1024 * MIB

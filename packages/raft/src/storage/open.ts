@@ -16,23 +16,26 @@ export interface StoreOptions {
   readonly cacheBytes: number
 }
 
-/** Whose a store must be. */
+/** The peer and the group that a store belongs to. */
 export interface StoreOwnership {
   readonly owner: string | undefined
   readonly group: string | undefined
 }
 
-/** A directory that is locked, read and ready to be written. */
+/** A store directory that has been locked and recovered, and is ready for writes. */
 export interface OpenStore {
   readonly state: LogState
   readonly journal: Journal
   readonly snapshots: SnapshotDirectory
-  /** Ends the history, and begins the next one with this snapshot. Answers the directory of the ended one. */
+  /**
+   * Ends the current lineage and starts the next one from this snapshot. Returns the directory in which the ended
+   * lineage is archived.
+   */
   succeed(snapshot: SnapshotFile, next: NextHistory): Promise<string>
   close(): Promise<void>
 }
 
-/** Opens the store in a directory. Whatever fails, the lock and all files are given back. */
+/** Opens the store in a directory. On any failure, releases the lock and closes all files. */
 export async function openDirectoryStore(options: StoreOptions, ownership: StoreOwnership): Promise<{ store: OpenStore; opened: Opened }> {
   const { disk, directory } = options
   return withStorageErrors(directory, 'opened', async () => {
@@ -48,7 +51,7 @@ export async function openDirectoryStore(options: StoreOptions, ownership: Store
       const opened = { fresh, clean: (fresh || read.isSealed) && found.cut === undefined, cut: found.cut }
       return { store: new DirectoryStore(options, { lock, snapshots }, log), opened }
     } catch (error) {
-      await snapshots.close().catch(() => {}) // what failed first is told
+      await snapshots.close().catch(() => {}) // The original error is the one to report.
       await lock.unlock()
       throw error
     }
@@ -58,7 +61,7 @@ export async function openDirectoryStore(options: StoreOptions, ownership: Store
 interface ReadLog {
   readonly state: LogState
   readonly found: Recovered
-  /** It was closed in an orderly way. */
+  /** True if the store was last closed cleanly. */
   readonly isSealed: boolean
 }
 
@@ -104,7 +107,7 @@ function checkOwnership(directory: string, state: StoreOwnership, { owner, group
   }
 }
 
-/** What the store does not know yet about whose it is. */
+/** Returns the records that bind the store to an owner or a group that it does not have yet. */
 function ownershipRecords(state: StoreOwnership, { owner, group }: StoreOwnership): ControlRecord[] {
   const controls: ControlRecord[] = []
   if (owner !== undefined && state.owner === undefined) controls.push({ type: 'owner', owner })
@@ -146,7 +149,7 @@ class DirectoryStore implements OpenStore {
   }
 
   async close(): Promise<void> {
-    await this.#succeeding?.catch(() => {}) // whoever called it is told
+    await this.#succeeding?.catch(() => {}) // The caller of `succeed` receives this error.
     const { directory } = this.#options
     const both = Promise.allSettled([this.snapshots.close(), this.journal.close()])
     const failed = (await both).find((outcome) => outcome.status === 'rejected')
@@ -182,7 +185,7 @@ class DirectoryStore implements OpenStore {
   }
 }
 
-/** What the disk says becomes `ERR_STORAGE`. */
+/** Runs `work`, and wraps any file system error in `ERR_STORAGE`. */
 async function withStorageErrors<T>(directory: string, what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()

@@ -5,13 +5,16 @@ import type { NewSnapshot } from './types.ts'
 
 const ENDINGS = ['.snap', '.annex', TEMPORARY]
 
-/** A file with those who read it. */
+/** An open snapshot and the number of its active readers. */
 interface Held {
   readonly file: SnapshotFile
   readers: number
 }
 
-/** The snapshot files of a store: one counts, older ones stay open until nobody reads them any more. */
+/**
+ * Manages the snapshot files of a store. One snapshot is current; older ones stay open until their last reader has
+ * finished.
+ */
 export class SnapshotDirectory {
   readonly #disk: Disk
   readonly #directory: string
@@ -28,7 +31,7 @@ export class SnapshotDirectory {
     this.#directory = directory
   }
 
-  /** Verifies the snapshot that counts (0: none), and removes what else is there. */
+  /** Verifies the current snapshot (number 0 means none), and deletes all other snapshot files and temporary files. */
   async open(current: number): Promise<void> {
     this.#number = current
     const names = await this.#disk.list(this.#directory)
@@ -39,7 +42,7 @@ export class SnapshotDirectory {
     }
   }
 
-  /** Paths of the files of an open snapshot. */
+  /** Returns the paths of an open snapshot's files. */
   pathsOf(number: number): readonly string[] {
     for (const file of this.#held.keys()) if (file.number === number) return file.parts.map(({ path }) => path)
     return []
@@ -49,7 +52,7 @@ export class SnapshotDirectory {
     return this.#current
   }
 
-  /** Writes a file that does not count yet. */
+  /** Writes a new snapshot, without making it current. */
   async write(snapshot: NewSnapshot): Promise<SnapshotFile> {
     const work = { snapshot, signal: this.#closing.signal, verify: async () => this.#lock.verify?.([]) }
     const writing = writeSnapshot(this.#disk, this.#directory, ++this.#number, work)
@@ -57,29 +60,29 @@ export class SnapshotDirectory {
     return this.#add(await writing)
   }
 
-  /** `file` counts from now on. */
+  /** Makes `file` the current snapshot, and deletes the previous one. */
   async use(file: SnapshotFile): Promise<void> {
     const before = this.#current
     this.#current = file
     if (before !== undefined) await this.discard(before)
   }
 
-  /** `file` counts from now on; the one before has been moved elsewhere. */
+  /** Makes `file` the current snapshot without deleting the previous one, which has been moved to an archive. */
   async succeed(file: SnapshotFile): Promise<void> {
     const before = this.#current
     this.#current = file
     if (before !== undefined) await this.#release(before)
   }
 
-  /** `file` does not count: it is removed, and closed when nobody reads it. */
+  /** Deletes a snapshot that is not current, and closes its files once it has no readers. */
   async discard(file: SnapshotFile): Promise<void> {
     for (const { path } of file.parts) {
-      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {}) // else the next `open` removes it
+      if (!this.#closing.signal.aborted) await this.#disk.remove(path).catch(() => {}) // The next `open` removes any file that remains.
     }
     await this.#release(file)
   }
 
-  /** The chunks of the snapshot that counts now, also when another one counts before they are all read. */
+  /** Returns the chunks of the current snapshot. They stay readable even if a newer snapshot replaces it meanwhile. */
   read(from: number): AsyncIterable<Uint8Array> {
     const file = this.#current
     const held = file === undefined ? undefined : this.#held.get(file)
@@ -90,7 +93,7 @@ export class SnapshotDirectory {
 
   async close(): Promise<void> {
     this.#closing.abort(notOpen(this.#directory))
-    await this.#writing?.catch(() => {}) // who called is told
+    await this.#writing?.catch(() => {}) // The caller of `write` receives this error.
     const files = [...this.#held.keys()].flatMap(({ parts }) => parts)
     this.#held.clear()
     this.#current = undefined
@@ -108,7 +111,7 @@ export class SnapshotDirectory {
       let skipped = from
       for (const part of file.parts) {
         for (let i = skipped; i < countChunks(part); i++) {
-          if (!this.#held.has(file)) throw new MosaikError('ERR_CLOSED', `${part.path} was closed while it was read`)
+          if (!this.#held.has(file)) throw new MosaikError('ERR_CLOSED', `${part.path} was closed while it was being read`)
           yield await readChunk(part, i).catch((error: unknown) => {
             throw MosaikError.is(error) ? error : storageError(`${part.path} cannot be read: ${thrownText(error)}`, error)
           })

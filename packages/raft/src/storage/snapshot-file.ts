@@ -12,7 +12,7 @@ const FORMAT = 1
 export interface SnapshotFile {
   readonly number: number
   readonly mark: SnapshotMark
-  /** Its files in the order of their chunks: the annex, if it has one, and the snapshot file. */
+  /** The snapshot's files in the order of their chunks: the annex, if there is one, then the main file. */
   readonly parts: readonly ChunkFile[]
 }
 
@@ -22,20 +22,26 @@ export function snapshotName(number: number): string {
   return `snapshot-${String(number).padStart(10, '0')}.snap`
 }
 
-/** Versions that write format 2 neither read nor delete a file of this name. */
+/**
+ * Returns the name of a snapshot's annex: the file for chunks that earlier releases cannot read (see
+ * `NewSnapshot.annexChunks`). Releases that write format 2 neither read nor delete a file with this name.
+ */
 export function annexName(number: number): string {
   return `snapshot-${String(number).padStart(10, '0')}.annex`
 }
 
 interface Work {
   readonly snapshot: NewSnapshot
-  /** Stops waiting for chunks. */
+  /** Aborts the wait for further chunks. */
   readonly signal: AbortSignal
-  /** Rejects when the directory was replaced: the snapshot would overwrite one of another store. */
+  /** Rejects if the directory has been replaced, because the snapshot could then overwrite that of another store. */
   readonly verify: () => Promise<void>
 }
 
-/** Writes a snapshot. The names of its files are durable when it resolves. After a rejection the next `open` removes any file that remains. */
+/**
+ * Writes a snapshot. When the promise resolves, its files are durable under their final names. After a rejection, the
+ * next `open` removes any file that remains.
+ */
 export async function writeSnapshot(disk: Disk, directory: string, number: number, work: Work): Promise<SnapshotFile> {
   const { at, meta = new Uint8Array(), chunks, annexChunks = 0 } = work.snapshot
   const head = canonical({ format: FORMAT, index: at.index, term: at.term, meta })
@@ -62,7 +68,10 @@ export async function writeSnapshot(disk: Disk, directory: string, number: numbe
   }
 }
 
-/** Reads and verifies a whole snapshot. `names` lists the directory. The annex of another snapshot with the same number is left out. */
+/**
+ * Reads and verifies a whole snapshot. `names` is the listing of the directory. An annex that belongs to a different
+ * snapshot with the same number is ignored.
+ */
 export async function openSnapshot(disk: Disk, directory: string, number: number, names: readonly string[]): Promise<SnapshotFile> {
   const main = await openPart(disk, `${directory}/${snapshotName(number)}`, false)
   try {
@@ -88,7 +97,7 @@ export function countChunks({ offsets }: ChunkFile): number {
 
 interface ReadPart extends ChunkFile {
   readonly head: Described
-  /** In an annex, the checksum of its snapshot file. */
+  /** For an annex, the checksum of the main snapshot file that it belongs to. */
   readonly belongsTo: number | undefined
 }
 
@@ -121,7 +130,7 @@ async function verify(path: string, file: DiskFile, isAnnex: boolean): Promise<R
     const counts = [offsets.length - 1, bytes]
     const belongsTo = isAnnex ? (decodeCanonical(body) as readonly number[])[2] : undefined
     const isEnd = Buffer.compare(body, canonical(belongsTo === undefined ? counts : [...counts, belongsTo])) === 0
-    if (!isEnd || reader.offset !== reader.size) throw corrupt(path, at, 'the end of the snapshot does not match what is before it')
+    if (!isEnd || reader.offset !== reader.size) throw corrupt(path, at, "the snapshot's end record does not match its chunks")
     return { path, file, offsets, bytes, checksum: reader.checksum, head, belongsTo }
   }
 }
@@ -135,7 +144,7 @@ function headOf(path: string, { tag, body }: RawRecord): Described {
   return { at: { index, term }, meta }
 }
 
-/** The first record, whose kind and `format` are the same in all later formats. */
+/** The first record of a snapshot file. All later formats keep its record kind and its `format` field. */
 interface Head {
   readonly format: number
   readonly index: number
@@ -143,7 +152,7 @@ interface Head {
   readonly meta: Uint8Array
 }
 
-/** One chunk of a verified file, verified again. */
+/** Reads one chunk from a snapshot file, and verifies its checksum again. */
 export async function readChunk({ path, file, offsets }: ChunkFile, number: number): Promise<Uint8Array> {
   const [from, to] = [offsets[number] as number, offsets[number + 1] as number]
   const bytes = await file.read(from, to - from)
@@ -156,7 +165,10 @@ export async function readChunk({ path, file, offsets }: ChunkFile, number: numb
 export const TEMPORARY = '.tmp'
 const WRITE_BYTES = 2 ** 20
 
-/** A snapshot file or an annex that has been verified: a head, chunks, and an end that counts them, all as records. */
+/**
+ * A verified snapshot file or annex. It consists of a head record, chunk records, and an end record that counts the
+ * chunks.
+ */
 export interface ChunkFile {
   readonly path: string
   readonly file: DiskFile
@@ -164,11 +176,11 @@ export interface ChunkFile {
   readonly offsets: readonly number[]
   /** Total length of the chunks. */
   readonly bytes: number
-  /** CRC-32 of the length, checksum and kind of all its records. Identifies the content. */
+  /** CRC-32 over the length, checksum and kind of all records in the file. It identifies the file's content. */
   readonly checksum: number
 }
 
-/** Writes the records of a snapshot file or an annex in large steps, under a temporary name. */
+/** Writes a snapshot file or an annex under a temporary name, combining records into large writes. */
 class SnapshotWriter implements ChunkFile {
   readonly path: string
   readonly file: DiskFile
@@ -216,7 +228,7 @@ class SnapshotWriter implements ChunkFile {
     await this.#disk.remove(this.path + TEMPORARY).catch(() => {})
   }
 
-  /** Returns the offset at which the record ends. */
+  /** Buffers a record, and returns the offset at which it ends. */
   #push(tag: number, body: Uint8Array): number {
     const record = encodeRecord(tag, body)
     this.checksum = crc32(record.subarray(0, RECORD_HEAD), this.checksum)
@@ -237,9 +249,9 @@ function failed(cause: unknown): never {
 
 const READ_BYTES = 2 ** 20
 
-/** Reads the records of a snapshot one after the other, in large steps. */
+/** Reads the records of a snapshot file in sequence, using large reads. */
 class SnapshotReader {
-  /** Where the next record begins. */
+  /** Offset of the next record. */
   offset = 0
   /** CRC-32 of the length, checksum and kind of the records read so far. */
   checksum = 0
@@ -258,7 +270,7 @@ class SnapshotReader {
   async next(): Promise<RawRecord> {
     const head = await this.#bytes(RECORD_HEAD)
     const length = head.readUInt32BE(0)
-    if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record of ${length} bytes`)
+    if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record has ${length} bytes, more than the limit`)
     const record = parseRecord(await this.#bytes(RECORD_HEAD + length), 0)
     if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
     this.checksum = crc32(head, this.checksum)

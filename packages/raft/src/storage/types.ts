@@ -1,181 +1,221 @@
 import type { DiskSpace, Logger } from '@mosaik/core'
 import type { Cursor, Index, Term } from '../logic/types.ts'
 
-/** One entry of a group's log as a store sees it. */
+/** One entry of a group's log, as a store sees it. */
 export interface LogEntry {
-  /** Counts from 1 without gaps. */
+  /** Position in the log. Indexes start at 1 and have no gaps. */
   readonly index: Index
   readonly term: Term
-  /** Encoded where it was born; never changed by a store. */
+  /** The encoded entry. A store never changes these bytes. */
   readonly bytes: Uint8Array
 }
 
-/** What is written together: after a crash all of it is there or none. The parts take effect in this order. */
+/**
+ * An atomic write: after a crash, either all of its parts are stored or none. The parts take effect in the order listed
+ * here.
+ */
 export interface LogWrite {
-  /** Drops the whole log; the next entry comes right after this position. For a log that is replaced by a snapshot. */
+  /**
+   * Drops the whole log, so that the next entry directly follows this position. Used when a snapshot replaces the log.
+   */
   readonly reset?: Cursor
-  /** Drops this entry and all after it. */
+  /** Drops the entry at this index and all later entries. */
   readonly truncateFrom?: Index
-  /** Come right after the last entry, without gaps. */
+  /** Entries to append. They must directly follow the last entry, without gaps. */
   readonly entries?: readonly LogEntry[]
-  /** Replaces the hard state: term, vote, incarnation, lineage, commit position, as bytes of the caller. */
+  /** Replaces the hard state: term, vote, incarnation, lineage and commit position, in the caller's encoding. */
   readonly hardState?: Uint8Array
-  /** The caller never changes `entries` or their bytes, so the store may keep them without a copy. Default: false. */
+  /**
+   * True if the caller will never change `entries` or their bytes, so the store may keep them without copying. Default:
+   * false.
+   */
   readonly isImmutable?: boolean
 }
 
 /** A snapshot to save. */
 export interface NewSnapshot {
-  /** The last entry that it includes. */
+  /** Position of the last entry that the snapshot includes. */
   readonly at: Cursor
-  /** What belongs to it besides the state (lineage, configuration …), as bytes of the caller, up to 1 MiB. Default: none. */
+  /** Metadata such as the lineage and the configuration, in the caller's encoding. Up to 1 MiB. Default: none. */
   readonly meta?: Uint8Array
-  /** The state, cut as it will be read back. Each up to 16 MiB. */
+  /** The state, in chunks of up to 16 MiB each. `readSnapshot` returns the same chunks. */
   readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
   /**
-   * Number of leading chunks that earlier versions cannot read. A store may keep them where those versions do not look, as `fileLog` does, so
-   * that a release can be rolled back. `readSnapshot` returns all chunks either way. Default 0.
+   * Number of leading chunks that earlier releases cannot read. A store may keep these chunks where those releases do
+   * not look, as `fileLog` does, so that an upgrade can be rolled back. `readSnapshot` returns all chunks either way.
+   * Default 0.
    */
   readonly annexChunks?: number
 }
 
-/** The snapshot that a store holds. */
+/** Description of the snapshot that a store holds. */
 export interface SnapshotMark {
   readonly at: Cursor
   readonly meta: Uint8Array
-  /** How many chunks it has. */
+  /** Number of chunks. */
   readonly chunks: number
-  /** Of all chunks together. */
+  /** Total size of the chunks, in bytes. */
   readonly bytes: number
 }
 
 export interface OpenOptions {
-  /** Whose store this is, up to 1 KiB of text; bound to the store when it has no owner yet. Default: not checked. */
+  /**
+   * Owner of the store, up to 1 KiB of text. A store without an owner is bound to this one; a store with a different
+   * owner is rejected. Default: not checked.
+   */
   readonly owner?: string
   /**
-   * Id of the group whose store this is, up to 1 KiB of text; bound to the store when it has no group yet. The store of another group is
-   * refused with `ERR_STORAGE`. Default: not checked.
+   * Id of the group that uses the store, up to 1 KiB of text. A store without a group is bound to this one; a store of
+   * a different group is rejected with `ERR_STORAGE`. Default: not checked.
    */
   readonly group?: string
   /** Receives the store's warnings. Default: standard error. */
   readonly logger?: Logger
 }
 
-/** What takes the place of a history that has ended. */
+/** Arguments of `LogStore.succeed`, which ends the store's lineage and starts the next one. */
 export interface NextHistory {
-  /** Hard state of the next history. */
+  /** Hard state of the next lineage. */
   readonly hardState: Uint8Array
-  /** Name under which the ended history is kept: 1 to 100 letters, digits, `-` and `_`, for example its lineage id. */
+  /** Name under which the ended lineage is archived, for example its id: 1 to 100 letters, digits, `-` and `_`. */
   readonly name: string
 }
 
-/** A history that the store held before the present one, as it was when it ended. */
+/** The log of a lineage that the store held before the current one, as it was when that lineage ended. */
 export interface EndedLog {
-  /** As given to `succeed`. */
+  /** The name that was passed to `succeed`. */
   readonly name: string
-  /** Directory of the ended history: a whole store, for example for `fileLog`. */
+  /** Directory of the ended lineage. It is a complete store, which `fileLog` can open. */
   readonly directory: string
-  /** Index of its oldest entry; `last.index + 1` when it has none. */
+  /** Index of the oldest entry, or `last.index + 1` if there is none. */
   readonly first: Index
-  /** Position of its newest entry, or the position up to which all was pruned. */
+  /** Position of the newest entry or, if there is none, the position up to which the log was pruned. */
   readonly last: Cursor
-  /** As `LogStore.entries`, of the ended history. */
+  /** Reads entries of the ended lineage, like `LogStore.entries`. */
   entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]>
-  /** Marks all its commands as handed over, durably: `ended` no longer returns it. It stays on disk. Idempotent. */
+  /**
+   * Durably records that all commands of this lineage have been handed over, so that `ended` no longer returns it. Its
+   * files stay on disk. Idempotent.
+   */
   handedOver(): Promise<void>
 }
 
-/** What was found when a store was opened. */
+/** The condition in which `open` found a store. */
 export interface Opened {
-  /** Nothing had ever been written. */
+  /** True if nothing has ever been written to the store. */
   readonly fresh: boolean
-  /** It was closed in an orderly way, or it is fresh. */
+  /** True if the store was closed cleanly, or is fresh. */
   readonly clean: boolean
   /**
-   * What was cut from the end of the log because it looks as a crash leaves what it interrupts: bytes missing at the end of a sector,
-   * of the last write or of the file. That had not been acknowledged, unless the disk itself has lost the end of the last write.
+   * The incomplete write that `open` removed from the end of the log, if any. A write counts as interrupted by a crash
+   * if bytes are missing at the end of a sector, of the last write or of the file. Such a write was never acknowledged,
+   * unless the disk itself has lost the end of the last write.
    */
   readonly cut: CutTail | undefined
 }
 
 export interface CutTail {
   readonly file: string
-  /** Where the unreadable bytes began. */
+  /** File offset at which the unreadable bytes began. */
   readonly offset: number
   readonly bytes: number
 }
 
 /**
- * Where a group keeps its log, its hard state and its snapshot. `memoryLog` and `fileLog` are two; `logStoreSuite` of
- * `@mosaik/raft/testing` says whether something else is one.
+ * Stores a group's log, hard state and snapshot. `memoryLog` and `fileLog` are the built-in implementations; test your
+ * own with `logStoreSuite` from `@mosaik/raft/testing`.
  *
- * Writes take effect in the order of the calls and are durable, as far as the store is, when they resolve; what the
- * properties and reads show has been written that far. Several writes may be under way: those that wait share the next
- * turn of the disk. A call that was refused for what it asked changes nothing. `memoryLog` and `fileLog` copy the bytes that they are given; see `LogWrite.isImmutable`.
+ * Writes take effect in the order of the calls. When a write resolves, it is as durable as the store can make it.
+ * Properties and reads reflect only writes that have got that far. Several writes may be in flight, and those that are
+ * queued share the next disk sync. A call that is rejected for its arguments changes nothing. `memoryLog` and `fileLog`
+ * copy the bytes that they are given; see `LogWrite.isImmutable`.
  *
- * Codes: `ERR_INVALID_OPTION` (a gap, a position that is not there), `ERR_PRUNED` (below `first`), `ERR_TOO_LARGE`,
- * `ERR_CLOSED` (not open), `ERR_STORAGE` (locked, of another owner, corrupt, full, a disk that fails). After `ERR_STORAGE` from
- * a write the store refuses further writes; what had been acknowledged can be read on.
+ * Error codes: `ERR_INVALID_OPTION` (a gap, or a position outside the log), `ERR_PRUNED` (an index below `first`),
+ * `ERR_TOO_LARGE`, `ERR_CLOSED` (the store is not open), and `ERR_STORAGE` (the store is locked, has another owner or
+ * is corrupt, or the disk is full or failing). After a write has failed with `ERR_STORAGE`, the store rejects further
+ * writes, but acknowledged data stays readable.
  */
 export interface LogStore extends AsyncDisposable {
   /**
-   * True when it outlives the process: an acknowledged write is there after a crash and another `open`. Where it is false, a group
-   * saves snapshots without chunks: nobody would ever read them.
+   * True if the store outlives the process: an acknowledged write is still there after a crash and another `open`. If
+   * false, a group saves snapshots without their chunks, because these would never be read.
    */
   readonly durable: boolean
-  /** Must come first, and again after `close`. Rejects with `ERR_STORAGE` when it is open already, here or elsewhere. */
+  /**
+   * Opens the store. Must be called first, and again after `close`. Rejects with `ERR_STORAGE` if the store is already
+   * open, in this process or another.
+   */
   open(options?: OpenOptions): Promise<Opened>
-  /** The oldest entry; `last.index + 1` when there is none. 1 for a fresh store. */
+  /** Index of the oldest entry, or `last.index + 1` if there is none. 1 for a fresh store. */
   readonly first: Index
-  /** The newest entry, or the position up to which all was pruned; { term: 0, index: 0 } for a fresh store. */
+  /**
+   * Position of the newest entry or, if there is none, the position up to which the log was pruned.
+   * `{ term: 0, index: 0 }` for a fresh store.
+   */
   readonly last: Cursor
-  /** Of the entries together. */
+  /** Total size of the entries, in bytes. */
   readonly bytes: number
   readonly hardState: Uint8Array | undefined
   readonly snapshot: SnapshotMark | undefined
   write(write: LogWrite): Promise<void>
-  /** `write({ entries })`. */
+  /** Shorthand for `write({ entries })`. */
   append(entries: readonly LogEntry[]): Promise<void>
-  /** `write({ truncateFrom })`. Nothing happens when `from` comes after the last entry; below `first` it is refused with `ERR_PRUNED`. */
+  /**
+   * Shorthand for `write({ truncateFrom })`. Does nothing if `from` is beyond the last entry, and rejects with
+   * `ERR_PRUNED` if it is below `first`.
+   */
   truncate(from: Index): Promise<void>
-  /** `write({ hardState })`. */
+  /** Shorthand for `write({ hardState })`. */
   setHardState(bytes: Uint8Array): Promise<void>
   /**
-   * The entries `from` to `to`, both included; none when `to` is below `from`. With `maxBytes` it stops before the entry
-   * that would exceed it, but not before the first one. The bytes must not be changed.
+   * Returns the entries `from` to `to`, inclusive, or none if `to` is below `from`. With `maxBytes`, it stops before
+   * the entry that would exceed that total, but always returns the first entry. The caller must not change the bytes.
    */
   entries(from: Index, to: Index, maxBytes?: number): Promise<readonly LogEntry[]>
-  /** Of an entry, and of the position right before `first` (0 has term 0); undefined elsewhere. */
+  /**
+   * Returns the term of an entry, or of the position just before `first` (index 0 has term 0). Returns undefined for
+   * any other index.
+   */
   termAt(index: Index): Promise<Term | undefined>
-  /** Drops the entries up to and including `upTo`, which must not be beyond the last. Nothing happens when they are gone already. */
+  /**
+   * Drops the entries up to and including `upTo`, which must not be beyond the last entry. Does nothing if they are
+   * already pruned.
+   */
   prune(upTo: Index): Promise<void>
   /**
-   * Saves a snapshot in place of the one before, together with `also`: after a crash both are there or neither. One at a
-   * time: a second call meanwhile rejects with `ERR_ALREADY_EXISTS`. When `chunks` fails it rejects with that error and
-   * nothing has changed. The log is left alone: `prune` it, or `reset` it in `also`.
+   * Replaces the current snapshot, atomically with the write `also`: after a crash, either both are stored or neither.
+   * The log is not shortened; call `prune`, or pass `reset` in `also`.
+   *
+   * Rejects with `ERR_ALREADY_EXISTS` while another snapshot is being saved. If iterating `chunks` throws, it rejects
+   * with that error and changes nothing.
    */
   saveSnapshot(snapshot: NewSnapshot, also?: LogWrite): Promise<SnapshotMark>
-  /** The chunks of the snapshot held when it was called, verified, beginning with number `from` (default 0). */
+  /**
+   * Returns the verified chunks of the snapshot that is current at this call, starting at chunk number `from` (default
+   * 0).
+   */
   readSnapshot(from?: number): AsyncIterable<Uint8Array>
   /**
-   * Ends the history that the store holds and begins the next one with `snapshot`, in one atomic step: after a crash the next `open` finds
-   * either the old history whole, or the snapshot and `next.hardState`, with the old history whole in the returned directory. The log then
-   * continues right after `snapshot.at`. The last three ended histories are kept, and up to sixteen that are not handed over.
+   * Ends the store's current lineage and starts the next one from `snapshot`, in one atomic step. After a crash, the
+   * next `open` finds either the old lineage intact, or the snapshot and `next.hardState` with the old lineage intact
+   * in the returned directory. The new log continues directly after `snapshot.at`. The store keeps the last three ended
+   * lineages, and up to sixteen whose commands have not been handed over.
    *
-   * The old history can be written until `chunks` ends. Writes from then on until it resolves are refused with `ERR_SUPERSEDED`. While a
-   * snapshot is being saved it rejects with `ERR_ALREADY_EXISTS`. When `chunks` fails it rejects with that error and nothing has changed.
+   * The old lineage accepts writes until `chunks` ends. From then until the promise resolves, writes are rejected with
+   * `ERR_SUPERSEDED`. The call rejects with `ERR_ALREADY_EXISTS` while a snapshot is being saved. If iterating `chunks`
+   * throws, it rejects with that error and changes nothing.
    *
-   * Optional: a store without it, such as one in memory, has no place for an ended history.
+   * Optional: a store without this method, such as one in memory, does not keep ended lineages.
    */
   succeed?(snapshot: NewSnapshot, next: NextHistory): Promise<{ readonly directory: string }>
   /**
-   * Ended histories that are kept and not yet marked as handed over, oldest first, also after another `open`. Present exactly where
-   * `succeed` is.
+   * Returns the ended lineages that are retained and not yet marked as handed over, oldest first. The list survives
+   * reopening. A store has this method if and only if it has `succeed`.
    */
   ended?(): Promise<readonly EndedLog[]>
-  /** Where the store is, and how much room is left there. Optional: a store in memory has no place. */
+  /** Returns the store's directory and the free space on its disk. Optional: a store in memory has neither. */
   space?(): Promise<StoreSpace>
-  /** Waits for the writes under way. Idempotent. */
+  /** Waits for pending writes, and closes the store. Idempotent. */
   close(): Promise<void>
 }
 

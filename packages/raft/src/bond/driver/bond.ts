@@ -8,33 +8,42 @@ import { Heartbeat, type HeartbeatHost } from './heartbeat.ts'
 import type { LocalGroup } from './local-group.ts'
 import { Transmitter } from './transmitter.ts'
 
-/** A bond that no group uses is kept for so long, ms. */
+/** Time for which a bond stays open while no group uses it, in ms. */
 const LINGER_MS = 3_000
 
-/** Who keeps the bonds with a peer. */
+/** The owner of a bond, which decides on its groups and is notified of its events. */
 export interface BondHost {
-  /** The group that the peer asks for, or why not. */
+  /** Returns the local group that the peer asks for, or the reason for refusing the peer. */
   admit(groupId: GroupId): LocalGroup | CloseReason
-  /** Do the peer's tickets hold for this group? */
+  /** Checks the peer's tickets against the validators of this group. */
   checkTickets(group: LocalGroup): GroupAdmission
   onGroupUp(group: LocalGroup): void
-  /** The group was refused or has ended on this bond, which goes on. `upAt`: since when it had been up. */
+  /**
+   * Called when the group was refused or has ended on this bond, while the bond stays open. `upAt` is the monotonic
+   * time at which the group had come up, if it ever did.
+   */
   onGroupEnded(group: LocalGroup, reason: CloseReason, upAt: number | undefined): void
-  /** The bond is over, and all its groups with it. Called once, last. */
+  /** Called once, after all other callbacks, when the bond has ended together with all its groups. */
   onEnded(bond: PeerBond, reason: CloseReason): void
 }
 
 type Of<T extends BondFrame['type']> = Extract<BondFrame, { type: T }>
 
-/** One stream between two peers, for all groups in common. The peer with the lower id opens groups; the other one asks it to. */
+/**
+ * One stream between two peers, shared by all groups that they have in common. Each group has a channel on it. The peer
+ * with the lower id opens the channels; the other peer asks it to open them.
+ */
 export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   readonly peerId: PeerId
   readonly link: Link
-  /** When it was made, by the monotonic clock. */
+  /** Time at which the bond was created, by the monotonic clock. */
   readonly since: number
-  /** This side opens groups, and sends heartbeats by the clock. */
+  /** True if this node has the lower peer id, and therefore opens channels and sends heartbeats on a timer. */
   readonly isPacer: boolean
-  /** When the newest heartbeat that the peer has acknowledged was sent: it was there then or later. By the monotonic clock. */
+  /**
+   * Send time of the newest heartbeat that the peer has acknowledged, by the monotonic clock. The peer was alive at
+   * that time or later.
+   */
   lastContactAt: number | undefined
   readonly #context: BondContext
   readonly #host: BondHost
@@ -58,7 +67,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#opener = new ChannelOpener(context, this.#channels, this)
   }
 
-  /** Takes messages from now on. */
+  /** Starts to handle incoming messages. */
   begin(): void {
     this.#context.metrics.bonds.add(1)
     this.#reviewLinger()
@@ -69,7 +78,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.link.onMessage((message) => this.#onMessage(message), { borrow: true })
   }
 
-  /** Groups that are up. */
+  /** Channels whose handshake has completed. */
   get up(): GroupChannel[] {
     return this.#channels.up
   }
@@ -78,7 +87,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     return this.#channels.size === 0
   }
 
-  /** Groups being opened or up. */
+  /** Groups with a channel on this bond, including channels that are still being opened. */
   get groups(): LocalGroup[] {
     return this.#channels.all.map(({ group }) => group)
   }
@@ -87,26 +96,29 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     return this.#channels.of(group) !== undefined
   }
 
-  /** Opens a group, or asks the peer to. Answers whether it is being opened; if not, nothing may come of it. */
+  /**
+   * Opens a channel for the group, or asks the peer to open one. Returns true if the group now has a channel. After
+   * false, a channel may never be opened.
+   */
   request(group: LocalGroup): boolean {
     if (this.#isOver || this.#channels.ofGroup(group.groupId) !== undefined) return this.has(group)
     this.#opener.request(group)
     return this.isPacer
   }
 
-  /** False: it is lost. */
+  /** Sends a frame of a group. Returns false if the frame was dropped. */
   send(group: LocalGroup, bytes: Uint8Array, bulk: boolean): boolean {
     const channel = this.#channels.of(group)
     return channel?.isUp === true && this.#transmitter.push(channel.n, bytes, bulk)
   }
 
-  /** Ends a group's part in it. `sendControl`: what waits of its control frames is still sent. */
+  /** Closes the group's channel. With `sendControl`, its queued control frames are still sent. */
   leave(group: LocalGroup, reason: CloseReason, sendControl = false): void {
     const channel = this.#channels.of(group)
     if (channel !== undefined) this.drop(channel, reason, sendControl)
   }
 
-  /** The group is an observer now, or no longer. */
+  /** Notifies the peer that this node has become an observer in the group, or has stopped being one. */
   announceObserver(group: LocalGroup): void {
     const channel = this.#channels.of(group)
     if (channel === undefined) return
@@ -119,13 +131,16 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     if (channel?.isUp === true) this.#heartbeat.status(channel)
   }
 
-  /** The peer's tickets may be others. */
+  /** Checks the peer's tickets again, because they may have changed. */
   recheckTickets(group: LocalGroup): void {
     const channel = this.#channels.of(group)
     if (channel !== undefined) this.#checkTickets(channel)
   }
 
-  /** Sends what the bond itself has to say, then the reason. Resolves when it is over, within 2 s. */
+  /**
+   * Sends the bond's own queued frames, then closes the link with `reason`. Resolves once the link is closed, within 2
+   * s.
+   */
   async close(reason: CloseReason): Promise<void> {
     this.#transmitter.finish()
     const closed = this.link.close(reason)
@@ -166,11 +181,11 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
   }
 
   #onFrame(frame: BondFrame): void {
-    // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- #onNumbered has the others, all of them
+    // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- #onNumbered handles all remaining types
     switch (frame.type) {
       case 'start':
       case 'welcome':
-        throw bondViolation(`a ${frame.type} after the beginning`)
+        throw bondViolation(`received a ${frame.type} frame on an established bond`)
       case 'ask':
       case 'deny':
       case 'open':
@@ -185,7 +200,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
 
   #onNumbered(frame: Exclude<BondFrame, Of<'start' | 'welcome' | 'ask' | 'deny' | 'open' | 'beat'>>): void {
     const channel = this.channelAt(frame.n)
-    if (channel === undefined) return // closed here while it was under way
+    if (channel === undefined) return // This node closed the channel while the frame was in flight.
     switch (frame.type) {
       case 'answer':
       case 'prove':
@@ -208,7 +223,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     }
   }
 
-  /** Undefined for one that has ended; throws for one that never was. */
+  /** Returns the channel with this number, or undefined if it has ended. Throws if it was never opened. */
   channelAt(n: number): GroupChannel | undefined {
     return this.#channels.at(n)
   }
@@ -223,34 +238,34 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     this.#heartbeat.join(channel)
     logger.debug('bonded with %s in %s', this.peerId, group.title)
     const thrown = group.up({ peerId: this.peerId, since: clock.now() }, new Uint8Array(hello))
-    if (!this.#channels.has(channel)) return // the group has left
+    if (!this.#channels.has(channel)) return // The group left during its callback.
     if (thrown !== undefined) return this.#fail(channel, thrown)
     this.#host.onGroupUp(group)
   }
 
   #deliver(channel: GroupChannel, bytes: Uint8Array, kind: 'control' | 'bulk'): void {
-    if (!channel.isUp) throw bondViolation(`a ${kind} frame before the handshake`)
+    if (!channel.isUp) throw bondViolation(`received a ${kind} frame before the handshake was complete`)
     const thrown = channel.group.frame(this.peerId, bytes, kind)
     if (thrown !== undefined) this.#fail(channel, thrown)
   }
 
   #assemble(channel: GroupChannel, result: Uint8Array | string | undefined): void {
-    if (!channel.isUp) throw bondViolation('a bulk frame before the handshake')
+    if (!channel.isUp) throw bondViolation('received a bulk frame before the handshake was complete')
     if (typeof result === 'string') throw bondViolation(result)
     if (result === undefined) channel.group.pieceTimes.set(this.peerId, this.#context.clock.monotonic())
     else this.#deliver(channel, result, 'bulk')
   }
 
-  /** The group did not take what came. */
+  /** Closes a channel because a callback of its group has thrown. */
   #fail(channel: GroupChannel, thrown: unknown): void {
     if (!this.#channels.has(channel)) return
     const detail = thrown instanceof Error ? thrown.message : String(thrown)
     if (!MosaikError.is(thrown, 'ERR_PROTOCOL')) return this.drop(channel, GroupCloseReasons.GroupFailed)
-    this.#context.logger.warn('%s broke the protocol of %s: %s', this.peerId, channel.group.title, detail)
+    this.#context.logger.warn('%s violated the protocol of %s: %s', this.peerId, channel.group.title, detail)
     this.drop(channel, { ...CloseReasons.ProtocolViolation, detail })
   }
 
-  /** Ends it when the peer's tickets do not hold, and looks again when they expire. */
+  /** Closes the channel if the peer's tickets are invalid. Otherwise schedules the next check for their expiry. */
   #checkTickets(channel: GroupChannel): void {
     channel.cancelExpiry()
     const admission = this.#host.checkTickets(channel.group)
@@ -258,7 +273,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
     channel.cancelExpiry = this.#context.atExpiry(admission.until, () => this.#checkTickets(channel))
   }
 
-  /** Ends it, and tells the peer why. */
+  /** Closes a channel and sends the reason to the peer. */
   drop(channel: GroupChannel, reason: CloseReason, sendControl = false): void {
     if (!this.#channels.has(channel)) return
     this.#transmitter.close(channel.n, sendControl)
@@ -290,7 +305,7 @@ export class PeerBond implements HeartbeatHost, ChannelOpenerHost {
 
   sendFrame(frame: BondFrame): void {
     if (this.#isOver || this.#transmitter.own(frame)) return
-    this.link.abort({ ...CloseReasons.TooManyRequests, detail: 'asks for more than it reads' })
+    this.link.abort({ ...CloseReasons.TooManyRequests, detail: 'the peer sends requests faster than it reads the responses' })
   }
 
   #reviewLinger(): void {

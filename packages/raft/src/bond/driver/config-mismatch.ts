@@ -3,10 +3,13 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** Peers for which a group remembers that it has warned of them. */
+/** Maximum number of peers for which a group remembers that it has logged a warning. */
 const MAX_WARNED_PEERS = 4096
 
-/** Notices neighbours that have the same key, and whose groups are others nevertheless: they are likely configured differently. */
+/**
+ * Warns about peers that use the key of a local group but advertise a different group id. Such peers are probably
+ * configured differently by mistake.
+ */
 export class ConfigMismatchDetector {
   readonly #context: BondContext
   readonly #warned = new WeakMap<LocalGroup, Set<PeerId>>()
@@ -15,7 +18,7 @@ export class ConfigMismatchDetector {
     this.#context = context
   }
 
-  /** `isJoined`: whether this node is in that group, too. */
+  /** Checks one peer's catalog entry. `isJoined` returns whether this node has also joined the group with that id. */
   check(group: LocalGroup, { peerId, groups, hints }: PeerEntry, isJoined: (groupId: string) => boolean): void {
     if (hints === undefined || groups.has(group.groupId) || peerId === this.#context.endpoint.id) return
     for (const [groupId, hint] of hints) {
@@ -23,7 +26,7 @@ export class ConfigMismatchDetector {
     }
   }
 
-  /** The peer has left the network. */
+  /** Forgets a peer that has left the network. */
   forget(group: LocalGroup, peerId: PeerId): void {
     this.#warned.get(group)?.delete(peerId)
   }

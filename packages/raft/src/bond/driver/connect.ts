@@ -16,10 +16,10 @@ import { LINK_BYTES } from './transmitter.ts'
 
 export type BondDialResult = { readonly link: Link; readonly run: bigint } | { readonly failed: CloseReason }
 
-/** One attempt to make a bond with a peer. */
+/** One outgoing attempt to establish a bond with a peer. */
 export class BondDial {
   readonly token: bigint
-  /** Our `start` has been sent, and may come to something. */
+  /** True once this node has sent its `start` frame, unless the attempt has failed since. */
   started = false
   readonly #context: BondContext
   readonly #peerId: PeerId
@@ -32,7 +32,7 @@ export class BondDial {
     this.token = context.token()
   }
 
-  /** `seen`: the token of the newest bond accepted from the peer. Never rejects. */
+  /** Dials the peer. `seen` is the token of the newest bond that this node has accepted from it. Never rejects. */
   async run(seen: bigint): Promise<BondDialResult> {
     const { endpoint, metrics } = this.#context
     const { signal } = this.#abort
@@ -46,7 +46,7 @@ export class BondDial {
       const proof = networkProof(endpoint.networkId, endpoint.id, this.#peerId)
       link.send(encodeFrame({ type: 'start', proof, run: this.#context.run, token: this.token, seen }))
       const first = decodeFrame(await link.receive({ signal }))
-      if (first.type !== 'welcome') throw bondViolation(`the answer to a start is a ${first.type}`)
+      if (first.type !== 'welcome') throw bondViolation(`expected a welcome frame in response to start, received ${first.type}`)
       return { link, run: first.run }
     } catch (error) {
       this.started = false
@@ -56,14 +56,14 @@ export class BondDial {
     }
   }
 
-  /** Gives it up. */
+  /** Aborts the attempt. */
   cancel(reason: CloseReason): void {
-    this.#abort.abort(new MosaikError('ERR_CLOSED', `the dial was given up: ${reason.name}`, { value: reason }))
+    this.#abort.abort(new MosaikError('ERR_CLOSED', `the dial was cancelled: ${reason.name}`, { value: reason }))
   }
 
   #linkOf(stream: ByteStream): Link {
     const { linkClock: clock, endpoint, handshakeMs } = this.#context
-    // The other side may sync with us before it answers.
+    // The peer may sync its catalog with this node before it responds, so the timeout is doubled.
     const firstMessageMs = 2 * handshakeMs
     const options = { clock, metrics: endpoint.metrics, maxMessageBytes: MAX_FRAME_BYTES, highWaterBytes: LINK_BYTES }
     this.#link = createLink(stream, { ...options, firstMessageMs })
@@ -71,7 +71,7 @@ export class BondDial {
   }
 }
 
-/** What an attempt that came to nothing is called. */
+/** Converts the error of a failed attempt into a close reason. */
 export function closeReasonOf(error: unknown): CloseReason {
   if (MosaikError.is(error, 'ERR_CLOSED') && isReason(error.value)) return error.value
   const detail = error instanceof Error ? error.message : String(error)
@@ -85,10 +85,13 @@ function isReason(value: unknown): value is CloseReason {
   return typeof value === 'object' && value !== null && typeof (value as CloseReason).code === 'number'
 }
 
-/** Bonds being accepted at a time, in all and of one peer; more are refused with `TooManyRequests`. */
+/**
+ * Limits on incoming bonds that are being set up at the same time, in total and per peer. Further bonds are refused
+ * with `TooManyRequests`.
+ */
 const PENDING = { total: 256, perPeer: 4 }
 
-/** Hears who dials, each within limits, and hands over whom the catalog knows. */
+/** Accepts incoming bonds within the `PENDING` limits, and passes on those from peers that are in the catalog. */
 export class BondAcceptor {
   readonly #context: BondContext
   readonly #take: (link: Link, start: StartFrame) => void
@@ -99,13 +102,14 @@ export class BondAcceptor {
     this.#take = take
   }
 
-  /** Takes an inbound stream. Never throws; it ends in a bond or a close frame. */
+  /** Handles an inbound stream, which ends up either as a bond or closed with a reason. Never throws. */
   accept(stream: ByteStream): void {
     const { linkClock: clock, endpoint, handshakeMs } = this.#context
     const options = { clock, metrics: endpoint.metrics, maxMessageBytes: MAX_FRAME_BYTES, highWaterBytes: LINK_BYTES }
     const link = createLink(stream, { ...options, firstMessageMs: handshakeMs })
     const leave = this.#pending.enter(link.peerId)
-    if (leave === undefined) return this.#refuse(link, { ...CloseReasons.TooManyRequests, detail: 'too many bonds are being made' })
+    if (leave === undefined)
+      return this.#refuse(link, { ...CloseReasons.TooManyRequests, detail: 'too many bonds are being set up at the same time' })
     void this.#admit(link)
       .catch((error: unknown) => this.#refuse(link, closeReasonOf(error)))
       .finally(leave)
@@ -114,7 +118,7 @@ export class BondAcceptor {
   async #admit(link: Link): Promise<void> {
     const { endpoint } = this.#context
     const start = decodeFrame(await link.receive())
-    if (start.type !== 'start') throw bondViolation(`the first frame is a ${start.type}, not a start`)
+    if (start.type !== 'start') throw bondViolation(`expected a start frame first, received ${start.type}`)
     if (start.proof !== networkProof(endpoint.networkId, link.peerId, endpoint.id)) return this.#refuse(link, CloseReasons.DifferentNetwork)
     if (this.#context.entryOf(link.peerId) === undefined) await this.#context.sync(link.peerId)
     if (this.#context.entryOf(link.peerId) === undefined) {

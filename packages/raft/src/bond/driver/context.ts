@@ -7,18 +7,18 @@ import { GroupCloseReasons } from '../wire/protocol.ts'
 import { BondMetrics } from './metrics.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** What the tickets of a peer say: fine until then (ms since the epoch), or refused. */
+/** Result of checking a peer's tickets: allowed until a given time (ms since the epoch), or refused with a reason. */
 export type GroupAdmission =
   | { readonly allowed: true; readonly until: number | 'never' }
   | { readonly allowed: false; readonly reason: CloseReason }
 
-/** One node's discovery as bonds use it. */
+/** Services and settings shared by all bonds of one node. */
 export class BondContext extends PeerContext {
   readonly metrics: BondMetrics
   readonly handshakeMs: number
-  /** What warnings call a group. */
+  /** Returns the name by which log messages refer to a group. */
   readonly labelOf: (groupId: GroupId) => string
-  /** Names this life of the node to its peers. */
+  /** Random id of this run of the node. Peers detect a restart by a change in it. */
   readonly run: bigint
   readonly linkClock: Clock
 
@@ -31,15 +31,15 @@ export class BondContext extends PeerContext {
     this.run = this.token()
   }
 
-  /** A random number that is not 0. */
+  /** Returns a random number other than 0. */
   token(): bigint {
     return ((BigInt(this.prng.uint32()) << 32n) | BigInt(this.prng.uint32())) + 1n
   }
 
-  /** Does this entry satisfy every validator of the group now? */
+  /** Checks whether the tickets in a peer's entry currently satisfy every validator of the group. */
   checkTickets({ validators }: LocalGroup, entry: PeerEntry | undefined): GroupAdmission {
     if (validators.length === 0) return { allowed: true, until: 'never' }
-    if (entry === undefined) return refused('it is not in the catalog, so its tickets are unknown')
+    if (entry === undefined) return refused('the peer is not in the catalog, so its tickets are unknown')
     try {
       return { allowed: true, until: this.ticketsHold(validators, entry) }
     } catch (error) {

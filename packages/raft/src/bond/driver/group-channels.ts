@@ -5,14 +5,14 @@ import { GroupCloseReasons, NONCE_BYTES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** One opening of one group on one bond. */
+/** The channel of one group on one bond. A group that is reopened gets a new channel with a new number `n`. */
 export class GroupChannel {
   readonly n: number
   readonly group: LocalGroup
   readonly handshake: Handshake
-  /** The peer is an observer in this group. */
+  /** True if the peer is an observer in this group. */
   peerObserves: boolean
-  /** When it came up, by the monotonic clock. */
+  /** Time at which the handshake completed, by the monotonic clock. */
   upAt: number | undefined
   cancelTimeout: () => void = () => {}
   cancelExpiry: () => void = () => {}
@@ -34,9 +34,9 @@ export class GroupChannel {
   }
 }
 
-/** The groups being opened or up on one bond, by number and by group. */
+/** The channels of one bond, whether opening or up, indexed by number and by group id. */
 export class GroupChannels {
-  /** The newest number. */
+  /** Highest channel number used on this bond so far. */
   newest = 0
   readonly #byNumber = new Map<number, GroupChannel>()
   readonly #byGroup = new Map<GroupId, GroupChannel>()
@@ -51,13 +51,13 @@ export class GroupChannels {
     return this.all.filter(({ isUp }) => isUp)
   }
 
-  /** Undefined for one that has ended; throws for one that never was. */
+  /** Returns the channel with this number, or undefined if it has ended. Throws if it was never opened. */
   at(n: number): GroupChannel | undefined {
-    if (n === 0 || n > this.newest) throw bondViolation(`a frame of group number ${n}, which was never opened`)
+    if (n === 0 || n > this.newest) throw bondViolation(`received a frame for channel ${n}, which was never opened`)
     return this.#byNumber.get(n)
   }
 
-  /** Whoever has this group now. */
+  /** Returns the current channel for this group id. */
   ofGroup(groupId: GroupId): GroupChannel | undefined {
     return this.#byGroup.get(groupId)
   }
@@ -67,7 +67,7 @@ export class GroupChannels {
     return channel?.group === group ? channel : undefined
   }
 
-  /** It has not ended. */
+  /** Returns true unless the channel has ended. */
   has(channel: GroupChannel): boolean {
     return this.#byNumber.get(channel.n) === channel
   }
@@ -83,23 +83,26 @@ export class GroupChannels {
   }
 }
 
-/** The bond, as the opening of its groups needs it. */
+/** The parts of a bond that `ChannelOpener` uses. */
 export interface ChannelOpenerHost {
   readonly peerId: PeerId
-  /** The side that opens groups; the other one asks it to. */
+  /** True if this node opens the channels. Otherwise it asks the peer to open them. */
   readonly isPacer: boolean
-  /** The group that the peer asks for, or why not. */
+  /** Returns the local group that the peer asks for, or the reason for refusing the peer. */
   admit(groupId: GroupId): LocalGroup | CloseReason
   sendFrame(frame: BondFrame): void
   onBegun(channel: GroupChannel): void
-  /** Both sides have proved the key; `hello` is what the peer says of itself. */
+  /** Called when both sides have proved that they know the group's key. `hello` is the peer's hello message. */
   onUp(channel: GroupChannel, hello: Uint8Array): void
   drop(channel: GroupChannel, reason: CloseReason): void
 }
 
 type Of<T extends BondFrame['type']> = Extract<BondFrame, { type: T }>
 
-/** How groups come up on one bond: who may open them, and how both sides prove their keys. */
+/**
+ * Opens the channels of one bond: enforces which side may open them, and runs the handshake in which both sides prove
+ * that they know the group's key.
+ */
 export class ChannelOpener {
   readonly #context: BondContext
   readonly #channels: GroupChannels
@@ -112,20 +115,20 @@ export class ChannelOpener {
     this.#host = host
   }
 
-  /** Opens a group, or asks the peer to. */
+  /** Opens a channel for the group, or asks the peer to open one. */
   request(group: LocalGroup): void {
     if (this.#host.isPacer) this.#open(group)
     else this.#host.sendFrame({ type: 'ask', groupId: group.groupId })
   }
 
-  /** Throws `ERR_PROTOCOL`. */
+  /** Handles a frame that requests, denies or opens a channel. Throws `ERR_PROTOCOL`. */
   received(frame: Of<'ask' | 'deny' | 'open'>): void {
     if (frame.type === 'ask') this.#onAsk(frame)
     else if (frame.type === 'deny') this.#onDeny(frame)
     else this.#onOpen(frame)
   }
 
-  /** The next step of a handshake. Throws `ERR_PROTOCOL`. */
+  /** Handles the next frame of a channel's handshake. Throws `ERR_PROTOCOL`. */
   proceed(channel: GroupChannel, frame: Of<'answer' | 'prove' | 'up'>): void {
     if (frame.type === 'answer') this.#onAnswer(channel, frame)
     else if (frame.type === 'prove') this.#onProve(channel, frame)
@@ -152,7 +155,7 @@ export class ChannelOpener {
   }
 
   #onAsk({ groupId }: Of<'ask'>): void {
-    if (!this.#host.isPacer) throw bondViolation('an ask by the peer that opens groups itself')
+    if (!this.#host.isPacer) throw bondViolation('received an ask frame from the peer with the lower id, which opens channels itself')
     if (this.#channels.ofGroup(groupId) !== undefined) return
     const group = this.#host.admit(groupId)
     if ('code' in group) this.#host.sendFrame({ type: 'deny', groupId, reason: group })
@@ -160,16 +163,16 @@ export class ChannelOpener {
   }
 
   #onDeny({ groupId, reason }: Of<'deny'>): void {
-    if (this.#host.isPacer) throw bondViolation('a deny by the peer that does not open groups')
-    // Whoever asked tries again after a pause in any case.
+    if (this.#host.isPacer) throw bondViolation('received a deny frame from the peer with the higher id, which does not open channels')
+    // No action is needed: this node repeats its request after a backoff in any case.
     this.#context.metrics.groupEnded(reason.name)
     this.#context.logger.debug('%s will not open group %s: %s %s', this.#host.peerId, groupId, reason.name, reason.detail ?? '')
   }
 
   #onOpen({ n, groupId, nonce: theirs, observer }: Of<'open'>): void {
-    if (this.#host.isPacer) throw bondViolation('an open by the peer that does not open groups')
-    if (n <= this.#channels.newest) throw bondViolation(`group number ${n} after ${this.#channels.newest}`)
-    if (this.#channels.ofGroup(groupId) !== undefined) throw bondViolation('a group opened twice')
+    if (this.#host.isPacer) throw bondViolation('received an open frame from the peer with the higher id, which does not open channels')
+    if (n <= this.#channels.newest) throw bondViolation(`channel numbers must increase, but ${n} follows ${this.#channels.newest}`)
+    if (this.#channels.ofGroup(groupId) !== undefined) throw bondViolation('the peer opened a group that is already open')
     this.#channels.newest = n
     const group = this.#host.admit(groupId)
     if ('code' in group) return this.#host.sendFrame({ type: 'close', n, reason: group })
@@ -197,7 +200,10 @@ export class ChannelOpener {
     })
   }
 
-  /** Undefined: the group failed to say anything, and is out. */
+  /**
+   * Returns the group's hello message, or undefined if the channel has been closed, for example because the group's
+   * `hello` callback failed.
+   */
   #hello(channel: GroupChannel): Uint8Array | undefined {
     const hello = channel.group.hello()
     if (hello === undefined) this.#host.drop(channel, GroupCloseReasons.GroupFailed)
@@ -205,7 +211,7 @@ export class ChannelOpener {
   }
 
   #take(channel: GroupChannel, result: HandshakeResult, next: () => void): void {
-    if (result === 'out of turn') throw bondViolation(`a frame of a handshake that is ${channel.handshake.phase}`)
+    if (result === 'out of turn') throw bondViolation(`received an unexpected handshake frame in phase ${channel.handshake.phase}`)
     if (result === 'ok') return next()
     const { logger, metrics } = this.#context
     metrics.invalidProofs.add()

@@ -6,27 +6,27 @@ import { MAX_STATUSES } from '../wire/protocol.ts'
 import type { BondContext } from './context.ts'
 import type { GroupChannel } from './group-channels.ts'
 
-/** The bond, as its heart needs it. */
+/** The parts of a bond that `Heartbeat` uses. */
 export interface HeartbeatHost {
-  /** The side that sends heartbeats by the clock; the other one answers each. */
+  /** True if this node sends heartbeats on a timer. Otherwise it responds to each heartbeat of the peer. */
   readonly isPacer: boolean
-  /** Groups that are up. */
+  /** Channels whose handshake has completed. */
   readonly up: GroupChannel[]
-  /** Undefined for one that has ended; throws for one that never was. */
+  /** Returns the channel with this number, or undefined if it has ended. Throws if it was never opened. */
   channelAt(n: number): GroupChannel | undefined
   onStatus(channel: GroupChannel, status: Uint8Array): void
-  /** The peer has answered nothing for too long, for this group. */
+  /** Called when the peer has been silent for `ms`, which has reached the timeout of this channel's group. */
   onSilence(channel: GroupChannel, ms: number): void
-  /** There is a heartbeat to send. */
+  /** Called when a heartbeat is ready to be sent. */
   onDue(): void
 }
 
-/** The heartbeats of one bond: what goes with them, and what their absence means. */
+/** Sends and receives the heartbeats of one bond, attaches group statuses to them, and reports timeouts. */
 export class Heartbeat {
   readonly #context: BondContext
   readonly #host: HeartbeatHost
   readonly #timer: HeartbeatTimer
-  /** Groups that have a status to tell. */
+  /** Channels whose status has yet to be sent to the peer. */
   readonly #pendingStatuses = new Set<GroupChannel>()
   #isDue = false
 
@@ -36,12 +36,12 @@ export class Heartbeat {
     this.#timer = new HeartbeatTimer(context.clock, context.prng, () => this.#onTick())
   }
 
-  /** A group is up; a handshake is as good as a heartbeat. */
+  /** Adds a channel that has come up. Its handshake shows that the peer is alive, just as a heartbeat would. */
   join(channel: GroupChannel): void {
     this.#timer.detector.restart(this.#context.clock.monotonic())
     if (channel.group.status !== undefined) this.#pendingStatuses.add(channel)
     this.retime()
-    // At once, and so is the answer: what each may send the other depends on their statuses.
+    // Exchange heartbeats immediately, because the messages that each side may send depend on the other's status.
     if (this.#host.isPacer) this.#due()
   }
 
@@ -62,33 +62,38 @@ export class Heartbeat {
     this.#timer.stop()
   }
 
-  /** A heartbeat of the peer. Answers when the one was sent that it is the first to acknowledge. Throws `ERR_PROTOCOL`. */
+  /**
+   * Handles a heartbeat from the peer. Returns the send time of the newest local heartbeat that it acknowledges, or
+   * undefined if it acknowledges nothing new. Throws `ERR_PROTOCOL`.
+   */
   received(beat: Beat): number | undefined {
     const sentAt = this.#timer.detector.received(beat)
-    if (sentAt === 'impossible') throw bondViolation('a heartbeat out of order')
+    if (sentAt === 'impossible') throw bondViolation('received a heartbeat out of order')
     for (const { n, status } of beat.statuses) {
       const channel = this.#host.channelAt(n)
       if (channel === undefined) continue
-      if (!channel.isUp) throw bondViolation('a status before the handshake')
+      if (!channel.isUp) throw bondViolation('received a status before the handshake was complete')
       this.#host.onStatus(channel, status)
     }
     if (!this.#host.isPacer) this.#due()
     return sentAt
   }
 
-  /** The link has taken a frame other than a heartbeat. */
+  /** Counts a sent frame other than a heartbeat. */
   sentData(bytes: number): void {
     if (this.#timer.detector.sentData(bytes)) this.#isDue = true
   }
 
-  /** A frame other than a heartbeat has arrived. */
+  /** Counts a received frame other than a heartbeat. */
   receivedData(bytes: number): void {
     this.#timer.detector.receivedData(bytes)
   }
 
   /**
-   * What is due, saying what is so now. At most one waits. Statuses are kept for a later one while frames of the bond itself wait:
-   * the one that tells the peer that the group is up may be among them, and a status before it ends the bond.
+   * Builds the heartbeat that is due, if any, from the current state. At most one heartbeat is ever due.
+   *
+   * While the bond's own frames are queued (`isCaughtUp` is false), statuses are held back for a later heartbeat. The
+   * queue may contain a channel's `up` frame, and the peer ends the bond if a status overtakes that frame.
    */
   next(isCaughtUp: boolean): Beat | undefined {
     if (!this.#isDue) return undefined
@@ -115,7 +120,10 @@ export class Heartbeat {
   }
 }
 
-/** The heartbeat of one bond, at the pace of the most demanding of its groups; none while no group is up. */
+/**
+ * The heartbeat timer of one bond. It runs at the shortest interval among the bond's groups, and stops while no channel
+ * is up.
+ */
 class HeartbeatTimer {
   readonly detector: BondFailureDetector
   readonly #clock: Clock
@@ -132,7 +140,7 @@ class HeartbeatTimer {
     this.detector = new BondFailureDetector(clock.monotonic())
   }
 
-  /** The groups that are up have changed. */
+  /** Adjusts the timer after the set of channels that are up has changed. */
   retime(timings: Iterable<HeartbeatTiming>): void {
     let fastest: HeartbeatTiming | undefined
     for (const timing of timings) if (fastest === undefined || timing.interval < fastest.interval) fastest = timing

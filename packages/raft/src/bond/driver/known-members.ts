@@ -3,12 +3,18 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { BondContext } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** What this node knows of the network: since when it has company, and who of it is in a group. */
+/** Tracks which peers in the catalog advertise each group, and since when this node has known any peer. */
 export class KnownMembers {
   readonly #context: BondContext
-  /** Peers by the groups that their entries name: each leader asks every few seconds, and must not scan the catalog for it. */
+  /**
+   * Peers that advertise each group. Every leader queries this index every few seconds, which would be too often for a
+   * scan of the catalog.
+   */
   readonly #advertisers = new Map<GroupId, Set<PeerId>>()
-  /** When this node began, or met its first peer: what it knows before that says little of the network. */
+  /**
+   * Monotonic time at which this node started or, if it started alone, discovered its first peer. Its view of the
+   * network is unreliable before that.
+   */
   #since: number
   #isAlone: boolean
 
@@ -19,7 +25,7 @@ export class KnownMembers {
     for (const entry of context.discovery.catalog.value) this.#add(entry)
   }
 
-  /** A peer's entry is new, changed or gone. */
+  /** Updates the index after a peer's entry was added, changed or removed. */
   onEntry(entry: PeerEntry | undefined, before: PeerEntry | undefined): void {
     if (before !== undefined) this.#remove(before)
     if (entry !== undefined) this.#add(entry)

@@ -5,33 +5,33 @@ import { secretOf } from '../../group-key.ts'
 import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, Traffic } from '../types.ts'
 import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
-/** Peers of which it is remembered why they were kept out. */
+/** Maximum number of peers for which a group remembers the reason for refusing them. */
 const MAX_REMEMBERED_REFUSALS = 4096
 
-/** A group of this node as its bonds use it: what it needs, what it is told, and whom it is bonded with. */
+/** A group that this node has joined, as the bonds see it: its settings, its callbacks and its bonded peers. */
 export class LocalGroup {
   readonly groupId: GroupId
   readonly label: GroupLabel | undefined
-  /** What messages call the group. */
+  /** Name by which log and error messages refer to the group. */
   readonly title: string
   readonly traffic: Traffic | undefined
   readonly secret: Uint8Array
-  /** What everyone may know of the key: 16 hex digits. */
+  /** Public fingerprint of the group's key, 16 hex digits. */
   readonly hint: string
   readonly validators: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
-  /** A peer that has answered nothing for so long is down, ms. */
+  /** Time without a response after which a peer counts as down, in ms. */
   readonly deadlineMs: number
   readonly bonds: WatchSource<readonly Bond[]> = createWatch<readonly Bond[]>([])
   observer: boolean
   status: Uint8Array | undefined
-  /** Peers named by the group. */
+  /** Peers that the group has explicitly asked to be bonded with. */
   configured: ReadonlySet<PeerId> = new Set()
-  /** Nothing is told any more. */
+  /** True once the group has left. No callback is called after that. */
   left = false
-  /** Arrival time of the latest piece that left a bulk frame incomplete, for each bonded peer. */
+  /** For each bonded peer, the arrival time of the latest piece that left a bulk frame incomplete. */
   readonly pieceTimes: Map<PeerId, number> = new Map()
-  /** Why peers were kept out, when that was told last. */
+  /** For each refused peer, the reason that was last logged. */
   readonly #refusals = new Map<PeerId, string>()
   readonly #options: BondingOptions
   readonly #logger: Logger
@@ -51,18 +51,23 @@ export class LocalGroup {
     this.observer = check.boolean('observer', options.observer, { default: false })
   }
 
-  /** What to say to a peer that has proved itself. Undefined, and told, when the group fails to say anything. */
+  /**
+   * Returns the hello message for a peer that has proved the key. If the group's callback throws or returns too many
+   * bytes, logs the error and returns undefined.
+   */
   hello(): Uint8Array | undefined {
     let hello: Uint8Array | undefined
     this.#guard(() => {
       hello = this.#options.hello()
       if (hello.length <= MAX_HELLO_BYTES) return
-      throw new MosaikError('ERR_TOO_LARGE', `the hello of a group has ${hello.length} bytes; ${MAX_HELLO_BYTES} are allowed`)
+      throw new MosaikError('ERR_TOO_LARGE', `the group's hello message has ${hello.length} bytes; the limit is ${MAX_HELLO_BYTES}`)
     })
     return hello !== undefined && hello.length <= MAX_HELLO_BYTES ? hello : undefined
   }
 
-  /** Is this another reason to keep the peer out than the last one? Undefined: there is none. */
+  /**
+   * Records the reason for refusing a peer, or undefined for an admitted peer. Returns true if the reason has changed.
+   */
   recordRefusal(peer: PeerId, reason: string | undefined): boolean {
     if (this.#refusals.get(peer) === reason) return false
     this.#refusals.delete(peer)
@@ -72,12 +77,12 @@ export class LocalGroup {
     return true
   }
 
-  /** The peer has left the network. */
+  /** Forgets a peer that has left the network. */
   forget(peer: PeerId): void {
     this.#refusals.delete(peer)
   }
 
-  /** Undefined, or what the group threw. */
+  /** Adds a bonded peer and notifies the group. Returns the error that the group's callback threw, if any. */
   up(bond: Bond, hello: Uint8Array): unknown {
     const at = this.bonds.value.findIndex(({ peerId }) => peerId > bond.peerId)
     this.bonds.set(this.bonds.value.toSpliced(at < 0 ? this.bonds.value.length : at, 0, bond))
@@ -103,7 +108,7 @@ export class LocalGroup {
     this.#guard(() => this.#options.onReady?.(peer))
   }
 
-  /** A group that throws harms itself only. */
+  /** Runs a callback of the group and returns any error that it throws, so that other groups are not affected. */
   #guard(call: () => void): unknown {
     if (this.left) return undefined
     try {
@@ -111,7 +116,7 @@ export class LocalGroup {
       return undefined
     } catch (error) {
       if (!MosaikError.is(error, 'ERR_PROTOCOL')) this.#logger.error('%s threw in a callback of its bonds: %o', this.title, error)
-      return error ?? new Error('a callback threw nothing')
+      return error ?? new Error('a callback threw null or undefined')
     }
   }
 }

@@ -2,24 +2,24 @@ import { CloseReasons } from '@mosaik/core'
 import type { Counter, Gauge, Metrics } from '@mosaik/core'
 import { GroupCloseReasons } from '../wire/protocol.ts'
 
-/** Peers make up names; only these get series of their own. */
+/** Close reasons that get their own metric series. Peers can send arbitrary names, which are all counted as `other`. */
 const NAMES: ReadonlySet<string> = new Set([...Object.values(CloseReasons), ...Object.values(GroupCloseReasons)].map(({ name }) => name))
 
-/** What bonds count. Labels: the network, and why. */
+/** Metrics of a node's bonds, labelled by network and, where it applies, by close reason. */
 export class BondMetrics {
   readonly bonds: Gauge
-  /** Groups on bonds: pairs of a group and a peer. */
+  /** Number of channels that are up, one for each pair of group and peer. */
   readonly channels: Gauge
   readonly invalidProofs: Counter
-  /** Peers kept out of a group by their tickets, for each new reason. */
+  /** Number of times a peer was refused because of its tickets. A peer counts again only when the reason changes. */
   readonly refusedTickets: Counter
-  /** Frames that groups wanted to send and for which there was no room. */
+  /** Number of outgoing frames dropped because the send queue was full. */
   readonly lostFrames: Counter
   readonly heartbeats: Counter
   readonly sentBytes: Counter
   readonly receivedBytes: Counter
   readonly dials: Counter
-  /** Peers with the key of a group that are in another one. */
+  /** Number of peers that use the key of a local group with different settings. */
   readonly configMismatches: Counter
   readonly #metrics: Metrics
   readonly #network: string
@@ -40,12 +40,12 @@ export class BondMetrics {
     this.configMismatches = metrics.counter('mosaik.groups.misfits', labels)
   }
 
-  /** A bond has ended, for this reason. */
+  /** Counts a bond that has ended, by the name of its close reason. */
   ended(name: string): void {
     this.#metrics.counter('mosaik.groups.bonds.ended', this.#because(name)).add()
   }
 
-  /** A group was refused or ended on a bond, here or there, for this reason. */
+  /** Counts a channel that either side has refused or closed, by the name of its close reason. */
   groupEnded(name: string): void {
     this.#metrics.counter('mosaik.groups.bonds.groups.ended', this.#because(name)).add()
   }

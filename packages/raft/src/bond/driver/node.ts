@@ -19,10 +19,12 @@ import { KnownMembers } from './known-members.ts'
 import type { LocalGroup } from './local-group.ts'
 import { PeerState, type PeerStateHost } from './peer-state.ts'
 
-/** Bonds with peers that have proved no group yet; more are refused with `TooManyRequests`. */
+/**
+ * Maximum number of bonds on which no group handshake has completed. Further bonds are refused with `TooManyRequests`.
+ */
 const MAX_UNPROVED = 256
 
-/** All groups of a node and all its peers. */
+/** Holds all groups and peers of a node, and follows the catalog to decide which of them to bond. */
 export class BondNode implements PeerStateHost, PeerFollower {
   readonly context: BondContext
   readonly knownMembers: KnownMembers
@@ -61,10 +63,12 @@ export class BondNode implements PeerStateHost, PeerFollower {
     return group.configured.has(peerId) || this.context.entryOf(peerId)?.groups.has(group.groupId) === true
   }
 
-  /** Throws `ERR_ALREADY_EXISTS`, and what `advertise` throws. */
+  /**
+   * Advertises a group and starts bonding with its members. Throws `ERR_ALREADY_EXISTS` and the errors of `advertise`.
+   */
   join(group: LocalGroup): void {
     if (this.#groups.has(group.groupId)) {
-      throw new MosaikError('ERR_ALREADY_EXISTS', `group ${group.groupId} is joined already; leave it first`)
+      throw new MosaikError('ERR_ALREADY_EXISTS', `group ${group.groupId} is already joined; leave it first`)
     }
     const { groupId, hint, label } = group
     const named = label?.name === undefined ? {} : { name: label.name, kind: label.kind }
@@ -81,14 +85,14 @@ export class BondNode implements PeerStateHost, PeerFollower {
     if (joined?.group !== group) return Promise.resolve()
     this.#groups.delete(group.groupId)
     group.left = true
-    group.bonds.close(new MosaikError('ERR_CLOSED', `${group.title} was left`))
+    group.bonds.close(new MosaikError('ERR_CLOSED', `this node has left ${group.title}`))
     joined.withdraw()
     const leaving = this.#leaveAll(group, reason).finally(() => this.#leaving.delete(leaving))
     this.#leaving.add(leaving)
     return leaving
   }
 
-  /** The pair with a peer; made when there is none. */
+  /** Returns the state for a peer, creating it if needed. */
   ensurePeer(peerId: PeerId): PeerState {
     let peerState = this.#peerStates.get(peerId)
     if (peerState === undefined) {
@@ -98,7 +102,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
     return peerState
   }
 
-  /** The pair with a peer, if anything is between us. */
+  /** Returns the state for a peer, if this node has or wants a bond with it. */
   findPeer(peerId: PeerId): PeerState | undefined {
     return this.#peerStates.get(peerId)
   }
@@ -107,7 +111,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
     if (this.#peerStates.get(peerState.peerId) === peerState) this.#peerStates.delete(peerState.peerId)
   }
 
-  /** Of every pair, also of those that are made or forgotten meanwhile. */
+  /** A copy of the list of all peers, so that callers can iterate while peers are added or removed. */
   get peerStates(): PeerState[] {
     return [...this.#peerStates.values()]
   }
@@ -135,7 +139,7 @@ export class BondNode implements PeerStateHost, PeerFollower {
     }
   }
 
-  /** Whoever has refused this node may decide otherwise now. */
+  /** Retries all groups after this node's tickets have changed, because peers that refused it may now accept it. */
   onOwnEntry(entry: PeerEntry, before: PeerEntry): void {
     if (hasSameTickets(before, entry)) return
     for (const peerState of this.peerStates) peerState.considerAll(true)
@@ -160,20 +164,20 @@ export class BondNode implements PeerStateHost, PeerFollower {
     if (this.isClosed) return void link.close(CloseReasons.GracefulShutdown)
     const unproved = this.peerStates.filter(({ bond }) => bond?.up.length === 0).length
     if (unproved >= MAX_UNPROVED) {
-      return void link.close({ ...CloseReasons.TooManyRequests, detail: `${unproved} bonds have proved no group yet` })
+      return void link.close({ ...CloseReasons.TooManyRequests, detail: `${unproved} bonds have not completed a group handshake yet` })
     }
     this.ensurePeer(link.peerId).accept(link, start)
   }
 }
 
-/** The part of a peer's entry that decides on bonds. */
+/** The fields of a peer's catalog entry that affect bonding. */
 interface BondingFields {
   readonly startedAt: number
   readonly groups: ReadonlySet<string>
   readonly tickets: readonly Ticket[]
 }
 
-/** Does this entry say the same as that one, as far as bonds are concerned? */
+/** Returns whether two entries are equal in all fields that affect bonding. */
 function isSameForBonds(a: BondingFields, b: BondingFields): boolean {
   return a === b || (a.startedAt === b.startedAt && isSameSet(a.groups, b.groups) && hasSameTickets(a, b))
 }

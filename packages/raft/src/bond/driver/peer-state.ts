@@ -7,20 +7,23 @@ import { BondDial } from './connect.ts'
 import type { BondContext, GroupAdmission } from './context.ts'
 import type { LocalGroup } from './local-group.ts'
 
-/** How long something must have lasted for the failures before it to be forgotten, ms. */
+/** Time that a bond or channel must stay up for its backoff to be reset, in ms. */
 const STABLE_MS = 5_000
 
-/** What is remembered of failed attempts: how long to wait for the next one. */
+/** Backoff state for repeated attempts. */
 class Retry {
   readonly #delays: () => Iterator<number>
   #current: Iterator<number> | undefined
 
-  /** `delays` starts a fresh series, which must not end. */
+  /** `delays` returns a fresh, infinite series of delays. */
   constructor(delays: () => Iterator<number>) {
     this.#delays = delays
   }
 
-  /** It failed, or ended after having lasted since `since`. The delay before the next attempt, ms. */
+  /**
+   * Records a failed attempt, or the end of a bond or channel that had been up since `since`. Returns the delay before
+   * the next attempt, in ms.
+   */
   failed(now: number, since?: number): number {
     if (since !== undefined && now - since >= STABLE_MS) this.reset()
     this.#current ??= this.#delays()
@@ -28,16 +31,20 @@ class Retry {
     return next.done === true ? STABLE_MS : next.value
   }
 
-  /** Something has changed that may change the outcome. */
+  /** Restarts the backoff, after a change that may let the next attempt succeed. */
   reset(): void {
     this.#current = undefined
   }
 }
 
 /**
- * - `now`: it is being bonded with, or would be if there were a bond
- * - `later`: it was refused or has not answered, and is tried again after a pause
- * - `parked`: both observe; whoever becomes a member, or another one, sees to it
+ * Progress in opening one group's channel to the peer:
+ *
+ * - `now`: the channel is up or being opened, or will be opened as soon as there is a bond.
+ *
+ * - `later`: the peer refused or did not respond. The next attempt follows after a backoff.
+ *
+ * - `parked`: both sides are observers. The side that stops being an observer makes the next attempt.
  */
 interface DesiredGroup {
   phase: 'now' | 'later' | 'parked'
@@ -45,7 +52,7 @@ interface DesiredGroup {
   cancel: () => void
 }
 
-/** The groups in which this node wants to be bonded with one peer, and when to try each again. */
+/** The groups in which this node wants a channel to one peer, with the retry state of each. */
 class DesiredGroups {
   readonly #context: BondContext
   readonly #onDue: (group: LocalGroup) => void
@@ -62,7 +69,7 @@ class DesiredGroups {
     return this.#desiredGroups.size
   }
 
-  /** What is to be tried now. */
+  /** Groups in the phase `now`. */
   get due(): LocalGroup[] {
     return [...this.#desiredGroups].filter(([, { phase }]) => phase === 'now').map(([group]) => group)
   }
@@ -71,7 +78,10 @@ class DesiredGroups {
     return [...this.#desiredGroups.keys()]
   }
 
-  /** It is wanted. `news`: something may have changed the outcome. Answers whether to try it now. */
+  /**
+   * Adds a group, and returns whether to try opening it now. `hasChanged` cancels a pending backoff, because the next
+   * attempt may succeed.
+   */
   add(group: LocalGroup, hasChanged: boolean): boolean {
     const desired = this.#desiredGroups.get(group)
     if (desired === undefined) {
@@ -90,13 +100,16 @@ class DesiredGroups {
     this.#desiredGroups.delete(group)
   }
 
-  /** It is up. */
+  /** Records that the group's channel is up. */
   up(group: LocalGroup): void {
     const desired = this.#desiredGroups.get(group)
     if (desired !== undefined) this.#now(desired)
   }
 
-  /** Another attempt after a pause, unless `up` or `add` comes first. `upAt`: since when it had been up. */
+  /**
+   * Schedules another attempt after a backoff, unless `up` or `add` cancels it first. `upAt` is the time at which the
+   * channel had come up, if it ever did.
+   */
   later(group: LocalGroup, reason: CloseReason | undefined, upAt: number | undefined): void {
     const desired = this.#desiredGroups.get(group)
     if (desired === undefined) return
@@ -122,21 +135,21 @@ class DesiredGroups {
   }
 }
 
-/** Delays between attempts, ms, each ± half. */
+/** Backoff for redialling a bond and for reopening a channel. Delays are in ms, and vary randomly by ±50 %. */
 const REDIAL = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 }
 const REOPEN = { initial: 1_000, factor: 2, max: 60_000, jitter: 0.5 }
 
-/** The node, as a pair needs it. */
+/** The parts of `BondNode` that `PeerState` uses. */
 export interface PeerStateHost {
   readonly context: BondContext
   groupOf(groupId: GroupId): LocalGroup | undefined
-  /** The catalog or the group itself names this peer. */
+  /** Returns true if the peer advertises the group, or the group has explicitly asked for the peer. */
   isNamed(group: LocalGroup, peerId: PeerId): boolean
-  /** Nothing is wanted of the peer, and there is no bond. */
+  /** Discards the state of a peer with which this node neither has nor wants a bond. */
   forget(peerState: PeerState): void
 }
 
-/** This node and one peer: what is wanted, and the one bond, or the one dial, that serves it. */
+/** This node's state for one peer: the groups that it wants to share with the peer, and at most one bond or dial. */
 export class PeerState implements BondHost {
   readonly peerId: PeerId
   readonly #host: PeerStateHost
@@ -144,13 +157,13 @@ export class PeerState implements BondHost {
   readonly #desiredGroups: DesiredGroups
   readonly #redial: Retry
   #bond: PeerBond | undefined
-  /** Who dialled the bond, and how it is told from others. */
+  /** Which side dialled the current bond, and the values that identify that dial. */
   #origin: ExistingBond | undefined
   #dial: BondDial | undefined
-  /** The token of the newest bond accepted from the peer. */
+  /** Token of the newest bond that this node has accepted from the peer. */
   #seen = 0n
   #cancelRedial: (() => void) | undefined
-  /** One sync after the peer did not know us, until there was a bond. */
+  /** True once a catalog sync was tried because the peer did not know this node. Reset when a channel comes up. */
   #hasSynced = false
   #isClosed = false
 
@@ -171,7 +184,10 @@ export class PeerState implements BondHost {
     return this.#bond
   }
 
-  /** Decides anew what to do about a group. `news`: something may have changed the outcome of what failed before. */
+  /**
+   * Decides again whether to open, keep or drop a group's channel. `hasChanged` means that an attempt that failed
+   * before may now succeed, so the backoff is skipped.
+   */
   consider(group: LocalGroup, hasChanged: boolean): void {
     if (this.#isClosed) return
     if (this.#bond?.has(group) === true && this.#context.entryOf(this.peerId) !== undefined) this.#bond.recheckTickets(group)
@@ -183,19 +199,19 @@ export class PeerState implements BondHost {
     if (this.#desiredGroups.add(group, hasChanged) && this.#bond?.has(group) !== true) this.#attempt(group)
   }
 
-  /** The same for every group that there is between us. */
+  /** Calls `consider` for every group that has or wants a channel to this peer. */
   considerAll(hasChanged: boolean): void {
     for (const group of new Set([...this.#desiredGroups.all, ...(this.#bond?.groups ?? [])])) this.consider(group, hasChanged)
   }
 
-  /** There is a connection that was not there before: the peer lives. */
+  /** Redials immediately, because a new connection shows that the peer is alive. */
   connected(): void {
     if (this.#bond !== undefined || this.#desiredGroups.due.length === 0) return
     this.#resetRedial()
     this.#ensureDial()
   }
 
-  /** The group has left. Resolves when the bond is closed, if nobody else needs it. */
+  /** Removes a group that has left. If no other group needs the bond, closes the bond and waits for that. */
   async leave(group: LocalGroup, reason: CloseReason): Promise<void> {
     this.#desiredGroups.delete(group)
     this.#bond?.leave(group, reason, true)
@@ -203,7 +219,7 @@ export class PeerState implements BondHost {
     this.#releaseIfUnused()
   }
 
-  /** The peer dials. Takes over the link. */
+  /** Handles an incoming bond from the peer. Takes ownership of `link`. */
   accept(link: Link, start: StartFrame): void {
     if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown)
     const ours = this.#dial === undefined ? this.#origin : dialled(this.#dial, undefined)
@@ -212,15 +228,15 @@ export class PeerState implements BondHost {
     }
     this.#giveUpDial(GroupCloseReasons.AlreadyBonded)
     const before = this.#bond
-    this.#bond = undefined // its end is no loss: the next one is here
+    this.#bond = undefined // Cleared first, so that the end of the old bond does not trigger a redial.
     void before?.close(GroupCloseReasons.Replaced)
-    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown) // by a group that was told
+    if (this.#isClosed) return void link.close(CloseReasons.GracefulShutdown) // A group's callback may have closed the node when the old bond ended.
     this.#seen = start.token
     link.send(encodeFrame({ type: 'welcome', run: this.#context.run }))
     this.#begin(link, { dialledBy: 'them', started: true, token: start.token, run: start.run })
   }
 
-  /** Ends everything. Resolves when the other side has hung up, within 2 s. */
+  /** Closes the bond and stops all attempts. Resolves when the peer has closed its side, within 2 s. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#desiredGroups.clear()
@@ -236,7 +252,7 @@ export class PeerState implements BondHost {
     return admission.allowed ? group : admission.reason
   }
 
-  /** Do the peer's tickets hold? Tells of every new reason why not. */
+  /** Checks the peer's tickets for a group. Logs and counts a refusal whenever its reason changes. */
   checkTickets(group: LocalGroup): GroupAdmission {
     const admission = this.#context.checkTickets(group, this.#context.entryOf(this.peerId))
     const detail = admission.allowed ? undefined : admission.reason.detail
@@ -252,7 +268,13 @@ export class PeerState implements BondHost {
   }
 
   onGroupEnded(group: LocalGroup, reason: CloseReason, upAt: number | undefined): void {
-    if (upAt === undefined) this.#context.logger.debug('%s refused or was refused in %s: %o', this.peerId, group.groupId, reason)
+    if (upAt === undefined)
+      this.#context.logger.debug(
+        'the channel to %s for group %s closed before its handshake was complete: %o',
+        this.peerId,
+        group.groupId,
+        reason,
+      )
     if (group.left) return
     if (this.#isWanted(group)) {
       this.#desiredGroups.add(group, false)
@@ -281,7 +303,7 @@ export class PeerState implements BondHost {
       return this.#releaseIfUnused()
     }
     if (this.#bond === undefined) this.#ensureDial()
-    // Whoever may only ask hears nothing when the peer is not interested.
+    // A node that can only ask for a channel may get no response, so it schedules a retry right away.
     else if (!this.#bond.request(group)) this.#desiredGroups.later(group, undefined, undefined)
   }
 
@@ -306,7 +328,7 @@ export class PeerState implements BondHost {
       this.#dial = undefined
       return this.#begin(result.link, dialled(dial, result.run))
     }
-    this.#context.logger.debug('no bond with %s: %s %s', this.peerId, result.failed.name, result.failed.detail ?? '')
+    this.#context.logger.debug('cannot bond with %s: %s %s', this.peerId, result.failed.name, result.failed.detail ?? '')
     const isUnknownToPeer = result.failed.code === CloseReasons.UnknownPeer.code
     if (isUnknownToPeer && !this.#hasSynced) {
       this.#hasSynced = true
@@ -350,7 +372,7 @@ export class PeerState implements BondHost {
     this.#cancelRedial = undefined
   }
 
-  /** Gives up what nobody wants any more. */
+  /** If no group wants this peer any more, stops dialling, and discards this state unless a bond is still open. */
   #releaseIfUnused(): void {
     if (this.#desiredGroups.size > 0) return
     this.#stopRedial()

@@ -1,20 +1,27 @@
-/** A heartbeat that nobody has answered yet. */
+/** A heartbeat that the peer has not acknowledged yet. */
 interface Sent {
   readonly sequence: number
   readonly at: number
 }
 
-/** Unanswered heartbeats whose time of sending is kept. The answer to a later one counts as an answer to the newest of these. */
+/**
+ * Maximum number of unacknowledged heartbeats whose send time is stored. An acknowledgement of a later heartbeat counts
+ * for the newest stored one.
+ */
 const MAX_UNANSWERED = 64
-/** Bytes after which the sender adds a heartbeat, and which the receiver accepts in place of an answer. */
+/**
+ * Bytes of data after which the sender inserts a heartbeat. The receiver treats this amount of data as an
+ * acknowledgement.
+ */
 const STRIDE_BYTES = 16 * 1024
 
 /**
- * Counts heartbeats and how long the other side has not answered. Silence is counted tick by tick, each for at most
- * twice the time it was meant to take, so that time in which this process stood still is not held against the peer.
+ * Numbers the heartbeats of a bond, and measures how long the peer has been silent. Each tick adds at most twice its
+ * planned duration to the silence, so that a pause of this process is not blamed on the peer.
  *
- * On a narrow link, heartbeats queue behind data. The sender of the data therefore spreads heartbeats through it, which are answered as the data
- * arrives. The receiver counts the data itself as an answer. That does not hide a one-way failure: the side that receives nothing ends the bond.
+ * On a slow link, heartbeats queue behind data. The sender of the data therefore inserts heartbeats into it, which the
+ * receiver acknowledges as they arrive. The receiver counts the data itself as an acknowledgement. A one-way failure is
+ * still detected, because the side that receives nothing ends the bond.
  */
 export class BondFailureDetector {
   #sequence = 0
@@ -25,19 +32,19 @@ export class BondFailureDetector {
   #ms = 0
   /** Bytes sent since the last heartbeat. */
   #sentBytes = 0
-  /** Bytes received since the silence began. */
+  /** Bytes received since the silence was last reset. */
   #receivedBytes = 0
 
   constructor(now: number) {
     this.#lastTick = now
   }
 
-  /** How long nothing was answered, ms. */
+  /** Time for which the peer has been silent, in ms. */
   get ms(): number {
     return this.#ms
   }
 
-  /** The next heartbeat to send. */
+  /** Returns the sequence number and acknowledgement for the next outgoing heartbeat. */
   next(now: number): { readonly sequence: number; readonly ack: number } {
     this.#sequence += 1
     this.#sentBytes = 0
@@ -46,8 +53,9 @@ export class BondFailureDetector {
   }
 
   /**
-   * A heartbeat has come. Answers when the newest one that it acknowledges was sent, or undefined when it acknowledges
-   * nothing new. `impossible`: it acknowledges what was never sent, or comes twice.
+   * Handles a heartbeat from the peer. Returns the send time of the newest heartbeat that it acknowledges, or undefined
+   * if it acknowledges nothing new. Returns `impossible` if it is a duplicate, is out of order, or acknowledges a
+   * heartbeat that was never sent.
    */
   received({ sequence, ack }: { readonly sequence: number; readonly ack: number }): number | undefined | 'impossible' {
     if (ack > this.#sequence || ack < this.#acked || sequence <= this.#received) return 'impossible'
@@ -72,13 +80,13 @@ export class BondFailureDetector {
     if (this.#receivedBytes >= STRIDE_BYTES) this.#reset()
   }
 
-  /** `expected` ms were meant to pass since the last tick. */
+  /** Adds the time since the last tick to the silence. `expected` is the planned duration of this tick, in ms. */
   tick(now: number, expected: number): void {
     this.#ms += Math.min(now - this.#lastTick, 2 * expected)
     this.#lastTick = now
   }
 
-  /** Begins anew: the peer has shown in another way that it is there. */
+  /** Resets the silence to zero, because something other than a heartbeat has shown that the peer is alive. */
   restart(now: number): void {
     this.#reset()
     this.#lastTick = now

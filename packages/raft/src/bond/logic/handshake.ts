@@ -9,22 +9,28 @@ export interface HandshakeOptions {
   readonly groupId: GroupId
   readonly me: PeerId
   readonly peer: PeerId
-  /** Fresh, never used before. */
+  /** Random bytes that have never been used in another handshake. */
   readonly nonce: Uint8Array
 }
 
 /**
- * - `opened`: the opener waits for the answer
- * - `answered`: the responder has proved itself and waits for the opener's proof
- * - `proved`: both have proved themselves as far as the opener knows; it waits to hear so
- * - `up`: both know
+ * Progress of a handshake on one side:
+ *
+ * - `opened`: the opener waits for the responder's proof.
+ *
+ * - `answered`: the responder has sent its proof, and waits for the opener's proof.
+ *
+ * - `proved`: the opener has verified the responder and sent its own proof, and waits for the confirmation.
+ *
+ * - `up`: both proofs have been accepted.
  */
 export type HandshakePhase = 'opened' | 'answered' | 'proved' | 'up'
 export type HandshakeResult = 'ok' | 'invalid' | 'out of turn'
 
 /**
- * How two peers prove a group's key to each other: open(nonce) → answer(nonce, proof) → prove(proof) → up. The responder
- * proves first; neither says anything of the group before the other has proved that it is a member.
+ * The handshake in which two peers prove to each other that they know a group's key: open(nonce) → answer(nonce, proof)
+ * → prove(proof) → up. The responder proves it first. Neither side sends any state of the group before it has verified
+ * the other side's proof.
  */
 export class Handshake {
   readonly #options: HandshakeOptions
@@ -40,13 +46,13 @@ export class Handshake {
     return this.#phase
   }
 
-  /** The responder has the opener's nonce: its proof. */
+  /** On the responder: stores the opener's nonce, and returns the responder's proof. */
   answer(theirNonce: Uint8Array): Uint8Array {
     this.#theirNonce = theirNonce
     return this.#ourProof()
   }
 
-  /** The opener has the responder's nonce and proof. With `ok`, `prove` comes next. */
+  /** On the opener: verifies the responder's proof. After `ok`, the opener calls `prove`. */
   answered(theirNonce: Uint8Array, proof: Uint8Array): HandshakeResult {
     if (this.#phase !== 'opened') return 'out of turn'
     this.#theirNonce = theirNonce
@@ -59,7 +65,7 @@ export class Handshake {
     return this.#ourProof()
   }
 
-  /** The responder has the opener's proof. With `ok` it is up. */
+  /** On the responder: verifies the opener's proof. After `ok`, the handshake is complete. */
   proved(proof: Uint8Array): HandshakeResult {
     if (this.#phase !== 'answered') return 'out of turn'
     if (!this.#holds(proof)) return 'invalid'
@@ -67,7 +73,7 @@ export class Handshake {
     return 'ok'
   }
 
-  /** The opener hears that its proof was accepted. */
+  /** On the opener: handles the confirmation that the responder has accepted the opener's proof. */
   confirmed(): HandshakeResult {
     if (this.#phase !== 'proved') return 'out of turn'
     this.#phase = 'up'

@@ -3,7 +3,7 @@ import { toBytes } from '@mosaik/core'
 import type { GroupId, NetworkId, PeerId } from '@mosaik/core'
 import { BOND_PROTOCOL } from '../wire/protocol.ts'
 
-/** Whose proof to whom, on which occasion. */
+/** The values to which a proof is bound. */
 export interface ProofInput {
   readonly networkId: NetworkId
   readonly groupId: GroupId
@@ -16,10 +16,11 @@ export interface ProofInput {
 const utf8 = new TextEncoder()
 
 /**
- * Shows that `prover` knows the group's secret, to `verifier`, now: blake3 keyed with the secret, of the protocol, the
- * network, the group, both peer ids and both nonces. The connection vouches for the peer ids and the nonces are used
- * once, so it is of no use to anybody else, in the other direction, or later. Everything has a fixed length but the
- * texts, which carry theirs.
+ * Computes the proof with which `prover` shows `verifier` that it knows the group's secret. The proof is a BLAKE3 hash,
+ * keyed with the secret, of the protocol id, both peer ids, the network id, the group id and both nonces.
+ *
+ * The connection authenticates the peer ids and each nonce is used once, so a proof cannot be replayed by another peer,
+ * in the other direction, or later. Strings are prefixed with their length; all other inputs have a fixed length.
  */
 export function proofOf(secret: Uint8Array, { networkId, groupId, prover, verifier, proverNonce, verifierNonce }: ProofInput): Uint8Array {
   const hash = blake3.create({ key: secret })
@@ -30,7 +31,7 @@ export function proofOf(secret: Uint8Array, { networkId, groupId, prover, verifi
   return hash.update(toBytes(networkId)).update(toBytes(groupId)).update(proverNonce).update(verifierNonce).digest()
 }
 
-/** Compares in a time that tells nothing of where they differ. */
+/** Compares two proofs in constant time. */
 export function isSameProof(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false
   let difference = 0

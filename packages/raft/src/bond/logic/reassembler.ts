@@ -1,4 +1,4 @@
-/** The largest buffer that is kept for the next frame. It holds a full append or a chunk of a snapshot. */
+/** Size of the largest buffer that is kept for reuse. It is enough for a full append message or a snapshot chunk. */
 const MAX_SPARE_BYTES = 512 * 1024
 const EMPTY: Uint8Array = new Uint8Array(0)
 
@@ -8,8 +8,9 @@ interface PartialFrame {
 }
 
 /**
- * Puts bulk frames together. Memory is taken as pieces arrive, never on the word of a length; how long one may become and
- * how many may be begun at a time is limited. Pieces are copied, and the buffer of a finished frame is reused.
+ * Reassembles bulk frames from their pieces. Memory is allocated as pieces arrive, never for a length that the peer
+ * announces. Both the size of a frame and the number of incomplete frames are limited. Pieces are copied, and the
+ * buffer of a finished frame is reused.
  */
 export class Reassembler {
   readonly #maxBytes: number
@@ -22,11 +23,11 @@ export class Reassembler {
     this.#maxPartial = maxPartial
   }
 
-  /** A piece that is continued. A text says what is wrong with it. */
+  /** Adds a piece other than the last one. Returns an error message if a limit is exceeded. */
   part(n: number, piece: Uint8Array): string | undefined {
     let partial = this.#partial.get(n)
     if (partial === undefined) {
-      if (this.#partial.size >= this.#maxPartial) return `more than ${this.#maxPartial} bulk frames begun at a time`
+      if (this.#partial.size >= this.#maxPartial) return `more than ${this.#maxPartial} bulk frames are incomplete at the same time`
       partial = { memory: this.#spare, length: 0 }
       this.#spare = EMPTY
       this.#partial.set(n, partial)
@@ -34,7 +35,10 @@ export class Reassembler {
     return this.#append(partial, piece)
   }
 
-  /** The last piece. Returns the whole frame, which is valid until the next call of `part`; a text says what is wrong with it. */
+  /**
+   * Adds the last piece. Returns the whole frame, which is valid until the next call of `part`, or an error message if
+   * the frame is too large.
+   */
   finish(n: number, piece: Uint8Array): Uint8Array | string {
     const partial = this.#partial.get(n)
     if (partial === undefined) return piece
@@ -50,7 +54,7 @@ export class Reassembler {
 
   #append(partial: PartialFrame, piece: Uint8Array): string | undefined {
     const length = partial.length + piece.length
-    if (length > this.#maxBytes) return `a bulk frame above ${this.#maxBytes} bytes`
+    if (length > this.#maxBytes) return `a bulk frame is larger than ${this.#maxBytes} bytes`
     if (length > partial.memory.length) {
       const grown = new Uint8Array(Math.min(this.#maxBytes, 2 * Math.max(partial.memory.length, piece.length)))
       grown.set(partial.memory.subarray(0, partial.length))

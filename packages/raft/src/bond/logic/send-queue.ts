@@ -1,27 +1,29 @@
 import { createFifo } from '@mosaik/core'
 
-/** A piece of a group's frame, or something of the bond itself that is encoded already. */
+/** The next item to send: one of the bond's own frames, already encoded (`ready`), or a piece of a group's frame. */
 export type QueuedFrame =
   | { readonly type: 'ready'; readonly bytes: Uint8Array }
   | { readonly type: 'control' | 'part' | 'bulk'; readonly n: number; readonly payload: Uint8Array }
 
 export interface SendQueueLimits {
-  /** Bytes of a bulk frame that travel at a time. */
+  /** Size of the pieces into which bulk frames are split, in bytes. */
   readonly pieceBytes: number
-  /** Bulk frames of more than one piece under way at a time. */
+  /** Maximum number of bulk frames that are partly sent at the same time. */
   readonly maxPartial: number
-  /** What may wait of the bond itself, bytes. More: `overrun`. */
+  /** Limit on the bond's own queued frames, in bytes. Exceeding it sets `overrun`. */
   readonly ownBytes: number
-  /** What may wait of one group, bytes. */
+  /** Limit on the queued control frames of one group, in bytes. `bulkBytes` is the same for bulk frames. */
   readonly controlBytes: number
   readonly bulkBytes: number
-  /** What may wait of all groups together beyond `reservedBytes` for each, bytes. */
+  /** Limit on the queued frames of all groups together, in bytes. A group within its `reservedBytes` may exceed it. */
   readonly totalBytes: number
-  /** What of one group may wait however much of others does, bytes, for control and bulk each. */
+  /**
+   * Bytes that one group may always queue, regardless of other groups. Control and bulk frames each have this reserve.
+   */
   readonly reservedBytes: number
 }
 
-/** What a frame costs besides its bytes: it bounds how many empty ones can wait. */
+/** Bytes counted for each queued frame on top of its length, so that the number of empty frames is limited too. */
 const FRAME_COST = 32
 
 class ChannelQueue {
@@ -30,9 +32,9 @@ class ChannelQueue {
   readonly bulk = createFifo<Uint8Array>()
   controlBytes = 0
   bulkBytes = 0
-  /** How much of the first bulk frame is on its way. */
+  /** Bytes of the first queued bulk frame that have already been sent. */
   sent = 0
-  /** Bulk bytes that it has sent since its turn began. */
+  /** Bulk bytes that this channel has sent in its current round-robin turn. */
   turn = 0
 
   constructor(n: number) {
@@ -41,20 +43,21 @@ class ChannelQueue {
 }
 
 /**
- * What waits to be sent on a bond. The bond's own frames go first, then control frames of all groups in turn, then bulk
- * frames in turn, piece by piece. What exceeds a limit is refused and kept nowhere; no group takes what is reserved for others.
+ * The prioritised send queue of a bond. The bond's own frames are sent first, then the control frames of all groups
+ * round-robin, then their bulk frames round-robin, piece by piece. A frame that exceeds a limit is dropped. No group
+ * can use up the reserve of another group.
  */
 export class SendQueue {
   readonly #limits: SendQueueLimits
   readonly #own = createFifo<Uint8Array>()
   #ownBytes = 0
   readonly #channels = new Map<number, ChannelQueue>()
-  /** Lanes with something to send, those whose turn it is first. */
+  /** Channels with queued control frames, in round-robin order. `#bulk` is the same for bulk frames. */
   readonly #control = new Set<ChannelQueue>()
   readonly #bulk = new Set<ChannelQueue>()
-  /** Lanes whose first bulk frame is under way. */
+  /** Channels whose first bulk frame is partly sent. */
   readonly #partial = new Set<ChannelQueue>()
-  /** Lanes of which something was refused; they are told when there is room again. */
+  /** Channels that have had a frame dropped, and are to be notified when the queue has room again. */
   readonly #refused = new Set<ChannelQueue>()
   #totalBytes = 0
 
@@ -62,12 +65,12 @@ export class SendQueue {
     this.#limits = limits
   }
 
-  /** Everything of groups that waits, bytes. */
+  /** Bytes queued for all groups. */
   get bytes(): number {
     return this.#totalBytes
   }
 
-  /** What waits of the bond itself, bytes. */
+  /** Bytes queued for the bond's own frames. */
   get ownBytes(): number {
     return this.#ownBytes
   }
@@ -80,7 +83,7 @@ export class SendQueue {
     return this.#ownBytes > this.#limits.ownBytes
   }
 
-  /** Queues a frame of the bond itself, encoded. */
+  /** Queues one of the bond's own frames, already encoded. */
   own(bytes: Uint8Array): void {
     this.#own.push(bytes)
     this.#ownBytes += bytes.length + FRAME_COST
@@ -90,7 +93,7 @@ export class SendQueue {
     this.#channels.set(n, new ChannelQueue(n))
   }
 
-  /** Drops what waits. Answers the control frames among it. */
+  /** Removes a channel with all its queued frames, and returns the control frames among them. */
   close(n: number): readonly Uint8Array[] {
     const channel = this.#channels.get(n)
     if (channel === undefined) return []
@@ -103,7 +106,7 @@ export class SendQueue {
     return channel.control.toArray()
   }
 
-  /** Queues a frame of a group. False: there is no room for it. */
+  /** Queues a frame of a group. Returns false if the queue has no room for it. */
   push(n: number, bytes: Uint8Array, bulk: boolean): boolean {
     const channel = this.#channels.get(n)
     if (channel === undefined) return false
@@ -126,7 +129,7 @@ export class SendQueue {
     return true
   }
 
-  /** What to send next; undefined when nothing waits. */
+  /** Removes and returns the next item to send, or undefined if the queue is empty. */
   next(): QueuedFrame | undefined {
     if (this.isEmpty) return undefined
     const own = this.#own.shift()
@@ -143,7 +146,9 @@ export class SendQueue {
     return undefined
   }
 
-  /** Groups of which something was refused and for which there is room again; each is answered once. */
+  /**
+   * Returns the numbers of the channels that have had a frame dropped and now have room again. Each is returned once.
+   */
   takeReady(): number[] {
     const ready: number[] = []
     for (const channel of this.#refused) {
@@ -195,7 +200,10 @@ export class SendQueue {
     return { type: isLast ? 'bulk' : 'part', n: channel.n, payload }
   }
 
-  /** A turn is one piece, or as many whole frames. */
+  /**
+   * Moves a channel to the end of the round-robin order once it has sent `pieceBytes`, in one piece or in several small
+   * frames.
+   */
   #endTurn(channel: ChannelQueue, sent: number): void {
     channel.turn += sent
     if (channel.bulk.length > 0 && channel.turn < this.#limits.pieceBytes) return

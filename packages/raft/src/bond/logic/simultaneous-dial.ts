@@ -1,26 +1,29 @@
-/** The bond with a peer that this node has or is making when the peer dials. */
+/** The bond that this node already has, or is dialling, when a dial from the same peer arrives. */
 export interface ExistingBond {
-  /** Who dialled it. */
+  /** The side that dialled the bond. */
   readonly dialledBy: 'us' | 'them'
-  /** Our `start` has been sent. */
+  /** True once the bond's `start` frame has been sent. */
   readonly started: boolean
-  /** The token of our `start`. */
+  /** Token in the bond's `start` frame. */
   readonly token: bigint
-  /** The peer's run, when it has welcomed us. */
+  /** The peer's run id. Undefined until its `welcome` frame has arrived. */
   readonly run: bigint | undefined
 }
 
-/** What the peer's `start` says of the past. */
+/**
+ * The fields of an incoming `start` frame that identify the peer's run and the last bond it accepted from this node.
+ */
 export interface IncomingStart {
   readonly run: bigint
   readonly seen: bigint
 }
 
 /**
- * What to do when a peer dials: `accept` it in place of whatever there is, or `refuse` it because both have dialled and
- * ours stays. A peer dials only while it has no bond with us, so what we have was given up by it, except when its
- * `start` crossed ours: then the dial of the lower peer id stays, on both sides. They crossed when the peer, in the same
- * life, had not yet seen ours.
+ * Decides whether an incoming dial replaces the existing bond (`accept`) or is rejected (`refuse`).
+ *
+ * A peer dials only while it has no bond with this node, so it has normally given up the existing bond. The exception
+ * is a simultaneous dial: the peer has not restarted, and had not yet received this node's `start` frame when it sent
+ * its own. In that case both sides keep the bond that the lower peer id dialled.
  */
 export function resolveSimultaneousDial(
   existing: ExistingBond | undefined,

@@ -1,26 +1,28 @@
 import { MAX_MESSAGE_BYTES } from '@mosaik/core'
 import type { CloseReason } from '@mosaik/core'
 
-/** One stream of this protocol joins two peers, for all groups that they have in common. */
+/** Protocol id of bonds. Two peers share one stream of this protocol for all groups that they have in common. */
 export const BOND_PROTOCOL = '/mosaik/groups/1'
 
-/** A bulk frame travels in pieces of this size; whatever has to be quick goes between them. */
+/** Size of the pieces into which bulk frames are split, so that urgent frames can be sent between them. */
 export const PIECE_BYTES: number = 64 * 1024
-/** The largest control frame of a group: one piece. */
+/** Maximum size of a group's control frame, which must fit into one piece. */
 export const MAX_GROUP_CONTROL_BYTES: number = PIECE_BYTES
-/** The largest bulk frame of a group: the largest message of any protocol, and what a group writes around it. */
+/** Maximum size of a group's bulk frame: the largest message of any protocol, plus room for the group's own framing. */
 export const MAX_BULK_BYTES: number = MAX_MESSAGE_BYTES + PIECE_BYTES
-/** Kind and number of the group. */
+/** Size of a piece's header: the frame kind and the channel number. */
 export const PIECE_HEADER_BYTES = 5
-/** The largest message on the stream. */
+/** Maximum size of a message on the stream. */
 export const MAX_FRAME_BYTES: number = PIECE_BYTES + PIECE_HEADER_BYTES
-/** Bulk frames of more than one piece that may be under way at a time: what a receiver puts together is bounded by it. */
+/**
+ * Maximum number of bulk frames that are partly sent at the same time. It limits the receiver's memory for reassembly.
+ */
 export const MAX_PARTIAL = 4
-/** What a group says of itself when it comes up. */
+/** Maximum size of the message that a group sends to a peer during the handshake. */
 export const MAX_HELLO_BYTES = 1024
-/** What a group says of itself in passing, with a heartbeat. */
+/** Maximum size of the status that a group attaches to a heartbeat. */
 export const MAX_STATUS_BYTES = 64
-/** Statuses in one heartbeat; more wait for the next. */
+/** Maximum number of statuses in one heartbeat. Further statuses wait for the next heartbeat. */
 export const MAX_STATUSES = 512
 export const NONCE_BYTES = 32
 export const PROOF_BYTES = 32
@@ -38,24 +40,27 @@ type GroupReason =
 
 const reason = (code: number, name: string): CloseReason => Object.freeze({ code, name })
 
-/** Why a group's part in a bond, or a whole bond, is refused or ended, besides the reasons that all protocols share. */
+/**
+ * Reasons for refusing or closing a bond or one group's channel on it, in addition to the reasons that all protocols
+ * share.
+ */
 export const GroupCloseReasons: Readonly<Record<GroupReason, CloseReason>> = Object.freeze({
   /** The peer has left the group. */
   Departed: reason(30200, 'Departed'),
-  /** The peer has no valid ticket, or no longer. */
+  /** The peer has no valid ticket, or its ticket is no longer valid. */
   NotAllowed: reason(30403, 'NotAllowed'),
-  /** The group is not joined there. */
+  /** The node that sends this reason has not joined the group. */
   GroupNotFound: reason(30404, 'GroupNotFound'),
   /** The peer does not know the group's key. */
   InvalidProof: reason(30405, 'InvalidProof'),
-  /** Both are observers, which have nothing to tell each other. */
+  /** Both sides are observers, so they have nothing to exchange. */
   BothObserve: reason(30406, 'BothObserve'),
-  /** Both have dialled, and the other bond stays. */
+  /** Both sides dialled at the same time, and the other bond is kept. */
   AlreadyBonded: reason(30429, 'AlreadyBonded'),
-  /** The peer has given this bond up and made another one. */
+  /** The peer has given up this bond and dialled a new one. */
   Replaced: reason(30430, 'Replaced'),
   /** No group has used this bond for a while. */
   NothingInCommon: reason(30204, 'NothingInCommon'),
-  /** The group has failed there. */
+  /** A callback of the group has failed on the node that sends this reason. */
   GroupFailed: reason(30500, 'GroupFailed'),
 })

@@ -3,12 +3,12 @@ import { END_BYTE, FRAME_HEAD, type FrameHead, SEGMENT_HEADER_BYTES, MAGIC, read
 import { parseRecord, RECORD_HEAD } from './record.ts'
 import { sectorEnd, stripMarks, SECTOR_MARK, sectorOf } from './sectors.ts'
 
-/** What a disk writes as one. */
+/** Size of the unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
 
 /**
- * What made a frame unreadable. `torn`: a crash before all of it had reached the disk, so nobody was told that it is durable.
- * Otherwise it had been whole, and went wrong later.
+ * The reason why a frame is unreadable. If `torn`, a crash interrupted the write, so the frame was never acknowledged
+ * as durable. Otherwise the frame was written completely and has been corrupted since.
  */
 export interface Diagnosis {
   readonly torn: boolean
@@ -18,12 +18,12 @@ export interface Diagnosis {
 const torn = (detail: string): Diagnosis => ({ torn: true, detail })
 const corrupt = (detail: string): Diagnosis => ({ torn: false, detail })
 
-/** True when everything from `at` on is zero: room that was taken ahead. */
+/** Returns true if all bytes from `at` on are zero, as in preallocated space. */
 export function isBlank({ bytes, marks }: Pick<SegmentBytes, 'bytes' | 'marks'>, at: number): boolean {
   return areZero(bytes, at, bytes.length) && (marks === undefined || areZero(marks, sectorOf(at), marks.length))
 }
 
-/** True when every sector that ends within the frame was written to its end. */
+/** Returns true if every sector that ends between `from` and `to` has its mark, and so was written completely. */
 export function isMarked({ marks }: SegmentBytes, from: number, to: number): boolean {
   if (marks === undefined) return true
   for (let sector = sectorOf(from); sectorEnd(sector) <= to; sector++) if (marks[sector] !== SECTOR_MARK) return false
@@ -31,13 +31,14 @@ export function isMarked({ marks }: SegmentBytes, from: number, to: number): boo
 }
 
 /**
- * Judges the unreadable frame at `at`. Room that was taken ahead is zero, and a part that never reached the disk has stayed so up to the end of
- * its sector, of the frame or of the file. All of these end with a byte that is not zero once it is written.
+ * Decides whether the unreadable frame at `at` is torn or corrupt. Preallocated space is zero, so a part that never
+ * reached the disk is still zero up to the end of its sector, of the frame or of the file. Once written, each of these
+ * ends with a non-zero byte.
  */
 export function diagnoseFrame(segment: SegmentBytes, at: number, expected: number): Diagnosis {
   const { bytes, marks, salt } = segment
   const head = readHead(bytes, at, salt)
-  if (head !== undefined && head.sequence !== expected) return corrupt(`frame ${head.sequence} stands where ${expected} belongs`)
+  if (head !== undefined && head.sequence !== expected) return corrupt(`expected frame ${expected}, found frame ${head.sequence}`)
   const later = laterFrame(segment, head === undefined ? at + 1 : head.end, expected)
   if (later !== undefined) return corrupt(`the frame is unreadable, and a later one follows at ${later}`)
   if (marks === undefined) return diagnoseFirstFormat(bytes, at, head, expected)
@@ -49,7 +50,10 @@ export function diagnoseFrame(segment: SegmentBytes, at: number, expected: numbe
   return corrupt('the frame does not match its checksums')
 }
 
-/** Judges a segment whose header is unreadable, as it was read. Its format is not known, so both are looked at. */
+/**
+ * Decides whether a segment with an unreadable header is torn or corrupt. `raw` is the file's content. Its format is
+ * unknown, so both formats are tried.
+ */
 export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
   const gathered = stripMarks(raw)
   for (const layout of [{ bytes: raw, marks: undefined }, gathered]) {
@@ -59,7 +63,10 @@ export function diagnoseSegment(raw: Buffer, expected: number): Diagnosis {
   return diagnoseHead(gathered.bytes, gathered.marks, 0, SEGMENT_HEADER_BYTES)
 }
 
-/** What is unreadable is a head. More than the head follows it, so the head is whole when anything does, or when its sector is. */
+/**
+ * Decides whether an unreadable segment header or frame head is torn or corrupt. More data always follows a head, so
+ * the head was written completely if any later byte of its sector, or that sector's mark, is non-zero.
+ */
 function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: number): Diagnosis {
   const cut = torn('the file ends within a head')
   const end = at + length
@@ -71,8 +78,9 @@ function diagnoseHead(bytes: Buffer, marks: Uint8Array, at: number, length: numb
 }
 
 /**
- * Format 1 has no marks, so a sector of zeros may be one that never reached the disk or one of an entry. A frame that needs a single bit to be
- * right was whole. Damage of more bits in a frame with such a sector cannot be told from a crash.
+ * Decides whether an unreadable frame of format 1 is torn or corrupt. That format has no sector marks, so a sector of
+ * zeros may be an unwritten one or part of an entry. A frame that one flipped bit would repair was written completely.
+ * If more bits are corrupt in a frame with a sector of zeros, that cannot be told apart from a crash.
  */
 function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefined, expected: number): Diagnosis {
   if (hasFlippedBit(bytes, at, expected)) return corrupt('one bit of the frame has changed')
@@ -84,7 +92,10 @@ function diagnoseFirstFormat(bytes: Buffer, at: number, head: FrameHead | undefi
   return corrupt(head === undefined ? 'no frame can be read' : 'the frame does not match its checksums')
 }
 
-/** Where a frame with a later number begins. The salt makes its head a proof; without one the frame must be whole. */
+/**
+ * Returns the offset of a frame whose sequence number is above `expected`, if there is one. With a salt, a valid head
+ * is proof enough; without one, the whole frame must be valid.
+ */
 function laterFrame(
   segment: Pick<SegmentBytes, 'bytes' | 'marks'> & { readonly salt: number | undefined },
   from: number,
@@ -118,12 +129,12 @@ function areZero(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /**
- * Records up to this size are looked at: what a crash has left of a longer one would be taken for a flipped bit too often. At this size it is one
- * crash in 8 000 that stops in the midst of the record.
+ * Maximum size of a record that is checked for a flipped bit. A longer torn record would be mistaken for a flipped bit
+ * too often. At this size, that happens for one in 8 000 crashes that interrupt the record.
  */
 const MAX_BYTES = 64 * 1024
 
-/** True when the unreadable frame of format 1 at `at` is whole but for a single bit. */
+/** Returns true if the unreadable format 1 frame at `at` would be valid with a single bit flipped. */
 function hasFlippedBit(bytes: Buffer, at: number, expected: number): boolean {
   if (at + FRAME_HEAD > bytes.length) return false
   const head = readHead(bytes, at, 0)
@@ -152,7 +163,10 @@ function isOneOff(bytes: Buffer, from: number, end: number): boolean {
   return change !== undefined && isOfOneBit(change, length + 1) && areWhole(bytes, next + RECORD_HEAD + length, end)
 }
 
-/** How the checksum of a record of this length differs from the one in its head; undefined when there is no room for it. */
+/**
+ * Returns the XOR of a record's stored checksum and the checksum computed for this `length`. Returns undefined if such
+ * a record is too long or does not fit into the frame.
+ */
 function changeOf(bytes: Buffer, at: number, length: number, end: number): number | undefined {
   const body = at + RECORD_HEAD
   if (length > MAX_BYTES || body + length > end - 1) return undefined
@@ -160,8 +174,8 @@ function changeOf(bytes: Buffer, at: number, length: number, end: number): numbe
 }
 
 function isOfOneBit(change: number, length: number): boolean {
-  if (isBit(change)) return true // in the checksum itself
-  // What a change of the last byte does to a CRC-32.
+  if (isBit(change)) return true // The flipped bit is in the stored checksum itself.
+  // For each value, how XORing it into the last byte changes a CRC-32.
   const changes = Array.from({ length: 256 }, (_, byte) => (crc32(Buffer.of(byte)) ^ crc32(Buffer.of(0))) >>> 0)
   const states = [1, 2, 4, 8, 16, 32, 64, 128].map((bit) => changes[bit] as number)
   for (let i = 0; i < length; i++) {

@@ -15,21 +15,25 @@ import {
 import { stripMarks, fileOffset, insertMarks } from './sectors.ts'
 
 /**
- * A frame is what one turn of the disk makes durable, whole or not at all: head · records · end byte.
+ * Size of a frame's head. A frame is the unit that one disk sync makes durable, completely or not at all. It consists
+ * of the head, records and an end byte. The head is:
  *
- *     magic: 4 bytes · length of the records: u32 · sequence: u64 · crc32 of these, begun with the segment's salt: u32
+ *     magic: 4 bytes · length of the records: u32 · sequence: u64 · crc32 of these, seeded with the segment's salt: u32
  *
- * One frame is under way at a time, so the head of a frame proves that all before it were durable once: whoever finds one
- * behind unreadable bytes has found corruption, not a crash.
+ * Only one frame is written at a time, so a valid head proves that all earlier frames were once durable. Unreadable
+ * bytes that are followed by a valid head are therefore corruption, not the result of a crash.
  */
 export const FRAME_HEAD = 20
 export const MAGIC: Buffer = Buffer.from([0xb7, 0x4d, 0x53, 0x4b])
-/** Not zero, and no single flipped bit makes it zero: a zero here means that the end never reached the disk. */
+/**
+ * Last byte of every frame. No single flipped bit turns it into zero, so a zero in its place means that the end of the
+ * frame never reached the disk.
+ */
 export const END_BYTE = 0xa5
 
 export interface FrameHead {
   readonly sequence: number
-  /** Where the frame ends. */
+  /** Offset at which the frame ends. */
   readonly end: number
 }
 
@@ -41,7 +45,10 @@ function putHead(frame: Buffer, sequence: number, length: number, salt: number):
   frame.writeUInt32BE(crc32(frame.subarray(0, 16), salt), 16)
 }
 
-/** The head of a frame at `at`; undefined when there is none. Without `salt` its checksum is not looked at. */
+/**
+ * Parses the frame head at `at`, or returns undefined if there is no valid one. Without `salt`, the checksum is not
+ * verified.
+ */
 export function readHead(bytes: Buffer, at: number, salt?: number): FrameHead | undefined {
   if (at + FRAME_HEAD > bytes.length || bytes.compare(MAGIC, 0, MAGIC.length, at, at + MAGIC.length) !== 0) return undefined
   if (salt !== undefined && crc32(bytes.subarray(at, at + 16), salt) !== bytes.readUInt32BE(at + 16)) return undefined
@@ -49,22 +56,28 @@ export function readHead(bytes: Buffer, at: number, salt?: number): FrameHead | 
   return { sequence, end: at + FRAME_HEAD + bytes.readUInt32BE(at + 4) + 1 }
 }
 
-/** Of the segments that this version writes. Format 1 has no header, and no marks at the ends of sectors. */
+/** Format of the segments that this version writes. Format 1 has neither a header nor sector marks. */
 const FORMAT = 2
 export const SEGMENT_FORMAT: number = FORMAT
-/** magic: 4 bytes · format: u32 · salt of the frames: u32 · crc32 of these: u32. The same in all later formats. */
+/**
+ * Size of a segment's header, whose layout all later formats keep: magic: 4 bytes · format: u32 · salt of the frames:
+ * u32 · crc32 of these: u32.
+ */
 export const SEGMENT_HEADER_BYTES = 16
 const HEADER_MAGIC = Buffer.from('MSKL')
 
-/** A segment as it was read. Offsets count bytes of the log, without marks. */
+/** The content of a segment file. All offsets are logical: they do not count sector marks. */
 export interface SegmentBytes {
   readonly format: number
   readonly bytes: Buffer
-  /** The last byte of each sector; undefined in format 1. */
+  /** The mark (last byte) of each sector. Undefined in format 1. */
   readonly marks: Uint8Array | undefined
-  /** Where the first frame begins. */
+  /** Offset of the first frame. */
   readonly begin: number
-  /** Goes into the checksums of the heads of frames, so that an entry that holds a copy of another log is not taken for this one. */
+  /**
+   * Seed for the checksums of frame heads. It prevents frames of another log, stored inside an entry, from being
+   * mistaken for frames of this one.
+   */
   readonly salt: number
 }
 
@@ -75,7 +88,10 @@ function putHeader(into: Buffer, at: number, salt: number): void {
   into.writeUInt32BE(crc32(into.subarray(at, at + 12)), at + 12)
 }
 
-/** The content of a segment; undefined when its beginning is unreadable. Throws for a later format. */
+/**
+ * Parses a segment file's header and strips its sector marks. Returns undefined if the header is unreadable. Throws for
+ * a later format.
+ */
 export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined {
   if (raw.length >= MAGIC.length && raw.compare(MAGIC, 0, MAGIC.length, 0, MAGIC.length) === 0) {
     return { format: 1, bytes: raw, marks: undefined, begin: 0, salt: 0 }
@@ -87,32 +103,34 @@ export function openSegment(path: string, raw: Buffer): SegmentBytes | undefined
   return { format, ...stripMarks(raw), begin: SEGMENT_HEADER_BYTES, salt: raw.readUInt32BE(8) }
 }
 
-/** What belongs together: marks take effect before entries. */
+/** The records of one write. Its control records take effect before its entries. */
 export interface FramePart {
   readonly controls: readonly ControlRecord[]
   readonly entries: readonly LogEntry[]
 }
 
-/** Where a frame goes. */
+/** The place in a segment at which a frame is appended. */
 export interface FramePosition {
-  /** Where the log's bytes of the segment end; at 0 the segment's header comes first. */
+  /**
+   * Logical offset at which the segment's data currently ends. At 0, the segment header is written before the frame.
+   */
   readonly end: number
-  /** Of the segment; a frame at 0 determines it. */
+  /** The segment's salt. Ignored for the first frame, from which the salt is derived. */
   readonly salt: number
 }
 
 export interface EncodedFrame {
-  /** As they go into the file. */
+  /** The bytes to write to the file, including sector marks. */
   readonly block: Buffer
   readonly salt: number
-  /** Where the frame ends, in the log's bytes. */
+  /** Logical offset at which the frame ends. */
   readonly end: number
 }
 
-/** Hears where an entry's record begins, in the log's bytes of the segment. */
+/** Receives the logical offset of each entry's record in the segment. */
 export type EntryOffsetListener = (at: number) => void
 
-/** A frame in bytes, in memory from `allocate`. */
+/** Encodes a frame into a buffer obtained from `allocate`. */
 export function encodeWalFrame(
   sequence: number,
   parts: readonly FramePart[],
@@ -145,10 +163,12 @@ export function encodeWalFrame(
   return { block, salt, end }
 }
 
-/** An entry's record, still encoded, a mark, or what a later version has written. */
+/**
+ * One record of a frame: a control record, an entry that is still encoded, or an unknown record from a later version.
+ */
 export type FrameItem = { readonly control: ControlRecord } | { readonly entry: RawRecord } | UnknownRecord
 
-/** What the frame between `at` and `head.end` holds; undefined when any of it is unreadable. */
+/** Returns the records of the frame between `at` and `head.end`, or undefined if any of them is unreadable. */
 export function readItems(bytes: Buffer, at: number, { end }: FrameHead): FrameItem[] | undefined {
   if (end > bytes.length || bytes[end - 1] !== END_BYTE) return undefined
   const items: FrameItem[] = []

@@ -9,27 +9,30 @@ import { fileOffset } from './sectors.ts'
 import { newSegment, type Segment } from './segment.ts'
 import type { LogState } from './state.ts'
 
-/** Room is taken ahead of small frames: a file that does not grow is synced faster. Large frames would be written twice. */
+/**
+ * Zeros with which a file is extended ahead of small frames, because a file that does not grow syncs faster. Large
+ * frames get no preallocation, since their space would be written twice.
+ */
 const PREALLOCATION = Buffer.alloc(512 * 1024)
 const SMALL_FRAME_BYTES = 64 * 1024
-/** Memory for frames that is kept: for all but those of one very large write. */
+/** Maximum size of the reusable frame buffer. It fits every frame except that of a single very large write. */
 const MAX_KEPT_BYTES = WAL_BATCH_BYTES + 512 * 1024
-/** What an entry or a mark costs besides its bytes, on disk and while it waits, roughly. */
+/** Approximate overhead of one entry or control record, on disk and in the queue, in bytes. */
 const RECORD_BYTES = 64
 
 export interface JournalOptions {
   readonly disk: Disk
   readonly directory: string
   readonly state: LogState
-  /** A segment that has reached this size is the last but one. */
+  /** Size in bytes at which a new segment is started. */
   readonly segmentBytes: number
-  /** Rejects when the directory or one of these files was deleted, moved or replaced. */
+  /** Rejects if the directory or one of these files has been deleted, moved or replaced. */
   readonly verify: ((paths: readonly string[]) => Promise<void>) | undefined
-  /** Paths of the files of the snapshot with this number. */
+  /** Returns the paths of the files of the snapshot with this number. */
   readonly snapshotPaths: (number: number) => readonly string[]
 }
 
-/** Parts that become durable together. */
+/** Writes that share one frame, and so become durable together. */
 interface Batch {
   readonly parts: FramePart[]
   bytes: number
@@ -40,17 +43,20 @@ interface ActiveSegment {
   readonly segment: Segment
   readonly file: DiskFile
   salt: number
-  /** Where the next frame goes, in the log's bytes; 0 before the first one. */
+  /** Logical offset for the next frame; 0 before the first frame. */
   end: number
-  /** Of the file, with the room taken ahead. */
+  /** Size of the file, including preallocated space. */
   size: number
-  /** The disk had no room to take ahead. */
+  /** True once preallocation has failed for this segment, as it does on a full disk. */
   isDiskFull: boolean
 }
 
-/** Writes frames one after the other; what comes while one is under way is joined into the next. One sync for each. */
+/**
+ * Appends frames to the write-ahead log, one at a time and with one sync each. Writes that arrive meanwhile are
+ * combined into the next frame (group commit).
+ */
 export class Journal {
-  /** Why nothing can be written any more. */
+  /** The error that has stopped all writing, if any. */
   failure: MosaikError | undefined
   readonly #options: JournalOptions
   readonly #segments: Segment[]
@@ -68,7 +74,10 @@ export class Journal {
     this.#sequence = sequence
   }
 
-  /** Continues the last segment. After one of an earlier format another one begins with the next write. */
+  /**
+   * Reopens the last segment for appending. If that segment has an earlier format, the next write starts a new one
+   * instead.
+   */
   async open({ segments, end, size, salt }: Recovered): Promise<void> {
     await this.#verify()
     const segment = segments.at(-1)
@@ -76,15 +85,21 @@ export class Journal {
     this.#active = { segment, file: await this.#options.disk.open(segment.path, 'write'), salt, end, size, isDiskFull: false }
   }
 
-  /** Resolves when `part` is durable and in the state. All that share a frame get the same promise. */
+  /**
+   * Queues a write, and resolves when it is durable and applied to the state. Writes that share a frame get the same
+   * promise.
+   */
   submit(part: FramePart, payload: number): Promise<void> {
     if (this.failure !== undefined) throw this.failure
     const bytes = payload + RECORD_BYTES * (part.controls.length + part.entries.length)
     if (this.#waitingBytes + bytes > MAX_WAITING_BYTES) {
-      throw new MosaikError('ERR_TOO_LARGE', `${this.#waitingBytes} bytes wait for the disk already; wait for earlier writes`)
+      throw new MosaikError(
+        'ERR_TOO_LARGE',
+        `${this.#waitingBytes} bytes are already queued for the disk; wait for earlier writes to complete`,
+      )
     }
     let batch = this.#waiting.at(-1)
-    // Nothing to write: it is done when what came before it is.
+    // An empty write completes when all earlier writes have completed.
     if (part.controls.length === 0 && part.entries.length === 0) return (batch ?? this.#current)?.done.promise ?? Promise.resolve()
     if (batch === undefined || batch.bytes + bytes > WAL_BATCH_BYTES) {
       batch = { parts: [], bytes: 0, done: Promise.withResolvers() }
@@ -97,7 +112,7 @@ export class Journal {
     return batch.done.promise
   }
 
-  /** The term of an entry, also of one that is not durable yet. */
+  /** Returns the term of an entry, even if the entry is not durable yet. */
   termOf(index: Index): Term | undefined {
     const batches = this.#current === undefined ? this.#waiting : [this.#current, ...this.#waiting]
     for (const { parts } of batches.toReversed()) {
@@ -109,22 +124,25 @@ export class Journal {
     return this.#options.state.window.get(index)?.term
   }
 
-  /** Resolves when nothing waits or is under way, whatever became of it. */
+  /** Resolves when every queued write has either completed or failed. */
   async idle(): Promise<void> {
     while (this.#running !== undefined) await this.#running
   }
 
-  /** The handle of a segment's file when it is the one being written. */
+  /** Returns the open file of a segment if it is the one being written. */
   fileOf(segment: Segment): DiskFile | undefined {
     return this.#active?.segment === segment ? this.#active.file : undefined
   }
 
-  /** Number of the segment that comes next. */
+  /** Number of the next segment to be created. */
   get nextSegment(): number {
     return (this.#segments.at(-1)?.number ?? 0) + 1
   }
 
-  /** Begins the next segment with `start` alone, durably: another history. Nothing else is written after it. */
+  /**
+   * Starts a new lineage by durably writing a new segment that contains only `start`. This journal writes nothing
+   * afterwards.
+   */
   async succeed(start: SegmentStart): Promise<void> {
     try {
       const { file } = await this.#roll()
@@ -142,7 +160,7 @@ export class Journal {
     }
   }
 
-  /** Nothing more is written; what waits is refused. */
+  /** Stops all writing, and rejects the queued writes. */
   fail(cause: unknown): MosaikError {
     const where = this.#active?.segment.path ?? this.#options.directory
     this.failure ??= storageError(`${where}: ${thrownText(cause)}; nothing more is written until the store is opened again`, cause)
@@ -151,7 +169,10 @@ export class Journal {
     return this.failure
   }
 
-  /** Seals what is there, so that the next `open` knows of every byte whether it is right. */
+  /**
+   * Appends a `sealed` record and closes the file. With the seal, the next `open` can tell that unreadable bytes are
+   * corruption and not a torn write.
+   */
   async close(): Promise<void> {
     await this.idle()
     try {
@@ -168,7 +189,7 @@ export class Journal {
   }
 
   async #run(): Promise<void> {
-    await Promise.resolve() // what is written in this turn shares a frame
+    await Promise.resolve() // Yield once, so that writes submitted in the same synchronous run share a frame.
     for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
       this.#current = batch
       try {
@@ -185,7 +206,10 @@ export class Journal {
     this.#running = undefined
   }
 
-  /** `isAcknowledged`: a caller relies on the frame, so the files must still be in place. */
+  /**
+   * Writes and syncs one frame, then applies it to the state. With `isAcknowledged`, a caller relies on the frame, so
+   * this also verifies that the store's files are still in place.
+   */
   async #commit(given: readonly FramePart[], isAcknowledged = true): Promise<void> {
     const { state, segmentBytes, disk, directory } = this.#options
     const isNew = this.#active === undefined || this.#active.end >= segmentBytes
@@ -195,8 +219,8 @@ export class Journal {
     const sequence = this.#sequence + 1
     const offsets: number[] = []
     const { block, salt, end } = encodeWalFrame(sequence, parts, active, (at) => offsets.push(at), this.#allocate)
-    const verified = isAcknowledged ? this.#verify() : undefined // runs beside the write, which takes longer
-    verified?.catch(() => {}) // awaited below, unless the write fails
+    const verified = isAcknowledged ? this.#verify() : undefined // Runs concurrently with the write, which takes longer.
+    verified?.catch(() => {}) // Awaited below, unless the write fails first.
     await this.#write(active, block)
     if (verified !== undefined) await verified
     if (isNew) await disk.syncDirectory(directory)
@@ -212,14 +236,14 @@ export class Journal {
     }
   }
 
-  /** Undefined on a disk that cannot verify. */
+  /** Checks that the store's files are still in place. Returns undefined on a disk that cannot check this. */
   #verify(): Promise<void> | undefined {
     const { verify, snapshotPaths, state } = this.#options
     if (verify === undefined) return undefined
     return verify([...this.#segments.map(({ path }) => path), ...snapshotPaths(state.snapshot)])
   }
 
-  /** One frame is under way at a time, so all use the same memory. */
+  /** Returns a buffer for a frame. Only one frame is written at a time, so frames reuse the same memory. */
   readonly #allocate = (size: number): Buffer => {
     if (size > MAX_KEPT_BYTES) return Buffer.allocUnsafe(size)
     if (size > this.#memory.length) this.#memory = Buffer.allocUnsafeSlow(Math.min(MAX_KEPT_BYTES, Math.max(size * 2, 4096)))
@@ -238,7 +262,10 @@ export class Journal {
     active.size = Math.max(active.size, after)
   }
 
-  /** Extends the file with zeros beyond `after`. False when it does not: there is no need for it, or the disk is nearly full. */
+  /**
+   * Extends the file with zeros beyond `after`. Returns false if that is unnecessary, or fails because the disk is
+   * nearly full.
+   */
   async #preallocate(active: ActiveSegment, at: number, after: number): Promise<boolean> {
     const end = Math.min(at + PREALLOCATION.length, this.#options.segmentBytes)
     if (end <= after || active.isDiskFull) return false
@@ -247,14 +274,14 @@ export class Journal {
       active.size = end
     } catch {
       active.isDiskFull = true
-      await active.file.truncate(active.size) // gives back what it has got
+      await active.file.truncate(active.size) // Release the space that the failed write has taken.
     }
     return !active.isDiskFull
   }
 
   async #roll(): Promise<ActiveSegment> {
     const { disk, directory } = this.#options
-    await this.#verify() // no file is made in a directory that has replaced this one
+    await this.#verify() // Never create a file in a directory that has replaced the store's.
     const previous = this.#segments.at(-1)
     const segment = newSegment(directory, this.nextSegment, SEGMENT_FORMAT)
     const file = await disk.open(segment.path, 'create')
@@ -265,7 +292,10 @@ export class Journal {
     return this.#active
   }
 
-  /** Removes the oldest segments that hold nothing any more, and those that held nothing when the next one began. */
+  /**
+   * Deletes the oldest segments as long as they have no live entries, and any segment that had none when its successor
+   * was started.
+   */
   async #removeEmpty(): Promise<void> {
     const segments = this.#segments
     const front = segments.findIndex((segment) => segment.live > 0 || segment === this.#active?.segment)

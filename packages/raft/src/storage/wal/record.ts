@@ -3,12 +3,12 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import type { Cursor, Index } from '../../logic/types.ts'
 import type { LogEntry } from '../types.ts'
 
-/** What a frame says besides entries, in the order in which it takes effect. */
+/** A record other than an entry. The records of a frame take effect in the order in which they are written. */
 export type ControlRecord =
   | { readonly type: 'start'; readonly start: SegmentStart }
   | { readonly type: 'owner'; readonly owner: string }
   | { readonly type: 'group'; readonly group: string }
-  /** Of the ended history in this directory. */
+  /** Marks the ended lineage in this directory as handed over. */
   | { readonly type: 'handedOver'; readonly directory: string }
   | { readonly type: 'reset'; readonly at: Cursor }
   | { readonly type: 'truncate'; readonly from: Index }
@@ -17,7 +17,10 @@ export type ControlRecord =
   | { readonly type: 'snapshot'; readonly number: number }
   | { readonly type: 'sealed' }
 
-/** Tags on disk. `canonical` bytes follow, but for entries and chunks. */
+/**
+ * The tag that identifies each kind of record on disk. Bodies are canonical CBOR, except for entries, chunks and the
+ * hard state.
+ */
 export const TAG = {
   start: 1,
   entry: 2,
@@ -35,19 +38,22 @@ export const TAG = {
   snapshotEnd: 18,
 } as const
 
-/** length: u32 · crc32: u32, of tag and body · tag: u8 · body. Numbers are big-endian. */
+/**
+ * Size of a record's head: length: u32 · crc32 of tag and body: u32 · tag: u8. The body follows. Numbers are
+ * big-endian.
+ */
 export const RECORD_HEAD = 9
-/** index: u64 · term: u64, before the bytes of an entry. */
+/** Size of the fields before an entry's bytes: index: u64 · term: u64. */
 export const ENTRY_HEAD = 16
 
 export interface RawRecord {
   readonly tag: number
-  /** Where the body begins, in the bytes that were read. */
+  /** Offset of the body in the buffer that was parsed. */
   readonly at: number
   readonly body: Buffer
 }
 
-/** A record as bytes. */
+/** Encodes a record with its head. */
 export function encodeRecord(tag: number, body: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(RECORD_HEAD + body.length)
   record.set(body, RECORD_HEAD)
@@ -55,7 +61,7 @@ export function encodeRecord(tag: number, body: Uint8Array): Buffer {
   return record
 }
 
-/** Writes an entry's record at `at` and answers where it ends. */
+/** Writes an entry's record at `at`, and returns the offset at which it ends. */
 export function putEntry(into: Buffer, at: number, { index, term, bytes }: LogEntry): number {
   const body = at + RECORD_HEAD
   putNumber(into, body, index)
@@ -69,7 +75,7 @@ export function entrySize(entry: LogEntry): number {
   return RECORD_HEAD + ENTRY_HEAD + entry.bytes.length
 }
 
-/** The record at `at` that must end by `end`; undefined when it does not, or its checksum is wrong. */
+/** Parses the record at `at`. Returns undefined if it extends beyond `end` or its checksum is wrong. */
 export function parseRecord(from: Buffer, at: number, end: number = from.length): RawRecord | undefined {
   if (at + RECORD_HEAD > end) return undefined
   const length = from.readUInt32BE(at)
@@ -79,7 +85,7 @@ export function parseRecord(from: Buffer, at: number, end: number = from.length)
   return { tag: from[body - 1] as number, at: body, body: from.subarray(body, body + length) }
 }
 
-/** The entry in the body of a record; its bytes are a view. */
+/** Decodes the body of an entry record. The entry's bytes share memory with `body`. */
 export function decodeEntry(body: Buffer): LogEntry {
   return { index: getNumber(body, 0), term: getNumber(body, 8), bytes: body.subarray(ENTRY_HEAD) }
 }
@@ -108,12 +114,15 @@ export function encodeControl(control: ControlRecord): Buffer {
   }
 }
 
-/** What a later version has written, in words. */
+/** A record written by a later version, with a description for the error message. */
 export interface UnknownRecord {
   readonly unknown: string
 }
 
-/** Its checksum is right, so a record that this version does not know was written by a later one. */
+/**
+ * Decodes a control record. Its checksum has been verified, so a record that cannot be decoded must come from a later
+ * version.
+ */
 export function decodeControl({ tag, body }: RawRecord): ControlRecord | UnknownRecord {
   const control = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : controlOf(tag, valueOf(body))
   return (
@@ -123,7 +132,7 @@ export function decodeControl({ tag, body }: RawRecord): ControlRecord | Unknown
   )
 }
 
-/** Undefined for what is not canonical; a record without a body has the value null. */
+/** Decodes a record's body. Returns null for an empty body, and undefined if it is not canonical CBOR. */
 function valueOf(body: Buffer): unknown {
   if (body.length === 0) return null
   try {
@@ -177,37 +186,43 @@ function getNumber(from: Buffer, at: number): number {
   return from.readUInt32BE(at) * 2 ** 32 + from.readUInt32BE(at + 4)
 }
 
-/** What a segment starts with: all that its predecessors said besides entries, so that they can be removed. */
+/**
+ * The first record of every segment. It repeats all state of the earlier segments except their entries, so that they
+ * can be deleted.
+ */
 export interface SegmentStart {
   readonly segment: number
   readonly owner: string | undefined
   readonly hardState: Uint8Array | undefined
-  /** Number of the snapshot file that counts; 0 for none. */
+  /** Number of the current snapshot, or 0 if there is none. */
   readonly snapshot: number
-  /** The position right before the first entry. */
+  /** Position just before the first entry. */
   readonly boundary: Cursor
   readonly last: Index
   readonly group: string | undefined
-  /** Number of the segment in which this history began. */
+  /** Number of the segment in which the current lineage began. */
   readonly since: number
-  /** Histories that the store held before, oldest first. */
+  /** Lineages that the store held earlier, oldest first. */
   readonly ended: readonly ArchivedLineage[]
 }
 
-/** A history that has ended, and where it is kept. */
+/** A lineage that has ended, and the location of its files. */
 export interface ArchivedLineage {
   readonly name: string
-  /** Its directory, below that of the store. */
+  /** Directory of the archive, relative to the store's directory. */
   readonly directory: string
-  /** Number of its snapshot file; 0 for none. */
+  /** Number of the lineage's snapshot, or 0 if it has none. */
   readonly snapshot: number
   readonly first: Index
   readonly last: Cursor
-  /** All its commands have been handed over. */
+  /** True once all of the lineage's commands have been handed over. */
   readonly isHandedOver: boolean
 }
 
-/** As written: absent values are null, positions [index, term]. Format 1 has the first seven fields. */
+/**
+ * Field names of a start record on disk; format 1 has only the first seven. Absent values are stored as null, and
+ * positions as `[index, term]`.
+ */
 const FIELDS = ['segment', 'owner', 'hardState', 'snapshot', 'boundary', 'last', 'format', 'group', 'since', 'ended']
 const ENDED_FIELDS = ['name', 'directory', 'snapshot', 'first', 'last', 'isHandedOver']
 
@@ -237,7 +252,7 @@ function startBody({ owner, group, hardState, boundary, ended, ...rest }: Segmen
   })
 }
 
-/** Undefined when a later version has written it. */
+/** Decodes a start record. Returns undefined if a later version has written it. */
 function startOf(value: unknown): { readonly type: 'start'; readonly start: SegmentStart } | undefined {
   if (!hasFields(value, FIELDS, 6)) return undefined
   const { format = 1, owner, group, hardState, boundary, since = 1, ended = [], ...rest } = value as unknown as Written
@@ -254,7 +269,7 @@ function startOf(value: unknown): { readonly type: 'start'; readonly start: Segm
   return { type: 'start', start }
 }
 
-/** The first `needed` of these fields, and no others than these. */
+/** Returns true if `value` has the first `needed` of `fields`, and no field outside that list. */
 function hasFields(value: unknown, fields: readonly string[], needed: number): boolean {
   if (typeof value !== 'object' || value === null) return false
   return fields.slice(0, needed).every((name) => Object.hasOwn(value, name)) && Object.keys(value).every((name) => fields.includes(name))

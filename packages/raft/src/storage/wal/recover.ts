@@ -9,27 +9,27 @@ import { fileOffset, insertMarks } from './sectors.ts'
 import { newSegment, type Segment, segmentNumber, segmentPath } from './segment.ts'
 import type { LogState } from './state.ts'
 
-/** What was found in the segments of a log. */
+/** The result of reading all segments of a log. */
 export interface Recovered {
   readonly segments: Segment[]
-  /** Of the last segment: where its frames end, in the log's bytes. */
+  /** Logical offset at which the frames of the last segment end. */
   readonly end: number
-  /** Of its file. */
+  /** File size of the last segment. */
   readonly size: number
   readonly salt: number
-  /** Of the last frame. */
+  /** Sequence number of the last frame. */
   readonly sequence: number
   readonly cut: CutTail | undefined
 }
 
 export interface RecoverOptions {
-  /** The history has ended: nothing may be half written, and nothing is changed. */
+  /** True for an archived lineage. Its files are never changed, and a torn write in them counts as corruption. */
   readonly isEnded?: boolean
-  /** Called once all is read, before anything is changed; refuses the store by throwing. */
+  /** Called after all segments have been read and before anything is changed. It can reject the store by throwing. */
   readonly accept?: () => void
 }
 
-/** Reads all segments into `state`, cuts what a crash has left half written, and refuses what is corrupt. */
+/** Replays all segments into `state`, and removes a write that a crash has torn. Throws `ERR_STORAGE` on corruption. */
 export async function recover(
   disk: Disk,
   directory: string,
@@ -48,7 +48,7 @@ export async function recover(
   return { segments, end, size, salt, sequence, cut }
 }
 
-/** A segment while it is read. */
+/** A segment that is being read, with its content. */
 interface Reading extends SegmentBytes {
   readonly segment: Segment
 }
@@ -72,7 +72,7 @@ class SegmentReader {
     this.#accept = accept
   }
 
-  /** `mayBeCut`: it is the last one, in whose end a crash may have left something. */
+  /** Reads one segment. `mayBeCut` is true for the last segment, the only one that may end in a torn write. */
   async read(number: number, mayBeCut: boolean): Promise<void> {
     const path = segmentPath(this.#directory, number)
     const raw = await this.#load(path)
@@ -87,7 +87,7 @@ class SegmentReader {
     if (!isWhole && !mayBeCut) throw corrupt(path, offset, `${diagnosis?.detail ?? 'it is empty'}, though it had been written whole`)
     if (diagnosis !== undefined) this.cut = { file: path, offset, bytes: length - offset }
     if (mayBeCut) this.#accept()
-    // What a crash has left of a segment's first frame is not a segment.
+    // A segment whose first frame is torn contains nothing, so it is deleted.
     if (read?.lastFrame === undefined) return this.#remove(path)
     if (mayBeCut) await this.#settle(read.reading, read.lastFrame, read.end)
     this.segments.push(read.reading.segment)
@@ -96,7 +96,7 @@ class SegmentReader {
     this.size = this.cut === undefined ? length : offset
   }
 
-  /** Takes in all frames, up to the first one that is unreadable. */
+  /** Replays a segment's frames, up to the first unreadable one. */
   #frames(reading: Reading): { reading: Reading; end: number; lastFrame: number | undefined; diagnosis: Diagnosis | undefined } {
     let [end, lastFrame]: [number, number | undefined] = [reading.begin, undefined]
     while (!isBlank(reading, end)) {
@@ -107,13 +107,13 @@ class SegmentReader {
     return { reading, end, lastFrame, diagnosis: undefined }
   }
 
-  /** Takes in the frame at `at` and answers where it ends, or why it is unreadable. */
+  /** Replays the frame at `at`. Returns the offset at which it ends, or the reason why it is unreadable. */
   #frame(reading: Reading, at: number): number | Diagnosis {
     const { segment, bytes, salt, begin } = reading
     const head = readHead(bytes, at, salt)
     const items = head === undefined ? undefined : readItems(bytes, at, head)
     const expected = this.sequence + 1
-    // A segment that held nothing any more may have been removed, with the numbers of its frames.
+    // Sequence numbers may jump here if the previous segment was deleted for having no live entries.
     const skips = at === begin && this.segments.at(-1)?.number !== segment.number - 1
     const isNext = head !== undefined && (skips ? head.sequence >= expected : head.sequence === expected)
     if (items === undefined || !isNext || !isMarked(reading, at, head.end)) {
@@ -123,7 +123,7 @@ class SegmentReader {
     const first = items[0]
     const starts =
       first !== undefined && 'control' in first && first.control.type === 'start' && first.control.start.segment === segment.number
-    if (starts !== (at === begin)) return { torn: false, detail: 'a segment starts at the wrong place' }
+    if (starts !== (at === begin)) return { torn: false, detail: "the segment's start record is missing or misplaced" }
     for (const item of items) this.#take(item, reading)
     this.sequence = head.sequence
     return head.end
@@ -136,7 +136,7 @@ class SegmentReader {
     const offset = item.entry.at - RECORD_HEAD
     const { index, term, bytes } = decodeEntry(item.entry.body)
     const expected = this.#state.window.last + 1
-    if (index !== expected) throw corrupt(segment.path, fileOffsetIn(reading, offset), `entry ${index} stands where ${expected} belongs`)
+    if (index !== expected) throw corrupt(segment.path, fileOffsetIn(reading, offset), `expected entry ${expected}, found entry ${index}`)
     this.#state.push({ term, length: bytes.length, segment, offset, bytes: undefined })
   }
 
@@ -153,11 +153,12 @@ class SegmentReader {
   }
 
   /**
-   * Makes the last frame durable, which may have been read from memory of the system only: its sync may never have been asked
-   * for, or have failed, after which another sync alone would do nothing. Cuts what comes after it.
+   * Rewrites and syncs the last frame, and truncates any torn write after it. The frame may have been read from the
+   * page cache only: its sync may never have been requested, or may have failed, and after a failed sync another sync
+   * alone does nothing.
    */
   async #settle(reading: Reading, lastFrame: number, end: number): Promise<void> {
-    const at = lastFrame === reading.begin ? 0 : lastFrame // the header is written with the first frame
+    const at = lastFrame === reading.begin ? 0 : lastFrame // The segment header is written together with the first frame.
     const [from, to] = [fileOffsetIn(reading, at), fileOffsetIn(reading, end)]
     const block = Buffer.alloc(to - from)
     reading.bytes.copy(block, block.length - (end - at), at, end)

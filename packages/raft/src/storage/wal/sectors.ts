@@ -1,29 +1,36 @@
-/** What a disk writes as one. */
+/** Size of the unit that a disk writes atomically. */
 const SECTOR_BYTES = 512
-/** Bytes of the log in a sector; its last byte is a mark. */
+/**
+ * Bytes of log data in each sector. The sector's last byte is its mark. Offsets that count only log data are called
+ * logical.
+ */
 const LOG_BYTES = SECTOR_BYTES - 1
 /**
- * Last byte of every sector that has been written to its end. Room that was taken ahead is zero, and no single flipped bit turns one into
- * the other: so whatever an entry holds, a sector that was never written whole differs from one that was damaged later.
+ * Last byte of every completely written sector. Preallocated space is zero, and no single flipped bit turns this value
+ * into zero or back. A sector that was never completely written can therefore be told apart from one that was corrupted
+ * later, whatever the entries contain.
  */
 export const SECTOR_MARK = 0xa5
 
-/** Where a byte of the log stands in its file. */
+/** Converts a logical offset, which does not count sector marks, into a file offset. */
 export function fileOffset(offset: number): number {
   return offset + Math.floor(offset / LOG_BYTES)
 }
 
-/** Number of the sector with this byte of the log. */
+/** Returns the number of the sector that contains this logical offset. */
 export function sectorOf(offset: number): number {
   return Math.floor(offset / LOG_BYTES)
 }
 
-/** Where the part of the log in this sector ends. */
+/** Returns the logical offset at which a sector ends. */
 export function sectorEnd(sector: number): number {
   return (sector + 1) * LOG_BYTES
 }
 
-/** Makes room for marks: bytes of the log that go to `at` begin behind the first `marks` bytes of `block`, which is filled in the end. */
+/**
+ * Inserts sector marks in place. On entry, `block` holds `marks` spare bytes followed by the log data for logical
+ * offset `at`. On return, the data and its marks fill the whole block.
+ */
 export function insertMarks(block: Buffer, marks: number, at: number): void {
   let [from, to, length] = [marks, 0, LOG_BYTES - (at % LOG_BYTES)]
   for (; from + length <= block.length; length = LOG_BYTES) {
@@ -34,7 +41,10 @@ export function insertMarks(block: Buffer, marks: number, at: number): void {
   }
 }
 
-/** The log's bytes and the marks, of what was read at `at` of a file. Leaves `bytes` alone, which may be the disk's own memory. */
+/**
+ * Separates bytes read at file offset `at` into log data and sector marks. Does not change `bytes`, which may be the
+ * disk's own memory.
+ */
 export function stripMarks(bytes: Buffer, at: number = 0): { readonly bytes: Buffer; readonly marks: Uint8Array } {
   const log = Buffer.allocUnsafe(bytes.length)
   const first = LOG_BYTES - (at % SECTOR_BYTES)

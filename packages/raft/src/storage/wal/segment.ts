@@ -1,12 +1,15 @@
-/** One file of a log. */
+/** One file of the write-ahead log. */
 export interface Segment {
   readonly number: number
   readonly path: string
-  /** 2 for those that this version writes. */
+  /** Format of the file. This version writes format 2. */
   readonly format: number
-  /** Entries in it that have not been pruned, truncated or replaced. */
+  /** Number of entries in the segment that have not been pruned, truncated or replaced. */
   live: number
-  /** It had none when the next segment began, which repeats everything else. */
+  /**
+   * True if the segment had no live entries when the next one was started. The next segment repeats all other state, so
+   * this one can be deleted.
+   */
   isObsolete: boolean
 }
 
@@ -20,7 +23,7 @@ export function segmentPath(directory: string, number: number): string {
   return `${directory}/log-${String(number).padStart(10, '0')}.seg`
 }
 
-/** The number in the name of a segment; undefined for other files. */
+/** Returns the number in a segment's file name, or undefined for other files. */
 export function segmentNumber(name: string): number | undefined {
   const digits = NAME.exec(name)?.[1]
   return digits === undefined ? undefined : Number(digits)

@@ -17,43 +17,43 @@ import {
 import { stripMarks, fileOffset } from './sectors.ts'
 import type { Segment } from './segment.ts'
 
-/** Memory that a cached entry takes besides its bytes: the view of them. */
+/** Memory overhead of a cached entry's `Uint8Array` view, in bytes. */
 const VIEW_BYTES = 128
 
-/** Where one entry is. */
+/** The location of one entry on disk. */
 export interface EntrySlot {
   readonly term: Term
-  /** Of its bytes. */
+  /** Size of the entry, in bytes. */
   readonly length: number
   readonly segment: Segment
-  /** Where its record begins in the file. */
+  /** Logical offset of the entry's record in the segment. */
   readonly offset: number
-  /** While it is kept in memory. */
+  /** The entry's bytes, while they are cached in memory. */
   bytes: Uint8Array | undefined
 }
 
-/** What a file log says, as far as its frames have been read or made durable. */
+/** The in-memory state of a file log. It reflects all frames that have been replayed or made durable. */
 export class LogState {
   readonly window: LogWindow<EntrySlot> = new LogWindow()
-  /** Of the entries, on disk and in memory. */
+  /** Total size of the entries in bytes, whether or not they are cached. */
   bytes = 0
   hardState: Uint8Array | undefined
   owner: string | undefined
   group: string | undefined
-  /** Number of the segment in which this history began. */
+  /** Number of the segment in which the current lineage began. */
   since = 1
   ended: readonly ArchivedLineage[] = []
-  /** Number of the snapshot file that counts; 0 for none. */
+  /** Number of the current snapshot, or 0 if there is none. */
   snapshot = 0
   sealed = false
-  /** The position right before the first entry, once all is read. */
+  /** Position just before the first entry. Valid once all segments have been replayed. */
   boundary: Cursor = { term: 0, index: 0 }
   #cached = 0
-  /** The oldest entry whose bytes may be in memory. */
+  /** Index of the oldest entry that may be cached. */
   #cachedFrom: Index = 1
   readonly #cacheBytes: number
 
-  /** Keeps the bytes of the newest entries in memory, up to `cacheBytes`. */
+  /** `cacheBytes` is the size of the cache for the newest entries. */
   constructor(cacheBytes: number) {
     this.#cacheBytes = cacheBytes
   }
@@ -63,7 +63,7 @@ export class LogState {
     return { term: this.window.get(last)?.term ?? this.boundary.term, index: last }
   }
 
-  /** What the next segment begins with. */
+  /** Returns the start record for a new segment. */
   start(segment: number): SegmentStart {
     const { owner, group, since, ended, hardState, snapshot, boundary, window } = this
     return { segment, owner, group, since, ended, hardState, snapshot, boundary, last: window.last }
@@ -116,7 +116,10 @@ export class LogState {
     }
   }
 
-  /** Segments that hold nothing any more may have been removed, so a start may go back, or leave a gap of what was pruned. */
+  /**
+   * Applies a segment's start record. Earlier segments without live entries may have been deleted, so the record may
+   * move the end of the log backwards, or skip over pruned entries.
+   */
   #begin({ owner, group, since, ended, hardState, snapshot, boundary, last }: SegmentStart): void {
     this.owner = owner
     this.group = group
@@ -148,10 +151,10 @@ export class LogState {
   }
 }
 
-/** Entries that lie this far apart at most are read in one go. */
+/** Maximum span of the entries that are fetched with one read, in bytes. */
 const READ_BYTES = 2 ** 20
 
-/** Entries of one segment whose bytes must be read. */
+/** Neighbouring entries of one segment that are fetched with one read. */
 interface Run {
   readonly segment: Segment
   readonly from: number
@@ -162,11 +165,11 @@ interface Run {
 export interface EntryRange {
   readonly from: Index
   readonly to: Index
-  /** Stops before the entry that would exceed it, but not before the first one. */
+  /** Limit on the total size of the returned entries. The first entry is always returned. */
   readonly maxBytes?: number | undefined
 }
 
-/** The entries of a log in this range. Throws as `LogStore.entries` does. */
+/** Reads a range of entries. Throws the same errors as `LogStore.entries`. */
 export async function readRange(
   disk: Disk,
   { window }: LogState,
@@ -185,10 +188,13 @@ export async function readRange(
   return readEntries(disk, from, slots, fileOf)
 }
 
-/** The file of a segment, if it is open. */
+/** Returns a segment's file if it is already open. */
 export type FileOf = (segment: Segment) => DiskFile | undefined
 
-/** The entries in `slots`, which begin with number `first`: from memory, the others from disk, verified. */
+/**
+ * Returns the entries in `slots`, whose indexes start at `first`. Entries that are not cached are read from disk and
+ * verified.
+ */
 async function readEntries(disk: Disk, first: Index, slots: readonly EntrySlot[], fileOf: FileOf): Promise<LogEntry[]> {
   const entries: LogEntry[] = []
   const runs: Run[] = []
