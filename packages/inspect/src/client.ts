@@ -9,14 +9,15 @@ import { decodeReport } from './wire/report.ts'
 
 const ANSWER_MS = 10_000
 const INSPECT = optionNames<InspectOptions>('inspect', { measure: true, signal: true })
-const REQUEST = new Uint8Array([0xa0]) // an empty map
+const REQUEST = new Uint8Array([0xa0]) // An empty CBOR map.
 
 /**
- * Asks a node what it does, by its peer id or one of its addresses. Works for this node, too.
+ * Requests a report from a node, given its peer id or one of its addresses. It also works for this node itself.
  *
- * Rejects with `ERR_UNREACHABLE`, `ERR_NOT_SERVED` (the node does not answer inspect: its version is older, or it is turned off there),
- * `ERR_NOT_ALLOWED` (it wants a ticket that this node lacks), `ERR_BUSY` (it answers too many others), `ERR_TIMEOUT` (10 s beside
- * `measure`), `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED`, or with the signal's reason.
+ * Rejects with `ERR_UNREACHABLE`, `ERR_NOT_SERVED` (the node has an older version, or has inspection turned off),
+ * `ERR_NOT_ALLOWED` (it requires a ticket that this node lacks), `ERR_BUSY` (it is serving too many requests),
+ * `ERR_TIMEOUT` (after 10 s plus `measure`), `ERR_PROTOCOL`, `ERR_INVALID_OPTION`, `ERR_CLOSED`, or the signal's
+ * reason.
  */
 export async function inspect(network: Inspectable, node: string, options: InspectOptions = {}): Promise<NodeReport> {
   const { endpoint } = network.discovery
@@ -102,7 +103,7 @@ function refusedBy(peer: PeerId, error: unknown): unknown {
     case NotAllowed.code:
       return new MosaikError('ERR_NOT_ALLOWED', `${peer} does not let this node inspect it${why}`, { value: reason })
     case CloseReasons.TooManyRequests.code:
-      return new MosaikError('ERR_BUSY', `${peer} answers too many others; ask again in a moment`, { value: reason })
+      return new MosaikError('ERR_BUSY', `${peer} is serving too many inspect requests; try again in a moment`, { value: reason })
     default:
       return new MosaikError('ERR_UNREACHABLE', `${peer} has ended the inspection with ${reason?.name}${why}`, { value: reason })
   }

@@ -1,5 +1,6 @@
 /**
- * What a node does, read from any other node of its network.
+ * Reads a report of a node's connections, streams, groups and collections from any other node of its network.
+ *
  *
  * ```ts
  * import { createNetwork } from '@mosaik/node'

@@ -8,14 +8,14 @@ import type { Inspected, InspectorOptions } from './types.ts'
 const INSPECTOR = optionNames<InspectorOptions>('createInspector', { serve: true, names: true, requireTicket: true })
 const reporters = new WeakMap<Endpoint, Reporter>()
 
-/** Of the node that this endpoint belongs to. */
+/** Returns the reporter of the node that owns this endpoint, if the node has an inspector. */
 export function reporterOf(endpoint: Endpoint): Reporter | undefined {
   return reporters.get(endpoint)
 }
 
 /**
- * Lets other nodes of the network read what this one does, until it is closed. Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` when the
- * node has an inspector already. Close it before the discovery.
+ * Lets other nodes of the network request reports from this node, until the inspector is disposed. Dispose of it before
+ * closing the discovery. Throws `ERR_INVALID_OPTION`, or `ERR_ALREADY_EXISTS` if the node already has an inspector.
  */
 export function createInspector(node: Inspected, options: InspectorOptions = {}): Disposable {
   const { endpoint } = node.discovery

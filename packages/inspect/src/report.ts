@@ -3,27 +3,28 @@ import type { GroupId, PeerId, StoreId, StreamId } from '@mosaik/core'
 import type { ConsensusOptions, GroupTransition, LineageId, SyncOptions } from '@mosaik/raft'
 
 /**
- * What a node says of itself at one moment. Names, labels, texts and paths are text of its users: printable characters on one line, of
- * limited length, and never markup. Times in ms since the epoch are by the clock of the node that reports.
+ * A node's report of its own state at one moment. Names, labels, texts and paths come from the node's users; each is
+ * one line of printable characters with a limited length, and never markup. Times in ms since the epoch are by the
+ * reporting node's clock.
  */
 export interface NodeReport {
-  /** When the report was made, ms since the epoch. */
+  /** Time at which the report was made, in ms since the epoch. */
   readonly at: number
   readonly node: NodeFacts
   readonly links: readonly LinkReport[]
   readonly streams: readonly StreamReport[]
   readonly groups: readonly GroupReport[]
   readonly collections: readonly CollectionReport[]
-  /** Of the last hour, the latest first. */
+  /** Warnings and errors of the last hour, latest first. */
   readonly warnings: readonly WarningReport[]
-  /** One for each file system that holds a store of this node. */
+  /** One item for each file system that holds a log store of this node. */
   readonly disks: readonly DiskReport[]
   /**
-   * Events that the node has witnessed since it started, the oldest first: the latest 64 each about nodes, elections and lineages. Missing
-   * from nodes of earlier releases.
+   * Events that the node has observed since it started, oldest first: the latest 64 each about nodes, elections and
+   * lineages. Nodes of earlier releases do not report this field.
    */
   readonly history?: readonly HistoryEvent[]
-  /** How many items of a list were left out, because a report has a limit. Lists that are complete are not named. */
+  /** For each list that was truncated to fit the report's limits, the number of omitted items. */
   readonly omitted: Readonly<Partial<Record<ReportList, number>>>
 }
 
@@ -31,19 +32,19 @@ export type ReportList = 'links' | 'streams' | 'groups' | 'collections' | 'warni
 
 export interface NodeFacts {
   readonly peerId: PeerId
-  /** For people; by default the program and its host. Undefined where the node withholds it. */
+  /** Human-readable name of the node; by default its program and host. Undefined if the node withholds it. */
   readonly label: string | undefined
-  /** Of the program, as its package.json gives it. */
+  /** Version of the program, from its package.json. */
   readonly version: string | undefined
-  /** Of Mosaik. */
+  /** Version of Mosaik. */
   readonly mosaik: string | undefined
-  /** ms since the epoch. */
+  /** Time at which the node started, in ms since the epoch. */
   readonly startedAt: number
-  /** As in `linux x64, node 26.10.0`. */
+  /** Operating system, architecture and runtime, for example `linux x64, node 26.10.0`. */
   readonly platform: string | undefined
-  /** Where the node says that it can be dialled. */
+  /** Addresses at which the node says it can be dialled. */
   readonly addresses: readonly string[]
-  /** A public address or a relay is known. */
+  /** True if the node knows a public address or a relay for itself. */
   readonly isOnline: boolean
 }
 
@@ -55,35 +56,38 @@ export interface LinkReport {
   readonly transport: 'quic' | 'tcp' | 'other'
   /** The peer whose relay carries the connection; undefined for a direct one. */
   readonly relay: PeerId | undefined
-  /** Which side opened it. */
+  /** The side that opened the connection, as seen from the reporting node. */
   readonly direction: 'inbound' | 'outbound' | undefined
-  /** Smoothed round-trip time, ms; undefined when the peer did not answer. */
+  /** Smoothed round-trip time in ms. Undefined if the peer did not respond. */
   readonly rtt: number | undefined
 }
 
 /** One producer or consumer. */
 export interface StreamReport {
   readonly id: StreamId
-  /** Undefined where the node withholds names. */
+  /** The stream's name. Undefined if the node withholds names. */
   readonly name: string | undefined
   readonly role: 'producer' | 'consumer'
-  /** `onlineWhen` holds. */
+  /** True if the `onlineWhen` condition holds. */
   readonly isOnline: boolean
-  /** Since it exists: at a producer, items that matched a consumer; at a consumer, items that the application took. */
+  /**
+   * Traffic since this producer or consumer was created. A producer counts items that matched a consumer; a consumer
+   * counts items that the application took.
+   */
   readonly total: Traffic
-  /** Per second, over `measure`. Undefined without it. */
+  /** Traffic per second during `measure`. Undefined without that option. */
   readonly rate: Traffic | undefined
-  /** Items that one peer's queue on this node holds at most. */
+  /** Maximum number of items in this node's queue for one peer. */
   readonly bufferSize: number
-  /** Of a producer its consumers, of a consumer its producers. */
+  /** The consumers of a producer, or the producers of a consumer. */
   readonly peers: readonly ChannelReport[]
-  /** Peers beyond the limit of a report. */
+  /** Number of peers omitted from `peers` to fit the report's limits. */
   readonly omittedPeers: number
 }
 
 export interface Traffic {
   readonly items: number
-  /** Of encoded payload. */
+  /** Size of the encoded payloads, in bytes. */
   readonly bytes: number
   /** Items that a consumer missed because its queue was full. */
   readonly dropped: number
@@ -94,38 +98,38 @@ export interface ChannelReport {
   readonly isConnected: boolean
   readonly total: Traffic
   readonly rate: Traffic | undefined
-  /** Items that wait on this node: at a producer for the peer, at a consumer for the application. */
+  /** Number of items queued on this node: at a producer for the peer, and at a consumer for the application. */
   readonly queued: number
 }
 
 export interface GroupReport {
   readonly id: GroupId
-  /** Undefined where the node withholds names. */
+  /** The group's name. Undefined if the node withholds names. */
   readonly name: string | undefined
-  /** `group`, or the kind of the collection that it holds. */
+  /** `group` for a plain group, or the kind of the collection that the group holds. */
   readonly kind: string
-  /** What this node is in the group. */
+  /** The reporting node's role in the group. */
   readonly role: 'leader' | 'voter' | 'learner' | 'observer'
   readonly leader: PeerId | undefined
   readonly term: number
   readonly lineage: LineageId | undefined
   /** Log index up to which this node knows entries to be committed. */
   readonly committed: number
-  /** Log index up to which this node has applied them. */
+  /** Log index up to which this node has applied entries. */
   readonly applied: number
   readonly members: readonly MemberReport[]
-  /** Members beyond the limit of a report. */
+  /** Number of members omitted from `members` to fit the report's limits. */
   readonly omittedMembers: number
   readonly voters: {
     readonly total: number
     /** Voters that this node can reach, itself included. */
     readonly up: number
-    /** How many must be up for the group to accept writes. */
+    /** Number of voters that must be up for the group to accept writes. */
     readonly needed: number
   }
   /** How many more voters may fail before writes stop: `up - needed`. A negative number is how many must come back. */
   readonly mayLose: number
-  /** While no leader is known: who is missing, and what happens next. */
+  /** Set while no leader is known: a text that explains which members are missing, and what happens next. */
   readonly missing: string | undefined
   /** Whether this node keeps the log on disk. */
   readonly isDurable: boolean
@@ -134,11 +138,11 @@ export interface GroupReport {
 export interface MemberReport {
   readonly peerId: PeerId
   readonly standing: 'voter' | 'learner' | 'observer'
-  /** The reporting node has a connection to it in this group. */
+  /** True if the reporting node has a bond with this member in this group. */
   readonly isReachable: boolean
-  /** Entries of the leader's log that the member lacks. Only the leader knows. */
+  /** Number of entries of the leader's log that the member lacks. Only the leader reports this. */
   readonly lag: number | undefined
-  /** ms since the leader has heard of it. Only the leader knows. */
+  /** Time since the leader last had contact with the member, in ms. Only the leader reports this. */
   readonly silence: number | undefined
 }
 
@@ -146,23 +150,29 @@ export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority
 
 export interface CollectionReport {
   readonly id: StoreId
-  /** Undefined where the node withholds names, and for a collection with a secret. */
+  /** The collection's name. Undefined if the node withholds names, or the collection has a secret. */
   readonly name: string | undefined
   readonly kind: CollectionKind
-  /** Its group, which is in `groups` too. */
+  /** Id of the collection's group, which is also listed in the report's `groups`. */
   readonly group: GroupId
   /** Number of entries on this node. */
   readonly size: number
   readonly version: { readonly lineage: LineageId; readonly index: number }
-  /** This replica has everything that was committed when it last connected. */
+  /** True if this replica has everything that was committed when it last connected. */
   readonly isCurrent: boolean
-  /** Values that merges have displaced, if any. `latest` is also empty where the node withholds names. */
+  /** Values that merges have displaced, if any. Its `latest` list is empty if the node withholds names. */
   readonly displaced?: DisplacedSummary
-  /** What another program must give to `defineMap` or a sibling, beside the name, to open the same collection. */
+  /**
+   * The settings that another program must pass to `defineMap` or another define function, along with the name, to open
+   * the same collection.
+   */
   readonly definition: CollectionDefinition
 }
 
-/** Pass `options` to the define function as they are: settings that are left out differ from their defaults. */
+/**
+ * The settings of a collection. Pass `options` to the define function unchanged: omitting an option differs from
+ * setting its default.
+ */
 export interface CollectionDefinition {
   readonly options: {
     readonly version?: number
@@ -176,22 +186,25 @@ export interface CollectionDefinition {
   readonly validators: number
 }
 
-/** A line that was logged as a warning or an error, once for each text without its values. */
+/** A logged warning or error. Lines that differ only in their values are combined into one item. */
 export interface WarningReport {
   readonly level: 'warning' | 'error'
-  /** The part that logged it, as in `mosaik:discovery`. */
+  /** The component that logged it, for example `mosaik:discovery`. */
   readonly component: string | undefined
-  /** The latest text. */
+  /** Text of the latest occurrence. */
   readonly text: string
   readonly count: number
-  /** ms since the epoch. */
+  /** Time of the latest occurrence, in ms since the epoch. */
   readonly lastAt: number
 }
 
 export type HistoryEvent = NodeEventReport | GroupEventReport
 
 export interface NodeEventReport {
-  /** `left`: the node said goodbye. `lost`: it became unreachable, or restarted without a goodbye. `returned`: it is reachable again. */
+  /**
+   * `left`: the node announced its departure. `lost`: it became unreachable, or restarted without announcing that.
+   * `returned`: it is reachable again.
+   */
   readonly type: 'joined' | 'left' | 'lost' | 'returned'
   /** Time from the event to the report, ms, by a monotonic clock. */
   readonly age: number
@@ -202,25 +215,25 @@ export interface NodeEventReport {
 }
 
 export interface GroupEventReport {
-  /** As in `GroupTransition`. Except for `elected`, the member is the node that reports. */
+  /** Kind of event, as in `GroupTransition`. All kinds but `elected` describe the reporting node's own member. */
   readonly type: GroupTransition['type']
   /** Time from the event to the report, ms, by a monotonic clock. */
   readonly age: number
   readonly group: GroupId
-  /** The group's name. Undefined where the node withholds names. */
+  /** The group's name. Undefined if the node withholds names. */
   readonly name: string | undefined
-  /** For `merged`, the lineage that the member has left. */
+  /** The lineage that the event concerns. For `merged`, it is the lineage that the member has left. */
   readonly lineage: LineageId
-  /** Only for `elected`, like the leader's `label` and its `term`. */
+  /** The new leader. Like `label` and `term`, it is set only for `elected`. */
   readonly leader: PeerId | undefined
   readonly label: string | undefined
   readonly term: number | undefined
 }
 
 export interface DiskReport {
-  /** Directory of the first store on it. Undefined where the node withholds names. */
+  /** Directory of the first log store on this disk. Undefined if the node withholds names. */
   readonly path: string | undefined
-  /** Groups with their logs there. */
+  /** Groups whose logs are on this disk. */
   readonly groups: readonly GroupId[]
   /** Bytes that the node may still write. */
   readonly free: number

@@ -9,7 +9,7 @@ export interface Inspectable {
   readonly discovery: Discovery
 }
 
-/** The parts of a node that describe themselves. */
+/** The components of a node from which its reports are assembled. */
 export interface Inspected extends Inspectable {
   readonly streams: Pick<Streams, 'describe'>
   readonly groups: Pick<Groups, 'describe' | 'onTransition'>
@@ -17,15 +17,23 @@ export interface Inspected extends Inspectable {
 }
 
 export interface InspectOptions extends WaitOptions {
-  /** Count for this long, and give rates. 100 ms to 10 s. Default: no rates, and an answer at once. */
+  /**
+   * Time over which to measure traffic rates, 100 ms to 10 s. Default: the report is returned immediately, without
+   * rates.
+   */
   measure?: Duration
 }
 
 export interface InspectorOptions {
-  /** Answer other nodes. Default true. `inspect` of this node itself works without, too. */
+  /** Whether to serve reports to other nodes. Default true. The node can inspect itself either way. */
   serve?: boolean
-  /** Show names of streams, groups and collections, and directories of stores. Default true. */
+  /**
+   * Whether reports include the names of streams, groups and collections, and the directories of stores. Default true.
+   */
   names?: boolean
-  /** Whoever asks must hold a valid ticket for all of these. Default: every node of the network may ask. */
+  /**
+   * Validators for which a requesting node must each hold a valid ticket. Default: every node of the network may
+   * request reports.
+   */
   requireTicket?: TicketValidator | readonly TicketValidator[]
 }

@@ -2,7 +2,7 @@ import type { Discovery } from '@mosaik/discovery'
 import { History } from '../logic/event-history.ts'
 import type { Inspected } from '../types.ts'
 
-/** Returns a history that follows the catalog and the groups of a node until the signal aborts. */
+/** Returns an event history that records changes of the node's catalog and groups until the signal aborts. */
 export function recordHistory({ discovery, groups }: Inspected, signal: AbortSignal): History {
   const { clock, logger } = discovery.endpoint
   const history = new History(discovery.me, clock.monotonic())

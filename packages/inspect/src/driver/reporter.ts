@@ -7,12 +7,12 @@ import { withoutGroupNames } from '../logic/withheld-names.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
 
-/** Disks that do not answer, as of a network that is down, are left out after this time, ms. */
+/** Time after which an unresponsive disk, such as an unreachable network mount, is left out of the report, in ms. */
 const DISK_MS = 1000
-/** Round-trip times measured for one report, beside those that are known. */
+/** Maximum number of round-trip times that one report measures, in addition to those already known. */
 const MAX_MEASURED = 32
 
-/** Puts a report together from what the parts of a node say of themselves. */
+/** Assembles a report from the descriptions that a node's components provide. */
 export class Reporter {
   readonly #node: Inspected
   readonly #history: History
@@ -126,7 +126,7 @@ export class Reporter {
       try {
         return [[id, await deadline(clock, DISK_MS, async () => store.space?.() as Promise<StoreSpace>, late)]]
       } catch {
-        return [] // whoever writes there reports what is wrong
+        return [] // The group that writes to this disk reports the failure itself.
       }
     }
     const disks = new Map<string, DiskReport>()
@@ -146,7 +146,7 @@ function trafficOf({ datums, bytes, dropped }: StreamDescription['stats']): Traf
   return { items: datums, bytes, dropped }
 }
 
-/** What the address of a connection tells of it. */
+/** Describes a connection. Its transport and relay are derived from its address. */
 export function linkTo(peerId: PeerId, connection: ConnectionInfo | undefined, rtt: number | undefined): LinkReport {
   const address = connection?.address
   return {
@@ -159,7 +159,7 @@ export function linkTo(peerId: PeerId, connection: ConnectionInfo | undefined, r
   }
 }
 
-/** A relayed address is that of the relay and `/p2p-circuit`. */
+/** Returns the relay's peer id from a relayed address, which is the relay's address followed by `/p2p-circuit`. */
 function relayIn(address = ''): PeerId | undefined {
   const id = /\/p2p\/([^/]+)\/p2p-circuit/.exec(address)?.[1]
   return isPeerId(id) ? id : undefined

@@ -5,21 +5,24 @@ import { encodeReport } from '../wire/report.ts'
 import { MAX_REQUEST_BYTES, MAX_REQUESTS, NotAllowed, PROTOCOL } from '../wire/protocol.ts'
 import type { Reporter } from './reporter.ts'
 
-/** Links served at a time, in all and for each peer. */
+/** Maximum number of links served at the same time, in total and per peer. */
 const MAX_LINKS = 64
 const MAX_LINKS_PER_PEER = 4
-/** Reports for one peer: so many at once, then four a second. */
+/** Rate limit for each peer: a burst of 64 reports, then four per second. */
 const PER_PEER = { burst: 64, everyMs: 250 }
-/** Peers whose allowance is remembered. */
+/** Maximum number of peers whose rate limit state is stored. */
 const MAX_PEERS = 1024
-/** A link may last this long, ms: a measurement takes 10 s at most. */
+/** Maximum lifetime of a link, in ms. A measurement takes at most 10 s. */
 const LINK_MS = 20_000
-/** Whoever asks within this time gets the same report, ms: many who ask cost as much as one. */
+/** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
 const SAME_MS = 100
-/** And within so many times what it took to write: reports take a tenth of the processor at most. */
+/**
+ * The cache time is extended by this multiple of the report's encoding time, so that encoding uses at most a tenth of
+ * the CPU.
+ */
 const SAME_SHARE = 9
 
-/** Answers what other nodes ask. */
+/** Serves this node's reports to other nodes. */
 export class ReportServer {
   readonly #discovery: Discovery
   readonly #reporter: Reporter
@@ -57,7 +60,7 @@ export class ReportServer {
       this.#links.delete(link)
     })
     this.#serve(link).catch((error: unknown) => {
-      if (link.ended !== undefined) return // both sides know why
+      if (link.ended !== undefined) return // The link has already ended, and both sides know the reason.
       logger.error('a report for %s failed: %o', link.peerId, error)
       link.abort(CloseReasons.Cancelled)
     })
@@ -65,7 +68,7 @@ export class ReportServer {
 
   async #serve(link: Link): Promise<void> {
     for (let served = 0; served < MAX_REQUESTS; served++) {
-      await link.receive() // what a request says is for later versions
+      await link.receive() // The content of a request is reserved for later versions.
       const refusal = this.#mayAsk(link.peerId) ? await this.#refusal(link.peerId) : CloseReasons.TooManyRequests
       if (refusal !== undefined) return void link.close(refusal)
       link.send(await this.#report())
@@ -105,11 +108,11 @@ export class ReportServer {
     return true
   }
 
-  /** Undefined when the peer holds the tickets that this node wants. */
+  /** Returns the reason for refusing a peer, or undefined if it holds the required tickets. */
   async #refusal(peer: PeerId): Promise<CloseReason | undefined> {
     if (this.#validators.length === 0) return undefined
     const { catalog, endpoint } = this.#discovery
-    if (!catalog.value.has(peer)) await this.#discovery.syncWith(peer).catch(() => {}) // it may be new here
+    if (!catalog.value.has(peer)) await this.#discovery.syncWith(peer).catch(() => {}) // The peer may have joined too recently to be in the catalog.
     const entry = catalog.value.get(peer)
     const holder = { peerId: peer, networkId: endpoint.networkId, now: endpoint.clock.now(), logger: endpoint.logger }
     try {

@@ -3,26 +3,32 @@ import type { PeerEntry } from '@mosaik/discovery'
 import type { GroupTransition } from '@mosaik/raft'
 import type { GroupEventReport, HistoryEvent, NodeEventReport } from '../report.ts'
 
-/** Tag of nodes that only visit a network, such as the program `mosaik`. Histories leave them out. */
+/** Tag of nodes that only visit a network, such as the program `mosaik`. A report's `history` omits them. */
 export const VISITOR_TAG = 'mosaik-visitor'
 
-/** Events kept of each topic, so that many elections do not push out a loss or a merge. The oldest one is dropped. */
+/**
+ * Number of events kept per topic; the oldest is dropped first. Topics are separate so that many elections cannot
+ * displace a lost node or a merge.
+ */
 const MAX_PER_TOPIC = 64
 export const MAX_HISTORY: number = 3 * MAX_PER_TOPIC
-/** An entry of this age has expired with the default `purgeAfter`, and its node has not said goodbye, ms. */
+/**
+ * Age at which an entry expires with the default `purgeAfter`, in ms. An entry that is removed at this age belongs to a
+ * node that never announced its departure.
+ */
 const EXPIRED_MS = 300_000
-/** The entry of a restarted node arrives within this time after its connection, ms. */
+/** Time within which a restarted node's new entry arrives after its connection, in ms. */
 const ENTRY_MS = 5_000
 
 type Undated = Omit<NodeEventReport, 'age'> | Omit<GroupEventReport, 'age'>
 
 interface Dated {
-  /** Monotonic, ms. */
+  /** Monotonic time of the event, in ms. */
   readonly at: number
   readonly event: Undated
 }
 
-/** The latest changes of nodes and groups that this node has witnessed. `now` is monotonic time, ms. */
+/** The most recent node and group events that this node has observed. In all methods, `now` is monotonic time in ms. */
 export class History {
   readonly #topics: Readonly<Record<'nodes' | 'elections' | 'lineages', Dated[]>> = { nodes: [], elections: [], lineages: [] }
   /** The latest entry of each node in the catalog. */
@@ -40,7 +46,7 @@ export class History {
     return [...this.#entries.keys()]
   }
 
-  /** An entry of the catalog is new or has changed. */
+  /** Records that a catalog entry was added or changed. */
   updated(entry: PeerEntry, now: number): void {
     const before = this.#entries.get(entry.peerId)
     if (before === undefined && (!entry.signed || entry.hasTag(VISITOR_TAG))) return
@@ -48,20 +54,21 @@ export class History {
     const wasUp = before !== undefined && before.unreachableSince === undefined
     const isUp = entry.unreachableSince === undefined
     if (before?.startedAt === entry.startedAt) {
-      // A newcomer is told of earlier losses, but has not witnessed them.
+      // A new node also learns of losses from before its start. It has not observed these, so they are skipped.
       const isRecent = (entry.unreachableSince ?? before.unreachableSince ?? 0) >= this.#me.startedAt
       if (wasUp !== isUp && isRecent) this.#addNode(isUp ? 'returned' : 'lost', entry, now)
       return
     }
     if (wasUp) this.#restarted(before, now)
-    // Each uptime is a difference on one clock. A node that is older than this one has not joined just now.
+    // A node that is older than this one has not just joined. Uptimes are compared, because each is measured on a
+    // single clock.
     const isYounger = entry.updatedAt - entry.startedAt < now - this.#startedAt
-    // A long partition outlasts the entry of a node.
+    // The entry of a lost node expires during a long partition, so its return looks like a new entry.
     if (this.#latestOf(entry)?.event.type === 'lost') this.#addNode('returned', entry, now)
     else if (isYounger) this.#addNode('joined', entry, now)
   }
 
-  /** An entry has left the catalog. `wallTime` is ms since the epoch. */
+  /** Records that an entry was removed from the catalog. `wallTime` is in ms since the epoch. */
   removed(peer: PeerId, now: number, wallTime: number): void {
     const entry = this.#entries.get(peer)
     this.#entries.delete(peer)
@@ -77,13 +84,16 @@ export class History {
     })
   }
 
-  /** The oldest event first. */
+  /** Returns all events, oldest first. */
   events(now: number): readonly HistoryEvent[] {
     const { nodes, lineages, elections } = this.#topics
     return [...nodes, ...lineages, ...elections].toSorted((a, b) => a.at - b.at).map(({ at, event }) => ({ ...event, age: now - at }))
   }
 
-  /** A run that seemed to be up has ended. Either its loss was not noticed, or the next run's connection was taken for its return. */
+  /**
+   * Handles the restart of a node that appeared to be up. Either its loss went unnoticed and is recorded now, or the
+   * connection of its new run was mistaken for a return, and that event is removed.
+   */
   #restarted(run: PeerEntry, now: number): void {
     const { nodes } = this.#topics
     const latest = this.#latestOf(run)
@@ -91,7 +101,7 @@ export class History {
     else this.#addNode('lost', run, now)
   }
 
-  /** The latest event about one run of a node. */
+  /** Returns the latest event about one run of a node. */
   #latestOf({ peerId, startedAt }: PeerEntry): Dated | undefined {
     return this.#topics.nodes.findLast(({ event }) => 'peerId' in event && event.peerId === peerId && event.startedAt === startedAt)
   }

@@ -1,6 +1,6 @@
 import type { GroupReport, HistoryEvent, NodeReport, ReportList, StreamReport } from '../report.ts'
 
-/** Items of each list in a report. */
+/** Maximum length of each list in a report. */
 export const MAX_ITEMS: Readonly<Record<ReportList, number>> = {
   links: 256,
   streams: 256,
@@ -9,12 +9,12 @@ export const MAX_ITEMS: Readonly<Record<ReportList, number>> = {
   warnings: 100,
   disks: 16,
 }
-/** Peers of a stream and members of a group. */
+/** Maximum number of peers per stream, and of members per group. */
 export const MAX_PEERS = 64
 export const MAX_TEXT = 500
 export const MAX_NAME = 64
 
-/** The same with a `share` of what a report may hold, from 0 to 1; `omitted` says what is missing. */
+/** Truncates a report's lists to `share` (0 to 1) of their limits. The result's `omitted` counts the removed items. */
 export function withinLimits(report: NodeReport, share = 1): NodeReport {
   const omitted: Partial<Record<ReportList, number>> = {}
   const cut = <T>(name: ReportList, items: readonly T[]): readonly T[] => {
@@ -36,7 +36,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
   }
 }
 
-/** The history is never cut, so the size of each event has a limit. */
+/** Truncates the group name in an event. Events are never omitted from a report, so each must have a bounded size. */
 function withShortName(event: HistoryEvent): HistoryEvent {
   return 'group' in event ? { ...event, name: event.name?.slice(0, MAX_NAME).toWellFormed() } : event
 }
@@ -45,7 +45,7 @@ function withFewerPeers(stream: StreamReport, max: number): StreamReport {
   return { ...stream, peers: stream.peers.slice(0, max), omittedPeers: Math.max(0, stream.peers.length - max) }
 }
 
-/** Voters are never left out before others. */
+/** Truncates a group's member list, dropping non-voters first. */
 function withFewerMembers(group: GroupReport, max: number): GroupReport {
   const isVoter = ({ standing }: GroupReport['members'][number]): boolean => standing === 'voter'
   const members = [...group.members.filter(isVoter), ...group.members.filter((member) => !isVoter(member))]

@@ -3,8 +3,9 @@ import type { ChannelReport, NodeReport, StreamReport, Traffic } from '../report
 const NOTHING: Traffic = { items: 0, bytes: 0, dropped: 0 }
 
 /**
- * The later one of two reports of a node, with rates per second between the two. For pages that ask again and again. A stream or channel that
- * is new in it has the rate of all that it has done since.
+ * Takes two reports of one node, and returns the later one with its `rate` fields set to the rates per second between
+ * them. Useful for dashboards that poll. For a stream or channel that appears only in the later report, all its traffic
+ * counts for the interval.
  */
 export function withRates(before: NodeReport, after: NodeReport): NodeReport {
   const seconds = Math.max(1, after.at - before.at) / 1000
@@ -23,7 +24,7 @@ export function withRates(before: NodeReport, after: NodeReport): NodeReport {
   return { ...after, streams }
 }
 
-/** Counts start at 0 again when an end is made anew. */
+/** Computes a rate. Counters that have decreased belong to a recreated producer or consumer, and count from 0. */
 function rateOf(before: Traffic = NOTHING, after: Traffic, seconds: number): Traffic {
   const from = after.items < before.items || after.dropped < before.dropped ? NOTHING : before
   return {

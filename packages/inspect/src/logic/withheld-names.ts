@@ -1,15 +1,18 @@
 import { shortId } from '@mosaik/core'
 import type { GroupId, LoggedWarning } from '@mosaik/core'
 
-/** The start of a line about one group, which may have been closed since. */
+/** Matches the title at the start of a warning about one group, including a group that has been closed since. */
 const TITLE = /^(group|collection) .*?(?=(?: waits)?: )/
 
-/** The warnings for a node that withholds names. Open groups and collections are given by their ids instead. */
+/**
+ * Removes group and collection names from warnings, for a node that withholds names. Those that are still open appear
+ * by id instead.
+ */
 export function withoutGroupNames(
   warnings: readonly LoggedWarning[],
   groups: readonly { readonly id: GroupId; readonly name: string | undefined }[],
 ): LoggedWarning[] {
-  // The longest name comes first, since a shorter one may be its beginning.
+  // The longest name is replaced first, since a shorter name may be its prefix.
   const named = groups.flatMap(({ id, name }) => (name === undefined ? [] : { id, name })).toSorted((a, b) => b.name.length - a.name.length)
   return warnings.map((warning) => {
     let { text } = warning

@@ -2,8 +2,8 @@ import { isPeerId, isUniqueId, singleLine } from '@mosaik/core'
 import type { CanonicalValue, PeerId, UniqueId } from '@mosaik/core'
 
 /**
- * Reads a record that another version may have written: fields that are unknown are never asked for, and one that is missing or of another type
- * reads as undefined, or as what its reader gives instead.
+ * Tolerant access to a record that another version may have written. Unknown fields are ignored. A field that is
+ * missing or has the wrong type reads as undefined, or as the accessor's default.
  */
 export class Fields {
   readonly #record: Readonly<Record<string, unknown>>
@@ -13,7 +13,7 @@ export class Fields {
     this.#record = isRecord ? (value as Record<string, unknown>) : {}
   }
 
-  /** One line, without control characters. */
+  /** Reads a string as one line of at most `max` characters, without control characters. */
   text(name: string, max: number): string | undefined {
     const value = this.#record[name]
     return typeof value === 'string' ? singleLine(value.slice(0, max)).toWellFormed() : undefined
@@ -24,7 +24,7 @@ export class Fields {
     return typeof value === 'number' && Number.isFinite(value) ? value : undefined
   }
 
-  /** Not negative; 0 instead of anything else. */
+  /** Reads a non-negative number. Any other value reads as 0. */
   amount(name: string): number {
     return Math.max(0, this.number(name) ?? 0)
   }
@@ -51,14 +51,14 @@ export class Fields {
     return new Fields(this.#record[name])
   }
 
-  /** Up to `max` items; those that `read` gives undefined for are left out. */
+  /** Reads up to `max` items of a list, skipping those for which `read` returns undefined. */
   list<T>(name: string, max: number, read: (item: Fields, value: unknown) => T | undefined): readonly T[] {
     const value = this.#record[name]
     const items: readonly unknown[] = Array.isArray(value) ? value.slice(0, max) : []
     return items.flatMap((item) => read(new Fields(item), item) ?? [])
   }
 
-  /** Its texts and numbers, at most `max`. */
+  /** Reads up to `max` string and number fields of a nested record. */
   scalars(name: string, max: number): Readonly<Record<string, string | number>> {
     const { ...value } = new Fields(this.#record[name]).#record
     const scalar = Object.entries(value).filter((entry): entry is [string, string | number] =>
@@ -68,7 +68,7 @@ export class Fields {
   }
 }
 
-/** For the canonical encoder: fields that are undefined are left out. */
+/** Removes undefined fields recursively, for the canonical encoder. */
 export function plain(value: unknown): CanonicalValue {
   if (Array.isArray(value)) return value.map(plain)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value as CanonicalValue

@@ -15,11 +15,14 @@ const MAX_DISPLACED = 5
 const STANDINGS = ['voter', 'learner', 'observer'] as const
 const NODE_EVENTS = ['joined', 'left', 'lost', 'returned'] as const
 const GROUP_EVENTS = ['elected', 'founded', 'recovered', 'merged'] as const
-/** Ten years, ms. An event that is said to be older is left out. */
+/** Ten years, in ms. Events with a greater age are skipped. */
 const MAX_AGE = 3650 * 86_400_000
 const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'priority-queue'] as const
 
-/** Canonical CBOR of the report as it is typed; fields that are undefined are left out. What does not fit into a message is omitted. */
+/**
+ * Encodes a report as canonical CBOR, without its undefined fields. Its lists are truncated until it fits into one
+ * message.
+ */
 export function encodeReport(report: NodeReport): Uint8Array {
   for (let share = 1; ; share /= 2) {
     const bytes = canonical(plain(withinLimits(report, share)))
@@ -27,12 +30,15 @@ export function encodeReport(report: NodeReport): Uint8Array {
   }
 }
 
-/** Throws `ERR_PROTOCOL` for what is not a report. Of one that another version has written it reads what it knows. */
+/**
+ * Decodes a report, ignoring fields that this version does not know. Throws `ERR_PROTOCOL` if the bytes are not a
+ * report.
+ */
 export function decodeReport(bytes: Uint8Array): NodeReport {
   const report = new Fields(decodeCanonical(bytes))
   const node = readNode(report.record('node'))
   const at = report.number('at')
-  if (node === undefined || at === undefined) throw new MosaikError('ERR_PROTOCOL', 'malformed report: it does not say whose it is')
+  if (node === undefined || at === undefined) throw new MosaikError('ERR_PROTOCOL', 'malformed report: its peer id or time is missing')
   const omitted = Object.keys(MAX_ITEMS).map((name) => [name, report.record('omitted').amount(name)] as const)
   const history = report.list('history', MAX_HISTORY, readEvent)
   return {
