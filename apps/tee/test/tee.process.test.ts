@@ -166,7 +166,7 @@ it('builds an image from packages', async () => {
 
 it('says why this machine makes no quote', async () => {
   const { code, stdout, stderr } = await tee(['quote'])
-  // On a confidential guest it does.
+  // The command succeeds only on a confidential guest.
   if (code === 0) expect(stdout.length).toBeGreaterThan(0)
   else expect([code, stderr]).toEqual([1, expect.stringContaining('mosaik-tee: no attestation report: ')])
 })

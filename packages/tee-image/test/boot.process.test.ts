@@ -21,7 +21,7 @@ const TIMEOUT = 300_000 * TIME_FACTOR
 const MEMORY = 2 ** 30
 const SEPARATOR = 4
 
-/** Prints the log. Then the guest powers off. */
+/** The guest's program, which prints the event log. The guest then powers off. */
 const PROGRAM = `#!/bin/sh
 dmesg -n 1
 echo "log: $(base64 /sys/kernel/security/tpm0/binary_bios_measurements | tr -d '\\n') end"
@@ -49,7 +49,10 @@ it.runIf(canRun(TITLE, whatIsMissing()))(TITLE, { timeout: TIMEOUT }, async () =
   }
 })
 
-/** What a TDX guest's register would hold after the events of these registers of a TPM. They get a separator each, it gets one. */
+/**
+ * Computes a TDX guest's register from the events of the TPM registers `from` to `to`. Each TPM register gets a
+ * separator event, while the TDX register gets only one.
+ */
 function registerOf(events: readonly TcgEvent[], from: number, to: number): string {
   const own = events.filter(({ index }) => index >= from && index <= to)
   const first = own.find(({ type }) => type === SEPARATOR)
@@ -59,7 +62,7 @@ function registerOf(events: readonly TcgEvent[], from: number, to: number): stri
     .toString('hex')
 }
 
-/** Runs until the guest switches itself off. Returns what it has printed. */
+/** Boots the image, and returns the guest's output once it has powered off. */
 async function boot({ kernel, initrd, firmware, commandLine }: Image, room: string): Promise<string> {
   const socket = join(room, 'tpm')
   const tpm = spawn(
@@ -92,7 +95,7 @@ function whatIsMissing(): string | undefined {
   return packages.some((name) => name.endsWith('.deb')) ? undefined : 'tools/system-packages.sh has downloaded no packages'
 }
 
-/** Major version; undefined for what is not installed. */
+/** Returns a program's major version, or undefined if it is not installed. */
 function versionOf(program: string): number | undefined {
   try {
     return Number(/version (\d+)/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[1])

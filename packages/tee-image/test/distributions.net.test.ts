@@ -11,7 +11,8 @@ import { apkOf, apkRepository, aptRepository, debOf, newSigner } from './support
 import { serveFiles } from './support/server.ts'
 import type { FileServer } from './support/server.ts'
 
-// Repositories of the test's own, on loopback: small packages with the names, paths and formats of the real ones.
+// The test serves its own repositories on loopback, with small packages that have the names, paths and formats of the
+// real ones.
 
 const signer = newSigner()
 const served = new Map<string, Buffer>()
@@ -108,7 +109,7 @@ it('is the same again, without downloads, and on a machine that has only the pac
   const elsewhere = await buildImage({ ...options, output: join(room, 'elsewhere'), packages: join(options.output, 'packages'), lock })
   expect(server.takeAsked()).toEqual([])
   expect(await readFile(elsewhere.initrd)).toEqual(await readFile(first.initrd))
-  // The lock alone leads to the same files.
+  // The lock file alone reproduces the same files.
   const fresh = await buildImage({ ...options, output: join(room, 'fresh'), lock })
   expect(server.takeAsked().every((path) => path.startsWith('/apt/pool/'))).toBe(true)
   expect(fresh.measurements).toEqual(first.measurements)

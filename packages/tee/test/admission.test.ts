@@ -11,7 +11,8 @@ import type { MockTee } from '@mosaik/tee/testing'
 import { expect, it } from 'vitest'
 import { counter } from './support/definitions.ts'
 
-// Guests of one vendor on whole nodes in the simulated world, and streams, groups and collections that only one image may take part in.
+// These tests run whole nodes in the simulated world as guests of one vendor. Their streams, groups and collections
+// admit only one image.
 
 const OURS = { rtmr1: 'ab'.repeat(48) }
 const THEIRS = { rtmr1: 'cd'.repeat(48) }
@@ -20,9 +21,9 @@ const Secrets = defineStream<number>('secrets')
 interface Play {
   readonly world: SimWorld
   readonly host: MockTee
-  /** Another node; it knows the address of the first one. */
+  /** Creates another node, which knows the first node's address. */
   node(logger?: Logger): Promise<Network>
-  /** Shows what runs there. */
+  /** Publishes an attestation ticket for the node. */
   show(node: Network, tee?: MockTee, lifetime?: `${number}m`): Promise<Attestation>
   validator(options?: Partial<TeeValidatorOptions>): TicketValidator
 }
@@ -43,7 +44,7 @@ async function play(seed: number, scene: (play: Play) => Promise<void>): Promise
   await world.run(() => scene({ world, host, node, show, validator }), { within: '300m' })
 }
 
-/** Keeps what is logged at info about tickets. */
+/** Returns a logger that records the info lines about tickets. */
 function listener(lines: string[]): Logger {
   return {
     ...silentLogger,

@@ -6,7 +6,7 @@ import type { QuoteProvider, TicketBoard } from '@mosaik/tee'
 import { createMockTee } from '@mosaik/tee/testing'
 import { expect, it } from 'vitest'
 
-/** An entry that remembers the tickets that it had. */
+/** Returns a ticket board that records every ticket that it is given. */
 function board(): TicketBoard & { readonly shown: Ticket[] } {
   const shown: Ticket[] = []
   return {

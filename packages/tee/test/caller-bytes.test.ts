@@ -16,7 +16,7 @@ import { refusalOf, vector } from './vectors.ts'
 const NOW = Date.UTC(2026, 0, 1)
 const clock = { now: () => NOW, after: () => () => {} }
 
-/** `read` must leave a Buffer as it is, and return nothing that changes with it. */
+/** Asserts that `read` does not change its input, and that its result shares no memory with the input. */
 function expectIndependent(bytes: Uint8Array, read: (bytes: Uint8Array) => unknown): void {
   const buffer = Buffer.from(bytes)
   const result = read(buffer)

@@ -58,7 +58,7 @@ interface Setting {
   readonly policy?: Partial<CcaPolicy>
 }
 
-/** A token as it is made today: a collection of types and bytes. */
+/** Builds a token in the current format, a collection of types and bytes, and verifies it. */
 function judge({ platform = [], realm = [], signers = [platformKey, realmKey], algorithm, tag = 907, policy }: Setting) {
   const key = coseKey(realmKey)
   const platformClaims = new Map<number, unknown>([
@@ -96,7 +96,7 @@ it('a token of today passes', () => {
   expect(judge({ platform: [[2395, 0x2000]], policy: { allow: ['debug'] } }).platform).toBe('cca')
 })
 
-// Everything else holds: without the step each would pass.
+// Each case fails exactly one verification step, and would pass without that step.
 const table: readonly (readonly [step: string, reason: string, setting: Setting])[] = [
   ['tag', 'malformed', { tag: 908 }],
   ['algorithm', 'malformed', { algorithm: -36 }],

@@ -100,9 +100,9 @@ describe('a store', () => {
     expect([store.find(evidence), asked.length]).toEqual([one, 1])
     state.isDown = true
     await world.run(DAY)
-    expect(store.find(evidence)).toBe(one) // fetches in the background
+    expect(store.find(evidence)).toBe(one) // This call starts a fetch in the background.
     await world.run(0)
-    expect(store.find(evidence)).toBe(one) // not again at once
+    expect(store.find(evidence)).toBe(one) // This call does not start another fetch so soon.
     await expect.poll(() => warnings).toHaveLength(1)
     expect(warnings[0]).toContain('the service sleeps')
     expect(asked).toHaveLength(2)

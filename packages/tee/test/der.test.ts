@@ -46,7 +46,7 @@ describe('values', () => {
     const values = [0, 1, 127, 128, 255, 256, 2 ** 32 - 1]
     expect(childrenOf(readDer(sequence(...values.map(integer)))).map(integerOf)).toEqual(values)
     expect(() => integerOf(read(2, 6, 0, 1, 0, 0, 0, 0))).toThrow('not a small integer')
-    // The same number, written with a zero more than it needs, is still the same on a revocation list.
+    // A serial number with a redundant leading zero must still match on a revocation list.
     expect([read(2, 2, 0, 0x9a), read(2, 3, 0, 0, 0x9a)].map(numberOf)).toEqual(['9a', '9a'])
   })
 
@@ -71,7 +71,8 @@ it("Intel's certificates, as OpenSSL reads them", () => {
 
 it("Intel's revocation list", () => {
   const list = readRevocationList(tdxCollateral('phala-v4-uptodate').pckCrl)
-  // As OpenSSL prints them: the first, one that begins with a zero, and the last, which DER writes with a zero byte in front.
+  // Serial numbers as OpenSSL prints them: the list's first, one that begins with a zero, and its last, which DER
+  // writes with a leading zero byte.
   const serials = ['6fc34e5023e728923435d61aa4b83c618166ad35', '071de0778f9e5fc4f2878f30d6b07c9a30e6b30b', 'a17c51722ec1e0c3278fe8bdf052059cbec4e648'] // prettier-ignore
   expect(serials.filter((serial) => list.revokes(serial))).toEqual(serials)
   expect(['', '35', ...serials.map((serial) => `5${serial.slice(1)}`)].filter((serial) => list.revokes(serial))).toEqual([])

@@ -25,7 +25,7 @@ it('is malformed when it is something else', () => {
 })
 
 it('is malformed when it is too long, or its events have no SHA-384 digest', () => {
-  // Ends behind the first event, which names the algorithms.
+  // This prefix ends after the first event, which lists the algorithms.
   const header = Buffer.from(log.subarray(0, 32 + Buffer.from(log).readUInt32LE(28)))
   expect(replayEventLog(header).events).toEqual([])
   const other = Buffer.from(header)

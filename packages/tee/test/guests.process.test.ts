@@ -44,7 +44,7 @@ it('guests in other processes take part if they run the expected program, until 
   for (const { reason, terminal } of strangers) {
     const peer = await terminal.first(/^peer (\S+)$/m)
     const told = (): readonly string[] => lines.filter((line) => line.includes(peer) && line.includes(reason))
-    // The map is a group, too.
+    // The map also counts as a group.
     const whereRefused = (): object => ({
       stream: told().some((line) => line.startsWith('mosaik:streams')),
       group: told().some((line) => line.startsWith('mosaik:groups') && line.includes(group.id.slice(0, 10))),

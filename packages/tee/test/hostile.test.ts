@@ -9,7 +9,7 @@ import { der } from '../src/testing/der.ts'
 import { readCertificateTable } from '../src/wire/certificate-table.ts'
 import { refusalOf, tdxCollateral, vector } from './vectors.ts'
 
-// Whatever strangers send is refused with a reason. Nothing else is thrown, in bounded time.
+// Any invalid input must be refused with a reason, in bounded time. No other error may be thrown.
 
 const quote = vector('tdx/phala-v4-uptodate.quote')
 const collateral = tdxCollateral('phala-v4-uptodate')
@@ -18,7 +18,7 @@ const CERTIFICATES = 636 + 128 + 6 + 384 + 64 + 34 + 6
 
 type Edit = readonly [at: number, removed: number, added: Uint8Array]
 
-/** A few edits, most of them small, anywhere. */
+/** A few random edits at any position, most of them small. */
 const edits: fc.Arbitrary<readonly Edit[]> = fc.array(
   fc.tuple(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(3), fc.uint8Array({ maxLength: 4 })),
   { minLength: 1, maxLength: 4 },

@@ -13,7 +13,10 @@ describe.each([
 ] as const)('the source for $platform', async ({ platform, create, limited }) => {
   const evidence = await createMockTee({ platform }).provider.quote(new Uint8Array(64))
 
-  /** A service that refuses the nth request for one document as `refuse` says. `times` has those requests, in seconds. */
+  /**
+   * Creates a service whose response to the nth request for one document is decided by `refuse`. `times` records those
+   * requests, in seconds.
+   */
   function setUp({ clock }: SimWorld, refuse: (n: number) => Refusal | undefined) {
     const start = clock.now()
     const times: number[] = []

@@ -21,7 +21,7 @@ async function setUp({ clock }: SimWorld, platform: 'tdx' | 'snp') {
     const later = createMockTee({ platform, vendor: tee.vendor, now: start + day * DAY }).collateral.find(evidence) as Collateral
     return 'key' in first ? { ...later, key: first.key } : later
   }
-  /** Fails while its `answer` is undefined. */
+  /** Creates a source that fails while its `answer` is undefined. */
   const sourceOf = (answer?: Collateral) => {
     const source = {
       platform,
@@ -82,7 +82,7 @@ describe.each(['tdx', 'snp'] as const)('for %s', (platform) => {
     await using _attestation = await attest(board, { provider, collateral, clock })
     await world.run(5 * MINUTE)
     expect(verify).toThrow('add a source or a bundle')
-    expect(vendor.calls).toBeOneOf([5, 6]) // after about 0, 10, 30, 70, 150 and 310 s
+    expect(vendor.calls).toBeOneOf([5, 6]) // The fetches happen after about 0, 10, 30, 70, 150 and 310 s.
     vendor.answer = ofDay(0)
     await world.run(7 * MINUTE)
     expect(verify).not.toThrow()

@@ -75,7 +75,7 @@ const certificate = (role: AmdRole, change: (fields: Parameters<NonNullable<AmdC
   certificate: (fields, one) => (one === role ? change(fields) : undefined),
 })
 
-// Everything else holds: without the step each would pass.
+// Each case fails exactly one verification step, and would pass without that step.
 const table: readonly (readonly [step: string, reason: string, setting: Setting])[] = [
   ['version', 'unsupported', write(0, 6)],
   ['kind of signature', 'unsupported', write(0x34, 2)],

@@ -5,7 +5,7 @@ import { createIntelMachine, createIntelVendor, type IntelChanges, type IntelRol
 import { momentText } from '../src/wire/timestamps.ts'
 import { refusalOf } from './vectors.ts'
 
-// Every step of the verification, with evidence in which everything else holds: without the step it would pass.
+// Each case fails exactly one verification step, and would pass without that step.
 
 const NOW = Date.parse('2026-06-01T00:00:00Z')
 const ISSUED = NOW - 86_400_000
@@ -40,7 +40,7 @@ function first<T>(items: readonly T[]): T {
   return items[0] as T
 }
 
-/** With sizes that are one byte larger, and that byte. */
+/** Returns the quote with one extra byte, and with these size fields increased by one. */
 function grown(quote: Uint8Array, ...sizes: readonly number[]): Uint8Array {
   const bytes = Buffer.concat([quote, Uint8Array.of(0)])
   for (const at of sizes) bytes.writeUInt32LE(bytes.readUInt32LE(at) + 1, at)

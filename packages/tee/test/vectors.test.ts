@@ -3,17 +3,17 @@ import type { TdxCollateral, TdxPolicy } from '@mosaik/tee'
 import { describe, expect, it } from 'vitest'
 import { refusalOf, tdxCollateral, vector } from './vectors.ts'
 
-// Quotes of real machines, judged at a moment of their time.
+// Quotes of real machines, each verified as of a time when it was current.
 
 interface Case {
   readonly name?: string
   readonly quote: string
-  /** Bytes of the file that are judged. Default: all. */
+  /** Number of bytes of the file to verify. Default: all. */
   readonly length?: number
   readonly collateral: string
   readonly at: string
   readonly policy?: Omit<TdxPolicy, 'measurements'>
-  /** UpToDate, or why it is refused. */
+  /** `UpToDate`, or the reason for the refusal. */
   readonly verdict: string
 }
 

@@ -14,7 +14,7 @@ export function tdxCollateral(name: string): TdxCollateral {
   return { ...texts, pckCrl: Buffer.from(pckCrl ?? '', 'hex'), rootCrl: Buffer.from(rootCrl ?? '', 'hex') } as unknown as TdxCollateral
 }
 
-/** The value of the error that `run` throws, undefined when it throws none. */
+/** Returns the `value` of the error that `run` throws, or undefined if it does not throw. */
 export function refusalOf(run: () => unknown): unknown {
   try {
     run()

@@ -25,7 +25,7 @@ test.each([1, 2, 3, 4, 5, 6])('members find each other, say hello once, and talk
   }
 })
 
-/** Two nodes that have each other in the catalog, the one with the lower id first. */
+/** Returns two nodes that have each other in their catalogs, the one with the lower id first. */
 async function two(world: BondWorld): Promise<[Node, Node]> {
   const [a, b] = (await world.network(2)) as [Node, Node]
   return a.id < b.id ? [a, b] : [b, a]
@@ -39,7 +39,7 @@ test.each(['lower', 'higher'] as const)('a bond forms when only the %s id knows 
   await using world = new BondWorld(`only the ${who}`)
   const [low, high] = await two(world)
   const [dialler, other] = who === 'lower' ? [low, high] : [high, low]
-  // The other one joins later, and hears of the first before it can have dialled.
+  // The second node joins later, and receives the first node's dial before it can dial itself.
   const first = world.join(dialler, 'g')
   first.membership.want([other.id])
   await world.sim.run('2s')
@@ -58,7 +58,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])('both dial at the same moment: one bond stay
   b.membership.want([low.id])
   await world.meshed([a, b], 150)
   await world.sim.run('10s')
-  // Neither had to try again, and the lower one's is the one that stayed.
+  // Neither node had to redial, and the bond dialled by the lower id was kept.
   expect([metric(low, 'mosaik.groups.dials'), metric(high, 'mosaik.groups.dials')]).toEqual([1, 1])
   expect(metric(low, 'mosaik.groups.bonds.ended')).toBe(0)
   expect([ups(a), ups(b)]).toEqual([1, 1])

@@ -5,7 +5,7 @@ import type { TestGroup } from './support/world.ts'
 
 const NAMES = ['one', 'two']
 
-/** Four nodes in two groups under faults by chance, which then end. */
+/** Four nodes in two groups, subjected to random faults for a limited time. */
 class Chaos {
   readonly world: BondWorld
   readonly ended: TestGroup[] = []
@@ -71,7 +71,7 @@ class Chaos {
   }
 }
 
-/** Each up is followed by its down, each down by another up; frames come in between. */
+/** Returns whether `up` and `down` events alternate, and frames arrive only while a peer is up. */
 function isOrderly({ happened }: TestGroup): boolean {
   const up = new Set<string>()
   return happened.every(({ type, peer }) => {

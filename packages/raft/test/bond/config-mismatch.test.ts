@@ -5,7 +5,7 @@ import { groupKey } from '../../src/group-key.ts'
 import { GroupWorld, Journal } from '../group/world.ts'
 import type { Node } from '../group/world.ts'
 
-/** Warnings, as they were given. */
+/** Returns a logger that records the arguments of each warning. */
 function keeper(): { readonly logger: Logger; readonly warnings: (readonly unknown[])[] } {
   const warnings: (readonly unknown[])[] = []
   const logger: Logger = { debug() {}, info() {}, error() {}, warn: (...args: readonly unknown[]) => void warnings.push(args) }
@@ -20,7 +20,7 @@ it('two nodes with one key and different settings never meet, and each says so o
   const first = await world.node({}, { logger: a.logger })
   const second = await world.node({ consensus: { preset: 'fast', electionTimeout: 500 } }, { logger: b.logger })
   await world.run(world.until(() => a.warnings.length > 0 && b.warnings.length > 0, 'both have noticed'))
-  second.discovery.addTags('something') // other entries of the same node
+  second.discovery.addTags('something') // Makes the same node publish further entries.
   first.discovery.addTags('something')
   await world.run(world.pass(30_000))
   expect([first, second].map(({ group }) => [group.bonds.value.length, group.isLeader])).toEqual([

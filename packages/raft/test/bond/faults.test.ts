@@ -10,7 +10,7 @@ interface Scene extends AsyncDisposable {
   readonly b: TestGroup
 }
 
-/** Two bonded nodes, the lower id first. */
+/** Returns two bonded nodes, the one with the lower id first. */
 async function bonded(seed: string, sim: ConstructorParameters<typeof BondWorld>[1] = {}): Promise<Scene> {
   const world = new BondWorld(seed, sim)
   const nodes = (await world.network(2)).toSorted((x, y) => (x.id < y.id ? -1 : 1)) as [Node, Node]
@@ -38,7 +38,7 @@ test.each(['a', 'b'] as const)(
     expect(downs(other)).toEqual(['Timeout'])
     s.world.sim.resume(still.node.endpoint)
     await s.world.meshed([s.a, s.b])
-    // Time in which it stood still itself was not held against its peer.
+    // The paused node did not blame its own pause on its peer.
     expect(downs(still)).not.toContain('Timeout: no heartbeat')
   },
 )
@@ -66,7 +66,7 @@ test.each(['a', 'b'] as const)('a partition of one way, from %s: both sides noti
 })
 
 describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer than the timeout', (who) => {
-  /** One piece takes 0.4 s, the timeout is 1 s, and the queue holds more than 2 s. */
+  /** Sets up a slow link: one piece takes 0.4 s, the timeout is 1 s, and the queue holds more than 2 s of data. */
   async function sending(): Promise<Scene & { readonly sender: TestGroup; readonly receiver: TestGroup }> {
     const s = await bonded(`narrow ${who}`, { bandwidth: 160_000, idleTimeout: '5m' })
     const [sender, receiver] = who === 'a' ? [s.a, s.b] : [s.b, s.a]
@@ -85,7 +85,7 @@ describe.each(['a', 'b'] as const)('%s sends over a link that queues for longer 
 
   test.each([
     ['receiver', 'sender', 1_300],
-    ['sender', 'receiver', 1_300 + 1_700], // the 256 KiB that are already in the network still arrive
+    ['sender', 'receiver', 1_300 + 1_700], // The 256 KiB that are already in the network still arrive.
   ] as const)('when the way from the %s is cut, the %s notices within %d ms, and the other side follows', async (mute, deaf, ms) => {
     await using s = await sending()
     await s.world.sim.run('3s')
@@ -208,7 +208,7 @@ test('a group whose callbacks throw harms only itself', async () => {
   await s.world.eventually(() => downs(good).length === 1)
   expect(downs(good)).toEqual(['GroupFailed'])
   expect(s.a.node.log.some((line) => line.includes('threw in a callback'))).toBe(true)
-  // It is tried again, and the other group never noticed.
+  // The failed group is reopened, and the other group is not affected.
   await s.world.meshed([bad, good])
   expect([...downs(s.a), ...downs(s.b)]).toEqual([])
 })
@@ -229,7 +229,7 @@ test('leave says why, takes the group out of the entry, and leaves other groups 
   expect(s.a.node.discovery.me.groups.size).toBe(1)
   await expect(one.membership.bonds.changed()).rejects.toMatchObject({ code: 'ERR_CLOSED' })
   expect([...downs(s.a), ...downs(s.b)]).toEqual([])
-  // The same node may come back.
+  // The same node can rejoin.
   const again = s.world.join(s.a.node, 'h')
   await s.world.meshed([again, other])
   await s.world.sim.run('3s')

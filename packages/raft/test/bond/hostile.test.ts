@@ -16,7 +16,7 @@ interface Scene {
   readonly raw: RawPeer
 }
 
-/** Two bonded members, and a peer that says what it likes. */
+/** Sets up two bonded members, and a raw peer that can send arbitrary frames. */
 async function scene(seed: string, side: 'lower' | 'higher' = 'lower'): Promise<Scene & AsyncDisposable> {
   const world = new BondWorld(seed)
   const [victim, other] = (await world.network(2)) as [Node, Node]
@@ -27,7 +27,7 @@ async function scene(seed: string, side: 'lower' | 'higher' = 'lower'): Promise<
   return { world, victim, group, friend, raw, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() }
 }
 
-/** The friend was never disturbed. */
+/** Asserts that the bond between the two honest members was never interrupted. */
 function undisturbed({ group, friend }: Scene): void {
   expect(group.happened.filter(({ type, peer }) => type === 'down' && peer === friend.node.id)).toEqual([])
   expect(group.peers).toContain(friend.node.id)
@@ -90,7 +90,7 @@ test('the own proof, reflected, is refused', async () => {
 
 test('a proof relayed from a member is refused on both sides', async () => {
   await using s = await scene('relay')
-  // The stranger asks the friend with the victim's nonce, and shows the victim what the friend answers.
+  // The attacker challenges the friend with the victim's nonce, and relays the friend's proof to the victim.
   const between = new RawPeer(s.world, s.raw.endpoint, s.friend.node)
   s.friend.node.discovery.insert({ peerId: s.raw.id, addresses: [...s.raw.endpoint.addresses] })
   await s.raw.bond()
@@ -247,7 +247,7 @@ test('strangers that prove nothing cannot fill a node with bonds', async () => {
   undisturbed(s)
 })
 
-/** A frame, or `ERR_PROTOCOL`; and what is a frame comes back as it was. */
+/** Asserts that the bytes either fail with `ERR_PROTOCOL`, or decode to a frame that survives a round trip. */
 function decodes(bytes: Uint8Array): void {
   let frame: BondFrame
   try {

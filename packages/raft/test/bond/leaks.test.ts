@@ -6,7 +6,7 @@ import { createBonds } from '../../src/bond/bonds.ts'
 import { BondWorld } from './support/world.ts'
 import type { Node } from './support/world.ts'
 
-/** Valid for an hour, so that every bond has a timer for the end of it. */
+/** A validator whose tickets last an hour, so that every bond has an expiry timer. */
 const HourPass: TicketValidator = {
   class: uniqueId('pass'),
   signature: uniqueId('pass, an hour'),
@@ -23,7 +23,7 @@ function overlaid<T extends object>(real: T, over: Partial<T>): T {
   })
 }
 
-/** A node the timers of whose bonds can be counted. */
+/** Creates a node whose bond timers can be counted. */
 async function counted(world: BondWorld): Promise<{ readonly node: Node; readonly timers: () => number; readonly gauges: () => string[] }> {
   const metrics = createMetrics()
   const real = await world.sim.endpoint('bonds', { metrics })

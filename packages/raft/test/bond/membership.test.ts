@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { BondWorld, bytesOf, metric } from './support/world.ts'
 import type { Node, TestGroup } from './support/world.ts'
 
-/** Content `until <ms>` holds until then, `ok` for ever. */
+/** A validator that accepts the content `until <ms>` until that time, and `ok` forever. */
 const Pass: TicketValidator = {
   class: uniqueId('pass'),
   signature: uniqueId('pass validator'),
@@ -32,7 +32,7 @@ test.each([true, false])(
     const [guard, guest] = await two(world, lowFirst)
     guard.discovery.addTicket(createTicket('pass', 'ok'))
     const [a, b] = [world.join(guard, 'g', { validators: [Pass] }), world.join(guest, 'g', { validators: [Pass] })]
-    // A third group of both has no validators and is not concerned.
+    // Another group that both nodes have joined has no validators, and is not affected.
     const free = [world.join(guard, 'free'), world.join(guest, 'free')]
     await world.meshed(free)
     await world.sim.run('10s')
@@ -102,7 +102,7 @@ test.each([true, false])('a group that is added to a bond learns the statuses at
   const groups = nodes.map((node) => world.join(node, 'second'))
   for (const { membership, node } of groups) membership.setStatus(bytesOf(node.id))
   await world.meshed(groups)
-  await world.sim.run(15) // a round trip and a half; heartbeats come every 100 ms
+  await world.sim.run(15) // One and a half round trips, well below the heartbeat interval of 100 ms.
   const statuses = groups.map(({ happened }) => happened.flatMap((one) => (one.type === 'status' ? [one.status] : [])))
   expect(statuses).toEqual([[nodes[1].id], [nodes[0].id]])
 })
@@ -124,7 +124,7 @@ test('a peer that the group names is bonded with though its entry does not list 
 
 test('a caller that is not in the catalog is known after one sync with it', async () => {
   await using world = new BondWorld('unknown')
-  // Only the second knows the first: gossip and bootstrap are out of the way.
+  // The second node knows the first but not vice versa, because gossip and bootstrap are bypassed.
   const first = await world.node()
   const second = await world.node()
   await world.sim.run(second.discovery.catalog.until(({ size }) => size === 1))

@@ -16,7 +16,7 @@ test('a heartbeat that overtakes frames of the bond itself is told so: it must n
     return { type: 'beat', sequence, ack: 0, statuses: [] }
   }
   const transmitter = new Transmitter(link, new BondMetrics(createMetrics(), 'one'), { next, sentData: () => {} })
-  transmitter.own({ type: 'standing', n: 1, observer: false }) // the link takes no more
+  transmitter.own({ type: 'standing', n: 1, observer: false }) // After this frame the link is full.
   transmitter.own({ type: 'up', n: 2, hello: new Uint8Array(0) })
   due.push(1)
   transmitter.drained()

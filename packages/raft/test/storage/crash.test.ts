@@ -9,7 +9,7 @@ import { History, isTyped, work } from './history.ts'
 const PLACE = '/log'
 const SMALL = { segmentBytes: 4096, cacheBytes: 1000 }
 
-/** Runs the workload until it ends or the fault comes. */
+/** Runs the workload until it ends or the injected fault occurs. */
 async function run(disk: SimDisk, seed: string): Promise<History> {
   const history = new History()
   const store = fileLog(PLACE, { ...SMALL, disk: disk.mount() })
@@ -23,7 +23,10 @@ async function run(disk: SimDisk, seed: string): Promise<History> {
   return history
 }
 
-/** Opens what is left, asserts that nothing acknowledged is gone and nothing half there, and that it can be gone on with. */
+/**
+ * Reopens the store, and asserts that no acknowledged write is lost, no write is partly applied, and new writes
+ * succeed.
+ */
 async function assertWhole(disk: SimDisk, history: History): Promise<Opened> {
   const store = fileLog(PLACE, { ...SMALL, disk: disk.mount() })
   const opened = await store.open({ owner: 'me' })
@@ -100,7 +103,10 @@ it('after an error of the disk nothing more is written, and what was acknowledge
   }
 })
 
-/** A log of one segment and a snapshot, closed (every byte is accounted for) or killed. */
+/**
+ * Creates a log with one segment and a snapshot. It is either closed cleanly, so that it has no unused bytes, or
+ * killed.
+ */
 async function small(clean: boolean): Promise<{ disk: SimDisk; history: History }> {
   const disk = simDisk({ seed: 'small' })
   const history = new History()
@@ -112,7 +118,10 @@ async function small(clean: boolean): Promise<{ disk: SimDisk; history: History 
   return { disk, history }
 }
 
-/** Opens a damaged store: answers what it said, or undefined when it was refused. What it shows has been written so. */
+/**
+ * Opens a corrupted store, and asserts that it shows a state that was once written. Returns the result of `open`, or
+ * undefined if the store was rejected.
+ */
 async function probe(disk: SimDisk, history: History): Promise<{ opened: Opened; moment: number } | undefined> {
   const store = fileLog(PLACE, { ...SMALL, disk: disk.mount() })
   try {
@@ -153,7 +162,7 @@ describe('damage is found', () => {
         }
       }
       expect(seen.refused).toBeGreaterThan(5_000)
-      if (clean) expect(seen.whole).toBe(0) // else the bit was in room that had been taken ahead
+      if (clean) expect(seen.whole).toBe(0) // In a killed store, the flipped bit may have been in preallocated space.
     }, 60_000)
 
     it(`any cut in the last 4 KiB of the log of a store that was ${kind}`, async () => {

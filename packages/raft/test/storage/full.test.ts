@@ -6,7 +6,7 @@ it('a disk without room to take ahead still takes entries, and gets back what wa
   const disk = simDisk({ seed: 'full' })
   const store = fileLog('/log', { disk: disk.mount() })
   await store.open()
-  disk.plan({ call: 2, error: 'ENOSPC' }) // the first call creates the segment
+  disk.plan({ call: 2, error: 'ENOSPC' }) // The first disk call creates the segment.
   for (let index = 1; index <= 3; index++) {
     await store.append([{ index, term: 1, bytes: new Uint8Array(100) }])
     expect(disk.read('/log/log-0000000001.seg').length).toBeLessThan(1_000)

@@ -65,7 +65,7 @@ describe('a running file log', () => {
 
   it('changes nothing in a directory that has replaced its own', async () => {
     const store = await filled()
-    await append(store, 5_000) // the next write begins a segment
+    await append(store, 5_000) // The next write starts a new segment.
     replace(directory)
     const before = readdirSync(directory)
     await expect(store.saveSnapshot({ at: { term: 1, index: 2 }, chunks: [] })).rejects.toMatchObject({ code: 'ERR_STORAGE' })

@@ -4,13 +4,13 @@ import { seededPrng } from '@mosaik/core'
 import type { LogStore, SnapshotMark } from '../../src/storage/types.ts'
 import { assertSame, PlainLog } from '../../src/testing/log-store/plain-log.ts'
 
-/** What a log was after each write. */
+/** The state of the log after one write. */
 interface Moment {
   readonly plain: PlainLog
   readonly snapshot: Omit<SnapshotMark, 'meta'> | undefined
 }
 
-/** What was written to a store, and how much of it was acknowledged. */
+/** Records all writes to a store, and which of them were acknowledged. */
 export class History {
   readonly moments: Moment[] = [{ plain: new PlainLog(), snapshot: undefined }]
   /** Number of the last acknowledged moment. */
@@ -21,7 +21,7 @@ export class History {
     return this.moments.at(-1) as Moment
   }
 
-  /** Does something to the store and to a copy of the plain log. */
+  /** Applies a change to a copy of the reference log, and records the result as the next moment. */
   record(change: (plain: PlainLog) => Promise<unknown>, snapshot: Moment['snapshot'] = this.now.snapshot): Promise<void> {
     const plain = this.now.plain.copy()
     const done = change(plain)
@@ -32,14 +32,14 @@ export class History {
     )
   }
 
-  /** Goes on from what a store shows after it was opened again: what came later has never happened. */
+  /** Continues from the state of a reopened store, and discards all later moments. */
   async goOn(store: LogStore): Promise<void> {
     this.moments.length = (await this.assertShownBy(store)) + 1
     this.acknowledged = this.moments.length - 1
     this.failure = undefined
   }
 
-  /** Asserts that a store shows a moment, not earlier than the last acknowledged one; answers its number. */
+  /** Asserts that a store shows the last acknowledged moment or a later one. Returns that moment's number. */
   async assertShownBy(store: LogStore, from: number = this.acknowledged): Promise<number> {
     let mismatch: unknown
     for (let number = this.moments.length - 1; number >= from; number--) {
@@ -58,7 +58,7 @@ export class History {
   }
 }
 
-/** A workload with everything in it; some calls overlap. It stops at the first failure. */
+/** Runs a workload with every kind of call, some of them overlapping. It stops at the first failure. */
 export async function work(store: LogStore, history: History, seed: string, { steps = 40, large = false } = {}): Promise<void> {
   const prng = seededPrng(seed)
   const below = (limit: number): number => Math.floor(prng.float() * limit)

@@ -20,7 +20,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true, force: true })
 })
 
-/** Starts a writer and answers what it says, line by line. */
+/** Starts a writer process and returns the lines of its output. */
 function start(): AsyncIterator<string> {
   const writer = join(import.meta.dirname, 'writer.ts')
   child = spawn(process.execPath, ['--conditions=@mosaik/source', writer, directory], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -50,7 +50,7 @@ it('survives SIGKILL under load: everything acknowledged is there, and the lock 
     for (const { index, term, bytes } of await store.entries(first, last.index)) {
       expect([term, asText(bytes)]).toEqual([1, asText(makeEntry(index, 1, 100).bytes)])
     }
-    // The vote was written with the two entries that it counts.
+    // The hard state was written atomically with the two entries that it counts.
     const vote = Number(new TextDecoder().decode(store.hardState))
     expect(vote).toBeLessThanOrEqual(last.index)
     expect(vote).toBeGreaterThanOrEqual(last.index - 2)

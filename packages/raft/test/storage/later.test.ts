@@ -9,7 +9,7 @@ const SEGMENT = '/log/log-0000000001.seg'
 const SNAPSHOT = '/log/snapshot-0000000001.snap'
 const hardState = new Uint8Array([1, 2, 3])
 
-/** A store with a snapshot, hard state and an entry of this byte, which was killed. */
+/** Creates a killed store with a snapshot, hard state, and an entry filled with this byte. */
 async function stored(fill: number): Promise<SimDisk> {
   const disk = simDisk({ seed: fill })
   const store = fileLog('/log', { disk: disk.mount() })
@@ -40,7 +40,7 @@ function otherKind(bytes: Buffer): void {
   encodeRecord(27, hardState).copy(bytes, at)
 }
 
-/** The head of a snapshot with these fields changed. */
+/** Rewrites the head of a snapshot with these fields changed. */
 const headWith =
   (fields: object) =>
   (bytes: Buffer): Uint8Array => {

@@ -9,7 +9,7 @@ interface Life {
   readonly seed: number
   readonly call: number
   readonly kind: 'EIO' | 'ENOSPC' | 'cut' | 'none'
-  /** The fault may come while the store is opened. */
+  /** Whether the fault may occur while the store is being opened. */
   readonly early: boolean
   readonly end: 'power' | 'kill' | 'close'
 }

@@ -24,7 +24,7 @@ it('a sector that was durable and is gone is no torn tail', async () => {
     const copy = disk.copy()
     copy.put(path, bytes.slice().fill(0, at, at + SECTOR_BYTES))
     const store = fileLog('/log', { disk: copy.mount() })
-    // Only the last frame may have been under way.
+    // Only the last frame can be mistaken for an interrupted write.
     if (at + SECTOR_BYTES < used - 300) await expect(store.open()).rejects.toMatchObject({ code: 'ERR_STORAGE' })
     else await store.open().catch(() => {})
     if (at + SECTOR_BYTES >= used && store.first === 1) expect(store.last.index).toBeGreaterThanOrEqual(38)

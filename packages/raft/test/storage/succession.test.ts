@@ -15,7 +15,7 @@ const open = async (disk: SimDisk): Promise<LogStore> => {
   return store
 }
 
-/** A store with several segments, a snapshot, and three ended histories. */
+/** Creates a store with several segments, a snapshot, and three ended lineages. */
 async function filled(seed: string): Promise<{ disk: SimDisk; old: PlainLog }> {
   const disk = simDisk({ seed })
   const store = await open(disk)
@@ -42,7 +42,10 @@ async function snapshotOf(store: LogStore): Promise<string[]> {
   return chunks
 }
 
-/** Asserts that a store shows the old history whole, or the next one with the old one aside; answers whether it is the next one. */
+/**
+ * Asserts that a store holds either the old lineage intact, or the next one with the old one archived. Returns true in
+ * the second case.
+ */
 async function assertEither(store: LogStore, old: PlainLog): Promise<boolean> {
   const ended = (await store.ended?.()) ?? []
   const names = ended.map(({ name }) => name)
@@ -96,7 +99,7 @@ it.each(faults)('%s at every call of the disk: the old history is there whole, l
     seen.add(isNext)
     const annexes = disk.paths().flatMap((path) => /^\/log\/(?:ended\/\d+-)?(.*)\.annex/.exec(path)?.[1] ?? [])
     expect(annexes).toEqual(isNext ? ['next/snapshot-0000000004', 'snapshot-0000000005'] : ['snapshot-0000000004'])
-    // Whichever it is, it goes on, and can end.
+    // In both cases, the store accepts writes and can end its lineage.
     await again.append([{ index: again.last.index + 1, term: 9, bytes: new Uint8Array(3) }])
     await again.succeed?.({ at: { term: 9, index: 2000 }, chunks: [] }, { ...next, name: 'last' })
     expect((await again.ended?.())?.map((ended) => ended.name)).toEqual(['a', 'b', 'c', ...(isNext ? ['next'] : []), 'last'])

@@ -5,7 +5,10 @@ import { fileLog } from '../../src/storage/file-log.ts'
 const SECTOR_BYTES = 512
 const PATH = '/log/log-0000000001.seg'
 
-/** A killed store with an entry of zeros in its last frame, which begins at `from` of the file, and the file before that entry. */
+/**
+ * Creates a killed store whose last frame starts at file offset `from` and holds an entry of zeros. Returns the file
+ * before and after that frame.
+ */
 async function withZeros(from: number, size: number): Promise<{ before: Uint8Array; after: Uint8Array; to: number }> {
   const fill = 100 + from - (await write(100, 0)).to
   const { before, after, to } = await write(fill, size)
@@ -13,7 +16,7 @@ async function withZeros(from: number, size: number): Promise<{ before: Uint8Arr
   return { before, after, to }
 }
 
-/** Writes an entry of this many sevens, and another one of zeros if it has a size. */
+/** Writes an entry of `sevens` bytes with the value 7 and then, unless `zeros` is 0, an entry of that many zeros. */
 async function write(sevens: number, zeros: number): Promise<{ before: Uint8Array; after: Uint8Array; to: number }> {
   const disk = simDisk({ seed: 'zeros' })
   const store = fileLog('/log', { disk: disk.mount(), segmentBytes: 8192 })
@@ -26,7 +29,7 @@ async function write(sevens: number, zeros: number): Promise<{ before: Uint8Arra
   return { before, after, to: after.findLastIndex((byte) => byte !== 0) + 1 }
 }
 
-/** The newest entry of a store with this content, or why it was refused. */
+/** Opens a store with this segment content. Returns the index of its last entry, or the reason why it was rejected. */
 async function lastOf(content: Uint8Array): Promise<number | string> {
   const disk: SimDisk = simDisk({ seed: 'damaged' })
   disk.put(PATH, content)
@@ -43,9 +46,9 @@ async function lastOf(content: Uint8Array): Promise<number | string> {
   return index
 }
 
-/** Where the frame begins: its head lies within a sector, or across the end of one at every byte. */
+/** Start offsets for the frame. Its head lies within one sector, or crosses a sector boundary at each possible byte. */
 const BEGINS = [300, ...Array.from({ length: 22 }, (_, i) => 490 + i).filter((at) => at !== SECTOR_BYTES - 1)]
-/** Frames end within the sector, in the next one, or several later. */
+/** Entry sizes for which a frame ends in the same sector, in the next one, or several sectors later. */
 const SIZES = [10, 400, 1400]
 
 it('one flipped bit in an acknowledged entry of zeros is refused', async () => {
@@ -94,6 +97,6 @@ it('an entry that holds a copy of another log is not taken for a part of this on
   await store.append([{ index: 1, term: 1, bytes: copy }])
   disk.killAll()
   const left = disk.read(PATH)
-  left.fill(0, end, SECTOR_BYTES * Math.ceil(end / SECTOR_BYTES)) // the head of the frame never reached the disk
+  left.fill(0, end, SECTOR_BYTES * Math.ceil(end / SECTOR_BYTES)) // The head of the frame never reached the disk.
   expect(await lastOf(left)).toBe(0)
 })

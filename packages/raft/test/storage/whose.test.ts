@@ -6,7 +6,10 @@ import type { OpenOptions } from '../../src/storage/types.ts'
 const mine: OpenOptions = { owner: 'me', group: 'orders' }
 const filesOf = (disk: SimDisk): unknown[] => disk.paths().map((path) => [path, Buffer.from(disk.read(path)).toString('base64')])
 
-/** A store that a crash has left with half a write, and one whose history has ended without its files being moved yet. */
+/**
+ * Creates a crashed store: either with a torn write (`append`), or with an ended lineage whose files have not been
+ * moved yet (`succeed`).
+ */
 async function left(call: number, work: 'append' | 'succeed'): Promise<SimDisk> {
   const disk = simDisk({ seed: `${work} ${call}` })
   const store = fileLog('/log', { disk: disk.mount() })

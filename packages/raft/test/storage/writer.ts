@@ -1,4 +1,4 @@
-/** Appends to the log in the directory given, one entry after the other and some together, and says what was acknowledged. */
+/** Appends entries to the log in the given directory, singly and in batches, and prints each acknowledgement. */
 import { fileLog } from '../../src/storage/file-log.ts'
 import { makeEntry } from '../../src/testing/log-store/plain-log.ts'
 

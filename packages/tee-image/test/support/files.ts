@@ -1,4 +1,4 @@
-/** A section of firmware as a test writes it. */
+/** A firmware section to be written by a test. */
 export interface Section {
   readonly data: Buffer
   readonly address: number
@@ -16,7 +16,7 @@ const uint = (bytes: number, value: number): Buffer => {
   return buffer
 }
 
-/** Firmware with nothing in it but these sections and what describes them. */
+/** Builds firmware that contains only these sections and their metadata. */
 export function firmwareOf(sections: readonly Section[]): Buffer {
   let offset = 0
   const headers = sections.map(({ data, address, size, attributes }) => {
@@ -38,7 +38,10 @@ export function firmwareOf(sections: readonly Section[]): Buffer {
   return Buffer.concat([...sections.map(({ data }) => data), metadata, entry, other, footer, Buffer.alloc(32)])
 }
 
-/** An EFI program with the setup header of a Linux kernel, two sections in the wrong order, and a signature. The parts that count are returned, too. */
+/**
+ * Builds an EFI program with the setup header of a Linux kernel, two sections in the wrong order, and a signature.
+ * `counted` returns the parts that are measured.
+ */
 export function kernelOf(): { readonly kernel: Buffer; readonly counted: (kernel: Buffer) => readonly Buffer[] } {
   const [pe, headers] = [0x300, 0x600]
   const kernel = Buffer.alloc(headers + 0x300, 7)

@@ -18,26 +18,26 @@ const tarOf = async (files: Contents): Promise<Buffer> =>
     ),
   )
 
-/** A package as Debian and Ubuntu have them. */
+/** Builds a Debian or Ubuntu package. */
 export async function debOf(name: string, version: string, files: Contents): Promise<Buffer> {
   const control = await tarOf({ './control': `Package: ${name}\nVersion: ${version}\n` })
   return arOf({ 'debian-binary': '2.0\n', 'control.tar.gz': gzipSync(control), 'data.tar.zst': zstdCompressSync(await tarOf(files)) })
 }
 
-/** A package as Alpine has them. */
+/** Builds an Alpine package. */
 export async function apkOf(name: string, version: string, files: Contents): Promise<Buffer> {
   const data = gzipSync(await tarOf(files))
   const control = await tarOf({ '.PKGINFO': `pkgname = ${name}\npkgver = ${version}\ndatahash = ${hashOf('sha256', data)}\n` })
   return Buffer.concat([gzipSync(await tarOf({ '.SIGN.RSA.key': 'not looked at' })), gzipSync(control), data])
 }
 
-/** A key pair that signs repositories: PEM of the public one. */
+/** Generates a key pair for signing repositories. `pem` is the public key. */
 export function newSigner(): { readonly privateKey: KeyObject; readonly pem: string } {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   return { privateKey, pem: publicKey.export({ type: 'spki', format: 'pem' }) as string }
 }
 
-/** What a repository serves, by path: `InRelease`, lists, and packages below `pool`. */
+/** Returns the files of an APT repository by path: `InRelease`, the package lists, and the packages below `pool`. */
 export function aptRepository(
   packages: Readonly<Record<string, Buffer>>,
   fields: Readonly<Record<string, string>>,
@@ -65,7 +65,7 @@ export function aptRepository(
   ])
 }
 
-/** The same of Alpine. */
+/** Returns the files of an Alpine repository by path. */
 export async function apkRepository(
   packages: Readonly<Record<string, Buffer>>,
   fields: Readonly<Record<string, string>>,
@@ -85,7 +85,10 @@ export async function apkRepository(
   ])
 }
 
-/** The second of the three compressed parts: each begins with gzip's header of ten bytes, as Node.js writes it. */
+/**
+ * Returns the second of an apk's three compressed parts. Each part begins with the ten-byte gzip header that Node.js
+ * writes.
+ */
 function controlOf(apk: Buffer): Buffer {
   const header = apk.subarray(0, 10)
   const second = apk.indexOf(header, 1)
@@ -101,7 +104,7 @@ function arOf(members: Readonly<Record<string, string | Uint8Array>>): Buffer {
   return Buffer.concat([Buffer.from('!<arch>\n'), ...parts])
 }
 
-/** A message with a signature of OpenPGP, version 4, RSA with SHA-512. */
+/** Signs text as an OpenPGP cleartext message: version 4, RSA with SHA-512. */
 function clearsigned(text: string, key: KeyObject): string {
   const hashed = Buffer.from([4, 1, 1, 10, 0, 0])
   const trailer = Buffer.from([4, 0xff, 0, 0, 0, hashed.length])

@@ -1,10 +1,10 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
-/** Files on loopback by their paths; the map may change. */
+/** An HTTP server on loopback that serves a mutable map of files by path. */
 export interface FileServer extends AsyncDisposable {
   readonly url: string
-  /** Paths that were asked for since the last look. */
+  /** Returns the paths that were requested since the previous call. */
   takeAsked(): readonly string[]
 }
 

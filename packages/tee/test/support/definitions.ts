@@ -9,14 +9,17 @@ export const IMAGE = { measurement: 'ab'.repeat(48) }
 export const OTHER_IMAGE = { measurement: 'cd'.repeat(48) }
 export const Items = defineStream<number>('items')
 
-/** What all processes have to agree on: only guests of one image take part. */
+/** Returns the definitions that all processes share. They admit only guests of one image. */
 export function definitions({ collateral, roots }: MockTee) {
   const requireTicket = teeValidator({ snp: { measurements: IMAGE, roots }, collateral, recheck: '1s' })
   const Prices = defineMap<string, number>('prices', undefined, { requireTicket })
   return { requireTicket, Prices, joining: { key: groupKey('guests'), machine: counter(), requireTicket } }
 }
 
-/** Shows what runs on this node. Collateral for SNP is for one chip, so each ticket brings its own. */
+/**
+ * Publishes an attestation ticket for this node. SNP collateral is specific to one chip, so each ticket includes its
+ * own.
+ */
 export async function show({ discovery }: Network, { provider, collateral }: MockTee, lifetime: Duration): Promise<Attestation> {
   const source: CollateralSource = { platform: 'snp', fetch: async (evidence) => collateral.find(evidence) as Collateral }
   return attest(discovery, { provider, lifetime, collateral: await createCollateralStore({ sources: [source] }) })

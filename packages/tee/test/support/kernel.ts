@@ -1,20 +1,20 @@
 import type { TsmFiles } from '@mosaik/tee'
 
-/** How Linux behaves, and what goes wrong. */
+/** Behaviour and faults of the fake kernel. */
 export interface KernelOptions {
   readonly provider?: string
-  /** Code with which an entry cannot be made. */
+  /** Error code with which creating an entry fails. */
   readonly refuses?: string
-  /** Others write to the entry, too. */
+  /** Whether another process also writes to the entry. */
   readonly isShared?: boolean
-  /** What the host of an SNP guest gives. */
+  /** The certificate table that the host gives an SNP guest. */
   readonly certificates?: Uint8Array
   /** Lowest VMPL for which an SNP guest gets a report. */
   readonly floor?: number
   report?(reportData: Uint8Array): Uint8Array
 }
 
-/** configfs-tsm in memory: what is written counts from closing the file on, and the generation tells how often that happened. */
+/** An in-memory configfs-tsm. A write takes effect when its file is closed, and `generation` counts these writes. */
 export function fakeKernel(options: KernelOptions = {}): { readonly files: TsmFiles; readonly entries: ReadonlyMap<string, unknown> } {
   const { provider = 'tdx_guest', floor = 0, refuses, isShared = false, certificates = new Uint8Array(), report = (data) => data } = options
   const entries = new Map<string, { generation: number; level: number; input: Uint8Array | undefined }>()

@@ -6,13 +6,16 @@ import type { SnpCollateral, TdxCollateral } from '@mosaik/tee'
 /** A vendor's service on loopback. */
 export interface Service extends AsyncDisposable {
   readonly url: string
-  /** Paths with their queries, in the order in which they were asked for. */
+  /** The requested paths with their queries, in order. */
   readonly asked: string[]
 }
 
 type Answer = readonly [headers: Readonly<Record<string, string>>, body: string | Uint8Array]
 
-/** Intel's paths, with the root's list as a cache has it. `collateral` returns undefined when the service knows nothing. */
+/**
+ * Serves the API of Intel's service, plus the root's revocation list as a caching service does. `collateral` returns
+ * undefined if the service has none.
+ */
 export function pcsOf(collateral: () => TdxCollateral | undefined): Promise<Service> {
   return serve((path) => {
     const known = collateral()
@@ -30,7 +33,7 @@ export function pcsOf(collateral: () => TdxCollateral | undefined): Promise<Serv
   })
 }
 
-/** AMD's paths. */
+/** Serves the API of AMD's service. */
 export function kdsOf(collateral: () => Required<SnpCollateral>): Promise<Service> {
   return serve((path) => {
     const { key, chain, crl } = collateral()

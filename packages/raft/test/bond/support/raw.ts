@@ -14,7 +14,7 @@ export function idOf(name: string): GroupId {
   return groupIdOf({ key: groupKey(name) })
 }
 
-/** A key whose peer id comes before or after that one. */
+/** Returns a key whose peer id sorts before or after `peer`. */
 export function keyBeside(peer: PeerId, side: 'lower' | 'higher'): SecretKey {
   for (let i = 0; ; i++) {
     const key = secretKey(`raw ${i}`)
@@ -22,7 +22,7 @@ export function keyBeside(peer: PeerId, side: 'lower' | 'higher'): SecretKey {
   }
 }
 
-/** A peer that says what it likes. */
+/** A peer that can send arbitrary frames. */
 export class RawPeer {
   readonly world: BondWorld
   readonly endpoint: Endpoint
@@ -35,7 +35,10 @@ export class RawPeer {
     this.victim = victim
   }
 
-  /** On the given side of the victim (or another peer), which has it in its catalog, without groups. */
+  /**
+   * Creates a raw peer whose id sorts before or after that of `peer` (by default the victim). It is in the victim's
+   * catalog, and advertises no groups.
+   */
   static async beside(world: BondWorld, victim: Node, side: 'lower' | 'higher', peer: PeerId = victim.id): Promise<RawPeer> {
     const endpoint = await world.sim.endpoint('bonds', { secretKey: keyBeside(peer, side) })
     victim.discovery.insert({ peerId: endpoint.id, addresses: [...endpoint.addresses] })
@@ -53,7 +56,7 @@ export class RawPeer {
     this.send({ type: 'start', proof, run, token, seen })
   }
 
-  /** Dials and is welcomed. */
+  /** Dials the victim and waits for its `welcome` frame. */
   async bond(): Promise<void> {
     await this.dial()
     await this.receive('welcome')
@@ -63,7 +66,7 @@ export class RawPeer {
     this.link.send(encodeFrame(frame))
   }
 
-  /** The next frame, which must be of this type; heartbeats are skipped unless asked for. */
+  /** Receives the next frame, which must have this type. Heartbeats are skipped unless they are the requested type. */
   async receive<T extends BondFrame['type']>(type: T): Promise<Of<T>> {
     for (;;) {
       const frame = decodeFrame(await this.world.sim.run(this.link.receive()))
@@ -76,7 +79,7 @@ export class RawPeer {
     return this.world.sim.run(this.link.closed, { within })
   }
 
-  /** The proof that this peer owes the victim, with the key of that group. */
+  /** Computes this peer's proof for the victim, with the key of the named group. */
   proof(name: string, ours: Uint8Array, theirs: Uint8Array): Uint8Array {
     return proofOf(secretOf(groupKey(name)), {
       networkId: this.endpoint.networkId,
@@ -88,7 +91,7 @@ export class RawPeer {
     })
   }
 
-  /** Opens a group as an honest lower peer would. */
+  /** Opens a group as an honest peer with the lower id would. */
   async up(name: string, n = 1): Promise<void> {
     const nonce = new Uint8Array(32).fill(n)
     this.send({ type: 'open', n, groupId: idOf(name), nonce, observer: false })

@@ -28,7 +28,7 @@ export type Happening =
   | { readonly type: 'frame'; readonly peer: PeerId; readonly bytes: Uint8Array; readonly kind: 'control' | 'bulk' }
   | { readonly type: 'status'; readonly peer: PeerId; readonly status: string }
 
-/** A group of a node that keeps what it is told. */
+/** A node's group that records all its callbacks. */
 export interface TestGroup {
   readonly node: Node
   readonly membership: Membership
@@ -38,7 +38,7 @@ export interface TestGroup {
   readonly peers: PeerId[]
 }
 
-/** Nodes in a simulated world that know the first one's address. */
+/** Nodes in a simulated world, which all know the first node's address. */
 export class BondWorld implements AsyncDisposable {
   readonly sim: SimWorld
   readonly nodes: Node[] = []
@@ -64,7 +64,7 @@ export class BondWorld implements AsyncDisposable {
     return node
   }
 
-  /** Nodes that see each other. */
+  /** Creates nodes that have discovered each other. */
   async network(count: number): Promise<Node[]> {
     while (this.nodes.length < count) await this.node()
     await this.sim.run(
@@ -73,7 +73,7 @@ export class BondWorld implements AsyncDisposable {
     return this.nodes
   }
 
-  /** A node joins the group of that name, which also is its key. */
+  /** Joins a node to the named group. The name also serves as the group's key. */
   join(node: Node, name: string, options: Partial<BondingOptions> = {}): TestGroup {
     const happened: Happening[] = []
     const ready: PeerId[] = []
@@ -103,18 +103,18 @@ export class BondWorld implements AsyncDisposable {
     }
   }
 
-  /** The id of the group of that name. */
+  /** Returns the id of the named group. */
   idOf(name: string): GroupId {
     return groupIdOf({ key: groupKey(name) })
   }
 
-  /** All of these are bonded with all others of them. */
+  /** Waits until each of these members is bonded with all the others. */
   async meshed(groups: readonly TestGroup[], within = 30_000): Promise<void> {
     const others = groups.length - 1
     await this.sim.run(Promise.all(groups.map(({ membership }) => membership.bonds.until(({ length }) => length === others))), { within })
   }
 
-  /** The condition holds after a while of virtual time. */
+  /** Waits, in virtual time, until the condition holds. */
   async eventually(holds: () => boolean, within = 30_000): Promise<void> {
     const end = this.sim.now + within
     while (!holds()) {
