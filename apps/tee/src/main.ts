@@ -5,16 +5,16 @@
  */
 import { runProgram } from '@mosaik/cli'
 import type { Program } from '@mosaik/cli'
-import { collateral } from './commands/collateral.ts'
-import { image } from './commands/image.ts'
-import { inspect } from './commands/inspect.ts'
-import { quote } from './commands/quote.ts'
-import { verify } from './commands/verify.ts'
+import { collateralCommand } from './commands/collateral.ts'
+import { imageCommand } from './commands/image.ts'
+import { inspectCommand } from './commands/inspect.ts'
+import { quoteCommand } from './commands/quote.ts'
+import { verifyCommand } from './commands/verify.ts'
 
 const program: Program = {
   name: 'mosaik-tee',
   description: 'Inspects and verifies evidence of trusted execution environments: Intel TDX, AMD SEV-SNP, Arm CCA.',
-  commands: [inspect, verify, collateral, quote, image],
+  commands: [inspectCommand, verifyCommand, collateralCommand, quoteCommand, imageCommand],
 }
 
 await runProgram(program)

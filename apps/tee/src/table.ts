@@ -4,7 +4,7 @@ import type { Output } from '@mosaik/cli'
  * Prints fields as lines of name and value, or as one event with `--json`. Bytes are shown as hex, and times as ISO
  * 8601.
  */
-export function tell(output: Output, event: string, facts: Readonly<Record<string, unknown>>): void {
+export function printFields(output: Output, event: string, facts: Readonly<Record<string, unknown>>): void {
   const fields = Object.entries(facts).filter(([, value]) => value !== undefined)
   output.event(event, Object.fromEntries(fields.map(([name, value]) => [name, plain(name, value)])))
   for (const [name, value] of fields.flatMap(flat)) {

@@ -4,10 +4,10 @@ import { reporterOf } from './inspector.ts'
 import { withRates } from './logic/rates.ts'
 import type { NodeReport } from './report.ts'
 import type { Inspectable, InspectOptions } from './types.ts'
-import { MAX_REPORT_BYTES, NotAllowed, PROTOCOL } from './wire/protocol.ts'
+import { MAX_REPORT_BYTES, NotAllowed, INSPECT_PROTOCOL } from './wire/protocol.ts'
 import { decodeReport } from './wire/report.ts'
 
-const ANSWER_MS = 10_000
+const RESPONSE_TIMEOUT_MS = 10_000
 const INSPECT = optionNames<InspectOptions>('inspect', { measure: true, signal: true })
 const REQUEST = new Uint8Array([0xa0]) // An empty CBOR map.
 
@@ -25,20 +25,20 @@ export async function inspect(network: Inspectable, node: string, options: Inspe
   const to = check.target('node', node)
   warnUnknownOptions(endpoint.logger, INSPECT, options)
   const measure = check.duration('measure', options.measure, { min: 100, max: 10_000, default: undefined })
-  const late = (): Error => new MosaikError('ERR_TIMEOUT', `${to} has not answered within ${ANSWER_MS + (measure ?? 0)} ms`)
+  const late = (): Error => new MosaikError('ERR_TIMEOUT', `${to} has not answered within ${RESPONSE_TIMEOUT_MS + (measure ?? 0)} ms`)
   return deadline(
     endpoint.clock,
-    ANSWER_MS + (measure ?? 0),
+    RESPONSE_TIMEOUT_MS + (measure ?? 0),
     async (inner) => {
       const isSelf = splitAddress(to).peerId === endpoint.id
-      const ask = isSelf ? askSelf(endpoint) : await askPeer(endpoint, to, inner)
+      const source = isSelf ? localSource(endpoint) : await remoteSource(endpoint, to, inner)
       try {
-        const first = await ask.report()
+        const first = await source.report()
         if (measure === undefined) return first
         await pause(network, measure, inner)
-        return withRates(first, await ask.report())
+        return withRates(first, await source.report())
       } finally {
-        ask.end()
+        source.end()
       }
     },
     late,
@@ -57,18 +57,18 @@ async function pause({ discovery: { catalog, endpoint } }: Inspectable, ms: numb
   }
 }
 
-interface Asking {
+interface ReportSource {
   report(): Promise<NodeReport>
   end(): void
 }
 
-function askSelf(endpoint: Endpoint): Asking {
+function localSource(endpoint: Endpoint): ReportSource {
   const reporter = reporterOf(endpoint)
   if (reporter === undefined) throw new MosaikError('ERR_NOT_SERVED', 'this node has no inspector; create one with createInspector')
   return { report: () => reporter.report(), end: () => {} }
 }
 
-async function askPeer(endpoint: Endpoint, to: string, signal: AbortSignal): Promise<Asking> {
+async function remoteSource(endpoint: Endpoint, to: string, signal: AbortSignal): Promise<ReportSource> {
   const link = await open(endpoint, to, signal)
   const peer = link.peerId
   const report = async (): Promise<NodeReport> => {
@@ -86,7 +86,7 @@ async function askPeer(endpoint: Endpoint, to: string, signal: AbortSignal): Pro
 async function open(endpoint: Endpoint, to: string, signal: AbortSignal): Promise<Link> {
   const peer = await endpoint.connect(to, { signal })
   try {
-    const stream = await endpoint.open(peer, PROTOCOL, { signal })
+    const stream = await endpoint.open(peer, INSPECT_PROTOCOL, { signal })
     return createLink(stream, { clock: endpoint.clock, maxMessageBytes: MAX_REPORT_BYTES, firstMessageMs: 0 })
   } catch (cause) {
     if (!MosaikError.is(cause, 'ERR_UNREACHABLE') || !endpoint.connections.value.has(peer)) throw cause

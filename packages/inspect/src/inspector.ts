@@ -1,15 +1,15 @@
 import { check, MosaikError, optionNames, warnUnknownOptions } from '@mosaik/core'
 import type { Endpoint } from '@mosaik/core'
 import { recordHistory } from './driver/recorder.ts'
-import { Reporter } from './driver/reporter.ts'
+import { NodeReporter } from './driver/reporter.ts'
 import { ReportServer } from './driver/server.ts'
 import type { Inspected, InspectorOptions } from './types.ts'
 
 const INSPECTOR = optionNames<InspectorOptions>('createInspector', { serve: true, names: true, requireTicket: true })
-const reporters = new WeakMap<Endpoint, Reporter>()
+const reporters = new WeakMap<Endpoint, NodeReporter>()
 
 /** Returns the reporter of the node that owns this endpoint, if the node has an inspector. */
-export function reporterOf(endpoint: Endpoint): Reporter | undefined {
+export function reporterOf(endpoint: Endpoint): NodeReporter | undefined {
   return reporters.get(endpoint)
 }
 
@@ -25,7 +25,7 @@ export function createInspector(node: Inspected, options: InspectorOptions = {})
   const areNamesShown = check.boolean('names', options.names, { default: true })
   if (reporters.has(endpoint)) throw new MosaikError('ERR_ALREADY_EXISTS', 'this node has an inspector already; close it first')
   const closed = new AbortController()
-  const reporter = new Reporter(node, recordHistory(node, closed.signal), areNamesShown)
+  const reporter = new NodeReporter(node, recordHistory(node, closed.signal), areNamesShown)
   const server = isServing ? new ReportServer(node.discovery, reporter, [options.requireTicket ?? []].flat()) : undefined
   reporters.set(endpoint, reporter)
   return {

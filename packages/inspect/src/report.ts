@@ -146,13 +146,13 @@ export interface MemberReport {
   readonly silence: number | undefined
 }
 
-export type CollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
+export type ReportedCollectionKind = 'map' | 'vec' | 'set' | 'cell' | 'once' | 'priority-queue'
 
 export interface CollectionReport {
   readonly id: StoreId
   /** The collection's name. Undefined if the node withholds names, or the collection has a secret. */
   readonly name: string | undefined
-  readonly kind: CollectionKind
+  readonly kind: ReportedCollectionKind
   /** Id of the collection's group, which is also listed in the report's `groups`. */
   readonly group: GroupId
   /** Number of entries on this node. */

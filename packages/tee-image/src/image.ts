@@ -10,7 +10,7 @@ import { type Distribution, distributions } from './logic/distributions.ts'
 import { DHCP_SCRIPT, dhcpScript, initScript } from './logic/init.ts'
 import { launcherScript } from './logic/launcher.ts'
 import { atSnapshot, checkSnapshot, latestSnapshot } from './logic/snapshot.ts'
-import { addDirectories, put, putUnlessThere, type Tree } from './logic/tree.ts'
+import { addDirectories, put, putIfAbsent, type FileTree } from './logic/tree.ts'
 import { measureBoot, measureFirmware } from './measure.ts'
 import { checkProfile, type MachineProfile } from './profile.ts'
 import { type FileEntry, writeCpio } from './wire/cpio.ts'
@@ -161,7 +161,7 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
     hasSsh: sshKeys.length > 0,
     lock: check.text('lock', options.lock, { default: join(output, 'image.lock.json') }),
     given: check.text('packages', options.packages, { default: undefined }),
-    kept: join(output, 'packages'),
+    cacheDirectory: join(output, 'packages'),
     repositories: options.repositories ?? repositories.map((line) => atSnapshot(line, snapshot ?? latestSnapshot(now))),
     snapshot,
     archive: { http: systemHttp, keys: readKeys(options.repositoryKeys, keys), ...(signal !== undefined && { signal }) },
@@ -178,14 +178,14 @@ async function readBase(options: ImageOptions, output: string): Promise<Base> {
 async function filesOf(
   { files: tree, modules }: Base,
   { entry, args = [], env = {}, files = {}, sshKeys = [] }: ImageOptions,
-): Promise<Tree> {
+): Promise<FileTree> {
   const wrong = Object.keys(env).find((name) => !VARIABLE.test(name))
   if (wrong !== undefined)
     throw new MosaikError('ERR_INVALID_OPTION', `env has the name ${JSON.stringify(wrong)}, which is not a variable name`)
   const program = await readProgram(check.text('entry', entry))
   for (const [path, file] of program.files) put(tree, path, file)
   // Libraries that the image already has are kept: its own programs need them, and those of this machine may be older.
-  for (const [path, file] of program.libraries) putUnlessThere(tree, path, file)
+  for (const [path, file] of program.libraries) putIfAbsent(tree, path, file)
   for (const [path, source] of Object.entries(files)) put(tree, path, fileOf(await readInput(`files[${path}]`, source)))
   put(tree, DHCP_SCRIPT, fileOf(Buffer.from(dhcpScript), 0o755))
   if (sshKeys.length > 0) put(tree, 'root/.ssh/authorized_keys', fileOf(Buffer.from(`${sshKeys.join('\n')}\n`), 0o600))

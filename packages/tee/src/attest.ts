@@ -49,7 +49,7 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
   checkNames('options', options, OPTIONS)
   const provider = check.having('provider', options.provider, ['quote'])
   if (provider === undefined) throw new MosaikError('ERR_INVALID_OPTION', 'provider is missing; use tsmProvider(), or a mock')
-  const maker = {
+  const settings = {
     board,
     provider,
     lifetime: check.duration('lifetime', options.lifetime, { min: '1s', default: '720m' }),
@@ -58,12 +58,12 @@ export async function attest(board: TicketBoard, options: AttestOptions): Promis
     logger: componentLogger(options.logger ?? silentLogger, 'mosaik:tee'),
     metrics: options.metrics ?? noMetrics,
   }
-  const first = await makeTicket(maker, options)
+  const first = await makeTicket(settings, options)
   board.replaceTicket(first.ticket)
   const [ticket, scope] = [createWatch(first.ticket), createScope()]
   let { evidence } = first
   scope.spawn((signal) =>
-    keepRenewed(maker, first, signal, (next) => {
+    keepRenewed(settings, first, signal, (next) => {
       board.replaceTicket(next.ticket)
       evidence = next.evidence
       ticket.set(next.ticket)

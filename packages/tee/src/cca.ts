@@ -18,11 +18,11 @@ import { type CcaPlatform, readCcaToken } from './wire/cca-token.ts'
 export function verifyCcaToken(token: Uint8Array, options: { readonly policy: CcaPolicy }): CcaVerdict {
   if (!(token instanceof Uint8Array)) throw new MosaikError('ERR_INVALID_OPTION', 'token is not a Uint8Array')
   checkNames('options', options, ['policy'])
-  return judgeCcaToken(token, checkCcaPolicy('policy', options.policy))
+  return verifyCcaWithRules(token, checkCcaPolicy('policy', options.policy))
 }
 
 /** Verifies a token against an already validated policy. Stops at the first step that fails. */
-export function judgeCcaToken(bytes: Uint8Array, rules: CcaRules): CcaVerdict {
+export function verifyCcaWithRules(bytes: Uint8Array, rules: CcaRules): CcaVerdict {
   const { platform, realm } = readCcaToken(bytes)
   checkPlatformSignature(platform, rules)
   const key = realmKey(realm)

@@ -1,5 +1,5 @@
 import { check } from '@mosaik/core'
-import { openStore } from './driver/collateral-store.ts'
+import { openCollateralStore } from './driver/collateral-store.ts'
 import { checkNames } from './logic/options.ts'
 import type { CollateralSource, CollateralStore, CollateralStoreOptions } from './types.ts'
 
@@ -22,5 +22,5 @@ const MAX_SOURCES = 16
 export async function createCollateralStore(options: CollateralStoreOptions = {}): Promise<CollateralStore> {
   checkNames('options', options, OPTIONS)
   const source = (name: string, one: CollateralSource): CollateralSource => check.having(name, one, ['fetch']) ?? one
-  return openStore({ ...options, sources: check.list('sources', options.sources, source, { max: MAX_SOURCES }) })
+  return openCollateralStore({ ...options, sources: check.list('sources', options.sources, source, { max: MAX_SOURCES }) })
 }

@@ -1,45 +1,45 @@
-import { judgeCcaToken } from './cca.ts'
+import { verifyCcaWithRules } from './cca.ts'
 import { checkCcaPolicy, checkSnpPolicy, checkTdxPolicy } from './logic/policy.ts'
 import type { CcaRules, SnpRules, TdxRules } from './logic/policy.ts'
 import { platformKey } from './pki/cca-keys.ts'
 import { isSnpCollateral, isTdxCollateral } from './pki/collateral-key.ts'
 import { amdRoots, intelRoots, rootsOf } from './pki/vendor-roots.ts'
-import { judgeSnpReport } from './snp.ts'
-import { judgeTdxQuote } from './tdx.ts'
+import { verifySnpWithRules } from './snp.ts'
+import { verifyTdxWithRules } from './tdx.ts'
 import type { CcaPolicy, Collateral, Evidence, SnpPolicy, TdxPolicy } from './types.ts'
 
 /** Verifies evidence of one platform against one validated policy. */
-export interface Judge {
+export interface PolicyVerifier {
   /** The validated policy, which becomes part of the ticket validator's `signature`. */
   readonly rules: TdxRules | SnpRules | CcaRules
-  judge(evidence: Evidence, collateralOf: () => readonly (Collateral | undefined)[], now: number): Judged
+  verify(evidence: Evidence, collateralOf: () => readonly (Collateral | undefined)[], now: number): VerifiedEvidence
 }
 
 /** The parts of a verification result that are needed to validate a ticket. */
-export interface Judged {
+export interface VerifiedEvidence {
   readonly reportData: Uint8Array
   readonly validUntil: number
 }
 
 /** Creates the verifier for a TDX policy. Throws `ERR_INVALID_OPTION`. */
-export function tdxJudge(name: string, policy: TdxPolicy): Judge {
+export function tdxVerifier(name: string, policy: TdxPolicy): PolicyVerifier {
   const rules = checkTdxPolicy(name, policy)
   rootsOf(rules.roots, intelRoots)
   return {
     rules,
-    judge: ({ report }, collateralOf, now) =>
-      judgeTdxQuote(report, () => collateralOf().filter((one) => one !== undefined && isTdxCollateral(one)), now, rules),
+    verify: ({ report }, collateralOf, now) =>
+      verifyTdxWithRules(report, () => collateralOf().filter((one) => one !== undefined && isTdxCollateral(one)), now, rules),
   }
 }
 
 /** Creates the verifier for an SNP policy. Throws `ERR_INVALID_OPTION`. */
-export function snpJudge(name: string, policy: SnpPolicy): Judge {
+export function snpVerifier(name: string, policy: SnpPolicy): PolicyVerifier {
   const rules = checkSnpPolicy(name, policy)
   rootsOf(rules.roots, amdRoots)
   return {
     rules,
-    judge: (evidence, collateralOf, now) =>
-      judgeSnpReport(
+    verify: (evidence, collateralOf, now) =>
+      verifySnpWithRules(
         evidence,
         collateralOf().filter((one) => one !== undefined && isSnpCollateral(one)),
         now,
@@ -49,8 +49,8 @@ export function snpJudge(name: string, policy: SnpPolicy): Judge {
 }
 
 /** Creates the verifier for a CCA policy. Throws `ERR_INVALID_OPTION`. */
-export function ccaJudge(name: string, policy: CcaPolicy): Judge {
+export function ccaVerifier(name: string, policy: CcaPolicy): PolicyVerifier {
   const rules = checkCcaPolicy(name, policy)
   rules.keys.forEach(({ key }, i) => platformKey(`${name}.keys[${i}].key`, key))
-  return { rules, judge: ({ report }) => ({ ...judgeCcaToken(report, rules), validUntil: Infinity }) }
+  return { rules, verify: ({ report }) => ({ ...verifyCcaWithRules(report, rules), validUntil: Infinity }) }
 }

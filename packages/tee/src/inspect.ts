@@ -1,6 +1,6 @@
 import { isSecured } from './logic/cca-lifecycle.ts'
-import { isDebug as isDebugGuest } from './logic/snp-guest-policy.ts'
-import { isDebug } from './logic/tdx-attributes.ts'
+import { isSnpDebug } from './logic/snp-guest-policy.ts'
+import { isTdxDebug } from './logic/tdx-attributes.ts'
 import { readCertificates } from './pki/certificate.ts'
 import { sgxMachineOf } from './pki/extensions.ts'
 import type { Inspection, Platform } from './types.ts'
@@ -38,7 +38,7 @@ function inspectTdx(report: Uint8Array): Inspection {
     platform: 'tdx',
     version: quote.version,
     reportData: Uint8Array.from(reportData),
-    debug: isDebug(quote.report),
+    debug: isTdxDebug(quote.report),
     measurements,
     fmspc: readCertificates(quote.certificates)
       ?.map(sgxMachineOf)
@@ -49,7 +49,7 @@ function inspectTdx(report: Uint8Array): Inspection {
 function inspectSnp(report: Uint8Array): Inspection {
   const read = readSnpReport(report)
   const { version, reportData, measurements, tcb, product, vmpl } = read
-  return { platform: 'snp', version, reportData: Uint8Array.from(reportData), debug: isDebugGuest(read), measurements, tcb, product, vmpl }
+  return { platform: 'snp', version, reportData: Uint8Array.from(reportData), debug: isSnpDebug(read), measurements, tcb, product, vmpl }
 }
 
 function inspectCca(report: Uint8Array): Inspection {

@@ -32,14 +32,14 @@ export function verifySnpReport(
   if (!(report instanceof Uint8Array)) throw new MosaikError('ERR_INVALID_OPTION', 'report is not a Uint8Array')
   checkNames('options', options, ['collateral', 'now', 'policy'])
   const rules = checkSnpPolicy('policy', options.policy ?? { measurements: 'any' })
-  return judgeSnpReport({ platform: 'snp', report }, [options.collateral], check.integer('now', options.now), rules)
+  return verifySnpWithRules({ platform: 'snp', report }, [options.collateral], check.integer('now', options.now), rules)
 }
 
 /**
  * Verifies a report against an already validated policy, using the certificates that came with it and the newest
  * revocation list. Stops at the first step that fails.
  */
-export function judgeSnpReport(
+export function verifySnpWithRules(
   evidence: Evidence,
   given: readonly (SnpCollateral | undefined)[],
   now: number,

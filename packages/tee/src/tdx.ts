@@ -34,7 +34,7 @@ export function verifyTdxQuote(
   if (!(quote instanceof Uint8Array)) throw new MosaikError('ERR_INVALID_OPTION', 'quote is not a Uint8Array')
   checkNames('options', options, ['collateral', 'now', 'policy'])
   const rules = checkTdxPolicy('policy', options.policy ?? { measurements: 'any' })
-  return judgeTdxQuote(quote, () => [options.collateral], check.integer('now', options.now), rules)
+  return verifyTdxWithRules(quote, () => [options.collateral], check.integer('now', options.now), rules)
 }
 
 /**
@@ -42,7 +42,7 @@ export function verifyTdxQuote(
  * step that fails. `collateralOf` is called only for machines that the vendor has certified, because it may start
  * network requests, which an untrusted peer must not be able to trigger.
  */
-export function judgeTdxQuote(
+export function verifyTdxWithRules(
   bytes: Uint8Array,
   collateralOf: () => readonly (TdxCollateral | undefined)[],
   now: number,

@@ -1,7 +1,7 @@
 import { canonical, check, compareBytes, deriveId, MosaikError, noMetrics } from '@mosaik/core'
 import type { Duration, Expiration, Metrics, TicketHolder, TicketValidator } from '@mosaik/core'
-import { ccaJudge, snpJudge, tdxJudge } from './evidence.ts'
-import type { Judge, Judged } from './evidence.ts'
+import { ccaVerifier, snpVerifier, tdxVerifier } from './evidence.ts'
+import type { PolicyVerifier, VerifiedEvidence } from './evidence.ts'
 import { checkClaims } from './logic/claims.ts'
 import type { ClaimRules } from './logic/claims.ts'
 import { checkNames, policyValue, unordered } from './logic/options.ts'
@@ -36,7 +36,7 @@ interface Rules extends ClaimRules {
   readonly recheck: number
 }
 
-type Judges = Readonly<Record<Platform, readonly Judge[]>>
+type PolicyVerifiers = Readonly<Record<Platform, readonly PolicyVerifier[]>>
 
 const OPTIONS = [
   'tdx',
@@ -64,12 +64,12 @@ const DAY = '1440m'
  */
 export function teeValidator(options: TeeValidatorOptions): TicketValidator {
   checkNames('options', options, OPTIONS)
-  const judges: Judges = {
-    tdx: check.list('tdx', options.tdx, tdxJudge, { max: MAX_POLICIES }),
-    snp: check.list('snp', options.snp, snpJudge, { max: MAX_POLICIES }),
-    cca: check.list('cca', options.cca, ccaJudge, { max: MAX_POLICIES }),
+  const verifiers: PolicyVerifiers = {
+    tdx: check.list('tdx', options.tdx, tdxVerifier, { max: MAX_POLICIES }),
+    snp: check.list('snp', options.snp, snpVerifier, { max: MAX_POLICIES }),
+    cca: check.list('cca', options.cca, ccaVerifier, { max: MAX_POLICIES }),
   }
-  if (Object.values(judges).every((list) => list.length === 0)) {
+  if (Object.values(verifiers).every((list) => list.length === 0)) {
     throw new MosaikError('ERR_INVALID_OPTION', 'no policy given; set tdx, snp or cca')
   }
   const rules = checkRules(options)
@@ -77,10 +77,10 @@ export function teeValidator(options: TeeValidatorOptions): TicketValidator {
   const metrics = options.metrics ?? noMetrics
   return {
     class: TEE_CLASS,
-    signature: deriveId(TEE_CLASS, canonical([policyValue(rules), ...Object.values(judges).map(policiesValue)])),
+    signature: deriveId(TEE_CLASS, canonical([policyValue(rules), ...Object.values(verifiers).map(policiesValue)])),
     validate: (data: Uint8Array, holder: TicketHolder): Expiration => {
       try {
-        return judge(judges, rules, lookup, readTicket(data), holder)
+        return verify(verifiers, rules, lookup, readTicket(data), holder)
       } catch (cause) {
         if (!MosaikError.is(cause, 'ERR_ATTESTATION')) throw cause
         metrics.counter('mosaik.tee.refusals', { reason: (cause.value as TeeRefusal).reason }).add()
@@ -99,19 +99,25 @@ function checkRules(options: TeeValidatorOptions): Rules {
   return { maxAge, maxLifetime, notBefore, leeway, recheck }
 }
 
-function policiesValue(judges: readonly Judge[]): readonly Uint8Array[] {
-  return unordered(judges.map(({ rules }) => policyValue(rules)))
+function policiesValue(verifiers: readonly PolicyVerifier[]): readonly Uint8Array[] {
+  return unordered(verifiers.map(({ rules }) => policyValue(rules)))
 }
 
 /** Verifies a ticket's content. Cheap checks run first. */
-function judge(judges: Judges, rules: Rules, lookup: CollateralLookup | undefined, content: TicketContent, holder: TicketHolder): number {
+function verify(
+  verifiers: PolicyVerifiers,
+  rules: Rules,
+  lookup: CollateralLookup | undefined,
+  content: TicketContent,
+  holder: TicketHolder,
+): number {
   const { claims, evidence, collateral } = content
   const refuse = refuserOf(evidence.platform, 'ticket')
-  const policies = judges[evidence.platform]
+  const policies = verifiers[evidence.platform]
   if (policies.length === 0) refuse('wrong-platform', `the validator has no policy for ${evidence.platform}`)
   const end = checkClaims(claims, rules, holder, refuse)
-  const { reportData, validUntil } = firstThatHolds(policies, (policy) =>
-    policy.judge(evidence, () => [lookup?.find(evidence), collateral], holder.now),
+  const { reportData, validUntil } = firstAccepting(policies, (policy) =>
+    policy.verify(evidence, () => [lookup?.find(evidence), collateral], holder.now),
   )
   if (compareBytes(reportData, reportDataOf(claims)) !== 0) {
     refuse('wrong-report-data', 'the evidence is bound to another peer, network or time')
@@ -120,11 +126,11 @@ function judge(judges: Judges, rules: Rules, lookup: CollateralLookup | undefine
 }
 
 /** Returns the result of the first policy that accepts; if none does, throws the refusal of the first policy. */
-function firstThatHolds(policies: readonly Judge[], judgeBy: (policy: Judge) => Judged): Judged {
+function firstAccepting(policies: readonly PolicyVerifier[], verifyWith: (policy: PolicyVerifier) => VerifiedEvidence): VerifiedEvidence {
   let refusal = new Error('no policy')
   for (const policy of policies) {
     try {
-      return judgeBy(policy)
+      return verifyWith(policy)
     } catch (error) {
       if (policy === policies[0]) refusal = error as Error
     }

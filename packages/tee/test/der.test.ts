@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { readCertificates } from '../src/pki/certificate.ts'
-import { childrenOf, integerOf, numberOf, oidOf, readDer, timeOf } from '../src/pki/der.ts'
+import { childrenOf, integerOf, serialOf, oidOf, readDer, derTimeOf } from '../src/pki/der.ts'
 import { readRevocationList } from '../src/pki/revocation.ts'
 import { der, integer, oid, sequence } from '../src/testing/der.ts'
 import { tdxCollateral, vector } from './vectors.ts'
 
 const read = (...bytes: readonly number[]) => readDer(Uint8Array.from(bytes))
-const time = (tag: number, text: string): number => timeOf(readDer(der(tag, Buffer.from(text))))
+const time = (tag: number, text: string): number => derTimeOf(readDer(der(tag, Buffer.from(text))))
 
 describe('only the one form that DER allows is read', () => {
   it.each<[string, readonly number[]]>([
@@ -47,7 +47,7 @@ describe('values', () => {
     expect(childrenOf(readDer(sequence(...values.map(integer)))).map(integerOf)).toEqual(values)
     expect(() => integerOf(read(2, 6, 0, 1, 0, 0, 0, 0))).toThrow('not a small integer')
     // A serial number with a redundant leading zero must still match on a revocation list.
-    expect([read(2, 2, 0, 0x9a), read(2, 3, 0, 0, 0x9a)].map(numberOf)).toEqual(['9a', '9a'])
+    expect([read(2, 2, 0, 0x9a), read(2, 3, 0, 0, 0x9a)].map(serialOf)).toEqual(['9a', '9a'])
   })
 
   it('times with two and with four digits for the year', () => {

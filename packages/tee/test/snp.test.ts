@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { checkSnpPolicy } from '../src/logic/policy.ts'
 import { readCertificate } from '../src/pki/certificate.ts'
 import { snpChipOf } from '../src/pki/extensions.ts'
-import { judgeSnpReport } from '../src/snp.ts'
+import { verifySnpWithRules } from '../src/snp.ts'
 import { newKey } from '../src/testing/der.ts'
 import { createAmdMachine, createAmdVendor } from '../src/testing/mock-amd.ts'
 import type { AmdChanges, AmdRole } from '../src/testing/mock-amd.ts'
@@ -132,8 +132,8 @@ it('collateral for another chip does no harm beside the right one', () => {
   const report = machine.report(new Uint8Array(64))
   const rules = checkSnpPolicy('policy', { measurements: 'any', roots: [vendor.root] })
   const given = [other.collateral(ISSUED), machine.collateral(ISSUED)]
-  expect(judgeSnpReport({ platform: 'snp', report }, given, NOW, rules).product).toBe('Milan')
-  expect(refusalOf(() => judgeSnpReport({ platform: 'snp', report }, given.slice(0, 1), NOW, rules))).toMatchObject({
+  expect(verifySnpWithRules({ platform: 'snp', report }, given, NOW, rules).product).toBe('Milan')
+  expect(refusalOf(() => verifySnpWithRules({ platform: 'snp', report }, given.slice(0, 1), NOW, rules))).toMatchObject({
     reason: 'bad-signature',
   })
 })

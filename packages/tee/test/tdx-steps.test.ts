@@ -2,7 +2,7 @@ import { type TdxCollateral, type TdxMeasurements, type TdxPolicy, verifyTdxQuot
 import { describe, expect, it } from 'vitest'
 import { newKey } from '../src/testing/der.ts'
 import { createIntelMachine, createIntelVendor, type IntelChanges, type IntelRole } from '../src/testing/mock-intel.ts'
-import { momentText } from '../src/wire/timestamps.ts'
+import { formatTimestamp } from '../src/wire/timestamps.ts'
 import { refusalOf } from './vectors.ts'
 
 // Each case fails exactly one verification step, and would pass without that step.
@@ -155,10 +155,10 @@ const table: readonly Row[] = [
     'with an unknown status': { tcbInfo: (info) => (first(info.tcbLevels).tcbStatus = 'Fine') },
   }),
   ...rows('6 times', 'stale-collateral', {
-    'end of the TCB info': { tcbInfo: (info) => (info.nextUpdate = momentText(NOW)) },
-    'end of the identity': { qeIdentity: (identity) => (identity.nextUpdate = momentText(NOW)) },
-    'begin of the TCB info': { tcbInfo: (info) => (info.issueDate = momentText(NOW + DAY)) },
-    'begin of the identity': { qeIdentity: (identity) => (identity.issueDate = momentText(NOW + DAY)) },
+    'end of the TCB info': { tcbInfo: (info) => (info.nextUpdate = formatTimestamp(NOW)) },
+    'end of the identity': { qeIdentity: (identity) => (identity.nextUpdate = formatTimestamp(NOW)) },
+    'begin of the TCB info': { tcbInfo: (info) => (info.issueDate = formatTimestamp(NOW + DAY)) },
+    'begin of the identity': { qeIdentity: (identity) => (identity.issueDate = formatTimestamp(NOW + DAY)) },
   }),
   ...rows('7 enclave', 'bad-signature', {
     'signed by another machine': certificate('machine', (fields) => (fields.key = newKey())),
@@ -265,8 +265,8 @@ describe('evidence in which all is right', () => {
     ['the TCB signer', NOW + 2000, certificate('signer', (fields) => (fields.notAfter = NOW + 2000))],
     ["the root's list", NOW + 3000, list('root', (fields) => (fields.nextUpdate = NOW + 3000))],
     ["the authority's list", NOW + 4000, list('authority', (fields) => (fields.nextUpdate = NOW + 4000))],
-    ['the TCB info', NOW + 5000, { tcbInfo: (info) => (info.nextUpdate = momentText(NOW + 5000)) }],
-    ['the identity', NOW + 6000, { qeIdentity: (identity) => (identity.nextUpdate = momentText(NOW + 6000)) }],
+    ['the TCB info', NOW + 5000, { tcbInfo: (info) => (info.nextUpdate = formatTimestamp(NOW + 5000)) }],
+    ['the identity', NOW + 6000, { qeIdentity: (identity) => (identity.nextUpdate = formatTimestamp(NOW + 6000)) }],
   ])('is valid until the end of %s, if that is first', (_, end, setting) => {
     expect(judge(setting).validUntil).toBe(end)
   })

@@ -5,7 +5,7 @@ import { createCollateralStore } from '@mosaik/tee'
 import { fileOperand, readEvidence } from '../input.ts'
 import { sourcesAt, urlFlag } from '../online.ts'
 
-export const collateral: ProgramCommand<{ file: string; out: string; url?: string }> = {
+export const collateralCommand: ProgramCommand<{ file: string; out: string; url?: string }> = {
   name: 'collateral',
   description: 'Fetches the collateral needed to verify this evidence, for machines without a network.',
   isLocal: true,

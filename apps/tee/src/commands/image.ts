@@ -5,7 +5,7 @@ import type { Logger } from '@mosaik/node'
 import { buildImage, measureBoot, measureFirmware } from '@mosaik/tee-image'
 import type { ImageOptions, MachineProfile } from '@mosaik/tee-image'
 import { readBytes } from '../input.ts'
-import { tell } from '../table.ts'
+import { printFields } from '../table.ts'
 
 /** Size limit for the files to measure. It is large because an initrd contains a whole system. */
 const MAX_BYTES = 2 ** 31
@@ -35,7 +35,7 @@ interface Options {
   readonly out?: string
 }
 
-export const image: ProgramCommand<Options> = {
+export const imageCommand: ProgramCommand<Options> = {
   name: 'image',
   description: 'Builds an image for a TDX guest, or computes the registers of a guest that boots given files.',
   isLocal: true,
@@ -69,7 +69,7 @@ export const image: ProgramCommand<Options> = {
   ],
   async main({ options, signal, output, logger }) {
     const measurements = options.what === 'build' ? await build(options, signal, logger) : await measure(options)
-    tell(output, options.what === 'build' ? 'built' : 'measured', { measurements })
+    printFields(output, options.what === 'build' ? 'built' : 'measured', { measurements })
   },
 }
 

@@ -4,7 +4,7 @@ import { tsmProvider } from '@mosaik/tee'
 
 const REPORT_DATA_DIGITS = 128
 
-export const quote: ProgramCommand<{ reportData: Uint8Array }> = {
+export const quoteCommand: ProgramCommand<{ reportData: Uint8Array }> = {
   name: 'quote',
   description: 'Writes evidence of this machine to the standard output.',
   isLocal: true,

@@ -5,7 +5,7 @@ import { createCollateralStore, verifyCcaToken, verifySnpReport, verifyTdxQuote 
 import type { Collateral, Evidence, SnpCollateral, TdxCollateral } from '@mosaik/tee'
 import { fileOperand, readBytes, readEvidence } from '../input.ts'
 import { sourcesAt, urlFlag } from '../online.ts'
-import { tell } from '../table.ts'
+import { printFields } from '../table.ts'
 
 interface VerifyOptions {
   readonly file: string
@@ -19,9 +19,10 @@ interface VerifyOptions {
   readonly at?: number
 }
 
-export const verify: ProgramCommand<VerifyOptions> = {
+export const verifyCommand: ProgramCommand<VerifyOptions> = {
   name: 'verify',
-  description: 'Verifies evidence up to the root certificate of the vendor. If it is refused, prints the reason to stderr and exits with 1.',
+  description:
+    'Verifies evidence up to the root certificate of the vendor. If it is refused, prints the reason to stderr and exits with 1.',
   isLocal: true,
   operands: [fileOperand()],
   flags: [
@@ -29,15 +30,17 @@ export const verify: ProgramCommand<VerifyOptions> = {
     new Option('--online', 'fetch the collateral').conflicts('bundle'),
     urlFlag(),
     new Option('--expect <register=hex>', 'value that a register must have, repeatable').argParser(register).default({}, 'any guest'),
-    new Option('--allow <what>', 'status or property to accept although it is refused by default, like OutOfDate, repeatable').argParser(list).default([], 'nothing'),
+    new Option('--allow <what>', 'status or property to accept although it is refused by default, like OutOfDate, repeatable')
+      .argParser(list)
+      .default([], 'nothing'),
     new Option('--root <file>', "certificate (DER) trusted in place of the vendor's root"),
     new Option('--key <file>', "CCA: the platform's public key, PEM or JWK"),
-    new Option('--at <time>', 'verify as if it were this time, like 2026-01-31T12:00:00Z').argParser(moment).default(undefined, 'now'),
+    new Option('--at <time>', 'verify as if it were this time, like 2026-01-31T12:00:00Z').argParser(parseTime).default(undefined, 'now'),
   ],
   async main({ options, signal, output }) {
     const { evidence, collateral } = await readEvidence(options.file)
     const found = evidence.platform === 'cca' ? undefined : await collateralFor(evidence, options, signal)
-    tell(output, 'verified', { ...(await judge(evidence, found ?? collateral, options)) })
+    printFields(output, 'verified', { ...(await verifyEvidence(evidence, found ?? collateral, options)) })
   },
 }
 
@@ -55,7 +58,7 @@ async function collateralFor(
  * Verifies the evidence for its platform. The library validates the options, and rejects a register or an allowance of
  * another platform.
  */
-async function judge({ platform, report }: Evidence, collateral: Collateral | undefined, options: VerifyOptions): Promise<object> {
+async function verifyEvidence({ platform, report }: Evidence, collateral: Collateral | undefined, options: VerifyOptions): Promise<object> {
   const now = options.at ?? Date.now()
   const policy = {
     measurements: Object.keys(options.expect).length === 0 ? ('any' as const) : options.expect,
@@ -76,7 +79,7 @@ function register(text: string, others: Readonly<Record<string, string>>): Reado
   return { ...others, [name]: value }
 }
 
-function moment(text: string): number {
+function parseTime(text: string): number {
   const time = Date.parse(text)
   if (Number.isNaN(time)) throw new InvalidArgumentError('Give a time like 2026-01-31T12:00:00Z.')
   return time

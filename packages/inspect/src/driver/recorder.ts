@@ -1,12 +1,12 @@
 import type { Discovery } from '@mosaik/discovery'
-import { History } from '../logic/event-history.ts'
+import { EventHistory } from '../logic/event-history.ts'
 import type { Inspected } from '../types.ts'
 
 /** Returns an event history that records changes of the node's catalog and groups until the signal aborts. */
-export function recordHistory({ discovery, groups }: Inspected, signal: AbortSignal): History {
+export function recordHistory({ discovery, groups }: Inspected, signal: AbortSignal): EventHistory {
   const { clock, logger } = discovery.endpoint
-  const history = new History(discovery.me, clock.monotonic())
-  const stop = groups.onTransition?.((transition) => history.witnessed(transition, clock.monotonic()))
+  const history = new EventHistory(discovery.me, clock.monotonic())
+  const stop = groups.onTransition?.((transition) => history.transitioned(transition, clock.monotonic()))
   signal.addEventListener('abort', () => stop?.())
   followCatalog(discovery, history, signal).catch((error: unknown) => {
     if (!signal.aborted) logger.error('joins and losses of nodes are no longer recorded: %o', error)
@@ -14,7 +14,7 @@ export function recordHistory({ discovery, groups }: Inspected, signal: AbortSig
   return history
 }
 
-async function followCatalog(discovery: Discovery, history: History, signal: AbortSignal): Promise<void> {
+async function followCatalog(discovery: Discovery, history: EventHistory, signal: AbortSignal): Promise<void> {
   const { clock } = discovery.endpoint
   const compare = (): void => {
     const catalog = discovery.catalog.value

@@ -2,7 +2,7 @@ import type { CollectionDescription } from '@mosaik/collections'
 import { type ConnectionInfo, deadline, type GroupId, isPeerId, MosaikError, type PeerId } from '@mosaik/core'
 import type { GroupDescription, StoreSpace } from '@mosaik/raft'
 import type { StreamDescription } from '@mosaik/streams'
-import type { History } from '../logic/event-history.ts'
+import type { EventHistory } from '../logic/event-history.ts'
 import { withoutGroupNames } from '../logic/withheld-names.ts'
 import type { CollectionReport, DiskReport, GroupReport, LinkReport, NodeFacts, NodeReport, StreamReport, Traffic } from '../report.ts'
 import type { Inspected } from '../types.ts'
@@ -13,12 +13,12 @@ const DISK_MS = 1000
 const MAX_MEASURED = 32
 
 /** Assembles a report from the descriptions that a node's components provide. */
-export class Reporter {
+export class NodeReporter {
   readonly #node: Inspected
-  readonly #history: History
+  readonly #history: EventHistory
   readonly #areNamesShown: boolean
 
-  constructor(node: Inspected, history: History, areNamesShown: boolean) {
+  constructor(node: Inspected, history: EventHistory, areNamesShown: boolean) {
     this.#node = node
     this.#history = history
     this.#areNamesShown = areNamesShown

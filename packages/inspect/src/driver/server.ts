@@ -2,8 +2,8 @@ import { createAllowance, CloseReasons, createLink, createTicketCache, validateT
 import type { Allowance, ByteStream, CloseReason, Link, PeerId, TicketValidator } from '@mosaik/core'
 import type { Discovery } from '@mosaik/discovery'
 import { encodeReport } from '../wire/report.ts'
-import { MAX_REQUEST_BYTES, MAX_REQUESTS, NotAllowed, PROTOCOL } from '../wire/protocol.ts'
-import type { Reporter } from './reporter.ts'
+import { MAX_INSPECT_REQUEST_BYTES, MAX_REQUESTS, NotAllowed, INSPECT_PROTOCOL } from '../wire/protocol.ts'
+import type { NodeReporter } from './reporter.ts'
 
 /** Maximum number of links served at the same time, in total and per peer. */
 const MAX_LINKS = 64
@@ -15,17 +15,17 @@ const MAX_PEERS = 1024
 /** Maximum lifetime of a link, in ms. A measurement takes at most 10 s. */
 const LINK_MS = 20_000
 /** Time for which a report is cached, in ms, so that many concurrent readers cost no more than one. */
-const SAME_MS = 100
+const CACHE_MS = 100
 /**
  * The cache time is extended by this multiple of the report's encoding time, so that encoding uses at most a tenth of
  * the CPU.
  */
-const SAME_SHARE = 9
+const CACHE_COST_FACTOR = 9
 
 /** Serves this node's reports to other nodes. */
 export class ReportServer {
   readonly #discovery: Discovery
-  readonly #reporter: Reporter
+  readonly #reporter: NodeReporter
   readonly #validators: readonly TicketValidator[]
   readonly #tickets = createTicketCache()
   readonly #links = new Set<Link>()
@@ -34,23 +34,23 @@ export class ReportServer {
   #forget: () => void = () => {}
   #isClosed = false
 
-  constructor(discovery: Discovery, reporter: Reporter, validators: readonly TicketValidator[]) {
+  constructor(discovery: Discovery, reporter: NodeReporter, validators: readonly TicketValidator[]) {
     this.#discovery = discovery
     this.#reporter = reporter
     this.#validators = validators
-    discovery.endpoint.handle(PROTOCOL, (stream) => this.#accept(stream))
+    discovery.endpoint.handle(INSPECT_PROTOCOL, (stream) => this.#accept(stream))
   }
 
   close(): void {
     this.#isClosed = true
     this.#forget()
-    this.#discovery.endpoint.unhandle(PROTOCOL)
+    this.#discovery.endpoint.unhandle(INSPECT_PROTOCOL)
     for (const link of this.#links) link.abort(CloseReasons.GracefulShutdown)
   }
 
   #accept(stream: ByteStream): void {
     const { clock, logger } = this.#discovery.endpoint
-    const link = createLink(stream, { clock, maxMessageBytes: MAX_REQUEST_BYTES })
+    const link = createLink(stream, { clock, maxMessageBytes: MAX_INSPECT_REQUEST_BYTES })
     const ofPeer = [...this.#links].filter(({ peerId }) => peerId === stream.peerId).length
     if (this.#links.size >= MAX_LINKS || ofPeer >= MAX_LINKS_PER_PEER) return link.abort(CloseReasons.TooManyRequests)
     this.#links.add(link)
@@ -69,7 +69,7 @@ export class ReportServer {
   async #serve(link: Link): Promise<void> {
     for (let served = 0; served < MAX_REQUESTS; served++) {
       await link.receive() // The content of a request is reserved for later versions.
-      const refusal = this.#mayAsk(link.peerId) ? await this.#refusal(link.peerId) : CloseReasons.TooManyRequests
+      const refusal = this.#takeAllowance(link.peerId) ? await this.#refusal(link.peerId) : CloseReasons.TooManyRequests
       if (refusal !== undefined) return void link.close(refusal)
       link.send(await this.#report())
     }
@@ -89,11 +89,12 @@ export class ReportServer {
     const report = await this.#reporter.report()
     const began = clock.monotonic()
     const bytes = encodeReport(report)
-    if (!this.#isClosed) this.#forget = clock.after(SAME_MS + SAME_SHARE * (clock.monotonic() - began), () => (this.#latest = undefined))
+    if (!this.#isClosed)
+      this.#forget = clock.after(CACHE_MS + CACHE_COST_FACTOR * (clock.monotonic() - began), () => (this.#latest = undefined))
     return bytes
   }
 
-  #mayAsk(peer: PeerId): boolean {
+  #takeAllowance(peer: PeerId): boolean {
     const now = this.#discovery.endpoint.clock.monotonic()
     const allowance = this.#allowances.get(peer) ?? createAllowance(PER_PEER.burst, PER_PEER.everyMs)
     this.#allowances.delete(peer)

@@ -29,7 +29,7 @@ interface Dated {
 }
 
 /** The most recent node and group events that this node has observed. In all methods, `now` is monotonic time in ms. */
-export class History {
+export class EventHistory {
   readonly #topics: Readonly<Record<'nodes' | 'elections' | 'lineages', Dated[]>> = { nodes: [], elections: [], lineages: [] }
   /** The latest entry of each node in the catalog. */
   readonly #entries = new Map<PeerId, PeerEntry>()
@@ -76,7 +76,7 @@ export class History {
     this.#addNode(wallTime - entry.updatedAt >= EXPIRED_MS ? 'lost' : 'left', entry, now)
   }
 
-  witnessed({ type, group, name, lineage, leader, term }: GroupTransition, now: number): void {
+  transitioned({ type, group, name, lineage, leader, term }: GroupTransition, now: number): void {
     const label = (leader === this.#me.peerId ? this.#me : leader && this.#entries.get(leader))?.about?.label
     add(this.#topics[type === 'elected' ? 'elections' : 'lineages'], {
       at: now,

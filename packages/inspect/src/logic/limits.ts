@@ -10,9 +10,9 @@ export const MAX_ITEMS: Readonly<Record<ReportList, number>> = {
   disks: 16,
 }
 /** Maximum number of peers per stream, and of members per group. */
-export const MAX_PEERS = 64
-export const MAX_TEXT = 500
-export const MAX_NAME = 64
+export const MAX_REPORT_PEERS = 64
+export const MAX_REPORT_TEXT = 500
+export const MAX_REPORT_NAME = 64
 
 /** Truncates a report's lists to `share` (0 to 1) of their limits. The result's `omitted` counts the removed items. */
 export function withinLimits(report: NodeReport, share = 1): NodeReport {
@@ -22,7 +22,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
     if (items.length > max) omitted[name] = items.length - max
     return items.slice(0, max)
   }
-  const peers = Math.floor(share * MAX_PEERS)
+  const peers = Math.floor(share * MAX_REPORT_PEERS)
   return {
     ...report,
     links: cut('links', report.links),
@@ -38,7 +38,7 @@ export function withinLimits(report: NodeReport, share = 1): NodeReport {
 
 /** Truncates the group name in an event. Events are never omitted from a report, so each must have a bounded size. */
 function withShortName(event: HistoryEvent): HistoryEvent {
-  return 'group' in event ? { ...event, name: event.name?.slice(0, MAX_NAME).toWellFormed() } : event
+  return 'group' in event ? { ...event, name: event.name?.slice(0, MAX_REPORT_NAME).toWellFormed() } : event
 }
 
 function withFewerPeers(stream: StreamReport, max: number): StreamReport {

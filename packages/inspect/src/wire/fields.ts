@@ -5,7 +5,7 @@ import type { CanonicalValue, PeerId, UniqueId } from '@mosaik/core'
  * Tolerant access to a record that another version may have written. Unknown fields are ignored. A field that is
  * missing or has the wrong type reads as undefined, or as the accessor's default.
  */
-export class Fields {
+export class ReportFields {
   readonly #record: Readonly<Record<string, unknown>>
 
   constructor(value: unknown) {
@@ -47,20 +47,20 @@ export class Fields {
     return isUniqueId(value) ? value : undefined
   }
 
-  record(name: string): Fields {
-    return new Fields(this.#record[name])
+  record(name: string): ReportFields {
+    return new ReportFields(this.#record[name])
   }
 
   /** Reads up to `max` items of a list, skipping those for which `read` returns undefined. */
-  list<T>(name: string, max: number, read: (item: Fields, value: unknown) => T | undefined): readonly T[] {
+  list<T>(name: string, max: number, read: (item: ReportFields, value: unknown) => T | undefined): readonly T[] {
     const value = this.#record[name]
     const items: readonly unknown[] = Array.isArray(value) ? value.slice(0, max) : []
-    return items.flatMap((item) => read(new Fields(item), item) ?? [])
+    return items.flatMap((item) => read(new ReportFields(item), item) ?? [])
   }
 
   /** Reads up to `max` string and number fields of a nested record. */
   scalars(name: string, max: number): Readonly<Record<string, string | number>> {
-    const { ...value } = new Fields(this.#record[name]).#record
+    const { ...value } = new ReportFields(this.#record[name]).#record
     const scalar = Object.entries(value).filter((entry): entry is [string, string | number] =>
       ['string', 'number'].includes(typeof entry[1]),
     )
@@ -69,9 +69,9 @@ export class Fields {
 }
 
 /** Removes undefined fields recursively, for the canonical encoder. */
-export function plain(value: unknown): CanonicalValue {
-  if (Array.isArray(value)) return value.map(plain)
+export function withoutUndefined(value: unknown): CanonicalValue {
+  if (Array.isArray(value)) return value.map(withoutUndefined)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value as CanonicalValue
   const fields = Object.entries(value).filter(([, field]) => field !== undefined)
-  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]))
+  return Object.fromEntries(fields.map(([name, field]) => [name, withoutUndefined(field)]))
 }

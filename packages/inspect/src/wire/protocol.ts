@@ -1,10 +1,10 @@
 import type { CloseReason } from '@mosaik/core'
 
-export const PROTOCOL = '/mosaik/inspect/1.0'
+export const INSPECT_PROTOCOL = '/mosaik/inspect/1.0'
 
 /** Maximum size of an encoded report. A larger report is truncated to fit. */
 export const MAX_REPORT_BYTES: number = 1024 * 1024
-export const MAX_REQUEST_BYTES = 1024
+export const MAX_INSPECT_REQUEST_BYTES = 1024
 /** Maximum number of requests on one link. Two reports are enough to compute rates. */
 export const MAX_REQUESTS = 2
 

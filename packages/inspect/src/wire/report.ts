@@ -1,12 +1,12 @@
 import type { DisplacedText } from '@mosaik/collections'
 import { canonical, decodeCanonical, isAddress, isUniqueId, MosaikError } from '@mosaik/core'
 import { MAX_HISTORY } from '../logic/event-history.ts'
-import { MAX_ITEMS, MAX_NAME, MAX_PEERS, MAX_TEXT, withinLimits } from '../logic/limits.ts'
+import { MAX_ITEMS, MAX_REPORT_NAME, MAX_REPORT_PEERS, MAX_REPORT_TEXT, withinLimits } from '../logic/limits.ts'
 import type {
   ChannelReport, CollectionReport, DiskReport, GroupReport, HistoryEvent, LinkReport, MemberReport, NodeFacts, NodeReport, ReportList,
   StreamReport, Traffic, WarningReport,
 } from '../report.ts' // prettier-ignore
-import { Fields, plain } from './fields.ts'
+import { ReportFields, withoutUndefined } from './fields.ts'
 import { MAX_REPORT_BYTES } from './protocol.ts'
 
 const MAX_OPTIONS = 32
@@ -25,7 +25,7 @@ const KINDS = ['map', 'vec', 'set', 'cell', 'once', 'priority-queue'] as const
  */
 export function encodeReport(report: NodeReport): Uint8Array {
   for (let share = 1; ; share /= 2) {
-    const bytes = canonical(plain(withinLimits(report, share)))
+    const bytes = canonical(withoutUndefined(withinLimits(report, share)))
     if (bytes.length <= MAX_REPORT_BYTES) return bytes
   }
 }
@@ -35,7 +35,7 @@ export function encodeReport(report: NodeReport): Uint8Array {
  * report.
  */
 export function decodeReport(bytes: Uint8Array): NodeReport {
-  const report = new Fields(decodeCanonical(bytes))
+  const report = new ReportFields(decodeCanonical(bytes))
   const node = readNode(report.record('node'))
   const at = report.number('at')
   if (node === undefined || at === undefined) throw new MosaikError('ERR_PROTOCOL', 'malformed report: its peer id or time is missing')
@@ -55,28 +55,28 @@ export function decodeReport(bytes: Uint8Array): NodeReport {
   }
 }
 
-function readNode(node: Fields): NodeFacts | undefined {
+function readNode(node: ReportFields): NodeFacts | undefined {
   const peerId = node.peer('peerId')
   return (
     peerId && {
       peerId,
-      label: node.text('label', MAX_NAME),
-      version: node.text('version', MAX_NAME),
-      mosaik: node.text('mosaik', MAX_NAME),
+      label: node.text('label', MAX_REPORT_NAME),
+      version: node.text('version', MAX_REPORT_NAME),
+      mosaik: node.text('mosaik', MAX_REPORT_NAME),
       startedAt: node.amount('startedAt'),
-      platform: node.text('platform', MAX_TEXT),
+      platform: node.text('platform', MAX_REPORT_TEXT),
       addresses: node.list('addresses', MAX_ADDRESSES, (_, value) => (isAddress(value) ? value : undefined)),
       isOnline: node.flag('isOnline'),
     }
   )
 }
 
-function readLink(link: Fields): LinkReport | undefined {
+function readLink(link: ReportFields): LinkReport | undefined {
   const peerId = link.peer('peerId')
   return (
     peerId && {
       peerId,
-      address: link.text('address', MAX_TEXT),
+      address: link.text('address', MAX_REPORT_TEXT),
       transport: link.oneOf('transport', ['quic', 'tcp', 'other']) ?? 'other',
       relay: link.peer('relay'),
       direction: link.oneOf('direction', ['inbound', 'outbound']),
@@ -85,57 +85,57 @@ function readLink(link: Fields): LinkReport | undefined {
   )
 }
 
-function readTraffic(traffic: Fields): Traffic {
+function readTraffic(traffic: ReportFields): Traffic {
   return { items: traffic.amount('items'), bytes: traffic.amount('bytes'), dropped: traffic.amount('dropped') }
 }
 
-function readStream(stream: Fields): StreamReport | undefined {
+function readStream(stream: ReportFields): StreamReport | undefined {
   const id = stream.id('id')
   const role = stream.oneOf('role', ['producer', 'consumer'])
   if (id === undefined || role === undefined) return undefined
   return {
     id,
-    name: stream.text('name', MAX_NAME),
+    name: stream.text('name', MAX_REPORT_NAME),
     role,
     isOnline: stream.flag('isOnline'),
     total: readTraffic(stream.record('total')),
     rate: undefined,
     bufferSize: stream.amount('bufferSize'),
-    peers: stream.list('peers', MAX_PEERS, readChannel),
+    peers: stream.list('peers', MAX_REPORT_PEERS, readChannel),
     omittedPeers: stream.amount('omittedPeers'),
   }
 }
 
-function readChannel(channel: Fields): ChannelReport | undefined {
+function readChannel(channel: ReportFields): ChannelReport | undefined {
   const peerId = channel.peer('peerId')
   const total = readTraffic(channel.record('total'))
   return peerId && { peerId, isConnected: channel.flag('isConnected'), total, rate: undefined, queued: channel.amount('queued') }
 }
 
-function readGroup(group: Fields): GroupReport | undefined {
+function readGroup(group: ReportFields): GroupReport | undefined {
   const id = group.id('id')
   if (id === undefined) return undefined
   const voters = group.record('voters')
   return {
     id,
-    name: group.text('name', MAX_NAME),
-    kind: group.text('kind', MAX_NAME) ?? 'group',
+    name: group.text('name', MAX_REPORT_NAME),
+    kind: group.text('kind', MAX_REPORT_NAME) ?? 'group',
     role: group.oneOf('role', ['leader', ...STANDINGS]) ?? 'learner',
     leader: group.peer('leader'),
     term: group.amount('term'),
     lineage: group.id('lineage'),
     committed: group.amount('committed'),
     applied: group.amount('applied'),
-    members: group.list('members', MAX_PEERS, readMember),
+    members: group.list('members', MAX_REPORT_PEERS, readMember),
     omittedMembers: group.amount('omittedMembers'),
     voters: { total: voters.amount('total'), up: voters.amount('up'), needed: voters.amount('needed') },
     mayLose: group.number('mayLose') ?? 0,
-    missing: group.text('missing', MAX_TEXT),
+    missing: group.text('missing', MAX_REPORT_TEXT),
     isDurable: group.flag('isDurable'),
   }
 }
 
-function readMember(member: Fields): MemberReport | undefined {
+function readMember(member: ReportFields): MemberReport | undefined {
   const peerId = member.peer('peerId')
   return (
     peerId && {
@@ -148,7 +148,7 @@ function readMember(member: Fields): MemberReport | undefined {
   )
 }
 
-function readCollection(collection: Fields): CollectionReport | undefined {
+function readCollection(collection: ReportFields): CollectionReport | undefined {
   const [id, group, lineage] = [collection.id('id'), collection.id('group'), collection.record('version').id('lineage')]
   const kind = collection.oneOf('kind', KINDS)
   if (id === undefined || group === undefined || lineage === undefined || kind === undefined) return undefined
@@ -161,7 +161,7 @@ function readCollection(collection: Fields): CollectionReport | undefined {
   const count = displaced.amount('count')
   return {
     id,
-    name: collection.text('name', MAX_NAME),
+    name: collection.text('name', MAX_REPORT_NAME),
     kind,
     group,
     size: collection.amount('size'),
@@ -181,34 +181,36 @@ function readCollection(collection: Fields): CollectionReport | undefined {
   }
 }
 
-function readDisplaced(displaced: Fields): DisplacedText | undefined {
-  const value = displaced.text('value', MAX_TEXT)
-  return value === undefined ? undefined : { key: displaced.text('key', MAX_TEXT), kept: displaced.text('kept', MAX_TEXT), value }
+function readDisplaced(displaced: ReportFields): DisplacedText | undefined {
+  const value = displaced.text('value', MAX_REPORT_TEXT)
+  return value === undefined
+    ? undefined
+    : { key: displaced.text('key', MAX_REPORT_TEXT), kept: displaced.text('kept', MAX_REPORT_TEXT), value }
 }
 
-function readWarning(warning: Fields): WarningReport | undefined {
-  const text = warning.text('text', MAX_TEXT)
+function readWarning(warning: ReportFields): WarningReport | undefined {
+  const text = warning.text('text', MAX_REPORT_TEXT)
   if (text === undefined) return undefined
   return {
     level: warning.oneOf('level', ['warning', 'error']) ?? 'warning',
-    component: warning.text('component', MAX_NAME),
+    component: warning.text('component', MAX_REPORT_NAME),
     text,
     count: warning.amount('count'),
     lastAt: warning.amount('lastAt'),
   }
 }
 
-function readEvent(event: Fields): HistoryEvent | undefined {
-  const [age, label] = [event.number('age'), event.text('label', MAX_NAME)]
+function readEvent(event: ReportFields): HistoryEvent | undefined {
+  const [age, label] = [event.number('age'), event.text('label', MAX_REPORT_NAME)]
   if (age === undefined || age < 0 || age > MAX_AGE) return undefined
   const [ofNode, peerId] = [event.oneOf('type', NODE_EVENTS), event.peer('peerId')]
   if (ofNode !== undefined) return peerId && { type: ofNode, age, peerId, label, startedAt: event.amount('startedAt') }
   const [type, group, lineage, leader] = [event.oneOf('type', GROUP_EVENTS), event.id('group'), event.id('lineage'), event.peer('leader')]
   if (type === undefined || group === undefined || lineage === undefined || (type === 'elected' && leader === undefined)) return undefined
-  return { type, age, group, name: event.text('name', MAX_NAME), lineage, leader, label, term: event.number('term') }
+  return { type, age, group, name: event.text('name', MAX_REPORT_NAME), lineage, leader, label, term: event.number('term') }
 }
 
-function readDisk(disk: Fields): DiskReport | undefined {
+function readDisk(disk: ReportFields): DiskReport | undefined {
   const groups = disk.list('groups', MAX_ITEMS.groups, (_, id) => (isUniqueId(id) ? id : undefined))
-  return { path: disk.text('path', MAX_TEXT), groups, free: disk.amount('free'), size: disk.amount('size') }
+  return { path: disk.text('path', MAX_REPORT_TEXT), groups, free: disk.amount('free'), size: disk.amount('size') }
 }

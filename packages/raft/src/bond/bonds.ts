@@ -4,7 +4,7 @@ import type { Discovery, PeerEntry } from '@mosaik/discovery'
 import { BondContext } from './driver/context.ts'
 import { BondNode } from './driver/node.ts'
 import { LocalGroup } from './driver/local-group.ts'
-import type { Bond, BondingOptions, Bonds, BondsOptions, Membership } from './types.ts'
+import type { Bond, BondingOptions, Bonds, BondsOptions, GroupTransport } from './types.ts'
 import { GroupCloseReasons, MAX_BULK_BYTES, MAX_GROUP_CONTROL_BYTES, MAX_STATUS_BYTES } from './wire/protocol.ts'
 
 /**
@@ -27,7 +27,7 @@ class NodeBonds implements Bonds {
     this.#node = node
   }
 
-  join(options: BondingOptions): Membership {
+  join(options: BondingOptions): GroupTransport {
     if (this.#closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'join: the bonds of this node are closed')
     if (!isUniqueId(options.groupId)) throw new MosaikError('ERR_INVALID_OPTION', 'groupId must be 64 lower-case hex digits')
     const { logger, labelOf } = this.#node.context
@@ -49,7 +49,7 @@ class NodeBonds implements Bonds {
   }
 }
 
-class BondedGroupTransport implements Membership {
+class BondedGroupTransport implements GroupTransport {
   readonly #node: BondNode
   readonly #group: LocalGroup
   #leaving: Promise<void> | undefined
@@ -100,8 +100,8 @@ class BondedGroupTransport implements Membership {
     }
   }
 
-  hasMetAll(ms: number): boolean {
-    return this.#node.knownMembers.hasMetAll(this.#group, ms)
+  isBondedWithAll(ms: number): boolean {
+    return this.#node.knownMembers.isBondedWithAll(this.#group, ms)
   }
 
   unbonded(): readonly PeerEntry[] {

@@ -37,7 +37,7 @@ export interface GroupLabel {
 }
 
 /** Counts the messages of one group. Each call reports one message and its size. */
-export interface Traffic {
+export interface TrafficCounter {
   sent(bytes: number): void
   received(bytes: number): void
 }
@@ -51,7 +51,7 @@ export interface BondingOptions {
   readonly key: GroupKey
   /** Description of the group to publish in this node's catalog entry. Default: only the group's id is published. */
   readonly label?: GroupLabel | undefined
-  readonly traffic?: Traffic | undefined
+  readonly traffic?: TrafficCounter | undefined
   /** Ticket validators. A peer needs a valid ticket for each of them for as long as it is bonded. */
   readonly validators?: readonly TicketValidator[]
   readonly timing: HeartbeatTiming
@@ -81,7 +81,7 @@ export interface BondingOptions {
 }
 
 /** The transport through which one local group exchanges frames with its bonded peers. */
-export interface Membership {
+export interface GroupTransport {
   readonly groupId: GroupId
   /** The group's current bonds, sorted by peer id. After `leave`, waiting on this watch rejects with `ERR_CLOSED`. */
   readonly bonds: Watch<readonly Bond[]>
@@ -106,7 +106,7 @@ export interface Membership {
    * Returns whether this node has been in the network for `ms`, and is bonded with every known node that advertises the
    * group.
    */
-  hasMetAll(ms: number): boolean
+  isBondedWithAll(ms: number): boolean
   /** Returns the catalog entries of the nodes that advertise the group but are not bonded with this node. */
   unbonded(): readonly PeerEntry[]
   /** Returns whether the tickets in `entry` are currently valid for the group. */
@@ -131,7 +131,7 @@ export interface Bonds extends AsyncDisposable {
    * the group is already joined, `ERR_TOO_LARGE` if this node's catalog entry is full, `ERR_INVALID_OPTION` and
    * `ERR_CLOSED`.
    */
-  join(options: BondingOptions): Membership
+  join(options: BondingOptions): GroupTransport
   /**
    * Returns, for each bonded peer, the ms since it was last known to be alive, based on the heartbeats that it has
    * acknowledged. The values apply to all groups.

@@ -1,5 +1,5 @@
 import type { Clock, CloseReason, GroupId, LocalProcesses, Logger, NetworkId, PeerId, Prng } from '@mosaik/core'
-import type { Bonds, GroupLabel, Membership } from '../bond/types.ts'
+import type { Bonds, GroupLabel, GroupTransport } from '../bond/types.ts'
 import type { GroupKey } from '../group-key.ts'
 import type { Core } from '../logic/core.ts'
 import type { RestoredState } from '../logic/effects.ts'
@@ -62,7 +62,7 @@ export interface Incarnation {
   readonly core: Core
   readonly runner: Runner
   readonly writer: LogWriter
-  readonly membership: Membership
+  readonly membership: GroupTransport
   /** Bonded peers that have announced that they are handing over writes from another lineage. */
   readonly handingOver: ReadonlySet<PeerId>
   /**

@@ -1,6 +1,6 @@
 import { canonical, type CloseReason, CloseReasons, decodeCanonical, type LocalProcesses, MosaikError, type PeerId } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Membership } from '../bond/types.ts'
+import type { GroupTransport } from '../bond/types.ts'
 import { isVoter, sameMember } from '../logic/configuration.ts'
 import { type Core, createCore } from '../logic/core.ts'
 import type { RestoredState, SendEffect } from '../logic/effects.ts'
@@ -56,7 +56,7 @@ class RunningIncarnation implements Incarnation {
   readonly core: Core
   readonly writer: LogWriter
   readonly id: string
-  readonly membership: Membership
+  readonly membership: GroupTransport
   readonly #context: IncarnationContext
   readonly #gaps = new LostProposals()
   #holdings: Holdings | undefined
@@ -203,7 +203,7 @@ class RunningIncarnation implements Incarnation {
   #bootstrapEarly(now: number): void {
     const { lineage, options, bootstrap } = this.core.state
     if (lineage !== undefined || options.preference === 'observer' || now < this.#gatherUntil || this.#context.env.isBootstrapping()) return
-    if (!this.membership.hasMetAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
+    if (!this.membership.isBondedWithAll(options.minMembers > 1 ? GATHER_MS : options.timing.bootstrapDelay)) return
     if (bootstrap.isContactPending) this.#passNow() // the core learns only from a tick that the contact was made
     this.runner.submit({ type: 'all-met' })
   }
@@ -236,7 +236,7 @@ class RunningIncarnation implements Incarnation {
     this.#cancelElection = clock.after(Math.ceil(ms), () => this.tick(clock.monotonic(), bonds.heard()))
   }
 
-  #bond(): Membership {
+  #bond(): GroupTransport {
     const context = this.#context
     const { groupId, key, label, settings, bonds, logger, metrics } = context.env
     return bonds.join({

@@ -2,7 +2,7 @@ import { abortable, check, MosaikError, type OptionNames, type SlabAllocator, wa
 import { systemLogger } from '@mosaik/core/system'
 import type { Cursor, Index } from '../logic/types.ts'
 import { pruned, rejectArgument } from './errors.ts'
-import { MAX_CHUNK_BYTES, MAX_ENTRY_BYTES, MAX_STATE_BYTES, MAX_LOG_WRITE_BYTES } from './limits.ts'
+import { MAX_STORED_CHUNK_BYTES, MAX_ENTRY_BYTES, MAX_STATE_BYTES, MAX_LOG_WRITE_BYTES } from './limits.ts'
 import type { LogEntry, LogWrite, NewSnapshot, NextHistory, OpenOptions } from './types.ts'
 
 /** The index range that the log will have once all accepted writes have completed. */
@@ -96,8 +96,8 @@ export function checkNextHistory({ hardState, name }: NextHistory): void {
 
 export function checkChunk(chunk: Uint8Array, number: number): Uint8Array {
   if (!(chunk instanceof Uint8Array)) rejectArgument(`chunk ${number} is not a Uint8Array`)
-  if (chunk.length <= MAX_CHUNK_BYTES) return chunk
-  throw new MosaikError('ERR_TOO_LARGE', `chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_CHUNK_BYTES}`)
+  if (chunk.length <= MAX_STORED_CHUNK_BYTES) return chunk
+  throw new MosaikError('ERR_TOO_LARGE', `chunk ${number} has ${chunk.length} bytes; the limit is ${MAX_STORED_CHUNK_BYTES}`)
 }
 
 /**

@@ -10,7 +10,7 @@ export const MAX_LOG_WRITE_BYTES: number = 64 * MIB
  */
 export const MAX_WAITING_BYTES: number = 256 * MIB
 /** Maximum size of one snapshot chunk. */
-export const MAX_CHUNK_BYTES: number = 16 * MIB
+export const MAX_STORED_CHUNK_BYTES: number = 16 * MIB
 /** Maximum size of the hard state, and of a snapshot's metadata. */
 export const MAX_STATE_BYTES: number = MIB
 /** Maximum length of a store's owner and of its group id. */

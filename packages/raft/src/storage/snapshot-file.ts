@@ -2,9 +2,9 @@ import { crc32 } from 'node:zlib'
 import { canonical, decodeCanonical, type Disk, type DiskFile } from '@mosaik/core'
 import { checkChunk, chunksUntilAborted } from './checks.ts'
 import { corrupt, laterVersion, thrownText, storageError } from './errors.ts'
-import { MAX_CHUNK_BYTES } from './limits.ts'
+import { MAX_STORED_CHUNK_BYTES } from './limits.ts'
 import type { NewSnapshot, SnapshotMark } from './types.ts'
-import { encodeRecord, type RawRecord, parseRecord, RECORD_HEAD, TAG } from './wal/record.ts'
+import { encodeStoredRecord, type RawRecord, parseStoredRecord, RECORD_HEAD, TAG } from './wal/record.ts'
 
 const FORMAT = 1
 
@@ -156,7 +156,7 @@ interface Head {
 export async function readChunk({ path, file, offsets }: ChunkFile, number: number): Promise<Uint8Array> {
   const [from, to] = [offsets[number] as number, offsets[number + 1] as number]
   const bytes = await file.read(from, to - from)
-  const record = parseRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0)
+  const record = parseStoredRecord(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0)
   if (record?.tag !== TAG.chunk || record.body.length !== to - from - RECORD_HEAD)
     throw corrupt(path, from, `chunk ${number} is unreadable`)
   return record.body
@@ -230,7 +230,7 @@ class SnapshotWriter implements ChunkFile {
 
   /** Buffers a record, and returns the offset at which it ends. */
   #push(tag: number, body: Uint8Array): number {
-    const record = encodeRecord(tag, body)
+    const record = encodeStoredRecord(tag, body)
     this.checksum = crc32(record.subarray(0, RECORD_HEAD), this.checksum)
     this.#waiting.push(record)
     return (this.#size += record.length)
@@ -270,8 +270,8 @@ class SnapshotReader {
   async next(): Promise<RawRecord> {
     const head = await this.#bytes(RECORD_HEAD)
     const length = head.readUInt32BE(0)
-    if (length > MAX_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record has ${length} bytes, more than the limit`)
-    const record = parseRecord(await this.#bytes(RECORD_HEAD + length), 0)
+    if (length > MAX_STORED_CHUNK_BYTES) throw corrupt(this.#path, this.offset, `a record has ${length} bytes, more than the limit`)
+    const record = parseStoredRecord(await this.#bytes(RECORD_HEAD + length), 0)
     if (record === undefined) throw corrupt(this.#path, this.offset, 'a record does not match its checksum')
     this.checksum = crc32(head, this.checksum)
     this.offset += RECORD_HEAD + length

@@ -5,7 +5,7 @@ import type { Discovery } from '@mosaik/discovery'
 import { createEndpoint } from '@mosaik/libp2p'
 import { afterEach, expect, test } from 'vitest'
 import { createBonds } from '../../src/bond/bonds.ts'
-import type { Bonds, Membership } from '../../src/bond/types.ts'
+import type { Bonds, GroupTransport } from '../../src/bond/types.ts'
 import { groupIdOf } from '../../src/group-id.ts'
 import { randomGroupKey } from '../../src/group-key.ts'
 import type { GroupKey } from '../../src/group-key.ts'
@@ -38,7 +38,7 @@ interface Received {
   readonly kind: string
 }
 
-function join(bonds: Bonds, key: GroupKey, received: (frame: Received) => void): Membership {
+function join(bonds: Bonds, key: GroupKey, received: (frame: Received) => void): GroupTransport {
   return bonds.join({
     groupId: groupIdOf({ key }),
     key,
@@ -76,7 +76,7 @@ test('over QUIC: three members form a mesh, exchange small and large frames, and
       expect(ofPeer.map(({ kind, length }) => `${kind} ${length}`).sort()).toEqual(['bulk 3000000', 'control 7'])
     }
   }
-  const [first, ...others] = groups as [Membership, Membership, Membership]
+  const [first, ...others] = groups as [GroupTransport, GroupTransport, GroupTransport]
   await first.leave()
   await Promise.all(others.map(({ bonds }) => bonds.until(({ length }) => length === 1)))
 })

@@ -1,6 +1,6 @@
 import { canonical, type Clock, generateSecretKey, peerIdOf, seededPrng, uniqueId } from '@mosaik/core'
 import { expect, test } from 'vitest'
-import type { BondingOptions, Bonds, Membership } from '../../src/bond/types.ts'
+import type { BondingOptions, Bonds, GroupTransport } from '../../src/bond/types.ts'
 import type { Incarnation } from '../../src/driver/context.ts'
 import { createIncarnation } from '../../src/driver/incarnation.ts'
 import { groupKey } from '../../src/group-key.ts'
@@ -41,7 +41,7 @@ async function follower() {
       arrived.push(message.proposals.flatMap(namesOf))
       return true
     },
-  } as Pick<Membership, 'send' | 'setStatus'> as Membership
+  } as Pick<GroupTransport, 'send' | 'setStatus'> as GroupTransport
   const bonds = { join: (given: BondingOptions) => ((options = given), membership), heard: () => new Map() } as unknown as Bonds
   const clock = { turn: (task: () => void) => void turns.push(task), monotonic: () => 0, after: () => () => {} } as unknown as Clock
   const key = groupKey('forwards')

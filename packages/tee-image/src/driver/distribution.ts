@@ -1,6 +1,6 @@
 import { distributions } from '../logic/distributions.ts'
 import { put } from '../logic/tree.ts'
-import type { Tree } from '../logic/tree.ts'
+import type { FileTree } from '../logic/tree.ts'
 import type { FileEntry } from '../wire/cpio.ts'
 import { selectModules } from './modules.ts'
 import { collectPackages } from './packages.ts'
@@ -8,7 +8,7 @@ import type { PackageOptions } from './packages.ts'
 
 /** The base system of an image, to which the program is added. */
 export interface Base {
-  readonly files: Tree
+  readonly files: FileTree
   /** The kernel, or undefined if no package contains one. The same applies to `firmware`. */
   readonly kernel: Uint8Array | undefined
   readonly firmware: Uint8Array | undefined
@@ -53,7 +53,7 @@ const SKELETON: readonly (readonly [string, FileEntry])[] = [
  */
 export async function readDistribution(options: DistributionOptions): Promise<Base> {
   const { packages, ssh } = distributions[options.base]
-  const files: Tree = new Map(SKELETON)
+  const files: FileTree = new Map(SKELETON)
   const kernelFiles = new Map<string, FileEntry>()
   let firmware: Uint8Array | undefined
   for (const unpacked of await collectPackages({ ...options, names: options.hasSsh ? [...packages, ssh] : packages })) {

@@ -7,7 +7,7 @@ import type { Lock, Locked } from '../logic/lock.ts'
 import { choosePackages } from '../logic/packages.ts'
 import type { Listed } from '../logic/packages.ts'
 import { atSnapshot } from '../logic/snapshot.ts'
-import { download, isListed, readRepository, refusePackage, sha256 } from './repository.ts'
+import { download, isListed, readRepository, refusePackage, sha256Hex } from './repository.ts'
 import type { Archive } from './repository.ts'
 import { unpackPackage } from './unpack.ts'
 import type { Unpacked } from './unpack.ts'
@@ -20,7 +20,7 @@ export interface PackageOptions {
   /** Directory that provides the package files. If undefined, they are downloaded. */
   readonly given: string | undefined
   /** Directory in which downloads are cached for later builds. */
-  readonly kept: string
+  readonly cacheDirectory: string
   readonly names: readonly string[]
   readonly repositories: readonly string[]
   /** Snapshot that replaces Ubuntu's current archive in `repositories` and in the lock. */
@@ -55,7 +55,7 @@ export async function collectPackages(options: PackageOptions): Promise<readonly
   }
   const found = packages.map(({ name, version }, i): Locked => {
     const { bytes, url } = files[i] as PackageFile
-    return { name, version, sha256: sha256(bytes), ...(url !== undefined && { url }) }
+    return { name, version, sha256: sha256Hex(bytes), ...(url !== undefined && { url }) }
   })
   if (lock === undefined) await writeWhole(options.lock, writeLock({ base: options.base, packages: found }))
   else checkLock(lock.packages, found, options.lock)
@@ -104,13 +104,13 @@ function lockedFiles({ packages }: Lock, { names, snapshot, lock: path }: Packag
       `${path} has no package ${missing}, which the image needs; delete it to select the packages again`,
     )
   return packages.map(({ name, url, sha256: checksum }) => {
-    if (url !== undefined) return { url: atSnapshot(url, snapshot), isIn: (bytes) => sha256(bytes) === checksum }
+    if (url !== undefined) return { url: atSnapshot(url, snapshot), isIn: (bytes) => sha256Hex(bytes) === checksum }
     throw new MosaikError('ERR_INVALID_OPTION', `${path} does not say where ${name} comes from; set packages to the directory that has it`)
   })
 }
 
-async function fetchFile({ url, isIn }: Wanted, { kept, archive, logger }: PackageOptions): Promise<Uint8Array> {
-  const path = join(kept, basename(url))
+async function fetchFile({ url, isIn }: Wanted, { cacheDirectory, archive, logger }: PackageOptions): Promise<Uint8Array> {
+  const path = join(cacheDirectory, basename(url))
   const known = await readIfThere(path)
   if (known !== undefined && isIn(known)) return known
   logger.info('downloading %s', url)

@@ -4,7 +4,7 @@ import type { FileEntry } from '../wire/cpio.ts'
 import { isForeign, readLinkage } from '../wire/elf.ts'
 
 /** The files that a program needs, and the command that starts it in the guest. */
-export interface Program {
+export interface GuestProgram {
   readonly files: ReadonlyMap<string, FileEntry>
   /** The program's shared libraries, copied from this machine. */
   readonly libraries: ReadonlyMap<string, FileEntry>
@@ -21,7 +21,7 @@ const LIBRARIES = ['/lib/x86_64-linux-gnu', '/usr/lib/x86_64-linux-gnu', '/lib64
  * Collects the files for `entry`: an executable, or a JavaScript file together with the Node.js binary that is running
  * this code.
  */
-export async function readProgram(entry: string): Promise<Program> {
+export async function readProgram(entry: string): Promise<GuestProgram> {
   const script = SCRIPT.exec(entry)?.[0]
   const path = `${ENTRY}${script ?? ''}`
   const data = await readEntry(entry)

@@ -6,7 +6,7 @@ import { systemClock } from '@mosaik/core/system'
 import type { Listed } from '../logic/packages.ts'
 import { isInArchive, SNAPSHOT_SERVICE } from '../logic/snapshot.ts'
 import { readApkIndex } from '../wire/apk-index.ts'
-import { findPackagesFile, flawOf, readPackagesFile } from '../wire/apt-index.ts'
+import { findPackagesFile, releaseProblem, readPackagesFile } from '../wire/apt-index.ts'
 import { verifiedText } from '../wire/clearsigned.ts'
 import { readGzipMembers } from '../wire/gzip.ts'
 import { decompressed, readTar } from './unpack.ts'
@@ -57,7 +57,7 @@ export async function download(url: string, { http, signal }: Archive): Promise<
 
 /** Returns whether a package file matches its checksum in the index. */
 export function isListed({ format, checksum }: Listed, file: Uint8Array): boolean {
-  if (format === 'deb') return sha256(file) === checksum
+  if (format === 'deb') return sha256Hex(file) === checksum
   try {
     // An apk's checksum covers only its control part, which in turn contains the checksum of the files.
     const control = readGzipMembers(file).at(-2)
@@ -76,13 +76,13 @@ async function readAptRepository(url: string, suite: string, components: readonl
   const address = `${url}/dists/${suite}/InRelease`
   const message = Buffer.from(await download(address, archive)).toString()
   const release = verifiedText(message, archive.keys) ?? refusePackage(address, 'none of the known keys has signed it')
-  const flaw = flawOf(release, suite, systemClock.now())
+  const flaw = releaseProblem(release, suite, systemClock.now())
   if (flaw !== undefined) refusePackage(address, flaw)
   const lists = components.map(async (component) => {
     const file = findPackagesFile(release, component) ?? refusePackage(address, `it has no component ${component} for x86-64`)
     const at = `${url}/dists/${suite}/${file.path}`
     const bytes = await download(at, archive)
-    if (sha256(bytes) !== file.checksum)
+    if (sha256Hex(bytes) !== file.checksum)
       refusePackage(at, 'its checksum differs from the one in the release file; the mirror may be updating, so try again')
     return readPackagesFile(Buffer.from(await decompressed(bytes)).toString(), url)
   })
@@ -107,6 +107,6 @@ async function readApkRepository(url: string, archive: Archive): Promise<readonl
   }
 }
 
-export function sha256(bytes: Uint8Array): string {
+export function sha256Hex(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
 }

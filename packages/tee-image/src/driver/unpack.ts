@@ -76,7 +76,8 @@ async function unpackApk(file: Uint8Array): Promise<Unpacked> {
   const [control, data] = readGzipMembers(file).slice(-2)
   if (control === undefined || data === undefined) throw new Error('it is not a package')
   const { dataHash, ...described } = readPkgInfo(textOf(await readTar(control.content), '.PKGINFO'))
-  if (dataHash !== createHash('sha256').update(data.bytes).digest('hex')) throw new Error('its files do not match the checksum in its metadata')
+  if (dataHash !== createHash('sha256').update(data.bytes).digest('hex'))
+    throw new Error('its files do not match the checksum in its metadata')
   return { ...described, files: await readTar(data.content) }
 }
 

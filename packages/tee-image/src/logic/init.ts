@@ -1,5 +1,5 @@
 /** Settings for the guest's `/init` script. */
-export interface Start {
+export interface InitSettings {
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
   readonly modules: readonly string[]
@@ -40,7 +40,7 @@ const POWER_OFF = 'stty onlcr 2>/dev/null; echo o >/proc/sysrq-trigger; while :;
  * tools for it, runs the program, and powers the guest off. If the image contains only busybox, the script uses busybox
  * for all commands.
  */
-export function initScript({ command, env, modules, hasSsh }: Start): string {
+export function initScript({ command, env, modules, hasSsh }: InitSettings): string {
   const mount = ([type, path]: readonly [string, string]): string =>
     `mkdir -p ${path} 2>/dev/null; mount -t ${type} ${type} ${path} 2>/dev/null`
   const dhcp = `udhcpc -i eth0 -s /${DHCP_SCRIPT}`
@@ -50,14 +50,14 @@ export function initScript({ command, env, modules, hasSsh }: Start): string {
     // `command -v` is unsuitable here: it also finds busybox commands that only work once /proc is mounted.
     'if ! [ -e /bin/mount ]; then busybox mkdir -p /proc; busybox mount -t proc proc /proc; busybox --install -s /usr/bin; fi',
     ...MOUNTS.map(mount),
-    ...modules.map((name) => `modprobe ${quoted(name)} || echo ${quoted(`init: cannot load the module ${name}`)}`),
+    ...modules.map((name) => `modprobe ${shellQuote(name)} || echo ${shellQuote(`init: cannot load the module ${name}`)}`),
     mount(['configfs', '/sys/kernel/config']), // Mounted after the modules are loaded, because configfs may be one of them.
     'if command -v ip >/dev/null; then ip link set lo up; ip link set eth0 up 2>/dev/null; fi',
     // DHCP runs once before the program starts, and then in the background to renew the lease.
     `if command -v udhcpc >/dev/null && [ -e /sys/class/net/eth0 ]; then ${dhcp} -q -n >/dev/null 2>&1; ${dhcp} -f >/dev/null 2>&1 & fi`,
     ...(hasSsh ? ['mkdir -p /etc/dropbear; dropbear -R -s || echo "init: nobody can log in"'] : []),
-    ...Object.entries(env).map(([name, value]) => `export ${name}=${quoted(value)}`),
-    command.map(quoted).join(' '),
+    ...Object.entries(env).map(([name, value]) => `export ${name}=${shellQuote(value)}`),
+    command.map(shellQuote).join(' '),
     'echo "init: the program has ended with status $?"',
     POWER_OFF,
     '',
@@ -65,6 +65,6 @@ export function initScript({ command, env, modules, hasSsh }: Start): string {
 }
 
 /** Quotes a string for a POSIX shell. */
-export function quoted(text: string): string {
+export function shellQuote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

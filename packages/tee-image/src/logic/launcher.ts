@@ -1,7 +1,7 @@
-import { quoted } from './init.ts'
+import { shellQuote } from './init.ts'
 
 /** Settings of the virtual machine that boots the image. */
-export interface Machine {
+export interface LaunchSettings {
   readonly commandLine: string
   readonly cpus: number
   /** Memory of the guest, in bytes. */
@@ -15,16 +15,16 @@ const QUOTING_SERVICE = { type: 'vsock', cid: '2', port: '4050' }
  * Generates a script that boots the image in its own directory as a TDX guest. The script passes its arguments on to
  * QEMU.
  */
-export function launcherScript({ commandLine, cpus, memory }: Machine): string {
+export function launcherScript({ commandLine, cpus, memory }: LaunchSettings): string {
   const guest = { 'qom-type': 'tdx-guest', id: 'tdx0', 'quote-generation-socket': QUOTING_SERVICE }
   const words = [
     'exec qemu-system-x86_64',
     '-accel kvm -cpu host',
     `-smp ${cpus} -m ${Math.round(memory / 2 ** 20)}M`,
-    `-object ${quoted(JSON.stringify(guest))}`,
+    `-object ${shellQuote(JSON.stringify(guest))}`,
     '-machine q35,kernel-irqchip=split,confidential-guest-support=tdx0',
     '-bios firmware.fd -kernel kernel -initrd initrd',
-    `-append ${quoted(commandLine)}`,
+    `-append ${shellQuote(commandLine)}`,
     // The network card gets no boot ROM, because the firmware would measure that too.
     '-netdev user,id=net0 -device virtio-net-pci,netdev=net0,romfile=',
     '-nographic -no-reboot "$@"',

@@ -11,7 +11,7 @@ const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/
 const HOUR = 3_600_000
 // This module converts given times, and never reads the clock.
 // oxlint-disable-next-line no-restricted-globals
-const Moment = Date
+const Timestamp = Date
 
 /** Id of the snapshot at the last full hour, like `20260301T030000Z`. */
 export function latestSnapshot(now: number): string {
@@ -25,7 +25,7 @@ export function latestSnapshot(now: number): string {
 export function checkSnapshot(value: string | undefined, now: number): string | undefined {
   const id = check.text('snapshot', value, { default: undefined })
   if (id === undefined) return undefined
-  const time = Moment.parse(id.replace(ID, '$1-$2-$3T$4:$5:$6Z'))
+  const time = Timestamp.parse(id.replace(ID, '$1-$2-$3T$4:$5:$6Z'))
   if (time <= now && idOf(time) === id) return id
   throw new MosaikError(
     'ERR_INVALID_OPTION',
@@ -44,5 +44,5 @@ export function atSnapshot(address: string, snapshot: string | undefined): strin
 }
 
 function idOf(time: number): string {
-  return new Moment(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  return new Timestamp(time).toISOString().replaceAll(/[-:]|\.\d+/g, '')
 }

@@ -1,30 +1,30 @@
 import type { FileEntry } from '../wire/cpio.ts'
 
 /** Files of an image by their paths, without a leading slash. */
-export type Tree = Map<string, FileEntry>
+export type FileTree = Map<string, FileEntry>
 
 const DIRECTORY: FileEntry = { kind: 'directory', mode: 0o755, data: new Uint8Array() }
 
 /** Adds a file to the image, following directory symlinks such as `/lib` → `usr/lib` in its path. */
-export function put(files: Tree, path: string, file: FileEntry): void {
+export function put(files: FileTree, path: string, file: FileEntry): void {
   files.set(placeOf(files, path), file)
 }
 
 /** Like `put`, but keeps a file that already exists at that path. */
-export function putUnlessThere(files: Tree, path: string, file: FileEntry): void {
+export function putIfAbsent(files: FileTree, path: string, file: FileEntry): void {
   const place = placeOf(files, path)
   if (!files.has(place)) files.set(place, file)
 }
 
 /** Adds all missing parent directories, because Linux does not create them when it unpacks an initrd. */
-export function addDirectories(files: Tree): void {
+export function addDirectories(files: FileTree): void {
   for (const path of files.keys()) {
     const directory = path.slice(0, Math.max(0, path.lastIndexOf('/')))
     if (directory !== '' && !files.has(directory)) files.set(directory, DIRECTORY) // The loop also visits this new entry, and adds its parent in turn.
   }
 }
 
-function placeOf(files: Tree, path: string): string {
+function placeOf(files: FileTree, path: string): string {
   const parts = path.split('/').filter((part) => part !== '')
   let directory = ''
   for (const part of parts.slice(0, -1)) {

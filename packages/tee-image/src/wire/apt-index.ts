@@ -9,17 +9,17 @@ export interface IndexFile {
 
 // `Date` is used only to parse timestamps, never to read the clock.
 // oxlint-disable-next-line no-restricted-globals
-const Moment = Date
+const Timestamp = Date
 const LINE = /^ ([0-9a-f]{64}) +\d+ (\S+)$/gm
 
 /**
  * Returns why a release file is unacceptable for this suite, or undefined if it is fine. A valid signature is not
  * enough: a mirror could serve an expired file to hide updates, or the file of another suite.
  */
-export function flawOf(release: string, suite: string, now: number): string | undefined {
+export function releaseProblem(release: string, suite: string, now: number): string | undefined {
   const [name, alias, end] = ['Codename', 'Suite', 'Valid-Until'].map((field) => fieldOf(release, field))
   if (suite !== name && suite !== alias) return `it is for ${name ?? alias}, not for ${suite}`
-  return end !== undefined && !(Moment.parse(end) > now) ? `it was valid until ${end}` : undefined
+  return end !== undefined && !(Timestamp.parse(end) > now) ? `it was valid until ${end}` : undefined
 }
 
 /**

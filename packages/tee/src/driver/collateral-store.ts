@@ -5,7 +5,7 @@ import { collateralKey, lifetimeOf, newerOf } from '../pki/collateral-key.ts'
 import type { Collateral, CollateralSource, CollateralStore, CollateralStoreOptions, Evidence } from '../types.ts'
 import { readBundle, writeBundle } from '../wire/collateral.ts'
 import { copyOfCollateral, copyOfEvidence, isUnchanged } from '../wire/copies.ts'
-import { readKept, writeKept } from './disk-cache.ts'
+import { readDiskCache, writeDiskCache } from './disk-cache.ts'
 
 interface Entry {
   /** The store's own copy. */
@@ -27,20 +27,20 @@ const MAX_FETCHING = 4
 /** Minimum time between two refreshes of an entry. */
 const RETRY_AFTER_MS = 60_000
 
-export async function openStore(
+export async function openCollateralStore(
   options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] },
 ): Promise<CollateralStore> {
   const store = new Store(options)
   const bundle = options.bundle === undefined ? undefined : readBundle(options.bundle)
   if (options.directory !== undefined) {
-    const kept = await readKept(options.directory, store.logger)
+    const cached = await readDiskCache(options.directory, store.logger)
     try {
-      store.take(kept)
+      store.merge(cached)
     } catch (error) {
       store.logger.warn('ignoring invalid collateral in %s: %s', options.directory, String(error))
     }
   }
-  if (bundle !== undefined) store.take(bundle)
+  if (bundle !== undefined) store.merge(bundle)
   return store
 }
 
@@ -55,7 +55,7 @@ class Store implements CollateralStore {
   readonly #fetching = new Map<string, Promise<Entry>>()
   readonly #retryAt = new Map<string, number>()
   /** Resolves when the latest write to the directory has finished. */
-  #kept: Promise<void> = Promise.resolve()
+  #cacheWritten: Promise<void> = Promise.resolve()
 
   constructor(options: CollateralStoreOptions & { readonly sources: readonly CollateralSource[] }) {
     this.logger = componentLogger(options.logger ?? silentLogger, 'mosaik:tee')
@@ -66,7 +66,7 @@ class Store implements CollateralStore {
   }
 
   /** Adds entries; for a known machine type the newer parts are kept. Throws `ERR_INVALID_OPTION` for invalid collateral. */
-  take(bundle: ReadonlyMap<string, Collateral>): void {
+  merge(bundle: ReadonlyMap<string, Collateral>): void {
     for (const [key, collateral] of bundle) {
       try {
         this.#add(key, collateral)
@@ -107,7 +107,7 @@ class Store implements CollateralStore {
 
   async close(): Promise<void> {
     await this.#scope.close(new MosaikError('ERR_CLOSED', 'the collateral store was closed'))
-    await this.#kept
+    await this.#cacheWritten
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -136,7 +136,7 @@ class Store implements CollateralStore {
   #fetch(key: string, evidence: Evidence): Promise<Entry> {
     const known = this.#fetching.get(key)
     if (known !== undefined) return known
-    const fetching = this.#ask(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key))
+    const fetching = this.#fetchFromSources(key, copyOfEvidence(evidence)).finally(() => this.#fetching.delete(key))
     this.#fetching.set(key, fetching)
     return fetching
   }
@@ -145,7 +145,7 @@ class Store implements CollateralStore {
    * Tries the sources in order, until one returns valid collateral that expires later than the store's. A caching
    * service may return expired or old collateral.
    */
-  async #ask(key: string, evidence: Evidence): Promise<Entry> {
+  async #fetchFromSources(key: string, evidence: Evidence): Promise<Entry> {
     this.#scope.signal.throwIfAborted()
     const failures: unknown[] = []
     let entry: Entry | undefined
@@ -178,7 +178,8 @@ class Store implements CollateralStore {
     this.#retryAt.delete(key)
     this.#retryAt.set(key, this.#clock.now() + RETRY_AFTER_MS)
     if (this.#retryAt.size > MAX_ENTRIES) this.#retryAt.delete(this.#retryAt.keys().next().value as string)
-    const why = failures.length === 0 ? `no source is configured for ${platform}` : failures.map((error) => (error as Error).message).join('; ')
+    const why =
+      failures.length === 0 ? `no source is configured for ${platform}` : failures.map((error) => (error as Error).message).join('; ')
     return new MosaikError('ERR_UNREACHABLE', `no collateral for ${key}: ${why}`, { cause: failures[0] })
   }
 
@@ -204,7 +205,7 @@ class Store implements CollateralStore {
 
   #keep(): void {
     const directory = this.#directory
-    if (directory !== undefined) this.#kept = this.#kept.then(() => writeKept(directory, this.export(), this.logger))
+    if (directory !== undefined) this.#cacheWritten = this.#cacheWritten.then(() => writeDiskCache(directory, this.export(), this.logger))
   }
 }
 

@@ -6,7 +6,7 @@ import { type Bundle, readBundle } from '../wire/collateral.ts'
 const FILE = 'collateral.bundle'
 
 /** Reads the collateral cached in this directory, creating the directory if needed. Logs and ignores a corrupt file. */
-export async function readKept(directory: string, logger: Logger): Promise<Bundle> {
+export async function readDiskCache(directory: string, logger: Logger): Promise<Bundle> {
   const path = join(directory, FILE)
   try {
     await mkdir(directory, { recursive: true })
@@ -20,7 +20,7 @@ export async function readKept(directory: string, logger: Logger): Promise<Bundl
 }
 
 /** Replaces the file atomically. Logs a failure, since collateral can be fetched again. */
-export async function writeKept(directory: string, bundle: Uint8Array, logger: Logger): Promise<void> {
+export async function writeDiskCache(directory: string, bundle: Uint8Array, logger: Logger): Promise<void> {
   const path = join(directory, FILE)
   try {
     await writeFile(`${path}.new`, bundle)

@@ -1,7 +1,7 @@
 import { abortable, check, MosaikError, sleep } from '@mosaik/core'
 import type { Clock, Duration, Http, HttpAnswer } from '@mosaik/core'
 import { systemClock, systemHttp } from '@mosaik/core/system'
-import { momentOfHttpDate } from '../wire/timestamps.ts'
+import { parseHttpDate } from '../wire/timestamps.ts'
 
 /** Options shared by `intelPcs` and `amdKds`. */
 export interface ServiceOptions {
@@ -124,7 +124,7 @@ export class Service {
 function retryAfterOf(answer: HttpAnswer, now: number): number | undefined {
   const value = answer.header('Retry-After')?.trim() ?? ''
   if (/^\d+$/.test(value)) return Number(value) * 1000
-  const date = momentOfHttpDate(value)
+  const date = parseHttpDate(value)
   return date === undefined ? undefined : date - now
 }
 

@@ -7,7 +7,7 @@ import type { Collateral, CollateralStore, Evidence, QuoteProvider, TeeClaims, T
 import { copyOfEvidence } from '../wire/copies.ts'
 
 /** Settings for creating tickets. */
-export interface TicketMaker {
+export interface TicketSettings {
   readonly board: TicketBoard
   readonly provider: QuoteProvider
   /** Lifetime of each ticket, in ms. */
@@ -18,7 +18,7 @@ export interface TicketMaker {
   readonly metrics: Metrics
 }
 
-export interface Made {
+export interface IssuedTicket {
   readonly ticket: Ticket
   readonly claims: TeeClaims
   readonly evidence: Evidence
@@ -39,18 +39,23 @@ const LONGEST_RETRY = 1 / 16
 const FIRST_FETCH_RETRY_MS = 10_000
 const LONGEST_FETCH_RETRY_MS = 300_000
 
-export async function makeTicket(maker: TicketMaker, { signal }: WaitOptions): Promise<Made> {
-  const { board, provider, lifetime, clock } = maker
+export async function makeTicket(settings: TicketSettings, { signal }: WaitOptions): Promise<IssuedTicket> {
+  const { board, provider, lifetime, clock } = settings
   const options = signal === undefined ? {} : { signal }
   const { peerId, networkId } = board.me
   const quotedAt = clock.now()
   const claims = { peerId, networkId, quotedAt, expiresAt: quotedAt + Math.round(lifetime) }
   const evidence = copyOfEvidence(await provider.quote(reportDataOf(claims), options))
-  return withCollateral(maker, claims, evidence, options)
+  return withCollateral(settings, claims, evidence, options)
 }
 
-async function withCollateral(maker: TicketMaker, claims: TeeClaims, evidence: Evidence, options: WaitOptions): Promise<Made> {
-  const { collateral, ends } = await collateralFor(evidence, maker, options)
+async function withCollateral(
+  settings: TicketSettings,
+  claims: TeeClaims,
+  evidence: Evidence,
+  options: WaitOptions,
+): Promise<IssuedTicket> {
+  const { collateral, ends } = await collateralFor(evidence, settings, options)
   return { ticket: createTeeTicket(claims, evidence, collateral), claims, evidence, collateralEnds: ends }
 }
 
@@ -60,7 +65,7 @@ async function withCollateral(maker: TicketMaker, claims: TeeClaims, evidence: E
  */
 async function collateralFor(
   evidence: Evidence,
-  { collateral: store, logger }: TicketMaker,
+  { collateral: store, logger }: TicketSettings,
   options: WaitOptions,
 ): Promise<{ readonly collateral?: Collateral; readonly ends: number }> {
   if (store === undefined || evidence.platform === 'cca') return { ends: Infinity }
@@ -75,29 +80,39 @@ async function collateralFor(
 }
 
 /** Creates a new ticket after half of the lifetime of the current one, until the signal aborts or the network closes. */
-export async function keepRenewed(maker: TicketMaker, first: Made, signal: AbortSignal, show: (made: Made) => void): Promise<void> {
+export async function keepRenewed(
+  settings: TicketSettings,
+  first: IssuedTicket,
+  signal: AbortSignal,
+  publish: (issued: IssuedTicket) => void,
+): Promise<void> {
   try {
-    for (let made = first; ; made = await renew(maker, signal, show)) await awaitRenewal(maker, made, signal, show)
+    for (let issued = first; ; issued = await renew(settings, signal, publish)) await awaitRenewal(settings, issued, signal, publish)
   } catch (error) {
     if (!signal.aborted && !MosaikError.is(error, 'ERR_CLOSED')) throw error
   }
 }
 
 /** Waits for half of the lifetime. While the ticket's collateral is missing or expires before the ticket, asks the store for newer collateral. */
-async function awaitRenewal(maker: TicketMaker, made: Made, signal: AbortSignal, show: (made: Made) => void): Promise<void> {
-  const { clock, lifetime, logger } = maker
-  const { claims, evidence } = made
+async function awaitRenewal(
+  settings: TicketSettings,
+  issued: IssuedTicket,
+  signal: AbortSignal,
+  publish: (issued: IssuedTicket) => void,
+): Promise<void> {
+  const { clock, lifetime, logger } = settings
+  const { claims, evidence } = issued
   const initial = Math.min(lifetime * FIRST_RETRY, FIRST_FETCH_RETRY_MS)
   const max = Math.min(lifetime * LONGEST_RETRY, LONGEST_FETCH_RETRY_MS)
-  let ends = made.collateralEnds
+  let ends = issued.collateralEnds
   let left = lifetime / 2
   for (const delay of backoff({ initial, factor: 2, max, jitter: 0.2 }, systemPrng)) {
     if (ends >= claims.expiresAt || delay >= left) break
     await sleep(clock, delay, { signal })
     const start = clock.now()
     try {
-      const next = await withCollateral(maker, claims, evidence, { signal })
-      if (next.collateralEnds > ends) show(next)
+      const next = await withCollateral(settings, claims, evidence, { signal })
+      if (next.collateralEnds > ends) publish(next)
       ends = Math.max(ends, next.collateralEnds)
     } catch (error) {
       if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
@@ -109,15 +124,15 @@ async function awaitRenewal(maker: TicketMaker, made: Made, signal: AbortSignal,
 }
 
 /** Retries until a new ticket has been published. Rejects only when the signal aborts or the network has closed. */
-async function renew(maker: TicketMaker, signal: AbortSignal, show: (made: Made) => void): Promise<Made> {
-  const { clock, lifetime, logger, metrics } = maker
+async function renew(settings: TicketSettings, signal: AbortSignal, publish: (issued: IssuedTicket) => void): Promise<IssuedTicket> {
+  const { clock, lifetime, logger, metrics } = settings
   const delays = backoff({ initial: lifetime * FIRST_RETRY, factor: 2, max: lifetime * LONGEST_RETRY, jitter: 0.2 }, systemPrng)
   for (;;) {
     try {
-      const made = await makeTicket(maker, { signal })
-      show(made)
+      const issued = await makeTicket(settings, { signal })
+      publish(issued)
       metrics.counter('mosaik.tee.renewals', { result: 'renewed' }).add()
-      return made
+      return issued
     } catch (error) {
       if (signal.aborted || MosaikError.is(error, 'ERR_CLOSED')) throw error
       const delay = delays.next().value

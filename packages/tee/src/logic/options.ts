@@ -4,7 +4,7 @@ import type { Criteria } from '../types.ts'
 import type { CheckedCriteria } from './criteria.ts'
 
 /** Registers of a platform, with the lengths in bytes that they may have. */
-export type Registers<M> = Readonly<Record<keyof M, readonly number[]>>
+export type RegisterSizes<M> = Readonly<Record<keyof M, readonly number[]>>
 
 const MAX_ITEMS = 256
 const MAX_ROOTS = 16
@@ -27,7 +27,7 @@ export function checkTexts(name: string, texts: readonly string[] | undefined, a
   return new Set(check.list(name, texts, text, { max: MAX_ITEMS }))
 }
 
-export function checkCriteria<M extends object>(name: string, criteria: Criteria<M>, registers: Registers<M>): CheckedCriteria {
+export function checkCriteria<M extends object>(name: string, criteria: Criteria<M>, registers: RegisterSizes<M>): CheckedCriteria {
   if (criteria === 'any') return undefined
   if (criteria === undefined) {
     throw new MosaikError('ERR_INVALID_OPTION', `${name} is missing; give the expected registers, or 'any' to accept every guest`)
@@ -42,7 +42,7 @@ export function checkCriteria<M extends object>(name: string, criteria: Criteria
  * Validates expected register values, and returns them as lower-case hex. Throws `ERR_INVALID_OPTION` for an unknown
  * register or a wrong length.
  */
-export function checkRegisters<M extends object>(name: string, expected: Partial<M>, registers: Registers<M>): Partial<M> {
+export function checkRegisters<M extends object>(name: string, expected: Partial<M>, registers: RegisterSizes<M>): Partial<M> {
   checkNames(name, expected, Object.keys(registers))
   const entries = Object.entries(expected) as [keyof M & string, unknown][]
   return Object.fromEntries(

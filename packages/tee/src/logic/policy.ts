@@ -12,7 +12,7 @@ import type {
 } from '../types.ts'
 import type { CheckedCriteria } from './criteria.ts'
 import { checkCriteria, checkHex, checkNames, checkRoots, checkTexts } from './options.ts'
-import type { Registers } from './options.ts'
+import type { RegisterSizes } from './options.ts'
 
 /** A `TdxPolicy`, checked and copied. */
 export interface TdxRules {
@@ -57,7 +57,7 @@ const TDX_ALLOWANCES: readonly TdxAllowance[] = [
   'service-td',
   'perfmon',
 ]
-export const TDX_REGISTERS: Registers<TdxMeasurements> = {
+export const TDX_REGISTERS: RegisterSizes<TdxMeasurements> = {
   mrtd: [48],
   rtmr0: [48],
   rtmr1: [48],
@@ -68,7 +68,7 @@ export const TDX_REGISTERS: Registers<TdxMeasurements> = {
   mrOwner: [48],
   mrOwnerConfig: [48],
 }
-export const SNP_REGISTERS: Registers<SnpMeasurements> = {
+export const SNP_REGISTERS: RegisterSizes<SnpMeasurements> = {
   measurement: [48],
   hostData: [32],
   familyId: [16],
@@ -78,7 +78,7 @@ export const SNP_REGISTERS: Registers<SnpMeasurements> = {
 }
 /** Possible sizes of a realm's measurements, which use SHA-256, SHA-384 or SHA-512. */
 const HASH_BYTES = [32, 48, 64]
-const CCA_REGISTERS: Registers<CcaMeasurements> = {
+const CCA_REGISTERS: RegisterSizes<CcaMeasurements> = {
   rim: HASH_BYTES,
   rem0: HASH_BYTES,
   rem1: HASH_BYTES,

@@ -7,13 +7,13 @@ import { tcbText } from './snp-product.ts'
 const MIGRATION = 1n << 18n
 const DEBUG = 1n << 19n
 
-export function isDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
+export function isSnpDebug({ policy }: Pick<SnpReport, 'policy'>): boolean {
   return (policy & DEBUG) !== 0n
 }
 
 /** Refuses guests that the host can debug (`debug`), that can be migrated, or whose report was requested at a higher VMPL than allowed (`attributes`). */
 export function checkGuestPolicy(report: SnpReport, { allow, vmpl }: SnpRules): void {
-  if (isDebug(report) && !allow.has('debug')) {
+  if (isSnpDebug(report) && !allow.has('debug')) {
     refuseSnp('debug', `the host can read the guest's memory (policy 0x${report.policy.toString(16)}); to accept this, allow 'debug'`)
   }
   if ((report.policy & MIGRATION) !== 0n && !allow.has('migration')) {

@@ -18,7 +18,7 @@ const HARMLESS = bit(27, 30, 31)
 const XFAM_NEEDED = 0x3n
 const XFAM_KNOWN = 0x6dbe7n | bit(19)
 
-export function isDebug({ attributes }: Pick<TdReport, 'attributes'>): boolean {
+export function isTdxDebug({ attributes }: Pick<TdReport, 'attributes'>): boolean {
   return (attributes & DEBUG) !== 0n
 }
 
@@ -28,7 +28,7 @@ export function checkAttributes(report: TdReport, { allow }: Pick<TdxRules, 'all
   const refuseUnless = (allowance: 'sept-ve' | 'service-td' | 'perfmon', isThere: boolean, what: string): void => {
     if (isThere && !allow.has(allowance)) refuseTdx('attributes', `${what}; to accept this, allow '${allowance}'`)
   }
-  if (isDebug(report) && !allow.has('debug')) {
+  if (isTdxDebug(report) && !allow.has('debug')) {
     refuseTdx('debug', `the host can read the guest's memory (attributes ${shown(attributes)}); to accept this, allow 'debug'`)
   }
   refuseUnless('sept-ve', (attributes & SEPT_VE_DISABLE) === 0n, "the host may unmap the guest's pages unnoticed (SEPT_VE_DISABLE is off)")

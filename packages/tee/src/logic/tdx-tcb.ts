@@ -1,5 +1,5 @@
 import type { TcbStatus } from '../types.ts'
-import type { EnclaveIdentity, Level, ModuleIdentity, PublishedStatus, SvnLevel, TcbInfo } from '../wire/signed-json.ts'
+import type { EnclaveIdentity, TcbLevel, ModuleIdentity, PublishedStatus, SvnLevel, TcbInfo } from '../wire/signed-json.ts'
 import type { EnclaveReport, TdReport } from '../wire/tdx-quote.ts'
 import type { TdxRules } from './policy.ts'
 import { refuseTdx } from './refusal.ts'
@@ -16,7 +16,7 @@ const WITH_OLD_COMPONENT: Readonly<Record<PublishedStatus, PublishedStatus>> = {
 }
 
 /** Combines the status of a machine with those of its components. */
-export function converge(machine: PublishedStatus, components: readonly Level[]): PublishedStatus {
+export function converge(machine: PublishedStatus, components: readonly TcbLevel[]): PublishedStatus {
   const has = (status: PublishedStatus): boolean => components.some((one) => one.status === status)
   if (has('Revoked')) return 'Revoked'
   return has('OutOfDate') ? WITH_OLD_COMPONENT[machine] : machine
@@ -63,7 +63,7 @@ interface PlatformTcb {
  * Returns the TCB level of a platform with these TDX components, combined from the first matching levels of machine, TDX module and quoting enclave. Refuses a
  * platform without a matching level (`no-tcb-level`).
  */
-export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): Level {
+export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, enclave: EnclaveIdentity): TcbLevel {
   const version = moduleVersion(tdx)
   const first = version > 0 ? 2 : 0 // For module versions above 0, the first two components belong to the module, and are checked against its own levels.
   const machine = info.levels.find(
@@ -89,7 +89,7 @@ export function levelOf(platform: PlatformTcb, tdx: Uint8Array, info: TcbInfo, e
   }
 }
 
-function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): Level {
+function svnLevelOf(what: string, svn: number, levels: readonly SvnLevel[]): TcbLevel {
   return levels.find((level) => svn >= level.svn) ?? refuseTdx('no-tcb-level', `no TCB level covers the ${what} with version ${svn}`)
 }
 
@@ -101,7 +101,7 @@ export function guestLevel(
   { tcb, currentTcb }: TdReport,
   info: TcbInfo,
   enclave: EnclaveIdentity,
-): Omit<Level, 'status'> & { readonly status: TcbStatus } {
+): Omit<TcbLevel, 'status'> & { readonly status: TcbStatus } {
   const atLaunch = levelOf(platform, tcb, info, enclave)
   if (currentTcb === undefined) return atLaunch
   return { ...atLaunch, status: relaunched(atLaunch.status, levelOf(platform, currentTcb, info, enclave).status) }

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import { bytesOf, childrenOf, contentOf, numberOf, oidOf, readDer, SEQUENCE } from './der.ts'
-import type { Node } from './der.ts'
+import { bytesOf, childrenOf, derContentOf, serialOf, oidOf, readDer, SEQUENCE } from './der.ts'
+import type { DerValue } from './der.ts'
 import { isSignedOnce } from './signature.ts'
 
 /** A parsed X.509 certificate. */
@@ -87,7 +87,7 @@ function parse(der: Buffer): Certificate | undefined {
       x509,
       key: x509.publicKey,
       name: /^CN=(.*)$/m.exec(x509.subject)?.[1] ?? '',
-      serial: numberOf(fields[1]),
+      serial: serialOf(fields[1]),
       notBefore: x509.validFromDate.getTime(),
       notAfter: x509.validToDate.getTime(),
       subject: bytesOf(fields[5]),
@@ -99,12 +99,12 @@ function parse(der: Buffer): Certificate | undefined {
 }
 
 /** Parses a certificate's extensions. They are its last field, if that field has the tag for extensions. */
-function extensionsOf(field: Node | undefined): ReadonlyMap<string, Uint8Array> {
+function extensionsOf(field: DerValue | undefined): ReadonlyMap<string, Uint8Array> {
   if (field?.tag !== EXTENSIONS) return new Map()
   return new Map(
     childrenOf(childrenOf(field)[0]).map((extension) => {
       const parts = childrenOf(extension)
-      return [oidOf(parts[0]), contentOf(parts.at(-1))]
+      return [oidOf(parts[0]), derContentOf(parts.at(-1))]
     }),
   )
 }

@@ -1,7 +1,7 @@
-import { momentOf } from '../wire/timestamps.ts'
+import { parseTimestamp } from '../wire/timestamps.ts'
 
 /** A DER value, represented by its position in the source bytes. Its children are parsed on demand. */
-export interface Node {
+export interface DerValue {
   /** The identifier byte, with class, form and tag number. For example, 0x30 is a sequence. */
   readonly tag: number
   readonly source: Buffer
@@ -22,22 +22,22 @@ const CONSTRUCTED = 0x20
 const LONG_TAG = 0x1f
 
 /** Parses a DER value. Throws an `Error` unless the bytes are exactly one value. */
-export function readDer(bytes: Uint8Array): Node {
+export function readDer(bytes: Uint8Array): DerValue {
   const node = nodeAt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length)
   if (node.end !== bytes.length) throw new Error(`${bytes.length - node.end} bytes follow the value`)
   return node
 }
 
 /** Returns the first child of a sequence, a set or an explicit tag. Throws an `Error` for any other value. */
-export function firstOf(node: Node | undefined): Node {
+export function firstChildOf(node: DerValue | undefined): DerValue {
   const { source, contentStart, end } = constructed(node)
   return nodeAt(source, contentStart, end)
 }
 
 /** Returns all children of a sequence, a set or an explicit tag. Throws an `Error` for any other value. */
-export function childrenOf(parent: Node | undefined): readonly Node[] {
+export function childrenOf(parent: DerValue | undefined): readonly DerValue[] {
   const node = constructed(parent)
-  const children: Node[] = []
+  const children: DerValue[] = []
   for (let at = node.contentStart; at < node.end;) {
     const child = nodeAt(node.source, at, node.end)
     children.push(child)
@@ -47,22 +47,22 @@ export function childrenOf(parent: Node | undefined): readonly Node[] {
 }
 
 /** Returns the whole encoding of a value: tag, length and content. */
-export function bytesOf(node: Node | undefined): Uint8Array {
+export function bytesOf(node: DerValue | undefined): Uint8Array {
   if (node === undefined) throw new Error('a value is missing')
   return node.source.subarray(node.start, node.end)
 }
 
 /** Returns the content of a value, without its tag and length. */
-export function contentOf(node: Node | undefined): Uint8Array {
+export function derContentOf(node: DerValue | undefined): Uint8Array {
   if (node === undefined) throw new Error('a value is missing')
   return node.source.subarray(node.contentStart, node.end)
 }
 
 /** Returns an object identifier in dotted decimal notation. */
-export function oidOf(node: Node | undefined): string {
+export function oidOf(node: DerValue | undefined): string {
   const numbers: number[] = []
   let number = 0
-  for (const byte of contentOf(node)) {
+  for (const byte of derContentOf(node)) {
     number = number * 128 + (byte & 0x7f)
     if (byte >= 0x80) continue
     numbers.push(number)
@@ -74,15 +74,15 @@ export function oidOf(node: Node | undefined): string {
 }
 
 /** Returns a non-negative integer of at most 4 bytes. */
-export function integerOf(node: Node | undefined): number {
-  const content = contentOf(node)
+export function integerOf(node: DerValue | undefined): number {
+  const content = derContentOf(node)
   const value = content.reduce((sum, byte) => sum * 256 + byte, 0)
   if (node?.tag !== INTEGER || content.length === 0 || content.length > 5 || value >= 2 ** 32) throw new Error('not a small integer')
   return value
 }
 
 /** Returns an integer of any size as hex, without leading zero bytes. */
-export function numberOf(node: Node | undefined): string {
+export function serialOf(node: DerValue | undefined): string {
   if (node?.tag !== INTEGER) throw new Error('not an integer')
   let start = node.contentStart
   while (start < node.end && node.source[start] === 0) start++
@@ -92,24 +92,24 @@ export function numberOf(node: Node | undefined): string {
 /**
  * Parses a UTCTime or GeneralizedTime with a precision of seconds, as used in certificates. Returns ms since the epoch.
  */
-export function timeOf(node: Node | undefined): number {
+export function derTimeOf(node: DerValue | undefined): number {
   const text = node?.source.toString('latin1', node.contentStart, node.end) ?? ''
   const century = node?.tag === UTC_TIME ? (text < '50' ? '20' : '19') : node?.tag === GENERALIZED_TIME ? '' : 'none'
   const all = century + text
-  const time = momentOf(
+  const time = parseTimestamp(
     `${all.slice(0, 4)}-${all.slice(4, 6)}-${all.slice(6, 8)}T${all.slice(8, 10)}:${all.slice(10, 12)}:${all.slice(12)}`,
   )
   if (time === undefined) throw new Error('not a time')
   return time
 }
 
-function constructed(node: Node | undefined): Node {
+function constructed(node: DerValue | undefined): DerValue {
   if (node === undefined || (node.tag & CONSTRUCTED) === 0) throw new Error('not a sequence')
   return node
 }
 
 /** Parses the value at `start`. `limit` is the offset at which the enclosing value ends. */
-function nodeAt(source: Buffer, start: number, limit: number): Node {
+function nodeAt(source: Buffer, start: number, limit: number): DerValue {
   const [tag = 0, first = 0] = [source[start], source[start + 1]]
   if ((tag & LONG_TAG) === LONG_TAG) throw new Error(`the tag 0x${tag.toString(16)} is not known`)
   const sizeBytes = first < 0x80 ? 0 : first - 0x80

@@ -1,8 +1,8 @@
 import type { SnpTcb } from '../types.ts'
 import { hex } from '../wire/hex.ts'
 import type { Certificate } from './certificate.ts'
-import { childrenOf, contentOf, integerOf, oidOf, readDer } from './der.ts'
-import type { Node } from './der.ts'
+import { childrenOf, derContentOf, integerOf, oidOf, readDer } from './der.ts'
+import type { DerValue } from './der.ts'
 
 /** Properties of a machine that Intel certifies. */
 export interface SgxMachine {
@@ -48,7 +48,7 @@ function readMachine(extension: Uint8Array): SgxMachine | undefined {
 }
 
 /** Parses a sequence of (object identifier, value) pairs. */
-function fieldsOf(node: Node | undefined): ReadonlyMap<string, Node> {
+function fieldsOf(node: DerValue | undefined): ReadonlyMap<string, DerValue> {
   return new Map(
     childrenOf(node).map((pair) => {
       const [name, value] = childrenOf(pair)
@@ -58,8 +58,8 @@ function fieldsOf(node: Node | undefined): ReadonlyMap<string, Node> {
   )
 }
 
-function hexOf(node: Node | undefined, bytes: number): string {
-  const content = contentOf(node)
+function hexOf(node: DerValue | undefined, bytes: number): string {
+  const content = derContentOf(node)
   if (content.length !== bytes) throw new Error(`expected ${bytes} bytes, found ${content.length}`)
   return hex(content)
 }
@@ -84,7 +84,7 @@ export function snpChipOf({ extensions }: Certificate): SnpChip | undefined {
     return {
       tcb: extensions.has(`${AMD}.3.9`) ? { ...tcb, fmc: version(9) } : tcb,
       // Some certificates contain the bare id, and others wrap it in an octet string.
-      chipId: id === undefined || CHIP_ID_BYTES.includes(id.length) ? id : contentOf(readDer(id)),
+      chipId: id === undefined || CHIP_ID_BYTES.includes(id.length) ? id : derContentOf(readDer(id)),
     }
   } catch {
     return undefined

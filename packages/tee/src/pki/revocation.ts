@@ -1,7 +1,7 @@
 import { compareBytes } from '@mosaik/core'
 import type { Refuse } from '../logic/refusal.ts'
 import type { Certificate } from './certificate.ts'
-import { bytesOf, childrenOf, contentOf, firstOf, INTEGER, numberOf, readDer, SEQUENCE, timeOf } from './der.ts'
+import { bytesOf, childrenOf, derContentOf, firstChildOf, INTEGER, serialOf, readDer, SEQUENCE, derTimeOf } from './der.ts'
 import { isSignature, isSignedOnce } from './signature.ts'
 
 /** A parsed certificate revocation list (RFC 5280 section 5). */
@@ -22,19 +22,19 @@ export function readRevocationList(der: Uint8Array): RevocationList {
   const fields = childrenOf(list)
   const first = fields[0]?.tag === INTEGER ? 1 : 0 // The leading version field is optional.
   const [, issuer, thisUpdate, nextUpdate, entries] = fields.slice(first)
-  const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstOf) : []
+  const serials = entries?.tag === SEQUENCE ? childrenOf(entries).map(firstChildOf) : []
   if (serials.some(({ tag }) => tag !== INTEGER)) throw new Error('a serial number is not an integer')
   return {
     signed: bytesOf(list),
-    signature: contentOf(signature).subarray(1), // Skip the bit string's first byte, which counts its unused bits.
+    signature: derContentOf(signature).subarray(1), // Skip the bit string's first byte, which counts its unused bits.
     issuer: bytesOf(issuer),
-    thisUpdate: timeOf(thisUpdate),
-    nextUpdate: timeOf(nextUpdate),
+    thisUpdate: derTimeOf(thisUpdate),
+    nextUpdate: derTimeOf(nextUpdate),
     revokes: (serial) => {
       // Compare the last byte first, which rules out nearly all entries. Converting every serial number to hex would
       // cost a fifth of a signature check.
       const last = Number.parseInt(serial.slice(-2) || '0', 16)
-      return serials.some((node) => node.source[node.end - 1] === last && numberOf(node) === serial)
+      return serials.some((node) => node.source[node.end - 1] === last && serialOf(node) === serial)
     },
   }
 }

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
-import { momentText } from '../wire/timestamps.ts'
+import { formatTimestamp } from '../wire/timestamps.ts'
 
 /** The fields of a mock certificate. */
 export interface CertificateFields {
@@ -137,5 +137,5 @@ function nameOf(common: string): Uint8Array {
 }
 
 function time(at: number): Uint8Array {
-  return der(0x18, Buffer.from(momentText(at).replaceAll(/[-:T]/g, '')))
+  return der(0x18, Buffer.from(formatTimestamp(at).replaceAll(/[-:T]/g, '')))
 }

@@ -1,4 +1,4 @@
-import { momentText } from '../wire/timestamps.ts'
+import { formatTimestamp } from '../wire/timestamps.ts'
 
 /** One TCB level of a TCB info or an enclave identity, in the JSON format of Intel's service. */
 export interface LevelJson {
@@ -84,9 +84,9 @@ export function qeIdentityJson(issued: number, nextUpdate: number): QeIdentityJs
 }
 
 function datedJson(id: string, version: number, issued: number, nextUpdate: number): Omit<DatedJson, 'tcbLevels'> {
-  return { id, version, issueDate: momentText(issued), nextUpdate: momentText(nextUpdate), tcbEvaluationDataNumber: EVALUATION }
+  return { id, version, issueDate: formatTimestamp(issued), nextUpdate: formatTimestamp(nextUpdate), tcbEvaluationDataNumber: EVALUATION }
 }
 
 function levelJson(tcb: LevelJson['tcb'], date: number): LevelJson {
-  return { tcb, tcbDate: momentText(date), tcbStatus: 'UpToDate' }
+  return { tcb, tcbDate: formatTimestamp(date), tcbStatus: 'UpToDate' }
 }

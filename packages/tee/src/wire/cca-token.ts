@@ -83,7 +83,9 @@ function realmOf(sign: CoseSign1): CcaRealm {
     challenge,
     measurements: { rim: hex(claims.bytes(44238)), rem0, rem1, rem2, rem3, personalization: hex(claims.bytes(44235)) },
     key: claims.bytes(44237),
-    keyHash: Object.hasOwn(HASHES, algorithm) ? HASHES[algorithm] : refuseCca('unsupported', `unknown hash algorithm ${JSON.stringify(algorithm)}`),
+    keyHash: Object.hasOwn(HASHES, algorithm)
+      ? HASHES[algorithm]
+      : refuseCca('unsupported', `unknown hash algorithm ${JSON.stringify(algorithm)}`),
   }
 }
 

@@ -1,5 +1,5 @@
 import type { TcbStatus } from '../types.ts'
-import { momentOf } from './timestamps.ts'
+import { parseTimestamp } from './timestamps.ts'
 
 /** A signed JSON document from Intel's service: its parsed value, and the bytes that its signature covers. */
 export interface SignedJson<T> {
@@ -13,18 +13,18 @@ export interface SignedJson<T> {
 export type PublishedStatus = Exclude<TcbStatus, 'TDRelaunchAdvised' | 'TDRelaunchAdvisedConfigurationNeeded'>
 
 /** A TCB level: the patch status of a component that has at least this level's security versions. */
-export interface Level {
+export interface TcbLevel {
   readonly status: PublishedStatus
   readonly date: number
   readonly advisories: readonly string[]
 }
 
 /** A level of an enclave or a TDX module. */
-export interface SvnLevel extends Level {
+export interface SvnLevel extends TcbLevel {
   readonly svn: number
 }
 
-export interface PlatformLevel extends Level {
+export interface PlatformLevel extends TcbLevel {
   /** Minimum security versions of the 16 SGX components. `tdx` has those of the 16 TDX components. */
   readonly sgx: readonly number[]
   readonly tdx: readonly number[]
@@ -140,7 +140,7 @@ function svnLevelsOf(fields: Fields): SvnLevel[] {
   return fields.list('tcbLevels').map((level) => ({ ...levelOf(level), svn: level.object('tcb').count('isvsvn') }))
 }
 
-function levelOf(fields: Fields): Level {
+function levelOf(fields: Fields): TcbLevel {
   const status = fields.text('tcbStatus')
   if (!STATUSES.includes(status)) throw new Error(`tcbStatus is ${JSON.stringify(status)}; expected one of ${STATUSES.join(', ')}`)
   return { status: status as PublishedStatus, date: fields.time('tcbDate'), advisories: fields.texts('advisoryIDs') }
@@ -179,7 +179,7 @@ class Fields {
   }
 
   time(name: string): number {
-    return momentOf(this.text(name)) ?? this.#refuse(name, 'a time like 2026-01-31T12:00:00Z')
+    return parseTimestamp(this.text(name)) ?? this.#refuse(name, 'a time like 2026-01-31T12:00:00Z')
   }
 
   object(name: string): Fields {

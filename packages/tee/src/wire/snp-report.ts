@@ -44,7 +44,9 @@ export function readSnpReport(bytes: Uint8Array): SnpReport {
   const signer = SIGNERS[(view.getUint32(0x48, true) >> 2) & 7] ?? refuseSnp('unsupported', 'it is not signed by a VCEK or VLEK')
   const [family, model] = [bytes[0x188] ?? 0, bytes[0x189] ?? 0]
   const product =
-    version === 2 ? undefined : (productOf(family, model) ?? refuseSnp('unsupported', `unknown processor of family ${family}, model ${model}`))
+    version === 2
+      ? undefined
+      : (productOf(family, model) ?? refuseSnp('unsupported', `unknown processor of family ${family}, model ${model}`))
   const [packedTcb, packedCommittedTcb] = [at(0x180, 8), at(0x1e0, 8)]
   return {
     version,

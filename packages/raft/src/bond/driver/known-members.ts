@@ -38,7 +38,7 @@ export class KnownMembers {
     this.#since = this.#context.clock.monotonic()
   }
 
-  hasMetAll(group: LocalGroup, ms: number): boolean {
+  isBondedWithAll(group: LocalGroup, ms: number): boolean {
     this.#noteFirstPeer()
     if (this.#context.clock.monotonic() - this.#since < ms) return false
     return this.unbonded(group).length === 0

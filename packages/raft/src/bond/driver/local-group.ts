@@ -2,7 +2,7 @@ import { check, createWatch, MosaikError } from '@mosaik/core'
 import type { CloseReason, GroupId, Logger, PeerId, TicketValidator, WatchSource } from '@mosaik/core'
 import { groupHint } from '../../group-id.ts'
 import { secretOf } from '../../group-key.ts'
-import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, Traffic } from '../types.ts'
+import type { Bond, BondingOptions, GroupLabel, HeartbeatTiming, TrafficCounter } from '../types.ts'
 import { MAX_HELLO_BYTES } from '../wire/protocol.ts'
 
 /** Maximum number of peers for which a group remembers the reason for refusing them. */
@@ -14,7 +14,7 @@ export class LocalGroup {
   readonly label: GroupLabel | undefined
   /** Name by which log and error messages refer to the group. */
   readonly title: string
-  readonly traffic: Traffic | undefined
+  readonly traffic: TrafficCounter | undefined
   readonly secret: Uint8Array
   /** Public fingerprint of the group's key, 16 hex digits. */
   readonly hint: string

@@ -13,7 +13,7 @@ import {
   type PeerId,
   shortId,
 } from '@mosaik/core'
-import type { GroupLabel, Traffic } from '../../bond/types.ts'
+import type { GroupLabel, TrafficCounter } from '../../bond/types.ts'
 import type { Role } from '../../logic/effects.ts'
 import type { State } from '../../logic/state.ts'
 import type { Index } from '../../logic/types.ts'
@@ -53,7 +53,7 @@ const GAUGES = [
 type GaugeName = (typeof GAUGES)[number]
 
 /** What one group of this node counts; the names are those in docs/reference/metrics.md. */
-export class GroupMetrics implements Traffic {
+export class GroupMetrics implements TrafficCounter {
   /** From a write of the leader's to its commit. */
   readonly commits: LatencySampler
   /** From handing proposals to the leader to its answer. */

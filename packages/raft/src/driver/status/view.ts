@@ -1,6 +1,6 @@
 import { type Broadcast, type Clock, createBroadcast, createWatch, type PeerId, type WatchSource } from '@mosaik/core'
 import type { PeerEntry } from '@mosaik/discovery'
-import type { Membership } from '../../bond/types.ts'
+import type { GroupTransport } from '../../bond/types.ts'
 import type { Configuration } from '../../logic/configuration.ts'
 import type { Core } from '../../logic/core.ts'
 import type { Role } from '../../logic/effects.ts'
@@ -13,7 +13,7 @@ const EVENTS_BACKLOG = 256
 
 /** The parts of an incarnation from which the view is derived. */
 interface ViewSource {
-  readonly membership: Membership
+  readonly membership: GroupTransport
   readonly core: Core
 }
 

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { END_BYTE, FRAME_HEAD, type FrameHead, SEGMENT_HEADER_BYTES, MAGIC, readHead, readItems, type SegmentBytes } from './frame.ts'
-import { parseRecord, RECORD_HEAD } from './record.ts'
+import { parseStoredRecord, RECORD_HEAD } from './record.ts'
 import { sectorEnd, stripMarks, SECTOR_MARK, sectorOf } from './sectors.ts'
 
 /** Size of the unit that a disk writes atomically. */
@@ -151,7 +151,7 @@ function hasFlippedBit(bytes: Buffer, at: number, expected: number): boolean {
 
 function isOneOff(bytes: Buffer, from: number, end: number): boolean {
   let next = from
-  for (let record = parseRecord(bytes, next, end - 1); record !== undefined; record = parseRecord(bytes, next, end - 1)) {
+  for (let record = parseStoredRecord(bytes, next, end - 1); record !== undefined; record = parseStoredRecord(bytes, next, end - 1)) {
     next = record.at + record.body.length
   }
   if (next === end - 1) return isBit((bytes[next] as number) ^ END_BYTE)
@@ -191,7 +191,7 @@ function areWhole(bytes: Buffer, from: number, end: number): boolean {
   if (end > bytes.length || bytes[end - 1] !== END_BYTE) return false
   let next = from
   while (next < end - 1) {
-    const record = parseRecord(bytes, next, end - 1)
+    const record = parseStoredRecord(bytes, next, end - 1)
     if (record === undefined) return false
     next = record.at + record.body.length
   }

@@ -2,13 +2,13 @@ import { crc32 } from 'node:zlib'
 import { laterVersion } from '../errors.ts'
 import type { LogEntry } from '../types.ts'
 import {
-  decodeControl,
-  encodeControl,
+  decodeControlRecord,
+  encodeControlRecord,
   entrySize,
   type ControlRecord,
   putEntry,
   type RawRecord,
-  parseRecord,
+  parseStoredRecord,
   TAG,
   type UnknownRecord,
 } from './record.ts'
@@ -138,7 +138,7 @@ export function encodeWalFrame(
   onEntry: EntryOffsetListener,
   allocate: (size: number) => Buffer = Buffer.allocUnsafe,
 ): EncodedFrame {
-  const controls = parts.map((part) => part.controls.map(encodeControl))
+  const controls = parts.map((part) => part.controls.map(encodeControlRecord))
   const begin = position.end === 0 ? SEGMENT_HEADER_BYTES : position.end
   let size = FRAME_HEAD + 1
   for (const control of controls.flat()) size += control.length
@@ -174,14 +174,14 @@ export function readItems(bytes: Buffer, at: number, { end }: FrameHead): FrameI
   const items: FrameItem[] = []
   let next = at + FRAME_HEAD
   while (next < end - 1) {
-    const record = parseRecord(bytes, next, end - 1)
+    const record = parseStoredRecord(bytes, next, end - 1)
     if (record === undefined) return undefined
     next = record.at + record.body.length
     if (record.tag === TAG.entry) {
       items.push({ entry: record })
       continue
     }
-    const control = decodeControl(record)
+    const control = decodeControlRecord(record)
     items.push('unknown' in control ? control : { control })
   }
   return items

@@ -54,7 +54,7 @@ export interface RawRecord {
 }
 
 /** Encodes a record with its head. */
-export function encodeRecord(tag: number, body: Uint8Array): Buffer {
+export function encodeStoredRecord(tag: number, body: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(RECORD_HEAD + body.length)
   record.set(body, RECORD_HEAD)
   closeRecord(record, 0, tag, body.length)
@@ -76,7 +76,7 @@ export function entrySize(entry: LogEntry): number {
 }
 
 /** Parses the record at `at`. Returns undefined if it extends beyond `end` or its checksum is wrong. */
-export function parseRecord(from: Buffer, at: number, end: number = from.length): RawRecord | undefined {
+export function parseStoredRecord(from: Buffer, at: number, end: number = from.length): RawRecord | undefined {
   if (at + RECORD_HEAD > end) return undefined
   const length = from.readUInt32BE(at)
   const body = at + RECORD_HEAD
@@ -86,31 +86,31 @@ export function parseRecord(from: Buffer, at: number, end: number = from.length)
 }
 
 /** Decodes the body of an entry record. The entry's bytes share memory with `body`. */
-export function decodeEntry(body: Buffer): LogEntry {
+export function decodeEntryRecord(body: Buffer): LogEntry {
   return { index: getNumber(body, 0), term: getNumber(body, 8), bytes: body.subarray(ENTRY_HEAD) }
 }
 
-export function encodeControl(control: ControlRecord): Buffer {
+export function encodeControlRecord(control: ControlRecord): Buffer {
   switch (control.type) {
     case 'start':
-      return encodeRecord(TAG.start, startBody(control.start))
+      return encodeStoredRecord(TAG.start, startBody(control.start))
     case 'owner':
-      return encodeRecord(TAG.owner, canonical(control.owner))
+      return encodeStoredRecord(TAG.owner, canonical(control.owner))
     case 'group':
-      return encodeRecord(TAG.group, canonical(control.group))
+      return encodeStoredRecord(TAG.group, canonical(control.group))
     case 'handedOver':
-      return encodeRecord(TAG.handedOver, canonical(control.directory))
+      return encodeStoredRecord(TAG.handedOver, canonical(control.directory))
     case 'reset':
     case 'prune':
-      return encodeRecord(TAG[control.type], canonical([control.at.index, control.at.term]))
+      return encodeStoredRecord(TAG[control.type], canonical([control.at.index, control.at.term]))
     case 'truncate':
-      return encodeRecord(TAG.truncate, canonical(control.from))
+      return encodeStoredRecord(TAG.truncate, canonical(control.from))
     case 'hardState':
-      return encodeRecord(TAG.hardState, control.bytes)
+      return encodeStoredRecord(TAG.hardState, control.bytes)
     case 'snapshot':
-      return encodeRecord(TAG.snapshot, canonical(control.number))
+      return encodeStoredRecord(TAG.snapshot, canonical(control.number))
     case 'sealed':
-      return encodeRecord(TAG.sealed, new Uint8Array())
+      return encodeStoredRecord(TAG.sealed, new Uint8Array())
   }
 }
 
@@ -123,7 +123,7 @@ export interface UnknownRecord {
  * Decodes a control record. Its checksum has been verified, so a record that cannot be decoded must come from a later
  * version.
  */
-export function decodeControl({ tag, body }: RawRecord): ControlRecord | UnknownRecord {
+export function decodeControlRecord({ tag, body }: RawRecord): ControlRecord | UnknownRecord {
   const control = tag === TAG.hardState ? ({ type: 'hardState', bytes: new Uint8Array(body) } as const) : controlOf(tag, valueOf(body))
   return (
     control ?? {

@@ -4,7 +4,7 @@ import { MAX_SEGMENT_BYTES } from '../limits.ts'
 import type { CutTail } from '../types.ts'
 import { isBlank, isMarked, diagnoseFrame, diagnoseSegment, type Diagnosis } from './corruption.ts'
 import { type FrameItem, openSegment, readHead, readItems, type SegmentBytes } from './frame.ts'
-import { decodeEntry, RECORD_HEAD } from './record.ts'
+import { decodeEntryRecord, RECORD_HEAD } from './record.ts'
 import { fileOffset, insertMarks } from './sectors.ts'
 import { newSegment, type Segment, segmentNumber, segmentPath } from './segment.ts'
 import type { LogState } from './state.ts'
@@ -134,7 +134,7 @@ class SegmentReader {
     if ('control' in item) return this.#state.apply(item.control)
     const { segment } = reading
     const offset = item.entry.at - RECORD_HEAD
-    const { index, term, bytes } = decodeEntry(item.entry.body)
+    const { index, term, bytes } = decodeEntryRecord(item.entry.body)
     const expected = this.#state.window.last + 1
     if (index !== expected) throw corrupt(segment.path, fileOffsetIn(reading, offset), `expected entry ${expected}, found entry ${index}`)
     this.#state.push({ term, length: bytes.length, segment, offset, bytes: undefined })

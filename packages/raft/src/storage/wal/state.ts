@@ -5,11 +5,11 @@ import { corrupt } from '../errors.ts'
 import { LogWindow } from '../log-window.ts'
 import type { LogEntry } from '../types.ts'
 import {
-  decodeEntry,
+  decodeEntryRecord,
   type ArchivedLineage,
   ENTRY_HEAD,
   type ControlRecord,
-  parseRecord,
+  parseStoredRecord,
   RECORD_HEAD,
   type SegmentStart,
   TAG,
@@ -236,8 +236,8 @@ async function readRun(disk: Disk, { segment, from, to }: Run, open: DiskFile | 
 }
 
 function entryOf(bytes: Buffer, { segment, from }: Run, index: Index, slot: EntrySlot): LogEntry {
-  const record = parseRecord(bytes, slot.offset - from)
-  const entry = record?.tag === TAG.entry && record.body.length >= ENTRY_HEAD ? decodeEntry(record.body) : undefined
+  const record = parseStoredRecord(bytes, slot.offset - from)
+  const entry = record?.tag === TAG.entry && record.body.length >= ENTRY_HEAD ? decodeEntryRecord(record.body) : undefined
   if (entry?.index === index && entry.term === slot.term && entry.bytes.length === slot.length) return entry
   throw corrupt(segment.path, segment.format === 1 ? slot.offset : fileOffset(slot.offset), `entry ${index} is unreadable`)
 }

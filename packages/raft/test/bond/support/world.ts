@@ -5,7 +5,7 @@ import type { SimEndpointOptions, SimWorld, SimWorldOptions } from '@mosaik/core
 import { createDiscovery } from '@mosaik/discovery'
 import type { Discovery } from '@mosaik/discovery'
 import { createBonds } from '../../../src/bond/bonds.ts'
-import type { BondingOptions, Bonds, Membership } from '../../../src/bond/types.ts'
+import type { BondingOptions, Bonds, GroupTransport } from '../../../src/bond/types.ts'
 import { groupIdOf } from '../../../src/group-id.ts'
 import { groupKey } from '../../../src/group-key.ts'
 
@@ -31,7 +31,7 @@ export type Happening =
 /** A node's group that records all its callbacks. */
 export interface TestGroup {
   readonly node: Node
-  readonly membership: Membership
+  readonly membership: GroupTransport
   readonly happened: Happening[]
   readonly ready: PeerId[]
   /** Peers that are bonded now. */

@@ -3,7 +3,7 @@ import { canonical, decodeCanonical } from '@mosaik/core'
 import { simDisk, type SimDisk } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
-import { encodeRecord, parseRecord, TAG } from '../../src/storage/wal/record.ts'
+import { encodeStoredRecord, parseStoredRecord, TAG } from '../../src/storage/wal/record.ts'
 
 const SEGMENT = '/log/log-0000000001.seg'
 const SNAPSHOT = '/log/snapshot-0000000001.snap'
@@ -34,19 +34,19 @@ function nextFormat(bytes: Buffer): void {
 }
 
 function otherKind(bytes: Buffer): void {
-  const record = encodeRecord(TAG.hardState, hardState)
+  const record = encodeStoredRecord(TAG.hardState, hardState)
   const at = bytes.indexOf(record)
   expect(at).toBeGreaterThan(0)
-  encodeRecord(27, hardState).copy(bytes, at)
+  encodeStoredRecord(27, hardState).copy(bytes, at)
 }
 
 /** Rewrites the head of a snapshot with these fields changed. */
 const headWith =
   (fields: object) =>
   (bytes: Buffer): Uint8Array => {
-    const head = parseRecord(bytes, 0)
+    const head = parseStoredRecord(bytes, 0)
     const body = canonical({ ...(decodeCanonical(head?.body as Buffer) as object), ...fields })
-    return Buffer.concat([encodeRecord(TAG.snapshotHead, body), bytes.subarray((head?.at as number) + (head?.body.length as number))])
+    return Buffer.concat([encodeStoredRecord(TAG.snapshotHead, body), bytes.subarray((head?.at as number) + (head?.body.length as number))])
   }
 
 const changes: readonly (readonly [string, string, (bytes: Buffer) => Uint8Array | void])[] = [
