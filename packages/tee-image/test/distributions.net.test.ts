@@ -180,7 +180,7 @@ it('files that are not the locked ones are refused', async () => {
   await writeFile(lock, '{}')
   await expect(build({})).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
-    message: expect.stringContaining('delete it to choose packages anew') as string,
+    message: expect.stringContaining('delete it to select the packages again') as string,
   })
 })
 
@@ -197,7 +197,7 @@ it('repositories are believed only by their signatures, and packages only by the
     refused('ERR_PACKAGE', 'no component contrib'),
   )
   await expect(build({ repositories: [`${server.url}/none stable main`] })).rejects.toMatchObject(
-    refused('ERR_UNREACHABLE', 'answers with status 404'),
+    refused('ERR_UNREACHABLE', 'returned status 404'),
   )
   const release = '/apt/dists/stable/InRelease'
   served.set(release.replace('stable', 'testing'), served.get(release) as Buffer)
@@ -212,7 +212,7 @@ it('repositories are believed only by their signatures, and packages only by the
   served.set('/apt/pool/ovmf_1_all.deb', Buffer.from('other'))
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'another checksum'))
   served.set('/apt/dists/stable/main/binary-amd64/Packages.gz', gzipSync(''))
-  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'another checksum than its release says'))
+  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'its checksum differs from the one in the release file'))
   const old = aptRepository(apt, {}, signer.privateKey, { validUntil: 'Tue, 01 Dec 2020 00:00:00 UTC' })
   served.set(release, old.get(release) as Buffer)
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'it was valid until Tue, 01 Dec 2020'))

@@ -86,6 +86,6 @@ it('refuses a program for another processor', async () => {
   await writeFile(arm, Buffer.from('\u007fELF\u0002\u0001\u0001'.padEnd(16, '\0') + '\u0002\0\u00b7\0', 'latin1'))
   await expect(buildImage({ ...options, entry: arm })).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',
-    message: 'entry is not a program for x86-64, which TDX guests are',
+    message: 'entry is not a program for x86-64, the architecture of TDX guests',
   })
 })

@@ -115,7 +115,7 @@ describe('a store', () => {
     expect(store.find(evidence)).toBeUndefined()
     await expect(store.fetch(evidence)).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',
-      message: expect.stringContaining('no source is for tdx') as string,
+      message: expect.stringContaining('no source is configured for tdx') as string,
     })
   })
 

@@ -190,7 +190,7 @@ describe('damage is found', () => {
     for (const path of segments.slice(0, -1)) {
       const copy = disk.copy()
       copy.put(path, undefined)
-      await expect(fileLog(PLACE, { disk: copy.mount() }).open()).rejects.toThrow(/missing|stands where/)
+      await expect(fileLog(PLACE, { disk: copy.mount() }).open()).rejects.toThrow(/missing|expected (frame|entry) \d+, found/)
     }
   })
 })
