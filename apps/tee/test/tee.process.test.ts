@@ -52,7 +52,7 @@ it('inspects a quote from the standard input', async () => {
   expect(stdout).toMatch(/^platform +tdx\nversion +4\nreportData +[0-9a-f]{128}\ndebug +true\nmrtd +[0-9a-f]{96}\n/)
 })
 
-it('reads evidence as hex and base64, and says what is none', async () => {
+it('reads evidence as hex and base64, and rejects input that is not evidence', async () => {
   const quote = Buffer.from(vector('tdx/coco-v4-debug.quote'))
   const lines = (quote.toString('base64').match(/.{1,76}/g) ?? []).join('\r\n')
   for (const text of [`${quote.toString('hex')}\n`, lines]) {
@@ -164,7 +164,7 @@ it('builds an image from packages', async () => {
   expect(await tee(['image', 'build', '--rootfs', entry])).toMatchObject({ code: 2, stderr: expect.stringContaining('output is missing') })
 })
 
-it('says why this machine makes no quote', async () => {
+it('explains why this machine cannot produce a quote', async () => {
   const { code, stdout, stderr } = await tee(['quote'])
   // The command succeeds only on a confidential guest.
   if (code === 0) expect(stdout.length).toBeGreaterThan(0)

@@ -57,7 +57,7 @@ function report(parts: Partial<NodeReport> = {}): NodeReport {
 }
 
 describe('a report on the wire', () => {
-  test('is what it was', () => {
+  test('survives a round trip', () => {
     const written = report()
     expect(decodeReport(encodeReport(written))).toEqual(written)
   })
@@ -137,7 +137,7 @@ test('the largest report fits into a message, and says what it leaves out', () =
   expect((first?.members.length ?? 0) + (first?.omittedMembers ?? 0)).toBe(300)
 })
 
-test('rates are differences by the clock of the node, also when an end was made anew', () => {
+test('rates are differences by the clock of the node, also after a producer or consumer was recreated', () => {
   const id = randomId()
   const at = (ms: number, items: number): NodeReport =>
     report({ at: ms, streams: [stream({ id, total: { items, bytes: 10 * items, dropped: 0 } })] })

@@ -115,7 +115,7 @@ it('is the same again, without downloads, and on a machine that has only the pac
   expect(fresh.measurements).toEqual(first.measurements)
 })
 
-it('those who may log in get a server, and nobody else', async () => {
+it('an SSH server is included only if sshKeys is set', async () => {
   const files = await initrdOf(await buildImage({ ...options, sshKeys: ['ssh-ed25519 AAAA ann'] }))
   expect(files.get('root/.ssh/authorized_keys')).toMatchObject({ mode: 0o100600, data: Buffer.from('ssh-ed25519 AAAA ann\n') })
   expect([files.has('usr/bin/dropbear'), files.get('init')?.data.toString().includes('dropbear -R -s')]).toEqual([true, true])
@@ -184,7 +184,7 @@ it('files that are not the locked ones are refused', async () => {
   })
 })
 
-it('repositories are believed only by their signatures, and packages only by their lists', async () => {
+it('repositories are verified by their signatures, and packages by the checksums in the index', async () => {
   const build = (changed: Partial<ImageOptions> = {}): Promise<unknown> => buildImage({ ...options, ...changed })
   const refused = (code: string, message: string): object => ({ code, message: expect.stringContaining(message) as string })
   await expect(build({ repositoryKeys: [newSigner().pem] })).rejects.toMatchObject(

@@ -57,7 +57,7 @@ describe('a boot', () => {
     ['kernel is not an EFI program', { kernel: Buffer.from('kernel') }],
     ['kernel is not a Uint8Array', { kernel: 'vmlinuz' }],
     ['commandLine is missing', { commandLine: undefined }],
-  ])('is not made of other files: %s', (message, changed) => {
+  ])('rejects invalid files: %s', (message, changed) => {
     expect(() => measureBoot({ ...boot, ...changed })).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining(message) as string }),
     )

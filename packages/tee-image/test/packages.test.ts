@@ -70,7 +70,7 @@ describe('a package', () => {
   it.each([
     ['of Debian', debOf],
     ['of Alpine', apkOf],
-  ])('%s is taken apart', async (_, packageOf) => {
+  ])('%s is unpacked', async (_, packageOf) => {
     const { name, version, files: found } = await unpackPackage(await packageOf('a', '1.0-r1', files))
     expect([name, version, [...found.keys()]]).toEqual(['a', '1.0-r1', ['usr/bin/a', 'usr/bin/b']])
     expect(Buffer.from(found.get('usr/bin/a')?.data ?? []).toString()).toBe('content')
@@ -128,7 +128,7 @@ iY7xqRgKar6n5fmOQFhagBuusEWU8g==
 -----END PGP SIGNATURE-----
 `
 
-  it('is read, and changed it is not', () => {
+  it('is accepted, unless it was changed', () => {
     expect(verifiedText(message, [key])).toBe('Suite: test\n- a line with a dash  \nSHA256:\n a')
     expect(verifiedText(message.replace('\n a\n', '\n b\n'), [key])).toBeUndefined()
     expect(verifiedText(message, [])).toBeUndefined()

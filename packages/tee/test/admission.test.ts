@@ -82,7 +82,7 @@ it('a stream is for guests of one image; renewal interrupts nobody, a revocation
     await expired.close()
   }))
 
-it('a ticket that is not renewed ends what it allowed', () =>
+it('access ends when a ticket is not renewed', () =>
   play(2, async ({ node, show, validator }) => {
     const lines: string[] = []
     const [owner, guest] = [await node(listener(lines)), await node()]
@@ -98,7 +98,7 @@ it('a ticket that is not renewed ends what it allowed', () =>
     expect(lines.join('\n')).toContain('(expired)')
   }))
 
-it('a group and a map are held by equal guests alone', () =>
+it('a group and a map admit only guests with equal measurements', () =>
   play(3, async ({ world, host, node, show, validator }) => {
     const [one, two, other] = [await node(), await node(), await node()]
     await using _one = await show(one)

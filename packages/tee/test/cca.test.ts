@@ -87,7 +87,7 @@ function judge({ platform = [], realm = [], signers = [platformKey, realmKey], a
   })
 }
 
-it('a token of today passes', () => {
+it('a token in the current format passes', () => {
   const keys = [{ key: pemOf(platformKey), instanceId: '01'.repeat(33), implementationId: '02'.repeat(32) }]
   expect(judge({ policy: { keys, software: ['03'.repeat(32)] } })).toMatchObject({
     reportData: new Uint8Array(64).fill(9),
@@ -122,7 +122,7 @@ it('keys are PEM or JWK', () => {
   expect(() => judge({ policy: { keys: [{ key: 'key' }] } })).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }))
 })
 
-it('what is no collection of two tokens is refused at once', () => {
+it('input that is not a collection of two tokens is refused at once', () => {
   const policy = { measurements: 'any', keys: [{ key: pemOf(platformKey) }] } as const
   expect(refusalOf(() => verifyCcaToken(encode([1]), { policy }))).toMatchObject({ reason: 'unsupported' })
   expect(refusalOf(() => verifyCcaToken(new Uint8Array(65_537), { policy }))).toMatchObject({ reason: 'malformed' })

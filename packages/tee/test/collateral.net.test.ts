@@ -42,7 +42,7 @@ describe('the service', () => {
     expect(verifySnpReport(evidence.report, { collateral: fetched, now: Date.now(), policy }).product).toBe('Milan')
   })
 
-  it('is not asked for evidence that does not say what it is from', async () => {
+  it('is not asked for evidence that does not identify its machine', async () => {
     const [quote, report] = await Promise.all([
       createMockTee().provider.quote(REPORT_DATA),
       createMockTee({ platform: 'snp' }).provider.quote(REPORT_DATA),
@@ -58,7 +58,7 @@ describe('the service', () => {
     await expect(amdKds({ url }).fetch(ofVlek)).rejects.toMatchObject({ value: { reason: 'no-collateral' } })
   })
 
-  it('that knows nothing is ERR_UNREACHABLE, which says who was asked', async () => {
+  it('without the collateral causes ERR_UNREACHABLE, which names the service', async () => {
     const evidence = await createMockTee().provider.quote(REPORT_DATA)
     await using service = await pcsOf(() => undefined)
     const message = expect.stringMatching(/^http:\/\/127\.0\.0\.1:\d+\/.* returned status 404$/) as string
@@ -84,7 +84,7 @@ describe('a store', () => {
   }
   const DAY = 86_400_000
 
-  it('asks once for many, again at half of the time, and keeps what it has when that fails', async () => {
+  it('fetches once for many callers, refreshes after half of the validity, and keeps its entry if that fails', async () => {
     await using world = simWorld({ seed: 1 })
     const { clock } = world
     const { evidence, asked, state, sourceOn } = await vendorAt(clock.now())
@@ -109,7 +109,7 @@ describe('a store', () => {
     expect(metrics.text()).toContain('mosaik_tee_collateral_fetches{result="failed"} 1')
   })
 
-  it('dials nobody without sources, and says so', async () => {
+  it('makes no requests without sources, and reports that', async () => {
     const evidence = await createMockTee().provider.quote(REPORT_DATA)
     await using store = await createCollateralStore()
     expect(store.find(evidence)).toBeUndefined()
@@ -162,7 +162,7 @@ describe('a store', () => {
     await expect(keyless.fetch(report)).rejects.toMatchObject({ message: expect.stringContaining('key is not a certificate') as string })
   })
 
-  it('ends what it fetches when it is closed', async () => {
+  it('cancels its fetches when it is closed', async () => {
     const evidence: Evidence = await createMockTee().provider.quote(REPORT_DATA)
     const hangs: CollateralSource = {
       platform: 'tdx',

@@ -27,12 +27,12 @@ const ticketFor = async (changes: Partial<TeeClaims> = {}): Promise<Ticket> => {
 const validator = (options: Partial<TeeValidatorOptions> = {}) => teeValidator({ tdx: policy, collateral: tee.collateral, ...options })
 
 describe('report data', () => {
-  it('is what sha512sum says of five lines', () => {
+  it('equals the sha512sum of five lines', () => {
     const lines = `mosaik.tee.ticket.v1\n${claims.peerId}\n${claims.networkId}\n${claims.quotedAt}\n${claims.expiresAt}\n`
     expect(Buffer.from(reportDataOf(claims)).toString('hex')).toBe(createHash('sha512').update(lines).digest('hex'))
   })
 
-  it.each([{ peerId: 'me' }, { networkId: 'net' }, { quotedAt: 0.5 }, { expiresAt: -1 }])('is of nothing like %j', (changes) => {
+  it.each([{ peerId: 'me' }, { networkId: 'net' }, { quotedAt: 0.5 }, { expiresAt: -1 }])('rejects claims like %j', (changes) => {
     expect(() => reportDataOf({ ...claims, ...changes } as TeeClaims)).toThrow(expect.objectContaining({ code: 'ERR_INVALID_OPTION' }))
   })
 })
@@ -83,7 +83,7 @@ describe('a ticket', () => {
 })
 
 describe('a validator', () => {
-  it('accepts until the first of what ends', async () => {
+  it('accepts a ticket until the earliest expiry', async () => {
     const ends = async (changes: Partial<TeeClaims>, options: Partial<TeeValidatorOptions> = {}): Promise<number> =>
       Number(validator({ recheck: 40 * DAY, ...options }).validate((await ticketFor(changes)).data, holder)) - NOW
     expect(await ends({})).toBe(12 * HOUR)
@@ -118,7 +118,7 @@ describe('a validator', () => {
     expect(metrics.text()).toContain('mosaik_tee_refusals{reason="wrong-report-data"} 1')
   })
 
-  it('accepts what one of several policies accepts, and tells the first refusal', async () => {
+  it('accepts what one of several policies accepts, and reports the first refusal', async () => {
     const { data } = await ticketFor()
     const other = { ...policy, measurements: { mrtd: '11'.repeat(48) } }
     expect(validator({ tdx: [other, policy] }).validate(data, holder)).toBe(NOW + HOUR)
@@ -129,7 +129,7 @@ describe('a validator', () => {
 })
 
 describe('of two collaterals', () => {
-  it('the newer counts: a revocation cannot be hidden, and a verifier without any believes what comes along', async () => {
+  it('the newer is used: a revocation cannot be hidden, and a verifier without any uses that in the ticket', async () => {
     const guest = createMockTee({ now: NOW, vendor: tee.vendor })
     const evidence = await guest.provider.quote(reportDataOf(claims))
     const old = guest.collateral.find(evidence)
@@ -151,7 +151,7 @@ describe('the signature of a validator', () => {
   const [a, b] = ['aa'.repeat(48), 'bb'.repeat(48)]
   const signatureOf = (options: TeeValidatorOptions) => teeValidator(options).signature
 
-  it('is one for equal policies, however they are written', () => {
+  it('is the same for equal policies, however they are written', () => {
     const one = signatureOf({ tdx: { measurements: [{ mrtd: a }, { mrtd: b }], allow: ['debug', 'OutOfDate'] }, maxAge: '60m' })
     const same = { measurements: [{ mrtd: b }, { mrtd: a.toUpperCase() }], allow: ['OutOfDate', 'debug', 'debug'] } as const
     expect(signatureOf({ tdx: [same, same], maxAge: HOUR, collateral: tee.collateral, metrics: createMetrics() })).toBe(one)
@@ -184,7 +184,7 @@ describe('the signature of a validator', () => {
     ['leeway is "11m"', { tdx: policy, leeway: '11m' }],
     ['recheck is 0', { tdx: policy, recheck: 0 }],
     ['collateral lacks find()', { tdx: policy, collateral: {} }],
-  ])('is not made of options that cannot be used: %s', (message, options) => {
+  ])('is not computed for invalid options: %s', (message, options) => {
     expect(() => teeValidator(options as TeeValidatorOptions)).toThrow(
       expect.objectContaining({ code: 'ERR_INVALID_OPTION', message: expect.stringContaining(message) }),
     )

@@ -14,7 +14,7 @@ function keeper(): { readonly logger: Logger; readonly warnings: (readonly unkno
 
 const misfits = ({ endpoint }: Node): string | undefined => /^mosaik_groups_misfits\{.*\} (\d+)$/m.exec(endpoint.metrics.text())?.[1]
 
-it('two nodes with one key and different settings never meet, and each says so once', async () => {
+it('two nodes with one key and different settings never bond, and each warns once', async () => {
   await using world = new GroupWorld('misfits')
   const [a, b] = [keeper(), keeper()]
   const first = await world.node({}, { logger: a.logger })
@@ -36,7 +36,7 @@ it('two nodes with one key and different settings never meet, and each says so o
   expect([misfits(first), misfits(second)]).toEqual(['1', '1'])
 })
 
-it('who is in both, or has another key, is none', async () => {
+it('a peer that is in both groups, or has another key, causes no warning', async () => {
   await using world = new GroupWorld('fits')
   const { logger, warnings } = keeper()
   const first = await world.node({}, { logger })

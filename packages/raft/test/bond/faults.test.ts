@@ -43,7 +43,7 @@ test.each(['a', 'b'] as const)(
   },
 )
 
-test('a group with more patience keeps the bond that another one gives up', async () => {
+test('a group with a longer timeout keeps the bond that another one gives up', async () => {
   await using s = await bonded('patience', { idleTimeout: '5m' })
   const patient = [s.a, s.b].map(({ node }) => s.world.join(node, 'patient', { timing: { interval: 500, jitter: 100, maxMissed: 10 } }))
   await s.world.meshed(patient)
@@ -56,7 +56,7 @@ test('a group with more patience keeps the bond that another one gives up', asyn
   expect(patient.map(downs)).toEqual([[], []])
 })
 
-test.each(['a', 'b'] as const)('a partition of one way, from %s: both sides notice, and bond again when it heals', async (who) => {
+test.each(['a', 'b'] as const)('a one-way partition, from %s: both sides notice, and bond again when it heals', async (who) => {
   await using s = await bonded(`one way ${who}`, { idleTimeout: '5m' })
   const [from, to] = who === 'a' ? [s.a, s.b] : [s.b, s.a]
   const heal = s.world.sim.partition(from.node.endpoint, to.node.endpoint, { oneWay: true })
@@ -141,7 +141,7 @@ test.each(['a', 'b'] as const)(
   },
 )
 
-test('one group floods: others get through, memory is bounded, what is lost is told', async () => {
+test('one group floods: others get through, memory is bounded, dropped frames are reported', async () => {
   await using s = await bonded('flood', { bandwidth: 1_000_000 })
   const [quiet, quietToo] = [s.world.join(s.a.node, 'quiet'), s.world.join(s.b.node, 'quiet')]
   await s.world.meshed([quiet, quietToo])
@@ -183,7 +183,7 @@ test('control frames overtake bulk, and a frame of the largest size arrives whol
   expect(() => s.a.membership.send(to, new Uint8Array(64 * 1024 + 1))).toThrow(/are allowed/)
 })
 
-test('both sides send all they can at the same time: nothing stands still', async () => {
+test('both sides send all they can at the same time: neither side stalls', async () => {
   await using s = await bonded('both', { bandwidth: 10_000_000 })
   const big = new Uint8Array(2 * 1024 * 1024)
   for (const [from, to] of [
@@ -259,7 +259,7 @@ test('close ends everything, also what is pending, and leaves the endpoint to ot
   await s.world.sim.run(again.close())
 })
 
-test('close also ends when what it stands on has gone already', async () => {
+test('close also completes when the layers below are already closed', async () => {
   await using s = await bonded('floor')
   const { node, membership } = s.a
   s.world.nodes.splice(s.world.nodes.indexOf(node), 1)
@@ -271,7 +271,7 @@ test('close also ends when what it stands on has gone already', async () => {
   await s.world.sim.run(node.bonds.close())
 })
 
-test('the same world twice has the same history', async () => {
+test('the same seed produces the same run', async () => {
   const run = async (): Promise<string> => {
     await using world = new BondWorld('twice')
     const nodes = await world.network(3)

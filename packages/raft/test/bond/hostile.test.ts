@@ -62,7 +62,7 @@ test('a wrong key: refused, counted, logged; other groups of the bond stay', asy
   undisturbed(s)
 })
 
-test('a proof that was good is not good again', async () => {
+test('a valid proof cannot be replayed', async () => {
   await using s = await scene('replay')
   await s.raw.bond()
   s.raw.send(open('g', 1))
@@ -78,7 +78,7 @@ test('a proof that was good is not good again', async () => {
   undisturbed(s)
 })
 
-test('the own proof, reflected, is refused', async () => {
+test('a proof that is reflected to its sender is refused', async () => {
   await using s = await scene('reflected')
   await s.raw.bond()
   s.raw.send(open())
@@ -190,7 +190,7 @@ test('a stranger to the catalog is refused after one sync; one with another netw
   undisturbed(s)
 })
 
-test('who says nothing is cut off: at first, in a handshake, and with nothing in common', async () => {
+test('a silent peer is disconnected: before its first frame, in a handshake, and with no group in common', async () => {
   await using s = await scene('silent')
   const stream = await s.world.sim.run(s.raw.endpoint.open(s.victim.address, BOND_PROTOCOL))
   const link = createLink(stream, { clock: s.raw.endpoint.clock, firstMessageMs: 0 })
@@ -216,7 +216,7 @@ test('no more than four bonds of one peer are being made at a time', async () =>
   undisturbed(s)
 })
 
-test('who asks and never reads is cut off', async () => {
+test('a peer that sends requests and never reads is disconnected', async () => {
   await using s = await scene('never reads', 'higher')
   await s.raw.bond()
   const nothing = idOf('nothing')
@@ -259,7 +259,7 @@ function decodes(bytes: Uint8Array): void {
   expect(decodeFrame(Uint8Array.from(encodeFrame(frame)))).toEqual(frame)
 }
 
-test('decoding anything is a frame or ERR_PROTOCOL', () => {
+test('decoding any bytes returns a frame or throws ERR_PROTOCOL', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 15 }), fc.uint8Array({ maxLength: 200 }), (kind, rest) => decodes(Uint8Array.of(kind, ...rest))),
     { numRuns: 2000 },
@@ -283,22 +283,25 @@ const every: BondFrame[] = [
   { type: 'bulk', n: 10, payload: new Uint8Array(PIECE_BYTES).fill(1) },
 ]
 
-test.each(every.map((frame) => [frame.type, frame] as const))('%s: comes back as it was, and no damage does harm', (_, frame) => {
-  const bytes = Uint8Array.from(encodeFrame(frame))
-  expect(decodeFrame(bytes)).toEqual(frame)
-  const at = fc.integer({ min: 0, max: Math.min(bytes.length - 1, 300) })
-  fc.assert(
-    fc.property(at, fc.integer({ min: 0, max: 255 }), fc.integer({ min: -3, max: 3 }), (where, byte, more) => {
-      const damaged = new Uint8Array(Math.max(0, bytes.length + more))
-      damaged.set(bytes.subarray(0, damaged.length))
-      damaged[where] = byte
-      decodes(damaged)
-    }),
-    { numRuns: bytes.length > 10_000 ? 20 : 200 },
-  )
-})
+test.each(every.map((frame) => [frame.type, frame] as const))(
+  '%s: survives a round trip, and corrupted bytes are handled safely',
+  (_, frame) => {
+    const bytes = Uint8Array.from(encodeFrame(frame))
+    expect(decodeFrame(bytes)).toEqual(frame)
+    const at = fc.integer({ min: 0, max: Math.min(bytes.length - 1, 300) })
+    fc.assert(
+      fc.property(at, fc.integer({ min: 0, max: 255 }), fc.integer({ min: -3, max: 3 }), (where, byte, more) => {
+        const damaged = new Uint8Array(Math.max(0, bytes.length + more))
+        damaged.set(bytes.subarray(0, damaged.length))
+        damaged[where] = byte
+        decodes(damaged)
+      }),
+      { numRuns: bytes.length > 10_000 ? 20 : 200 },
+    )
+  },
+)
 
-test('a reason is cut to what a frame may say', () => {
+test('a close reason is truncated to fit its frame', () => {
   const frame = encodeFrame({ type: 'close', n: 1, reason: { code: 1, name: 'n'.repeat(100), detail: 'é'.repeat(1000) } })
   expect(decodeFrame(frame)).toMatchObject({ reason: { code: 1, name: 'n'.repeat(64), detail: 'é'.repeat(128) } })
   expect(decodeFrame(encodeFrame({ type: 'close', n: 1, reason: { code: 1, name: 'a\nb' } }))).toMatchObject({ reason: { name: 'a b' } })

@@ -8,11 +8,11 @@ import { type ExistingBond, resolveSimultaneousDial } from '../../src/bond/logic
 import { decodeFrame, encodeFrame } from '../../src/bond/wire/frames.ts'
 import { idOf } from './support/raw.ts'
 
-describe('whenDialled', () => {
+describe('resolveSimultaneousDial', () => {
   const ours: ExistingBond = { dialledBy: 'us', started: true, token: 5n, run: undefined }
   const fresh = { run: 1n, seen: 0n }
 
-  test('nothing to rival, or what the peer gave up itself: accept', () => {
+  test('accepts a dial if there is no other bond, or the peer has given that bond up', () => {
     for (const lower of [true, false]) {
       expect(resolveSimultaneousDial(undefined, fresh, lower)).toBe('accept')
       expect(resolveSimultaneousDial({ ...ours, started: false }, fresh, lower)).toBe('accept')
@@ -29,7 +29,7 @@ describe('whenDialled', () => {
   })
 })
 
-describe('Silence', () => {
+describe('BondFailureDetector', () => {
   test('counts ticks without an answer, each for at most twice its time', () => {
     const detector = new BondFailureDetector(0)
     detector.tick(100, 100)
@@ -43,7 +43,7 @@ describe('Silence', () => {
     expect(detector.ms).toBe(0)
   })
 
-  test('answers when the newest acknowledged heartbeat was sent; refuses what cannot be', () => {
+  test('returns the send time of the newest acknowledged heartbeat, and rejects impossible ones', () => {
     const detector = new BondFailureDetector(0)
     for (const at of [10, 20, 30]) detector.next(at)
     expect(detector.received({ sequence: 1, ack: 2 })).toBe(20)
@@ -82,7 +82,7 @@ describe('proofOf', () => {
     verifierNonce: new Uint8Array(32).fill(2),
   }
 
-  test('depends on everything', () => {
+  test('depends on every input', () => {
     const others: ProofInput[] = [
       { ...occasion, networkId: idOf('other') },
       { ...occasion, groupId: idOf('other') },
@@ -101,7 +101,7 @@ describe('proofOf', () => {
   })
 })
 
-describe('Outbound', () => {
+describe('SendQueue', () => {
   const limits: SendQueueLimits = {
     pieceBytes: 10,
     maxPartial: 2,
@@ -135,7 +135,7 @@ describe('Outbound', () => {
     expect(outbound.bytes).toBe(0)
   })
 
-  test('only so many long frames are begun at a time; short ones go by', () => {
+  test('limits the number of partly sent frames, and lets short frames pass', () => {
     const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3, 4]) outbound.open(n)
     for (const n of [1, 2, 3]) outbound.push(n, new Uint8Array(20), true)
@@ -143,7 +143,7 @@ describe('Outbound', () => {
     expect(drain(outbound)).toEqual(['part 1:10', 'part 2:10', 'bulk 4:5', 'bulk 1:10', 'part 3:10', 'bulk 2:10', 'bulk 3:10'])
   })
 
-  test('what is reserved for a group cannot be taken by others; who was refused is told once', () => {
+  test('no group can use the reserve of another; a group with a dropped frame is notified once', () => {
     const outbound = new SendQueue(limits)
     for (const n of [1, 2, 3, 4]) outbound.open(n)
     for (const n of [1, 2, 3]) while (outbound.push(n, new Uint8Array(68), true));
@@ -157,7 +157,7 @@ describe('Outbound', () => {
     expect(outbound.takeReady()).toEqual([])
   })
 
-  test('whatever happens: per group and kind the order stays, nothing is lost but what was refused, limits hold', () => {
+  test('for any operations: order holds per group and kind, only refused frames are lost, and limits hold', () => {
     const step = fc.record({
       n: fc.integer({ min: 1, max: 4 }),
       size: fc.integer({ min: 2, max: 60 }),
@@ -238,8 +238,8 @@ test('the nonce of a handshake outlives the buffer that it arrived in', () => {
   expect(decoded).toEqual(open)
 })
 
-describe('Assembly', () => {
-  test('refuses more at a time, and longer, than allowed', () => {
+describe('Reassembler', () => {
+  test('rejects too many incomplete frames, and frames that are too large', () => {
     const assembly = new Reassembler(20, 2)
     const piece = new Uint8Array(10)
     expect(assembly.part(1, piece)).toBeUndefined()

@@ -133,7 +133,7 @@ test('a caller that is not in the catalog is known after one sync with it', asyn
   await world.meshed([a, b], 5_000)
 })
 
-test('joining twice is refused, and so are options that cannot be', async () => {
+test('joining twice is refused, and so are invalid options', async () => {
   await using world = new BondWorld('twice')
   const node = await world.node()
   const group = world.join(node, 'g')

@@ -4,7 +4,7 @@ import { BondMetrics } from '../../src/bond/driver/metrics.ts'
 import { type BeatSource, Transmitter } from '../../src/bond/driver/transmitter.ts'
 import { decodeFrame } from '../../src/bond/wire/frames.ts'
 
-test('a heartbeat that overtakes frames of the bond itself is told so: it must not speak of groups that are not up yet', () => {
+test('the heartbeat source learns when a heartbeat overtakes control frames of the bond, so that it can hold statuses back', () => {
   const sent: string[] = []
   const link = { send: (bytes: Uint8Array) => sent.push(decodeFrame(bytes).type) > 100 } as unknown as Link
   const due: number[] = []

@@ -15,7 +15,7 @@ async function filled(cacheBytes: number): Promise<{ disk: SimDisk; store: LogSt
   return { disk, store, path: disk.paths().find((name) => name.endsWith('.seg')) as string }
 }
 
-it('a sector that was durable and is gone is no torn tail', async () => {
+it('the loss of a durable sector is not mistaken for a torn write', async () => {
   const { disk, path } = await filled(0)
   disk.killAll()
   const bytes = disk.read(path)
@@ -32,7 +32,7 @@ it('a sector that was durable and is gone is no torn tail', async () => {
   }
 })
 
-it('open says how the store was left', async () => {
+it('open reports how the store was last closed', async () => {
   const { disk, store, path } = await filled(0)
   await store.close()
   expect(await store.open()).toEqual({ fresh: false, clean: true, cut: undefined })
@@ -56,7 +56,7 @@ it('options out of range are refused', () => {
   expect(() => fileLog('')).toThrow(/directory/)
 })
 
-it('what is read later is verified again: a file that rots under an open store is not served', async () => {
+it('every read is verified again, so data that is corrupted while the store is open is not returned', async () => {
   const { disk, store, path } = await filled(1000)
   const bytes = disk.read(path)
   const at = bytes.findIndex((_, i) => bytes.subarray(i, i + 200).every((byte, j) => byte === makeEntry(7, 1, 200).bytes[j]))

@@ -55,7 +55,7 @@ describe('a fault at the n-th call of the disk, for every n', () => {
     ['ENOSPC', (call) => ({ call, error: 'ENOSPC' })],
   ]
   for (const [name, fault] of faults) {
-    it(`${name}: everything acknowledged is there, nothing is half there`, async () => {
+    it(`${name}: every acknowledged write survives, and no write is partly applied`, async () => {
       const seed = `fault ${name}`
       const calls = await callsOf(seed)
       expect(calls).toBeGreaterThan(100)
@@ -136,7 +136,7 @@ async function probe(disk: SimDisk, history: History): Promise<{ opened: Opened;
   }
 }
 
-describe('damage is found', () => {
+describe('corruption is detected', () => {
   // Thousands of errors are expected here, and their stack traces are expensive.
   const { stackTraceLimit } = Error
   beforeAll(() => void (Error.stackTraceLimit = 0))

@@ -2,7 +2,7 @@ import { simDisk } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { fileLog } from '../../src/storage/file-log.ts'
 
-it('a disk without room to take ahead still takes entries, and gets back what was taken', async () => {
+it('a disk too full for preallocation still accepts entries, and the partly preallocated space is released', async () => {
   const disk = simDisk({ seed: 'full' })
   const store = fileLog('/log', { disk: disk.mount() })
   await store.open()

@@ -56,7 +56,7 @@ const changes: readonly (readonly [string, string, (bytes: Buffer) => Uint8Array
   ['a snapshot with another field', SNAPSHOT, headWith({ more: 1 })],
 ]
 
-it.each(changes)('%s is said to be of a later version, and is left as it is', async (_name, path, how) => {
+it.each(changes)('%s is reported as written by a later version, and is left unchanged', async (_name, path, how) => {
   for (const fill of [0, 1]) {
     const disk = await stored(fill)
     change(disk, path, how)

@@ -27,7 +27,7 @@ function faultOf({ kind, call }: Life): DiskFault | undefined {
   return kind === 'cut' ? { call, cut: true } : { call, error: kind }
 }
 
-it('many lives of one store, each with a fault: what was acknowledged in any of them stays', async () => {
+it('a store that is reopened many times, each time with a fault, keeps every acknowledged write', async () => {
   await fc.assert(
     fc.asyncProperty(fc.nat(), fc.constantFrom(4096, 100_000), fc.array(life, { maxLength: 8 }), async (seed, segmentBytes, lives) => {
       const disk = simDisk({ seed })
@@ -54,7 +54,7 @@ it('many lives of one store, each with a fault: what was acknowledged in any of 
   )
 })
 
-it.each([0, 1])('what is shown after another open is durable, also when its sync had failed: after %i frames', async (frames) => {
+it.each([0, 1])('data that is visible after reopening is durable, even if its sync had failed: after %i frames', async (frames) => {
   for (let call = 1; call <= 6; call++) {
     const disk = simDisk({ seed: call })
     const store = fileLog('/log', { disk: disk.mount() })

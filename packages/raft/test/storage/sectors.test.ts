@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { stripMarks, fileOffset, SECTOR_MARK, insertMarks } from '../../src/storage/wal/sectors.ts'
 
-it('what is spread over sectors is gathered again, wherever it begins and ends, and what was read stays as it is', () => {
+it('stripMarks reverses insertMarks for any range, and leaves its input unchanged', () => {
   for (const from of [0, 1, 255, 510, 511, 512, 1_021, 1_022, 5_000]) {
     for (const length of [1, 2, 510, 511, 512, 513, 1_022, 3_000]) {
       const log = Buffer.from(Array.from({ length }, (_, i) => (from + i) % 251))

@@ -77,7 +77,7 @@ const faults: readonly (readonly [string, (call: number) => DiskFault])[] = [
   ['ENOSPC', (call) => ({ call, error: 'ENOSPC' })],
 ]
 
-it.each(faults)('%s at every call of the disk: the old history is there whole, live or aside', async (name, fault) => {
+it.each(faults)('%s at every call of the disk: the old lineage stays intact, either current or archived', async (name, fault) => {
   const { disk: template, old } = await filled(name)
   const seen = new Set<boolean>()
   let isOver = false
@@ -130,7 +130,7 @@ it('a crash while an interrupted succession is finished loses nothing either', a
   }
 })
 
-it('an ended history is a store of its own', async () => {
+it('an ended lineage is a store of its own', async () => {
   const { disk, old } = await filled('own')
   const store = await open(disk)
   const { directory } = (await store.succeed?.({ at, chunks: [] }, next)) ?? {}
@@ -141,7 +141,7 @@ it('an ended history is a store of its own', async () => {
   await Promise.all([ended.close(), store.close()])
 })
 
-it('keeps the last three ended histories, and up to sixteen that are not handed over yet', async () => {
+it('keeps the last three ended lineages, and up to sixteen that are not handed over yet', async () => {
   const disk = simDisk({ seed: 'kept' })
   let store = await open(disk)
   const end = async (name: string): Promise<void> => {

@@ -62,7 +62,7 @@ it('one flipped bit in an acknowledged entry of zeros is refused', async () => {
   }
 })
 
-it('whatever a power cut leaves of an entry of zeros is cut: any of its sectors, and any beginning', async () => {
+it('a torn entry of zeros is removed, whichever of its sectors or whichever prefix survived the power cut', async () => {
   for (const [i, from] of BEGINS.entries()) {
     const { before, after, to } = await withZeros(from, SIZES[i % 3] as number)
     const first = Math.floor(from / SECTOR_BYTES)
