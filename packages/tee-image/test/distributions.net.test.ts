@@ -162,7 +162,10 @@ it('files that are not the locked ones are refused', async () => {
   })
   const other = await debOf('busybox-static', '1', { './usr/bin/busybox': 'another' })
   served.set('/apt/pool/busybox-static_1_amd64.deb', other)
-  await expect(build({})).rejects.toMatchObject({ code: 'ERR_PACKAGE', message: expect.stringContaining('another checksum') as string })
+  await expect(build({})).rejects.toMatchObject({
+    code: 'ERR_PACKAGE',
+    message: expect.stringContaining('its checksum differs from the expected one') as string,
+  })
 
   const given = join(room, 'given')
   await mkdir(given)
@@ -210,7 +213,7 @@ it('repositories are verified by their signatures, and packages by the checksums
     refused('ERR_PACKAGE', 'none of the known keys has signed it'),
   )
   served.set('/apt/pool/ovmf_1_all.deb', Buffer.from('other'))
-  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'another checksum'))
+  await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'its checksum differs from the expected one'))
   served.set('/apt/dists/stable/main/binary-amd64/Packages.gz', gzipSync(''))
   await expect(build()).rejects.toMatchObject(refused('ERR_PACKAGE', 'its checksum differs from the one in the release file'))
   const old = aptRepository(apt, {}, signer.privateKey, { validUntil: 'Tue, 01 Dec 2020 00:00:00 UTC' })

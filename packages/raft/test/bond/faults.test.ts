@@ -179,8 +179,8 @@ test('control frames overtake bulk, and a frame of the largest size arrives whol
   const arrived = (): Uint8Array[] => s.b.happened.flatMap((one) => (one.type === 'frame' && one.kind === 'bulk' ? [one.bytes] : []))
   await s.world.eventually(() => arrived().length === 1)
   expect(Buffer.compare(arrived()[0] as Uint8Array, largest)).toBe(0)
-  expect(() => s.a.membership.send(to, new Uint8Array(largest.length + 1), { bulk: true })).toThrow(/are allowed/)
-  expect(() => s.a.membership.send(to, new Uint8Array(64 * 1024 + 1))).toThrow(/are allowed/)
+  expect(() => s.a.membership.send(to, new Uint8Array(largest.length + 1), { bulk: true })).toThrow(/the limit is/)
+  expect(() => s.a.membership.send(to, new Uint8Array(64 * 1024 + 1))).toThrow(/the limit is/)
 })
 
 test('both sides send all they can at the same time: neither side stalls', async () => {

@@ -26,7 +26,10 @@ export interface TsmOptions {
 const DIRECTORY = '/sys/kernel/config/tsm/report'
 const REPORT_DATA_BYTES = 64
 const PLATFORMS: Readonly<Record<string, Platform>> = { tdx_guest: 'tdx', sev_guest: 'snp', arm_cca_guest: 'cca' }
-/** Size above which a report may be CBOR, in which a list or map begins with a byte whose high bit is set. */
+/**
+ * A TDX or SNP report above this size is taken to be CBOR if its first byte has the high bit set, as that of a CBOR
+ * list or map has.
+ */
 const MAX_RAW_BYTES = 8 * 1024
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT:

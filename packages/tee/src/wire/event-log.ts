@@ -56,8 +56,8 @@ function readDigests(reader: Reader, sizes: ReadonlyMap<number, number>): string
   let digest: string | undefined
   for (let i = 0; i < count; i++) {
     const algorithm = reader.uint(2, 'an algorithm')
-    const bytes = reader.bytes(sizes.get(algorithm) ?? refuse('malformed', `a digest of the unknown algorithm ${algorithm}`), 'a digest')
+    const bytes = reader.bytes(sizes.get(algorithm) ?? refuse('malformed', `a digest uses the unknown algorithm ${algorithm}`), 'a digest')
     if (algorithm === SHA384) digest = hex(bytes)
   }
-  return digest ?? refuse('malformed', 'an event without a SHA-384 digest')
+  return digest ?? refuse('malformed', 'an event has no SHA-384 digest')
 }
