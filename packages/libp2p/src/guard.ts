@@ -30,8 +30,8 @@ export function guardedClock(clock: Clock, logger: Logger): Clock {
   }
 }
 
-// A logger and metrics of the user's are called in the middle of everything. What they throw must not end that: it is a warning of the
-// process, once for each of them.
+// The user's logger and metrics registry are called from all over the library, so their exceptions must not propagate.
+// The first exception of each is emitted as a process warning.
 
 type Attempt = <T>(run: () => T, instead: T) => T
 
@@ -42,14 +42,16 @@ function attempts(what: string): Attempt {
       return run()
     } catch (error) {
       if (!isKnown)
-        process.emitWarning(`${what} threw; this is said once: ${error instanceof Error ? (error.stack ?? error.message) : error}`)
+        process.emitWarning(
+          `${what} threw an exception (reported only once): ${error instanceof Error ? (error.stack ?? error.message) : error}`,
+        )
       isKnown = true
       return instead
     }
   }
 }
 
-/** One that never throws. Default: the system's; `false`: none. */
+/** Returns a logger that never throws. `undefined` selects the system's logger, and `false` a silent one. */
 export function loggerOf(given: Logger | false | undefined): Logger {
   if (given === false) return silentLogger
   if (given === undefined || given === systemLogger || given === silentLogger) return given ?? systemLogger
@@ -74,7 +76,7 @@ function guardedLogger(logger: Logger, attempt: Attempt): Logger {
 
 const OURS: unknown = Object.getPrototypeOf(createMetrics())
 
-/** Metrics whose series never throw. Default: none. */
+/** Returns a registry whose series never throw. `undefined` selects a registry that records nothing. */
 export function metricsOf(given: Metrics | undefined): Metrics {
   if (given === undefined || given === noMetrics || Object.getPrototypeOf(given) === OURS) return given ?? noMetrics
   return guardedMetrics(given, attempts('the metrics'))

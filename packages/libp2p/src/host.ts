@@ -9,14 +9,20 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p, Libp2pOptions } from 'libp2p'
 import type { ResolvedOptions } from './options.ts'
 
-// The seam between the endpoint (node, dialer, control streams) and what rides on it (gossip, rendezvous, relay, mDNS,
-// UPnP, direct upgrades). `extras.ts` implements `nodeParts` and `startServices`; `endpoint.ts` calls them.
+// The interface between the endpoint (libp2p node, dialer, control streams) and the services that run on it (gossip,
+// rendezvous, relay, NAT traversal). `services.ts` implements `nodeParts` and `startServices`, and `endpoint.ts` calls
+// them.
 
-/** libp2p's components. Services get them as argument; typed loosely because each service declares what it needs. */
+/**
+ * The components that libp2p passes to a service. The type is loose because each service declares the ones it needs.
+ */
 // eslint-disable-next-line typescript/no-explicit-any -- libp2p's own type of a service's argument differs per service
 export type Components = any
 
-/** What extras add to the libp2p node before it starts. Noise, TLS, yamux, TCP, memory and QUIC are there already. */
+/**
+ * Additions that the services make to the libp2p node before it starts. The node already has Noise, TLS, yamux, TCP,
+ * memory and QUIC.
+ */
 export interface NodeParts {
   readonly services?: Readonly<Record<string, (components: Components) => unknown>>
   readonly transports?: readonly ((components: Components) => Transport)[]
@@ -27,7 +33,7 @@ export interface NodeParts {
   readonly settings?: Partial<Libp2pOptions>
 }
 
-/** A running node as the extras see it. */
+/** The view that services have of a running endpoint. */
 export interface ServiceHost {
   readonly id: PeerId
   readonly networkId: NetworkId
@@ -40,60 +46,76 @@ export interface ServiceHost {
   readonly metrics: Metrics
   /** Labels for every metric of this endpoint: `network` (short id). */
   readonly labels: Labels
-  /** Aborts when the endpoint closes, before the connections go. */
+  /** Signal that aborts when the endpoint begins to close, before its connections end. */
   readonly signal: AbortSignal
 
   /** Peers with a verified connection (hello and ack exchanged). */
   readonly connections: Watch<ReadonlySet<PeerId>>
-  /** The verified libp2p connection to a peer. There is one at most; a relayed one has a `/p2p-circuit` address. */
+  /**
+   * Returns the verified libp2p connection to a peer, of which there is at most one. A relayed connection has a
+   * `/p2p-circuit` address.
+   */
   connection(peer: PeerId): Connection | undefined
-  /** Called synchronously for each connection that becomes a peer's verified one. Must not throw. Returns what removes it. */
+  /**
+   * Calls `listener` synchronously whenever a connection becomes the verified connection to a peer. The listener must
+   * not throw. Returns a function that removes it.
+   */
   onVerified(listener: (peer: PeerId, connection: Connection) => void): () => void
-  /** Called synchronously when a peer's last verified connection is gone. Must not throw. */
+  /**
+   * Calls `listener` synchronously when the last verified connection to a peer has ended. The listener must not throw.
+   */
   onLost(listener: (peer: PeerId) => void): () => void
-  /** Called synchronously when a verified connection ends and neither side has said goodbye. Must not throw. Returns what removes it. */
+  /**
+   * Calls `listener` synchronously when a verified connection ends without a goodbye from either side. The listener
+   * must not throw. Returns a function that removes it.
+   */
   onBroken(listener: (peer: PeerId, connection: Connection) => void): () => void
 
-  /** The addresses of the endpoint: dialable, each ending in `/p2p/<id>`. */
+  /** Dialable addresses of the endpoint, each ending in `/p2p/<id>`. */
   readonly addresses: Watch<readonly string[]>
-  /** Adds addresses where this node can be reached besides its listeners (relay, UPnP); replaces what `source` announced before. */
+  /**
+   * Advertises addresses in addition to those of the listeners, such as relay addresses. They replace the addresses
+   * that `source` announced before.
+   */
   announce(source: string, addresses: readonly string[]): void
-  /** As `Endpoint.learn`. */
+  /** See `Endpoint.learn`. */
   learn(peer: PeerId, addresses: readonly string[]): void
-  /** As `Endpoint.departed`. */
+  /** See `Endpoint.departed`. */
   departed(peer: PeerId): void
-  /** As `PeerRecords.retain`. */
+  /** See `PeerRecords.retain`. */
   retainRecords(isRouted: (peer: Libp2pPeerId) => Promise<boolean>): () => void
-  /** As `PeerRecords.recordProtocols`. */
+  /** See `PeerRecords.recordProtocols`. */
   recordProtocols(): Promise<void>
-  /** What the address book holds for a peer. */
+  /** Returns a peer's addresses from the address book. */
   known(peer: PeerId): readonly string[]
 
-  /** As `Endpoint.connect`. */
+  /** See `Endpoint.connect`. */
   connect(to: string, options?: WaitOptions): Promise<PeerId>
   /**
-   * Dials one address of a connected peer and makes that connection the peer's verified one when it is up. Streams on
-   * the older connection live on until they end; new ones use the new connection. What `isEphemeral` is not put into the address book.
+   * Dials a peer that is already connected, and makes the new connection the verified one. Streams on the old
+   * connection continue until they end; new streams use the new connection. With `isEphemeral`, the address is not
+   * added to the address book.
    */
   upgrade(peer: PeerId, addresses: readonly string[], options?: WaitOptions & { readonly isEphemeral?: boolean }): Promise<void>
   /**
-   * Connections to peers for which `tolerated` answers true may live without a hello: relays and DHT servers that are
-   * not of this network. Streams of Mosaik protocols are still refused there. Returns what removes it.
+   * Keeps connections open without a successful hello if `tolerated` returns true for their peer. This is for relays
+   * and DHT servers outside this network. Streams of Mosaik's protocols are still refused on these connections. Returns
+   * a function that removes the predicate.
    */
   tolerate(tolerated: (peer: PeerId) => boolean): () => void
 }
 
-/** What rides on the node. */
+/** The running services of an endpoint. */
 export interface Services {
   readonly gossip: Gossip
   readonly rendezvous: Rendezvous
-  /** Learns where a peer without a known address is, if anybody can be asked. Never rejects. */
+  /** Looks up a peer's addresses in the sources that support it, and adds them to the address book. Never rejects. */
   seek(peer: PeerId): Promise<void>
-  /** Stops everything of its own; settles within 500 ms. The connections still live then. */
+  /** Stops all services, and settles within 500 ms. It is called while the connections are still open. */
   close(): Promise<void>
 }
 
-/** The inner parts of a libp2p node that its services are built from. */
+/** The internal components from which a libp2p node builds its services. */
 export type NodeComponents = GossipSubComponents &
   IdentifyComponents &
   Omit<KadDHTComponents, 'ping'> &
@@ -102,17 +124,20 @@ export type NodeComponents = GossipSubComponents &
     readonly transportManager: {
       getTransports(): Transport[]
       getListeners(): Listener[]
-      /** Dials past libp2p's queue, and whether or not there is a connection. */
+      /** Dials an address directly, bypassing libp2p's dial queue, even if the peer is already connected. */
       dial(address: Multiaddr, options: { signal: AbortSignal }): Promise<Connection>
     }
   }
 
-/** A component that differs from the node's in these methods. */
+/** Returns a view of `component` in which the given methods are replaced. */
 export function withOverrides<T extends object>(component: T, methods: Partial<T>): T {
   return Object.assign(Object.create(component) as T, methods)
 }
 
-/** libp2p's object carries them without declaring it. Services that come and go while the node runs are built from them. */
+/**
+ * Returns the components of a libp2p node, which its type does not declare. They are needed to create services while
+ * the node runs.
+ */
 export function componentsOf(libp2p: Libp2p): NodeComponents {
   return (libp2p as unknown as { readonly components: NodeComponents }).components
 }

@@ -1,5 +1,5 @@
 /**
- * The door to the outside: an `Endpoint` over libp2p, with QUIC and TLS.
+ * Mosaik's network layer: an `Endpoint` over libp2p, with QUIC and TLS.
  *
  * ```ts
  * import { createEndpoint } from '@mosaik/libp2p'

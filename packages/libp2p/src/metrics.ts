@@ -1,7 +1,7 @@
 import { metricsScope, shortId } from '@mosaik/core'
 import type { Counter, Gauge, Labels, Metrics, NetworkId } from '@mosaik/core'
 
-/** The series of an endpoint. All carry the label `network`. */
+/** The metrics of an endpoint. All have the label `network`. */
 export interface NetworkMetrics {
   readonly opened: Counter
   readonly active: Gauge
@@ -11,7 +11,7 @@ export interface NetworkMetrics {
   readonly dialFailures: Counter
   /** Dials that were started, did not fail, and did not become the connection to their peer. */
   dialsAbandoned(reason: 'cancelled' | 'crossed' | 'superseded'): Counter
-  /** Connections ended before or instead of verification, by reason. */
+  /** Connections that were closed without being verified, by reason. */
   refused(reason: string): Counter
   /** Verified connections that ended, by reason. */
   lost(reason: string): Counter

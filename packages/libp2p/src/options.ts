@@ -28,21 +28,23 @@ import { SCOPES, type DiscoverySources, discoverySourcesOf, type ZeroConfig } fr
 import { hasIp6 } from './system.ts'
 import { isTlsAddress } from './transport/tls/address.ts'
 
-/** How an endpoint takes part in relaying. */
+/** Whether an endpoint uses the given relay servers, serves as a relay, or does neither. */
 export type RelayOption = 'off' | { servers: readonly string[] } | { serve: true }
 
 export interface EndpointOptions {
-  /** Whose endpoint this is. Default: a fresh key, so a fresh peer id on every run. */
+  /** Identity of the endpoint. Default: a random key, so a new peer id at each start. */
   secretKey?: SecretKey
   /**
-   * Closes the network: only nodes with a secret in common connect. Text or bytes, at least 16 random bytes; a list of two during a rotation;
-   * `[secret, false]` also admits nodes without a secret. An empty or `undefined` value is an error. Default: none, so the name alone admits a node.
+   * Network secret: only nodes with a secret in common can connect. Pass text or bytes with at least 16 random bytes,
+   * or a list of two secrets during a rotation. `[secret, false]` also admits nodes without a secret. An empty or
+   * `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
    */
   secret?: NetworkSecret
   /**
-   * Multiaddr texts to listen on: QUIC (`/ip4/…/udp/…/quic-v1`), TLS (`/ip4/…/tcp/…/tls`), TLS and libp2p's own TCP (`/ip4/…/tcp/…`), Unix
-   * sockets (`/unix/%2Fpath`), memory (`/memory/name`, tests). A port (`'4001'`) means QUIC and TCP with TLS on every interface, `ip:port`
-   * on that one. Default: QUIC and TLS on every interface, IPv4 and IPv6, free ports. Empty: dial only.
+   * Multiaddrs to listen on: QUIC (`/ip4/…/udp/…/quic-v1`), TLS (`/ip4/…/tcp/…/tls`), both TLS and libp2p's plain TCP
+   * (`/ip4/…/tcp/…`), Unix sockets (`/unix/%2Fpath`) or, for tests, memory (`/memory/name`). A port (`'4001'`) means
+   * QUIC, TCP and TLS on every interface, and `ip:port` the same on one interface. With an empty list the endpoint only
+   * dials. Default: QUIC and TLS on free ports of every IPv4 and IPv6 interface.
    */
   listen?: readonly string[]
   /**
@@ -50,35 +52,56 @@ export interface EndpointOptions {
    * DNS name. They are added to `addresses` and never checked. Default: none; at most 32.
    */
   announce?: readonly string[]
-  /** Default: `'off'`, and with `zeroConfig: 'internet'` any relay of the network that this node comes across. */
+  /**
+   * Circuit relays to use, or `{ serve: true }` to serve as one. Default: `'off'`; with `zeroConfig: 'internet'`, the
+   * node uses any relay of the network that it connects to.
+   */
   relay?: RelayOption
   /**
-   * How far to look for peers of the same network without an address: among the processes of this user on this machine, on the local
-   * network, too (mDNS), or anywhere. Default `'off'`. The variable `MOSAIK_ZERO_CONFIG` limits it, `mdns` and public tables.
+   * Where to look for peers of the same network without knowing an address: among this user's processes on this machine
+   * (`'machine'`), also on the local network by mDNS (`'lan'`), or also on the internet (`'internet'`). Default
+   * `'off'`. The variable `MOSAIK_ZERO_CONFIG` sets an upper limit on this option, on `mdns` and on the use of public
+   * DHTs.
    */
   zeroConfig?: ZeroConfig
   /**
-   * Nodes of the Mainline (BitTorrent) DHT that `zeroConfig: 'internet'` asks first, each `host:port` with an IPv4 address or a DNS name. Default:
-   * well-known public ones; a closed network names its own.
+   * Bootstrap nodes of the Mainline (BitTorrent) DHT for `zeroConfig: 'internet'`, each `host:port` with an IPv4
+   * address or a DNS name. Default: well-known public nodes. A network without internet access lists its own.
    */
   mainlineNodes?: readonly string[]
-  /** Finds peers of the same network on the local network. Default: as `zeroConfig` says. */
+  /**
+   * Whether to find peers of the same network on the local network, by mDNS. Default: true if `zeroConfig` includes
+   * `'lan'`.
+   */
   mdns?: boolean
   /** Asks the router to map the listening ports (UPnP). Failures are only logged. Default false. */
   upnp?: boolean
-  /** Default: warnings and errors go to standard error, and what `DEBUG` selects (`DEBUG=mosaik:*`). `false`: nothing is logged. */
+  /**
+   * Destination of log lines, or `false` to log nothing. By default, warnings, errors and the namespaces that `DEBUG`
+   * selects (`DEBUG=mosaik:*`) go to standard error.
+   */
   logger?: Logger | false
-  /** Default: none are kept. */
+  /** Registry for the endpoint's metrics. Default: none, so no metrics are recorded. */
   metrics?: Metrics
-  /** Cuts the start short. It has no effect afterwards; `close` ends the endpoint. */
+  /** Aborts the startup. It has no effect afterwards; call `close` to stop the endpoint. */
   signal?: AbortSignal
-  /** Which JavaScript half drives the QUIC binary: Mosaik's own (default), or the one it ships with. */
+  /**
+   * JavaScript driver for QUIC's native binary: Mosaik's own (default), or the one that ships with the binary.
+   *
+   * The value `'stock'` is deprecated. It still works, but does not support hole punching; omit this option.
+   */
   quic?: 'own' | 'stock'
-  /** How Unix-socket and memory connections are encrypted, and those over TCP with nodes of the first release. Both ends must agree. Default `'noise'`. */
+  /**
+   * Encryption of Unix-socket and memory connections, and of TCP connections to nodes of the first release. Both ends
+   * must use the same value. Default `'noise'`.
+   */
   encryption?: 'noise' | 'tls'
 }
 
-/** What `createEndpoint` accepts: `listen` may also be a single address, and a port may be a number. */
+/**
+ * The options that `createEndpoint` accepts. Unlike in `EndpointOptions`, `listen` may be a single address, and a port
+ * may be a number.
+ */
 export interface EndpointInput extends Omit<EndpointOptions, 'listen'> {
   listen?: string | number | readonly (string | number)[]
 }
@@ -94,7 +117,7 @@ export interface ResolvedOptions extends DiscoverySources {
   readonly mainlineNodes: readonly string[]
   readonly upnp: boolean
   readonly logger: Logger
-  /** What it has written as warnings and errors in the last hour. */
+  /** Returns the warnings and errors that were logged in the last hour. */
   readonly warnings: () => readonly LoggedWarning[]
   readonly metrics: Metrics
   readonly signal: AbortSignal | undefined
@@ -169,7 +192,7 @@ function listenAddress(name: string, value: unknown): string {
     const address = multiaddr(String(value))
     if (isTlsAddress(address) || [QUIC_V1, TCP, Unix, Memory].some((format) => format.exactMatch(address))) return text
   } catch {
-    // Told below.
+    // The error is thrown below.
   }
   const quic = text.endsWith('/quic-v1') ? text : '/ip4/0.0.0.0/udp/0/quic-v1'
   throw new MosaikError(
@@ -182,7 +205,9 @@ function listenAddress(name: string, value: unknown): string {
 function announcedAddress(name: string, value: unknown, id: PeerId): string {
   const text = check.address(name, value)
   if (isUnspecified(text) || dialableOf([text]).length === 0)
-    throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${JSON.stringify(text)}; it must be one address that others dial`, { value })
+    throw new MosaikError('ERR_INVALID_OPTION', `${name} is ${JSON.stringify(text)}; it must be a specific address that peers can dial`, {
+      value,
+    })
   return joinAddress(text, id)
 }
 
@@ -211,7 +236,10 @@ function relayOption(value: RelayOption | undefined): RelayOption {
   })
 }
 
-/** QUIC and TLS on all interfaces; without IPv6 on this machine, on those of IPv4. */
+/**
+ * Returns the default of `listen`: QUIC and TLS on all IPv4 interfaces, and on all IPv6 interfaces if the machine has
+ * any.
+ */
 function defaultListen(): string[] {
   return ['/ip4/0.0.0.0', ...(hasIp6() ? ['/ip6/::'] : [])].flatMap((host) => [`${host}/udp/0/quic-v1`, `${host}/tcp/0/tls`])
 }

@@ -17,7 +17,7 @@ export type IsRouted = (peer: PeerId) => Promise<boolean>
 export class PeerRecords {
   readonly #libp2p: Libp2p
   readonly #tables = new Set<IsRouted>()
-  // The keys are text: libp2p's peer ids may be views of large buffers.
+  // The keys are strings, because libp2p's peer id objects may be views that keep large buffers alive.
   readonly #recent: Expiry<string>
   readonly #retained: Expiry<string>
   #recordsProtocols = false
@@ -34,12 +34,13 @@ export class PeerRecords {
     libp2p.addEventListener('peer:disconnect', ({ detail }) => touch(detail))
     libp2p.addEventListener('peer:update', ({ detail }) => touch(detail.peer.id))
 
-    // An encoded record is a view of a pooled buffer and would keep all of it.
+    // An encoded record is a view of a pooled buffer. It is copied so that it does not keep the whole buffer alive.
     const { datastore } = (libp2p as unknown as { readonly components: { readonly datastore: Datastore } }).components
     const put = datastore.put.bind(datastore)
     datastore.put = (key, value, options) => put(key, new Uint8Array(value), options)
 
-    // libp2p rewrites a record for every handler and every stream, to add its protocol, and ignores the result.
+    // For every handler and every stream, libp2p rewrites a record to add the protocol, and ignores the result. These
+    // writes are skipped until `recordProtocols` is called.
     const { peerStore } = libp2p
     const merge = peerStore.merge.bind(peerStore)
     peerStore.merge = (peer, data, options) =>
@@ -53,8 +54,8 @@ export class PeerRecords {
   }
 
   /**
-   * Keeps records for a DHT, which takes its addresses from the peer store: each for as long as a provider record is valid, and longer while
-   * `isRouted` returns true. Returns a function that ends this.
+   * Retains records for a DHT, which reads addresses from the peer store. Each record is kept for as long as a provider
+   * record is valid, and longer while `isRouted` returns true for its peer. Returns a function that ends the retention.
    */
   retain(isRouted: IsRouted): () => void {
     this.#tables.add(isRouted)

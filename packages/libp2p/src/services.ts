@@ -10,10 +10,10 @@ import { createRelayClient, createRelayFinder } from './relay/client.ts'
 import { circuitTransport } from './relay/transport.ts'
 import { createRendezvous } from './rendezvous/rendezvous.ts'
 
-/** Whatever is still stopping after this time is left to end by itself, ms. */
+/** Longest time that `close` waits for the services, ms. Slower ones finish stopping in the background. */
 const CLOSE_TIMEOUT = 400
 
-/** What has to be in the libp2p node before it starts. Everything else is added while it runs. */
+/** Returns the parts that the libp2p node must have before it starts. All other services are added while it runs. */
 export function nodeParts(_options: ResolvedOptions): NodeParts {
   return { transports: [circuitTransport] }
 }

@@ -51,7 +51,10 @@ export function boundHosts(host: string): string[] {
   return interfaceAddresses().flatMap(({ address, family }) => (family === wanted && !/^fe80:/i.test(address) ? address : []))
 }
 
-/** The address of this machine from which it would send to a peer's address now. Undefined for loopback, without a route and without a free socket. Sends nothing. */
+/**
+ * Returns the local IP address from which this machine would now send to `address`, without sending anything. Returns
+ * undefined for loopback, if there is no route, or if no socket can be created.
+ */
 export async function sourceFor(address: string): Promise<string | undefined> {
   const [, family, host] = /^\/ip([46])\/([^/]+)/.exec(address) ?? []
   if (host === undefined || distance(address) === 'local') return undefined

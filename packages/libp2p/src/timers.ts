@@ -1,6 +1,6 @@
 import type { Clock } from '@mosaik/core'
 
-/** Keys that wait to expire; with one more, the oldest expires at once. */
+/** Maximum number of keys that wait to expire. Adding another one expires the oldest at once. */
 export const MAX_EXPIRING = 8192
 
 /** Calls `onExpired` for each key a fixed time after its last `start`. All keys share one timer. */
@@ -61,12 +61,13 @@ export class Expiry<Key> {
   }
 }
 
-/** A timer may fire this much too early, ms. */
+/** Time by which a timer may fire early, ms. */
 const EARLY_MS = 2
 
 /**
- * Milliseconds from `now` to the next multiple of `interval`. Periodic work on this grid wakes a process once for all of
- * its nodes and connections, not once for each: an idle process pays for waking up, hardly for what it then does.
+ * Returns the milliseconds from `now` to the next multiple of `interval`. Periodic work that is aligned this way wakes
+ * the process once for all of its nodes and connections. In an idle process, waking up costs far more than the work
+ * itself.
  */
 export function toNextTick(now: number, interval: number): number {
   const wait = interval - (now % interval)

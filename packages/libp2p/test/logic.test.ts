@@ -216,8 +216,8 @@ describe('options', () => {
   it.each<[string, EndpointOptions, RegExp]>([
     ['listen', { listen: ['nonsense'] }, /listen\[0\] is "nonsense"/],
     ['listen', { listen: ['/ip4/127.0.0.1/udp/1'] }, /listen\[0\].*it must be QUIC \(\/ip4\/127.0.0.1\/udp\/1\/quic-v1\)/],
-    ['announce', { announce: ['/ip4/0.0.0.0/udp/1'] }, /announce\[0\].*one address that others dial/],
-    ['announce', { announce: ['/ip4/999.0.0.1/udp/1'] }, /announce\[0\].*one address that others dial/],
+    ['announce', { announce: ['/ip4/0.0.0.0/udp/1'] }, /announce\[0\].*a specific address that peers can dial/],
+    ['announce', { announce: ['/ip4/999.0.0.1/udp/1'] }, /announce\[0\].*a specific address that peers can dial/],
     ['quic', { quic: 'fast' as 'own' }, /quic is "fast".*"own", "stock"/],
     ['encryption', { encryption: 'none' as 'noise' }, /encryption is "none"/],
     ['relay', { relay: 'on' as 'off' }, /relay must be/],

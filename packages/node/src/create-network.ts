@@ -11,14 +11,15 @@ import { buildNetwork } from './network.ts'
 import { discoveryOptions, groupsOptions, NETWORK } from './options.ts'
 import type { Environment, Network, NetworkOptions } from './types.ts'
 
-/** The options that go to `createEndpoint` as they are. */
+/** The options that are passed to `createEndpoint` unchanged. */
 const ENDPOINT_OPTIONS = ['secretKey', 'listen', 'announce', 'relay', 'mdns', 'zeroConfig', 'mainlineNodes', 'logger', 'metrics'] as const
 
 /**
- * Starts a node. Resolves as soon as it listens; finding others continues by itself.
+ * Starts a node. Resolves as soon as the node is listening; it continues to discover peers in the background.
  *
- * Rejects with `ERR_INVALID_OPTION` for a bad option or variable, with `ERR_LISTEN` when an address of `listen` cannot be bound, with
- * `ERR_STORAGE` when `dataDir` cannot be used or others may write to the directory that `zeroConfig` uses, and with `signal.reason` on abort.
+ * Rejects with `ERR_INVALID_OPTION` for an invalid option or variable, with `ERR_LISTEN` if an address of `listen`
+ * cannot be bound, with `ERR_STORAGE` if `dataDir` cannot be used or other users can write to the directory that
+ * `zeroConfig` uses, and with `signal.reason` on abort.
  */
 export function createNetwork(name: string, options?: NetworkOptions): Promise<Network> {
   return ofNetwork(start(name, options))
@@ -75,7 +76,10 @@ function environmentOf({ env = false }: NetworkOptions): Environment | undefined
   return check.options('env', env)
 }
 
-/** Without `listen`, the node tries the port of its bootstrap name first. Another process on this machine may have it already. */
+/**
+ * Creates the endpoint. Without `listen`, it first tries the port of the first `host:port` bootstrap address, and falls
+ * back to free ports if another process has that port.
+ */
 async function openEndpoint(name: string, options: NetworkOptions, signal: AbortSignal): Promise<Endpoint> {
   const passed = ENDPOINT_OPTIONS.flatMap((key) => (options[key] === undefined ? [] : [[key, options[key]]]))
   const settings: EndpointOptions = {
@@ -97,7 +101,10 @@ async function openEndpoint(name: string, options: NetworkOptions, signal: Abort
   }
 }
 
-/** The caller's signal, let go of when the start is over: a deadline for the start must not end the node later. */
+/**
+ * Returns a signal that follows the caller's until it is disposed. A deadline for the startup must not stop the node
+ * later.
+ */
 function whileStarting(signal: AbortSignal | undefined): { readonly signal: AbortSignal } & Disposable {
   signal?.throwIfAborted()
   const starting = new AbortController()

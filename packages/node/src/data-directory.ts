@@ -15,8 +15,8 @@ export interface DataDirectory {
 }
 
 /**
- * Creates the directory and the key if they are missing. A `given` key replaces the stored one, and is not written down.
- * Rejects with `ERR_STORAGE`.
+ * Opens the directory, creating it and the key if they are missing. A `given` key is used instead of the stored one,
+ * and is not saved. Rejects with `ERR_STORAGE`.
  */
 export async function openDataDirectory(disk: Disk, path: string, given: SecretKey | undefined): Promise<DataDirectory> {
   const directory = disk.absolute?.(path) ?? path
@@ -55,7 +55,7 @@ async function readKey(disk: Disk, directory: string): Promise<SecretKey | undef
   return secretKey(text.toLowerCase())
 }
 
-/** After a power failure the file is either complete or missing. */
+/** Generates a key and saves it atomically. After a power failure, the file is either complete or missing. */
 async function createKey(disk: Disk, directory: string): Promise<SecretKey> {
   const key = generateSecretKey()
   const draft = `${KEY_FILE}.new`

@@ -1,5 +1,5 @@
 /**
- * A Mosaik node in one call: give it a network name, and it finds the others.
+ * A Mosaik node in one call: give it a network name, and it finds its peers.
  *
  * ```ts
  * import { createNetwork, defineStream } from '@mosaik/node'
@@ -7,11 +7,12 @@
  * const Readings = defineStream<{ celsius: number }>('sensor.readings')
  * await using network = await createNetwork('my-app', { discovery: { bootstrap: process.argv.slice(2) } })
  * const producer = network.streams.produce(Readings)
- * await producer.send({ celsius: 21 }) // waits until somebody consumes them
+ * await producer.send({ celsius: 21 }) // waits until there is a consumer
  * ```
  *
- * This package wires the layers below and re-exports the names that most programs need. Programs that need less can install less:
- * `@mosaik/libp2p`, `@mosaik/discovery` and `@mosaik/streams` are three calls that compose the same thing.
+ * This package connects the lower layers and re-exports the names that most programs need. A program that needs only
+ * streams can install `@mosaik/libp2p`, `@mosaik/discovery` and `@mosaik/streams` instead, and compose them with three
+ * calls.
  *
  * @module
  */

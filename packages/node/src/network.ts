@@ -10,12 +10,15 @@ import { closeTimeout, groupsOptions, inspectorOptions } from './options.ts'
 import { untilReady, whyNotReady } from './readiness.ts'
 import type { Network, NetworkOptions } from './types.ts'
 
-/** Part of a close's timeout that groups leave for goodbyes: a fifth, and at most this much, ms. */
+/**
+ * Maximum share of the close timeout that is reserved for goodbyes after the groups have closed, ms. The share is
+ * otherwise a fifth.
+ */
 const GOODBYE_MS = 1_000
 
 type LayerOptions = Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect' | 'signal'>
 
-/** What `createNetwork` ties to the lifetime of a network. */
+/** Hooks with which `createNetwork` follows and extends the lifetime of a network. */
 export interface Lifecycle {
   /** Whether the node has been asked to stop, and is finishing its work. */
   readonly isDraining: () => boolean
@@ -26,9 +29,9 @@ export interface Lifecycle {
 }
 
 /**
- * The floors above an endpoint, wired together: what `createNetwork` does, on an endpoint of your own. The endpoint belongs
- * to the network from now on: `close` ends it, too. When it rejects, with what the floors reject with or `signal.reason`,
- * the endpoint is still yours.
+ * Builds a network on an endpoint that you have created, as `createNetwork` does on its own. The network takes
+ * ownership of the endpoint, so `close` also closes the endpoint. If the call rejects, with a layer's error or with
+ * `signal.reason`, you still own the endpoint.
  */
 export function networkOn(endpoint: Endpoint, options: LayerOptions = {}): Promise<Network> {
   return buildNetwork(endpoint, options)
@@ -46,7 +49,7 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
     ended.abort(new MosaikError('ERR_CLOSED', 'the network was closed'))
     const { clock } = endpoint
     const deadlineAt = clock.monotonic() + timeoutMs
-    // A floor that does not finish in time is cut off by the end of the floor below it.
+    // A layer that does not close in time is cut off when the layer below it closes.
     const left = (): number => Math.max(1, deadlineAt - clock.monotonic())
     inspector[Symbol.dispose]()
     const leaving = [streams.close(), collections.close(), groups.close({ timeout: timeoutMs - Math.min(timeoutMs / 5, GOODBYE_MS) })]
@@ -106,7 +109,10 @@ export async function buildNetwork(endpoint: Endpoint, options: LayerOptions, li
   }
 }
 
-/** A rejected top-level await would crash the process in the middle of the close. */
+/**
+ * Rethrows `error`, or stays pending if the process is about to exit. A rejected top-level await would crash the
+ * process in the middle of the close.
+ */
 function rejectUnlessExiting(error: unknown, lifecycle: Lifecycle | undefined): Promise<never> {
   return MosaikError.is(error, 'ERR_CLOSED') && lifecycle?.willExit() === true ? new Promise(() => {}) : Promise.reject(error)
 }
@@ -132,12 +138,15 @@ async function upperLayers(
   }
 }
 
-/** Settles with `work` or after `ms`, whichever is first; a failure is logged, since an ending cannot be refused. */
+/**
+ * Resolves when `work` settles or after `ms`, whichever is first. A failure is only logged, because closing must
+ * continue.
+ */
 function atMost(endpoint: Endpoint, ms: number, work: Promise<void>): Promise<void> {
   return new Promise((resolve) => {
     const cancel = endpoint.clock.after(ms, resolve)
     work
-      .catch((error: unknown) => endpoint.logger.warn('closing: %o', error))
+      .catch((error: unknown) => endpoint.logger.warn('error while closing the network: %o', error))
       .finally(() => {
         cancel()
         resolve()

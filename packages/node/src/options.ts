@@ -8,7 +8,7 @@ import type { CloseOnSignalOptions, NetworkOptions } from './types.ts'
 const DEFAULT_CLOSE_MS = 5_000
 const QUORUM = { min: 1, max: 255, default: undefined }
 
-/** Each subsystem looks at its own options. */
+/** The option names that `createNetwork` knows. Each subsystem checks its own nested options. */
 export const NETWORK: OptionNames = optionNames<NetworkOptions>('createNetwork', {
   bootstrap: true,
   dataDir: true,
@@ -43,13 +43,16 @@ export function groupsOptions(options: GroupsOptions | undefined, networkQuorum:
   return quorum === undefined || given.quorum !== undefined ? given : { ...given, quorum }
 }
 
-/** Names that do not stand in the entry of a node are not in its reports either. */
+/** Returns the inspector's options. If the node keeps names out of its discovery entry, its reports omit them too. */
 export function inspectorOptions(options: NetworkOptions['inspect'], { about }: DiscoveryOptions = {}): InspectorOptions {
   const names = about !== false && about?.names !== false
   return options === false ? { serve: false, names } : { ...check.options('inspect', options), names }
 }
 
-/** Adds the network's `bootstrap`. `zeroConfig` joins the public table when it reaches that far, unless the caller chose a table. */
+/**
+ * Returns the discovery options with the network's `bootstrap` added. `zeroConfig: 'internet'` selects the public DHT,
+ * unless the caller has set `dht`.
+ */
 export function discoveryOptions({ discovery, bootstrap = [], zeroConfig }: NetworkOptions): DiscoveryOptions {
   const own = check.options('discovery', discovery)
   const added = check.list('bootstrap', bootstrap, check.target)

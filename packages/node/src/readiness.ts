@@ -4,7 +4,7 @@ import type { Network } from './types.ts'
 
 const POLL_MS = 20
 
-/** Lists what keeps a running node from being ready. */
+/** Returns the reasons why a running node is not ready. */
 export function whyNotReady({ discovery, groups, collections }: Pick<Network, 'discovery' | 'groups' | 'collections'>): readonly string[] {
   const unready = groups.unready()
   const behind = collections.describe().filter(({ isOnline, group }) => !isOnline && !unready.some(({ id }) => id === group))

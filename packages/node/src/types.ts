@@ -16,7 +16,10 @@ export interface CloseOnSignalOptions {
   timeout?: Duration
 }
 
-/** Options of `createNetwork`. Everything is optional; by default nothing leaves the machine but what you dial or listen on. */
+/**
+ * Options of `createNetwork`, all of which are optional. By default, the node contacts only the addresses that you dial
+ * and the peers that it learns of there or that dial it.
+ */
 export interface NetworkOptions {
   /**
    * Nodes to dial first, each `host:port` or a multiaddr; added to `discovery.bootstrap`. Every address of a DNS name is dialled. Without
@@ -24,8 +27,9 @@ export interface NetworkOptions {
    */
   bootstrap?: string | readonly string[]
   /**
-   * Closes the network: only nodes with a secret in common connect. Text or bytes, at least 16 random bytes; a list of two during a rotation;
-   * `[secret, false]` also admits nodes without a secret. An empty or `undefined` value is an error. Default: none, so the name alone admits a node.
+   * Network secret: only nodes with a secret in common can connect. Pass text or bytes with at least 16 random bytes,
+   * or a list of two secrets during a rotation. `[secret, false]` also admits nodes without a secret. An empty or
+   * `undefined` value is an error. Default: none, so knowing the network's name is enough to join.
    */
   secret?: NetworkSecret
   /**
@@ -34,61 +38,82 @@ export interface NetworkOptions {
    */
   dataDir?: string | false
   /**
-   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_QUORUM`, `MOSAIK_DATA_DIR`, `MOSAIK_NETWORK_SECRET` and
-   * `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options in the code win; bootstrap addresses add up.
+   * Reads `MOSAIK_BOOTSTRAP`, `MOSAIK_LISTEN`, `MOSAIK_ANNOUNCE`, `MOSAIK_QUORUM`, `MOSAIK_DATA_DIR`,
+   * `MOSAIK_NETWORK_SECRET` and `MOSAIK_PREVIOUS_NETWORK_SECRET` from `process.env`, or from the given object. Options
+   * in the code take precedence, except that bootstrap addresses from both are combined.
    */
   env?: boolean | Environment
   /**
-   * At SIGTERM or SIGINT: stop being ready, run `drain`, close the network and exit. A program that has its own listener for the signal
-   * exits by itself. A second signal ends the process at once. Default false.
+   * On SIGTERM or SIGINT, the node stops being ready, runs `drain`, closes the network and exits. A program that has
+   * its own listener for the signal must exit by itself. A second signal ends the process at once. Default false.
    */
   closeOnSignal?: boolean | CloseOnSignalOptions
   /** Identity of the node. Default: the key in `dataDir`, or a fresh random key, so a new peer id at each start. */
   secretKey?: SecretKey
   /** Where to listen: multiaddrs, or `'4001'` or `'ip:port'` for QUIC and TLS. Default: QUIC and TLS on every interface (IPv4 and IPv6), on free ports. */
   listen?: readonly string[]
-  /** Addresses that others reach this node at and that no peer can find out, as behind a load balancer. Never checked. */
+  /**
+   * Additional addresses to advertise, which the node cannot discover itself, such as that of a load balancer. They are
+   * never checked.
+   */
   announce?: readonly string[]
-  /** Circuit relays: use some, serve as one, or neither. Default: neither, and with `zeroConfig: 'internet'` any of the network that it comes across. */
+  /**
+   * Circuit relays to use, or `{ serve: true }` to serve as one. Default: `'off'`; with `zeroConfig: 'internet'`, the
+   * node uses any relay of the network that it connects to.
+   */
   relay?: EndpointOptions['relay']
-  /** Find peers of this network on the local network by multicast DNS. Default: as `zeroConfig` says. */
+  /**
+   * Whether to find peers of this network on the local network, by multicast DNS. Default: true if `zeroConfig`
+   * includes `'lan'`.
+   */
   mdns?: boolean
   /**
-   * Find peers by the network's name alone. `'machine'`: processes of the same user on this machine; nothing leaves it. `'lan'`: also on the
-   * local network, by mDNS. `'internet'` or `true`: also in public DHTs. Default `'off'` or `false`. `MOSAIK_ZERO_CONFIG` limits it.
+   * Where to find peers by the network's name alone. `'machine'`: among the same user's processes on this machine,
+   * without any outside traffic. `'lan'`: also on the local network, by mDNS. `'internet'` or `true`: also in public
+   * DHTs. Default `'off'` or `false`. The variable `MOSAIK_ZERO_CONFIG` sets an upper limit.
    */
   zeroConfig?: ZeroConfig
-  /** Nodes of the Mainline (BitTorrent) DHT that `zeroConfig: 'internet'` asks first, each `host:port`. Default: well-known public ones. */
+  /**
+   * Bootstrap nodes of the Mainline (BitTorrent) DHT for `zeroConfig: 'internet'`, each `host:port`. Default:
+   * well-known public nodes.
+   */
   mainlineNodes?: EndpointOptions['mainlineNodes']
   discovery?: DiscoveryOptions
   streams?: StreamsOptions
   groups?: GroupsOptions
   /**
-   * Default `quorum` of this node's groups and collections: the number of members that must confirm every founding, recovery, commit and strong
-   * read. With more than half of all members, only one lineage takes writes. 1 to 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides it.
+   * Default `quorum` of this node's groups and collections: the number of members that must confirm every bootstrap,
+   * recovery, commit and strong read. If it is more than half of all members, only one lineage accepts writes. 1 to
+   * 255. Default: `MOSAIK_QUORUM`, or 1. `groups.quorum` overrides it.
    */
   quorum?: number
   /**
-   * What this node does can be read by `inspect` from every node of the network, or from those with a ticket for each of `requireTicket`. `false`:
-   * only from this one.
+   * Who may read this node's state with `inspect`. Default: every node of the network. With `requireTicket`, only nodes
+   * with a ticket for each validator. With `false`, only this node.
    */
   inspect?: false | { requireTicket?: TicketValidator | readonly TicketValidator[] }
-  /** Default: warnings and errors go to standard error, and what `DEBUG` selects (`DEBUG=mosaik:*`). `false`: nothing is logged. */
+  /**
+   * Destination of log lines, or `false` to log nothing. By default, warnings, errors and the namespaces that `DEBUG`
+   * selects (`DEBUG=mosaik:*`) go to standard error.
+   */
   logger?: Logger | false
-  /** Default: a registry of its own (`createMetrics()`). */
+  /** Registry for the node's metrics. Default: a new one from `createMetrics()`. */
   metrics?: Metrics
-  /** Cuts the start short. It has no effect once the network is there; `close` ends that. */
+  /** Aborts the startup. It has no effect afterwards; call `close` to stop the node. */
   signal?: AbortSignal
 }
 
-/** One node of a network: who it is, whom it knows, and what flows. */
+/** One node of a network, with its identity, discovery, streams, groups and collections. */
 export interface Network extends AsyncDisposable {
   readonly id: NetworkId
   readonly local: {
     readonly id: PeerId
-    /** Each dialable: give one to another node's `bootstrap`, `dial` or `syncWith`. */
+    /** This node's dialable addresses. Pass any of them to another node's `bootstrap`, `dial` or `syncWith`. */
     readonly addresses: readonly string[]
-    /** Resolves when a public address or relay is known. Nothing in the library waits for it; on a closed network it never comes. */
+    /**
+     * Resolves when this node has a public address or a relay. The library itself never waits for this, and on an
+     * isolated network it never resolves.
+     */
     online(options?: WaitOptions): Promise<void>
   }
   readonly discovery: Discovery
@@ -107,12 +132,13 @@ export interface Network extends AsyncDisposable {
    * error of a group that has failed on this node. Stays pending when `closeOnSignal` ends the process.
    */
   ready(options?: WaitOptions): Promise<void>
-  /** Says why the node is not ready, one sentence for each cause. Empty while `isReady` holds. */
+  /** Returns the reasons why the node is not ready, one sentence each. The list is empty while `isReady` is true. */
   whyNotReady(): readonly string[]
   /**
-   * Delivers what was sent, leaves groups, says goodbye, and ends everything that belongs to this node; every wait rejects with
-   * `ERR_CLOSED`. Takes at most `timeout` (default 5 s, at most 10 min), whatever others do. Groups use that time to hand over
-   * leadership and state, so a large state needs a longer timeout. Idempotent.
+   * Delivers the data already sent, leaves all groups, notifies the peers and releases all resources of this node.
+   * Pending calls reject with `ERR_CLOSED`. Takes at most `timeout` (default 5 s, at most 10 min), even if peers do not
+   * respond. Groups use that time to hand over leadership and state, so a large state needs a longer timeout.
+   * Idempotent.
    */
   close(options?: { readonly timeout?: Duration }): Promise<void>
 }

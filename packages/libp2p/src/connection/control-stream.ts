@@ -1,12 +1,18 @@
 import { idFromBytes, singleLine, toBytes, type UniqueId } from '@mosaik/core'
 import type { Duplex } from '../stream/duplex.ts'
 
-/** The first stream of every connection, opened by its dialer. Byte layout: docs/protocol/control.md. */
+/**
+ * Protocol of the control stream, which the dialer opens first on every connection. Byte layout:
+ * docs/protocol/control.md.
+ */
 export const CONTROL_PROTOCOL = '/mosaik/control/1.0'
-/** The same, and the acceptor begins with the ways to a better connection. */
+/**
+ * Version of the control protocol in which the acceptor first sends its TLS ports, so that the dialer can switch to
+ * TLS.
+ */
 export const PORTS_PROTOCOL = '/mosaik/control/1.1'
 export const CONTROL_VERSION = 1
-/** Largest body of a control frame. */
+/** Maximum size of a control frame's body, bytes. */
 export const MAX_CONTROL_FRAME_BYTES = 512
 
 const TYPE = { hello: 1, ack: 2, refuse: 3, beat: 4, bye: 5, ports: 6 } as const
@@ -14,39 +20,44 @@ const PROOF_BYTES = 32
 export const INCARNATION_BYTES = 16
 const ATTEMPT_BYTES = 8
 const ATTEMPT_AT = 2 + PROOF_BYTES + INCARNATION_BYTES
-/** hello: type, version, proof, incarnation, attempt, flags. ack: the same without flags. */
+/**
+ * Size of a hello's body: type, version, proof, incarnation, attempt and flags. An ack is the same without the flags.
+ */
 const HELLO_BYTES = 2 + PROOF_BYTES + INCARNATION_BYTES + ATTEMPT_BYTES + 1
 const ACK_BYTES = HELLO_BYTES - 1
 const FLAG_UPGRADE = 1
-/** Proofs of secrets follow the flags: their number, then the proofs. */
+/** Flag of a hello: the flags are followed by the number of secret proofs, and then by the proofs. */
 const FLAG_SECRETS = 2
-/** Also the number of guesses that one hello can make. */
+/**
+ * Maximum number of secret proofs that are read from a hello. It also limits the guesses that an attacker can make per
+ * hello.
+ */
 const MAX_SECRET_PROOFS = 2
 const MAX_DETAIL_BYTES = 256
 export const MAX_TLS_PORTS = 4
 
-/** The dialer's first word. */
+/** The first frame that the dialer sends on a connection. */
 export interface Hello {
   readonly type: 'hello'
   readonly version: number
   readonly proof: UniqueId
-  /** Hex of 16 random bytes, drawn once per run of the endpoint. */
+  /** Id of the sender's incarnation: 16 random bytes in hex, drawn each time an endpoint starts. */
   readonly incarnation: string
-  /** The number of this hello: higher than that of any hello before it in this run. */
+  /** Sequence number of this hello, higher than that of any earlier hello of the same incarnation. */
   readonly attempt: number
-  /** The dialer wants to move to this connection, and the other one is well. */
+  /** True if the dialer has a working connection to the acceptor and wants to replace it with this one. */
   readonly upgrade: boolean
   /** One proof for each network secret of the dialer. Missing if it has none. */
   readonly secretProofs?: readonly UniqueId[]
 }
 
-/** The acceptor's yes. */
+/** The frame with which the acceptor accepts a hello. */
 export interface Ack {
   readonly type: 'ack'
   readonly version: number
   readonly proof: UniqueId
   readonly incarnation: string
-  /** The number of the acceptor's last hello: all up to it are void. */
+  /** Sequence number of the acceptor's latest hello. Its hellos up to this number are obsolete. */
   readonly crossing: number
 }
 
@@ -55,10 +66,10 @@ export type ControlFrame =
   | Ack
   | { readonly type: 'refuse' | 'bye'; readonly code: number; readonly detail: string }
   | { readonly type: 'beat' }
-  /** TCP ports at which the sender speaks TLS. */
+  /** The TCP ports on which the sender accepts TLS. */
   | { readonly type: 'ports'; readonly ports: readonly number[] }
 
-/** One frame with its length. */
+/** Encodes a frame with its length prefix. */
 export function encodeControl(frame: ControlFrame): Uint8Array {
   const body = encodeBody(frame)
   const bytes = new Uint8Array(4 + body.byteLength)
@@ -102,8 +113,8 @@ function encodeHelloFields(type: number, size: number, { version, proof, incarna
 }
 
 /**
- * Undefined for a frame of a type that this version does not know, which is skipped. Throws for a malformed one. In a detail control
- * characters become spaces.
+ * Decodes the body of a frame, and throws if it is malformed. Returns undefined for an unknown frame type, which the
+ * caller skips. Control characters in a `detail` are replaced by spaces.
  */
 export function decodeControl(body: Uint8Array): ControlFrame | undefined {
   switch (body[0]) {
@@ -156,36 +167,36 @@ function portsIn(body: Uint8Array): number[] {
 
 function attemptIn(body: Uint8Array): number {
   const attempt = new DataView(body.buffer, body.byteOffset).getBigUint64(ATTEMPT_AT)
-  if (attempt > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(`a hello with the number ${attempt}`)
+  if (attempt > BigInt(Number.MAX_SAFE_INTEGER)) throw new Error(`the sequence number ${attempt} of a hello is too large`)
   return Number(attempt)
 }
 
 function need(body: Uint8Array, bytes: number): void {
-  if (body.byteLength < bytes) throw new Error(`a control frame of ${body.byteLength} bytes where ${bytes} are needed`)
+  if (body.byteLength < bytes) throw new Error(`a control frame has ${body.byteLength} bytes; at least ${bytes} are needed`)
 }
 
 export const toHexText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
 export interface ControlChannel {
   send(frame: ControlFrame): void
-  /** Ends the stream at once. */
+  /** Resets the stream. */
   abort(error: Error): void
 }
 
 export interface ControlEvents {
   onFrame(frame: ControlFrame): void
-  /** Once: the stream ended, broke, or carried something malformed. */
+  /** Called once, when the stream has ended, failed or carried a malformed frame. */
   onClosed(error: Error | undefined): void
 }
 
-/** Control frames over a stream. Nothing is buffered beyond one frame. */
+/** Sends and receives control frames on a stream. At most one incomplete frame is buffered. */
 export function openControl(duplex: Duplex, events: ControlEvents): ControlChannel {
   let carry: Uint8Array = new Uint8Array(0)
   const parse = (): void => {
     while (carry.byteLength >= 4) {
       const size = new DataView(carry.buffer, carry.byteOffset).getUint32(0)
       if (size > MAX_CONTROL_FRAME_BYTES)
-        throw new Error(`a control frame of ${size} bytes; at most ${MAX_CONTROL_FRAME_BYTES} are allowed`)
+        throw new Error(`a control frame has ${size} bytes; at most ${MAX_CONTROL_FRAME_BYTES} are allowed`)
       if (carry.byteLength < 4 + size) return
       const frame = decodeControl(carry.subarray(4, 4 + size))
       carry = carry.subarray(4 + size)
@@ -197,7 +208,7 @@ export function openControl(duplex: Duplex, events: ControlEvents): ControlChann
       carry = carry.byteLength === 0 ? chunk : Buffer.concat([carry, chunk])
       try {
         parse()
-        carry = new Uint8Array(carry) // A view, even an empty one, would keep the whole chunk.
+        carry = new Uint8Array(carry) // Copy, because even an empty view keeps the whole chunk alive.
       } catch (error) {
         duplex.reset(error as Error)
       }

@@ -13,7 +13,10 @@ export interface HeartbeatInit {
   readonly onSuspect?: (conn: PeerConnection) => void
 }
 
-/** Beats on every verified connection that was dialled here, and judges every peer's silence. Returns what stops it. */
+/**
+ * Sends heartbeats on every verified outbound connection, and checks all verified connections for silence. Returns a
+ * function that stops the heartbeats.
+ */
 export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: HeartbeatInit): () => void {
   let due = 0
   let cancel = (): void => undefined
@@ -43,7 +46,7 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
       logger.info('%s has been silent for %d ms', conn.peer, silence)
       onSuspect?.(conn)
     } else if (verdict === 'recovered') {
-      logger.info('%s is heard again', conn.peer)
+      logger.info('%s is responding again', conn.peer)
     } else if (verdict === 'dead') {
       metrics.lost('silent').add()
       conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} was silent for ${silence} ms`))
@@ -53,7 +56,10 @@ export function startHeartbeat({ clock, logger, metrics, conns, onSuspect }: Hea
   return () => cancel()
 }
 
-/** Answers the dialer's beat; not when it beats faster than it should, so that nobody can have us write without end. */
+/**
+ * Replies to the dialer's heartbeat. Replies are rate-limited, so that a peer cannot make this node write without
+ * limit.
+ */
 export function answerBeat(conn: PeerConnection, now: number): void {
   if (!conn.usable || conn.connection.direction === 'outbound' || now - conn.answeredAt < MIN_ANSWER_MS) return
   conn.answeredAt = now

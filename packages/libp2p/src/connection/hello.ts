@@ -19,19 +19,19 @@ import { type Ack, CONTROL_VERSION, type Hello } from './control-stream.ts'
 /** Why a hello is refused. */
 export interface HelloRefusal {
   readonly reason: CloseReason
-  /** For the metric. */
+  /** Value of the label `reason` in the metric of refused connections. */
   readonly label: string
   readonly detail: string
 }
 
 export type AckFields = Pick<Ack, 'version' | 'proof' | 'incarnation'>
 
-/** What this node says in a hello or an ack, and what it expects of the other's. */
+/** Builds this node's hellos and acks, and checks those of its peers. */
 export interface HelloExchange {
   hello(peer: PeerId): Pick<Hello, 'version' | 'proof' | 'incarnation' | 'secretProofs'>
   /** Returns the fields of the ack, or why the hello is refused. Warns if the secrets do not match. */
   checkHello(peer: PeerId, hello: Hello): AckFields | HelloRefusal
-  /** Undefined when the ack is good. */
+  /** Returns the error for an invalid ack, or undefined for a valid one. */
   checkAck(peer: PeerId, ack: Ack): MosaikError | undefined
   /** Returns the error for a refusal that the peer has sent. Warns if the secrets do not match. */
   refusedBy(peer: PeerId, code: number, detail: string): MosaikError
@@ -45,7 +45,10 @@ export interface HelloExchangeInit {
   readonly keys: readonly KeyObject[]
 }
 
-/** Details of a refusal with code 101, and what each means to the acceptor that sends it and to the dialer that receives it. */
+/**
+ * Maps each detail text of a refusal with code 101 to its meaning for the acceptor that sends it and for the dialer
+ * that receives it.
+ */
 const MISMATCHES = {
   SecretRequired: { acceptor: 'missing-on-peer', dialer: 'missing-on-this-node' },
   NoSecret: { acceptor: 'missing-on-this-node', dialer: 'missing-on-peer' },
@@ -55,7 +58,8 @@ const MISMATCHES = {
 const OTHER_NETWORK: HelloRefusal = { reason: CloseReasons.DifferentNetwork, label: 'network', detail: CloseReasons.DifferentNetwork.name }
 
 export function createHelloExchange({ id, networkId, secrets, keys }: HelloExchangeInit, incarnation: string): HelloExchange {
-  // A node that requires a secret proves the name under another id, which nodes of earlier releases refuse.
+  // A node that requires a secret proves the network name with a derived id, so that nodes of earlier releases refuse
+  // its hello.
   const closedId = deriveId(networkId, 'closed')
   const fields = (proof: UniqueId): AckFields => ({ version: CONTROL_VERSION, proof, incarnation })
   const provesName = (network: UniqueId, peer: PeerId, proof: UniqueId): boolean =>
@@ -67,7 +71,7 @@ export function createHelloExchange({ id, networkId, secrets, keys }: HelloExcha
     }),
     checkHello: (peer, { version, proof, secretProofs = [] }) => {
       if (version !== CONTROL_VERSION) {
-        const detail = `control version ${CONTROL_VERSION} is spoken here, not ${version}`
+        const detail = `the acceptor supports control version ${CONTROL_VERSION}, not ${version}`
         return { reason: CloseReasons.ProtocolViolation, label: 'version', detail }
       }
       const isPeerOpen = provesName(networkId, peer, proof)
@@ -95,19 +99,25 @@ export function createHelloExchange({ id, networkId, secrets, keys }: HelloExcha
   }
 }
 
-/** The error of a proof that does not match. */
+/** Returns the error for a network proof that does not match. */
 export function differentNetwork(peer: PeerId, more = ''): MosaikError {
-  return new MosaikError('ERR_DIFFERENT_NETWORK', `${peer} is of a different network; both sides must use the same network name${more}`)
+  return new MosaikError(
+    'ERR_DIFFERENT_NETWORK',
+    `${peer} belongs to a different network; both sides must use the same network name${more}`,
+  )
 }
 
 const isEqual = (a: UniqueId, b: UniqueId): boolean => timingSafeEqual(toBytes(a), toBytes(b))
 
 export const CLOSING: HelloRefusal = { reason: CloseReasons.GracefulShutdown, label: 'closing', detail: CloseReasons.GracefulShutdown.name }
-/** Two nodes use one secret key. Both are told by whoever they connect to. */
+/** Close reason that a peer sends to both nodes when it detects that two nodes use the same secret key. */
 export const DUPLICATE_KEY: CloseReason = { code: 409, name: 'SecretKeyInUse' }
 export const DUPLICATE_KEY_REFUSAL: HelloRefusal = { reason: DUPLICATE_KEY, label: 'twin', detail: 'another node uses the same secret key' }
 
-/** Cost of one guess at a secret, and of one secret at the start of a node: 16 MiB of memory. These values are part of the protocol. */
+/**
+ * Parameters of the key derivation, which are part of the protocol. Each derivation takes 16 MiB of memory, both for a
+ * starting node and for an attacker who tests a guess.
+ */
 const SCRYPT = { N: 2 ** 14, r: 8, p: 1 } as const
 const KEY_BYTES = 32
 

@@ -51,16 +51,16 @@ import { watchNetworkChanges } from './network-change.ts'
 import { PeerConnection } from './peer-connection.ts'
 import type { TransportSelector } from './transport-selector.ts'
 
-/** A hello, or its answer, must come within this time, ms. */
+/** Time limit for the exchange of hello and ack on a new connection, ms. */
 export const HELLO_MS = 10_000
-/** Streams of a peer that wait for the end of its verification. */
+/** Maximum number of inbound streams per connection that are held until the connection is verified. */
 export const MAX_HELD = 64
-/** Inbound connections that have not said hello; one more ends the oldest of them. */
+/** Maximum number of inbound connections that have not sent a hello. Another one closes the oldest of them. */
 const MAX_UNVERIFIED = 512
-/** How long a goodbye may take, ms: for what was sent to arrive, and for the peer to hang up. */
+/** Time limit of a goodbye, ms. Within it, the data already sent must arrive and the peer must close the connection. */
 export const GOODBYE_MS = 1500
 
-/** Time for which the incarnations of a disconnected peer are kept to detect twins, ms. */
+/** Time for which the incarnations of a disconnected peer are kept to detect duplicate secret keys, ms. */
 const INCARNATION_RETENTION_MS = 60_000
 
 export interface ConnectionManagerInit extends HelloExchangeInit {
@@ -69,31 +69,33 @@ export interface ConnectionManagerInit extends HelloExchangeInit {
   readonly logger: Logger
   readonly metrics: NetworkMetrics
   readonly selector: TransportSelector
-  /** Called when a peer says that it shuts down. */
+  /** Called when a peer announces that it is shutting down. */
   readonly onShutdown: (peer: PeerId) => void
   /** Called when a peer has been silent on a connection for `SUSPECT_MS`. */
   readonly onSuspect?: (conn: PeerConnection) => void
-  /** A stream of a verified peer, for the protocol's handler. */
+  /** Called with each inbound stream of a verified peer, to pass it to the protocol's handler. */
   readonly onStream: (conn: PeerConnection, protocol: string, stream: Stream) => void
 }
 
-/** All connections, verified one per peer. */
+/** Tracks all connections of an endpoint, verifies them with a hello, and keeps one verified connection per peer. */
 export class ConnectionManager {
   readonly verified: WatchSource<ReadonlySet<PeerId>> = createWatch<ReadonlySet<PeerId>>(new Set())
   readonly onVerified: Set<(peer: PeerId, connection: Connection) => void> = new Set()
   readonly onLost: Set<(peer: PeerId) => void> = new Set()
   readonly onBroken: Set<(peer: PeerId, connection: Connection) => void> = new Set()
   readonly tolerated: Set<(peer: PeerId) => boolean> = new Set()
-  /** Dials under way that are meant to replace a connection that is well. There may be several to one peer. */
+  /** Pending dials that are meant to replace a working connection. There may be several to one peer. */
   readonly upgrades: Set<{ readonly peer: PeerId }> = new Set()
   readonly #init: ConnectionManagerInit
   readonly #helloExchange: HelloExchange
   #attempts = 0
   readonly #conns = new Map<string, PeerConnection>()
-  /** Also those that are gone: whoever dialled them asks for their outcome. */
+  /**
+   * Lookup by libp2p connection. It includes closed connections, because their dialer may still ask for the outcome.
+   */
   readonly #byConnection = new WeakMap<Connection, PeerConnection>()
   readonly #tieBreaks = new Map<PeerId, TieBreakState>()
-  /** Inbound, and without a hello so far; oldest first. */
+  /** Inbound connections that have not sent a hello yet, oldest first. */
   readonly #unverified = new Set<PeerConnection>()
   readonly #duplicateKeys = new DuplicateKeyDetector()
   readonly #departed: Expiry<PeerId>
@@ -116,7 +118,7 @@ export class ConnectionManager {
     return this.#conns.values()
   }
 
-  /** The verified connection to a peer. */
+  /** Returns the verified connection to a peer. */
   current(peer: PeerId): PeerConnection | undefined {
     const key = this.#tieBreaks.get(peer)?.current?.key
     return key === undefined ? undefined : this.#conns.get(key)
@@ -126,7 +128,10 @@ export class ConnectionManager {
     return this.#byConnection.get(connection)
   }
 
-  /** Resolves when the peer of this fresh connection is verified, on it or on another one. Rejects with why not. */
+  /**
+   * Resolves when the peer of a new connection is verified, on that connection or on another one. Rejects with the
+   * reason if verification fails.
+   */
   async settled(connection: Connection, signal: AbortSignal): Promise<PeerConnection> {
     const conn = this.#byConnection.get(connection)
     if (conn === undefined) throw new MosaikError('ERR_UNREACHABLE', 'the endpoint does not know this connection')
@@ -164,7 +169,11 @@ export class ConnectionManager {
     this.#unverified.add(conn)
     const [oldest] = this.#unverified
     if (oldest === undefined || this.#unverified.size <= MAX_UNVERIFIED) return
-    this.#refuse(oldest, 'crowded', new MosaikError('ERR_CLOSED', `${MAX_UNVERIFIED} newer connections wait for a hello`))
+    this.#refuse(
+      oldest,
+      'crowded',
+      new MosaikError('ERR_CLOSED', `${MAX_UNVERIFIED} newer connections are waiting for their hello, so the oldest was closed`),
+    )
   }
 
   /** Ends a connection that this node has dialled and no longer needs. */
@@ -174,13 +183,16 @@ export class ConnectionManager {
     connection.abort(error)
   }
 
-  /** Counts a dial that was given up, by the connection that the peer has instead. */
+  /**
+   * Counts an abandoned dial. The label depends on the direction of the connection to the peer that won instead, if
+   * there is one.
+   */
   countAbandoned(peer: PeerId | undefined): void {
     const winner = peer === undefined ? undefined : this.current(peer)?.connection.direction
     this.#init.metrics.dialsAbandoned(winner === undefined ? 'cancelled' : winner === 'inbound' ? 'crossed' : 'superseded').add()
   }
 
-  /** A control stream that the dialer of this connection has opened. */
+  /** Accepts the control stream that the dialer of a connection has opened. */
   onControlStream(stream: Stream, connection: Connection): void {
     const conn = this.#conns.get(connection.id)
     if (conn === undefined || conn.control !== undefined || connection.direction !== 'inbound') {
@@ -191,7 +203,10 @@ export class ConnectionManager {
     if (stream.protocol === PORTS_PROTOCOL) control.send({ type: 'ports', ports: this.#init.selector.tlsPorts(connection) })
   }
 
-  /** A stream for a protocol of Mosaik. It waits while the peer is not verified yet, and is refused when it will not be. */
+  /**
+   * Accepts an inbound stream of a Mosaik protocol. The stream is held until the connection is verified, and reset if
+   * verification fails.
+   */
   onProtocolStream(protocol: string, stream: Stream, connection: Connection): void {
     const conn = this.#conns.get(connection.id)
     if (conn !== undefined && conn.usable) return this.#init.onStream(conn, protocol, stream)
@@ -203,22 +218,28 @@ export class ConnectionManager {
     stream.abort(new Error('the connection is not verified'))
   }
 
-  /** Called when a stream of a session has ended or its reader has been told of the end. */
+  /**
+   * Closes a retired or leaving connection once its streams are done. Called when a stream has closed or its reader has
+   * reached the end.
+   */
   onStreamProgress(conn: PeerConnection): void {
     if (conn.state === 'retired' && conn.streams.size === 0) this.#hangUp(conn)
     else if (conn.state === 'leaving' && [...conn.streams].every((stream) => stream.ended)) this.#hangUp(conn)
   }
 
-  /** Says goodbye on the connection to a peer if this side has dialled it, nothing is under way on it, and nobody needs it for itself. */
+  /**
+   * Closes the connection to a peer gracefully, provided that this node dialled it, it has no open streams, and no
+   * service tolerates the peer for its own use.
+   */
   release(peer: PeerId): void {
     const conn = this.current(peer)
     if (conn === undefined || conn.connection.direction !== 'outbound' || conn.streams.size > 0 || this.#isTolerated(conn)) return
     void this.goodbye(conn, CloseReasons.Success)
   }
 
-  /** Says goodbye on a connection and waits for the peer to hang up, at most `GOODBYE_MS`. */
+  /** Sends a goodbye and waits up to `GOODBYE_MS` for the peer to close the connection. */
   async goodbye(conn: PeerConnection, reason: CloseReason): Promise<void> {
-    const error = new MosaikError('ERR_CLOSED', `the connection was closed here: ${reason.name}`)
+    const error = new MosaikError('ERR_CLOSED', `this node closed the connection: ${reason.name}`)
     if (conn.control === undefined || !conn.isProven) return conn.abort(error)
     conn.hasSentBye = true
     conn.control.send({ type: 'bye', code: reason.code, detail: reason.name })
@@ -227,7 +248,7 @@ export class ConnectionManager {
     cancel()
   }
 
-  /** Takes no more connections, says goodbye on all, and ends. */
+  /** Stops accepting connections, and closes all existing ones with a goodbye. */
   async close(reason: MosaikError): Promise<void> {
     this.#closing = reason
     const goodbyes = [...this.#conns.values()].map((conn) => this.goodbye(conn, CloseReasons.GracefulShutdown))
@@ -261,7 +282,7 @@ export class ConnectionManager {
       case 'replace':
         this.#init.metrics.lost('replaced').add()
         if (this.#duplicateKeys.hasDuplicate(peer)) return void this.goodbye(conn, DUPLICATE_KEY)
-        return conn.abort(new MosaikError('ERR_CLOSED', 'the peer came back on another connection'))
+        return conn.abort(new MosaikError('ERR_CLOSED', 'the peer has reconnected on another connection'))
       case 'retire':
         conn.state = 'retired'
         return this.onStreamProgress(conn)
@@ -270,7 +291,9 @@ export class ConnectionManager {
     }
   }
 
-  /** Opens the control stream of a connection that we have dialled, and says hello there or on a better one. */
+  /**
+   * Opens the control stream of an outbound connection and sends the hello, unless a TLS connection takes over first.
+   */
   async #sendHello(conn: PeerConnection, { attempt, upgrade }: Dialled): Promise<void> {
     const { selector } = this.#init
     const protocols = selector.mayPreferTls(conn.connection) ? [PORTS_PROTOCOL, CONTROL_PROTOCOL] : CONTROL_PROTOCOL
@@ -279,7 +302,7 @@ export class ConnectionManager {
       const signal = AbortSignal.timeout(HELLO_MS)
       stream = await conn.connection.newStream(protocols, { signal, runOnLimitedConnection: true })
     } catch (error) {
-      if (conn.state === 'closed' && this.current(conn.peer) !== undefined) return // It was dropped for another connection.
+      if (conn.state === 'closed' && this.current(conn.peer) !== undefined) return // Another connection replaced this one.
       const foreign = (error as Error).name === 'UnsupportedProtocolError'
       const what = foreign ? 'the peer does not speak Mosaik' : `the connection broke before the hello: ${(error as Error).message}`
       return this.#refuse(conn, foreign ? 'foreign' : 'broken', new MosaikError('ERR_UNREACHABLE', what, { cause: error }))
@@ -290,7 +313,7 @@ export class ConnectionManager {
     if (conn.successor !== undefined) {
       this.#init.metrics.dialsAbandoned('superseded').add()
       conn.outcome.resolve()
-      return conn.abort(new Error('a better connection takes its place'))
+      return conn.abort(new Error('a TLS connection replaces this connection'))
     }
     if (conn.state === 'new') conn.control?.send({ type: 'hello', ...this.#helloExchange.hello(conn.peer), attempt, upgrade })
   }
@@ -314,10 +337,10 @@ export class ConnectionManager {
     switch (frame.type) {
       case 'hello':
         if (dialled || conn.hasHello || conn.state !== 'new')
-          return conn.abort(new MosaikError('ERR_PROTOCOL', 'a second or misplaced hello'))
+          return conn.abort(new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected hello'))
         return this.#onHello(conn, frame)
       case 'ack':
-        if (!dialled || conn.state !== 'new') return conn.abort(new MosaikError('ERR_PROTOCOL', 'a second or misplaced ack'))
+        if (!dialled || conn.state !== 'new') return conn.abort(new MosaikError('ERR_PROTOCOL', 'the peer sent an unexpected ack'))
         return this.#onAck(conn, frame)
       case 'refuse': {
         this.#warnIfDuplicateKey(conn.peer, frame.code)
@@ -343,12 +366,12 @@ export class ConnectionManager {
     this.#step(peer, { type: 'acked', key, incarnation: ack.incarnation, crossing: ack.crossing })
   }
 
-  /** Warns once that a peer knows another node with the secret key of this one. */
+  /** Warns once if `code` reports that the peer knows another node with this node's secret key. */
   #warnIfDuplicateKey(peer: PeerId, code: number): void {
     if (code !== DUPLICATE_KEY.code || this.#hasWarnedOfDuplicateKey) return
     this.#hasWarnedOfDuplicateKey = true
     this.#init.logger.warn(
-      'another node uses the secret key of this one (%s): %s is connected to both by turns, and others take the two for one. Give each its own',
+      'another node uses the same secret key as this one (%s); peer %s keeps switching between the two, and the network treats them as one node. Give each node its own key',
       this.#init.id,
       peer,
     )
@@ -368,7 +391,7 @@ export class ConnectionManager {
     this.#step(peer, { type: 'hello', key, incarnation, attempt, upgrade })
   }
 
-  /** Refuses a hello: says why, and hangs up when the peer has had time to read it. */
+  /** Refuses a hello: sends the reason, and closes the connection once the peer has had time to read it. */
   #refuseHello(conn: PeerConnection, { reason, label, detail }: HelloRefusal): void {
     this.#init.metrics.refused(label).add()
     this.#init.logger.info('refused %s: %s', conn.peer, detail)
@@ -378,17 +401,20 @@ export class ConnectionManager {
     conn.cancelDeadline = this.#init.clock.after(GOODBYE_MS, () => conn.abort(new Error(`refused: ${detail}`)))
   }
 
-  /** A connection that we have dialled is of no use. */
+  /** Closes a connection that failed verification, unless a service tolerates its peer. */
   #refuse(conn: PeerConnection, label: string, error: MosaikError): void {
     if (this.#keepForeign(conn, error)) return
     this.#init.metrics.refused(label).add()
     conn.abort(error)
   }
 
-  /** Leaves a connection as it is when somebody has use for it without Mosaik's streams. One per peer is enough. */
+  /**
+   * Keeps an unverified connection open, without Mosaik's streams, if a service tolerates its peer. At most one is kept
+   * per peer. Returns true if the connection is kept.
+   */
   #keepForeign(conn: PeerConnection, error: MosaikError): boolean {
     if (!this.#isTolerated(conn)) return false
-    // A node that requires a secret keeps a stranger only as a server that it has dialled itself.
+    // A node that requires a secret keeps unverified connections only to servers that it has dialled itself.
     if (!this.#init.secrets.isOpen && conn.connection.direction === 'inbound') return false
     for (const other of this.#conns.values()) if (other.peer === conn.peer && other.state === 'foreign') return false
     conn.state = 'foreign'
@@ -421,8 +447,8 @@ export class ConnectionManager {
   }
 
   #onBye(conn: PeerConnection, detail: string): void {
-    if (!conn.usable) return conn.abort(new MosaikError('ERR_CLOSED', `the peer said goodbye: ${detail}`))
-    this.#init.logger.debug('%s says goodbye: %s', conn.peer, detail)
+    if (!conn.usable) return conn.abort(new MosaikError('ERR_CLOSED', `the peer closed the connection: ${detail}`))
+    this.#init.logger.debug('%s is closing the connection: %s', conn.peer, detail)
     conn.state = 'leaving'
     this.#step(conn.peer, { type: 'gone', key: conn.key })
     conn.cancelDeadline = this.#init.clock.after(GOODBYE_MS, () => this.#hangUp(conn))
@@ -430,7 +456,7 @@ export class ConnectionManager {
   }
 
   #hangUp(conn: PeerConnection): void {
-    conn.abort(new MosaikError('ERR_CLOSED', 'the connection was closed by agreement'))
+    conn.abort(new MosaikError('ERR_CLOSED', 'the connection was closed gracefully'))
   }
 
   #onClosed(conn: PeerConnection, error: Error | undefined): void {

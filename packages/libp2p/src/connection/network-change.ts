@@ -5,18 +5,21 @@ import { toNextTick } from '../timers.ts'
 import type { HeartbeatInit } from './heartbeat.ts'
 import type { PeerConnection } from './peer-connection.ts'
 
-/** How often a node looks whether its machine has moved, ms. */
+/** Interval at which the node checks for lost local addresses and for system sleep, ms. */
 const POLL_MS = 500
-/** A connection that works answers within this time, ms. */
+/** Time within which a working connection responds to a probe, ms. */
 const PROBE_MS = 1500
-/** The machine was asleep when its date has moved on by this much more than its clock, ms. */
+/**
+ * The machine is assumed to have slept if the wall clock gains this much on the monotonic clock between two checks, ms.
+ */
 const SLEPT_MS = 2000
 /** No node serves this protocol. The refusal shows that the connection works. */
 const PROBE_PROTOCOL = '/mosaik/probe/1.0'
 
 /**
- * Probes every connection when the machine has lost an address or was asleep, and ends those that do not answer: sooner than their silence
- * would show. One whose own address has been replaced ends at once. Returns what stops it.
+ * Probes every connection after the machine has lost an address or has slept, and closes those that do not respond.
+ * That is faster than waiting for missed heartbeats. A connection whose local address has been replaced is closed at
+ * once. Returns a function that stops watching.
  */
 export function watchNetworkChanges(
   { clock, logger, metrics, conns }: HeartbeatInit,
@@ -29,10 +32,10 @@ export function watchNetworkChanges(
   let probingUntil = Number.NEGATIVE_INFINITY
   const endIfMoved = async (conn: PeerConnection): Promise<void> => {
     const [was, is] = await Promise.all([conn.source, routeTo(String(conn.connection.remoteAddr))])
-    // Without another route the address may return, as after a cable was pulled for a moment.
+    // If there is no other route, the address may come back, for example after a cable was unplugged briefly.
     if (was === undefined || is === undefined || is === was || hosts.has(was) || !conn.usable) return
     metrics.lost('silent').add()
-    conn.abort(new MosaikError('ERR_CLOSED', `this machine has moved from ${was} to ${is}`))
+    conn.abort(new MosaikError('ERR_CLOSED', `this machine's address has changed from ${was} to ${is}`))
   }
   const probe = async (conn: PeerConnection): Promise<void> => {
     const controller = new AbortController()
@@ -42,9 +45,9 @@ export function watchNetworkChanges(
       const stream = await conn.connection.newStream(PROBE_PROTOCOL, { signal, runOnLimitedConnection: true })
       stream.abort(new Error('this was a probe'))
     } catch {
-      if (!signal.aborted || !conn.usable) return // refused, as it should be, or gone
+      if (!signal.aborted || !conn.usable) return // refused as expected, or already closed
       metrics.lost('silent').add()
-      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine had moved`))
+      conn.abort(new MosaikError('ERR_TIMEOUT', `${conn.peer} did not answer within ${PROBE_MS} ms after this machine's network changed`))
     } finally {
       stopTimer()
     }
@@ -60,17 +63,17 @@ export function watchNetworkChanges(
       for (const conn of usable) void probe(conn)
       probingUntil = clock.monotonic() + PROBE_MS
     }
-    // The new address and its route may come a moment after the old one went.
+    // The new address and its route may appear shortly after the old address has gone.
     if (clock.monotonic() < probingUntil) for (const conn of conns()) endIfMoved(conn).catch(logFailure(logger, 'a route check'))
   }
   cancel = clock.after(toNextTick(clock.monotonic(), POLL_MS), poll)
   return () => cancel()
 }
 
-/** Read once for all endpoints of a process, which look at the same moments: a read costs 0.1 ms. */
+/** Cached interface addresses. A read costs 0.1 ms, and all endpoints of a process poll at the same moments. */
 let latest: { readonly at: number; readonly hosts: ReadonlySet<string> } = { at: Number.NEGATIVE_INFINITY, hosts: new Set() }
 
-/** The addresses of this machine that others may use. */
+/** Returns this machine's IP addresses, except loopback and link-local ones. */
 function outerHosts(now: number): ReadonlySet<string> {
   if (now - latest.at < POLL_MS / 2) return latest.hosts
   const outer = interfaceAddresses().filter(({ internal, address }) => !internal && !/^(?:fe80:|169\.254\.)/i.test(address))

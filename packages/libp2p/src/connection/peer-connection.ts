@@ -7,24 +7,29 @@ import { sourceFor } from '../system.ts'
 import type { OpenStream } from '../stream/byte-stream.ts'
 
 /**
- * `new`: no hello answered yet. `verified`: the peer's one connection. `retired`: another one has taken over, this one
- * lives until its streams end. `leaving`: one side has said goodbye. `foreign`: of another network, or of no network at
- * all, and tolerated as it is (a relay, a server of a table); Mosaik's streams are refused. `closed`: gone.
+ * The state of a connection:
+ *
+ * - `new`: the hello has not been acked yet.
+ * - `verified`: this is the one active connection to the peer.
+ * - `retired`: another connection has taken over, and this one stays open until its streams end.
+ * - `leaving`: the peer has sent a goodbye.
+ * - `foreign`: the peer is a tolerated relay or DHT server outside this network. Mosaik's streams are refused.
+ * - `closed`: the connection has ended.
  */
 export type PeerConnectionState = 'new' | 'verified' | 'retired' | 'leaving' | 'foreign' | 'closed'
 
-/** A stream of the peer that came before the connection was verified. */
+/** An inbound stream that arrived before the connection was verified. */
 export interface HeldStream {
   readonly protocol: string
   readonly stream: Stream
 }
 
-/** What is known of one libp2p connection. */
+/** Mosaik's state for one libp2p connection. */
 export class PeerConnection {
   readonly key: string
   readonly peer: PeerId
   readonly connection: Connection
-  /** The address of this machine that the connection began with. */
+  /** Local IP address that the connection used when it was opened. */
   readonly source: Promise<string | undefined>
   readonly streams: Set<OpenStream> = new Set()
   readonly outcome: PromiseWithResolvers<void> = Promise.withResolvers<void>()
@@ -34,18 +39,18 @@ export class PeerConnection {
   hasHello = false
   /** The ack for an accepted hello, which may have to wait for this node's own hello. */
   ack: AckFields | undefined
-  /** What the peer says of ways to a better connection. Empty when the connection has ended before. */
+  /** The TLS ports that the peer has offered. Empty if the connection ended before the offer. */
   readonly tlsPorts: PromiseWithResolvers<readonly number[]> = Promise.withResolvers<readonly number[]>()
-  /** The connection on which the hello was said instead. */
+  /** The TLS connection that replaced this one before the hello. */
   successor: Connection | undefined
   held: HeldStream[] = []
   inbound = 0
-  /** This side has said goodbye. */
+  /** True once this node has sent a goodbye. */
   hasSentBye = false
   liveness: Liveness
-  /** When a beat of the dialer was last answered. */
+  /** Time of this node's last reply to a heartbeat of the dialer. */
   answeredAt: number = Number.NEGATIVE_INFINITY
-  /** Cancels what waits for the hello or its answer. */
+  /** Cancels the current timeout, such as that of the hello. */
   cancelDeadline: () => void = () => undefined
   readonly #closing: (() => void)[] = []
 
@@ -55,10 +60,10 @@ export class PeerConnection {
     this.connection = connection
     this.source = sourceFor(connection.remoteAddr.toString())
     this.liveness = { lastReceivedAt: clock.monotonic(), suspect: false }
-    this.outcome.promise.catch(() => undefined) // Whoever asks for it hears of a failure.
+    this.outcome.promise.catch(() => undefined) // Avoids an unhandled rejection; callers that await it still get the error.
   }
 
-  /** May carry Mosaik's streams. */
+  /** True if the connection may carry Mosaik's streams. */
   get usable(): boolean {
     return this.state === 'verified' || this.state === 'retired'
   }
@@ -68,7 +73,7 @@ export class PeerConnection {
     return this.usable || this.state === 'leaving'
   }
 
-  /** Settles when the connection is gone. */
+  /** Resolves when the connection has closed. */
   gone(): Promise<void> {
     if (this.state === 'closed') return Promise.resolve()
     return new Promise((resolve) => this.#closing.push(resolve))
@@ -81,11 +86,11 @@ export class PeerConnection {
     try {
       this.connection.abort(error)
     } catch {
-      // A relayed connection throws when the stream below it broke first: it is gone either way.
+      // A relayed connection throws if its underlying stream has already failed. It is closed in either case.
     }
   }
 
-  /** The connection is gone: everything that waited on it is let go. */
+  /** Marks the connection as closed, and releases everything that was waiting on it. */
   onClosed(error: Error): void {
     this.state = 'closed'
     this.cancelDeadline()

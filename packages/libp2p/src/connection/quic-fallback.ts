@@ -11,11 +11,11 @@ import { quicOf } from '../nat/observed-address.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { TransportSelector } from './transport-selector.ts'
 
-/** Time for the peer's process to answer over QUIC, and after that over TCP, ms. */
+/** Time limit for the peer's process to respond over QUIC, and then again over TCP, ms. */
 const ANSWER_MS = 1000
-/** QUIC addresses of the peer that are probed. */
+/** Maximum number of the peer's QUIC addresses that are probed. */
 const MAX_PROBES = 4
-/** No node serves this protocol: the refusal is the answer. */
+/** No node serves this protocol. The refusal shows that the connection works. */
 const PROBE_PROTOCOL = '/mosaik/probe'
 /** The first line of libp2p's protocol negotiation, which the other side repeats. */
 const NEGOTIATION_HEADER = Buffer.from('\x13/multistream/1.0.0\n')
@@ -28,7 +28,7 @@ export interface QuicFallbackInit {
   readonly selector: TransportSelector
   /** Aborts when the endpoint closes. */
   readonly signal: AbortSignal
-  /** The verified connection to a peer. */
+  /** Returns the verified connection to a peer. */
   readonly current: (peer: PeerId) => PeerConnection | undefined
   /** Replaces the connection to a peer by one at this address. */
   readonly upgrade: (peer: PeerId, address: string) => Promise<void>
@@ -58,7 +58,7 @@ export async function fallBackToQuic(conn: PeerConnection, init: QuicFallbackIni
     ])
   )
     return
-  logger.warn('%s moves to %s, since TCP no longer carries data; check the MTU of the path to it', peer, address)
+  logger.warn('the connection to %s moves to %s, because TCP no longer carries data; check the MTU of the path to that peer', peer, address)
   init.selector.avoidTcp(peer)
   if (init.current(peer) === conn) await init.upgrade(peer, address)
   conn.abort(new MosaikError('ERR_TIMEOUT', 'TCP no longer carries data'))
@@ -72,12 +72,15 @@ async function answeringQuicAddress(peer: PeerId, { book, libp2p, signal: closin
   return Promise.any(addresses.map((address) => probe(quic, address, peer, signal).then(() => address))).catch(() => undefined)
 }
 
-/** Resolves when the peer's JavaScript has answered. The handshake alone runs on another thread, and proves nothing of that. */
+/**
+ * Resolves when the peer's event loop has responded. A completed QUIC handshake would not prove that, because it runs
+ * on another thread.
+ */
 async function probe(quic: OwnQuic, address: string, peer: PeerId, signal: AbortSignal): Promise<void> {
   const [place] = await udpAddresses(multiaddr(address), signal)
   const connection = await quic.connectTo(place, signal)
   const ask = async (): Promise<void> => {
-    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`)) throw new Error('another peer answered')
+    if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`)) throw new Error('a different peer answered')
     const stream = await connection.outboundStream()
     await stream.write(NEGOTIATION_HEADER)
     if ((await stream.read(NEGOTIATION_HEADER.length)) === null) throw new Error('the stream ended without an answer')

@@ -1,5 +1,5 @@
-// libp2p's own services (identify, ping, the DHT, the relay) serve every connection and know nothing of the hello. On a node with a secret, the
-// gate stands between each connection and all protocols, so that a handler cannot forget the check.
+// libp2p's own services (identify, ping, the DHT, the relay) serve every connection and know nothing of the hello. On a
+// node with a network secret, the gate checks every stream of every protocol, so that no handler can forget the check.
 import { abortable, MosaikError } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 import type { Connection, Stream, StreamMuxer } from '@libp2p/interface'
@@ -30,7 +30,8 @@ export interface GateInit {
 
 /** Puts a new connection behind the gate. It must be called before any service of libp2p learns of the connection. */
 export function gateConnection(connection: Connection, init: GateInit): void {
-  // A node that is still open only delays the streams that a closed acceptor would refuse before the hello.
+  // A node that still admits peers without a secret only delays its outbound streams until after the hello, because an
+  // acceptor that requires a secret would refuse them earlier.
   if (init.isOpen && connection.direction === 'inbound') return
   gateOutboundStreams(connection, init)
   if (init.isOpen) return
@@ -40,7 +41,7 @@ export function gateConnection(connection: Connection, init: GateInit): void {
 
 /** Resolves when the handshake on this connection has succeeded or failed. */
 async function handshakeEnd(connection: Connection, connections: ConnectionManager): Promise<void> {
-  await Promise.resolve() // The session is created later in the same event.
+  await Promise.resolve() // The `PeerConnection` is created later in the same event.
   await connections.peerConnectionOf(connection)?.outcome.promise.catch(() => undefined)
 }
 
@@ -78,7 +79,10 @@ function restrictProtocols(connection: Connection, { connections }: GateInit): v
   }
 }
 
-/** The acceptor may open streams right behind its ack, and they may overtake it. They are negotiated when the handshake has ended. */
+/**
+ * Holds inbound streams until the handshake has ended. The acceptor may open streams right after its ack, and they may
+ * arrive before it.
+ */
 function holdInboundStreams(connection: Connection, { connections, metrics }: GateInit): void {
   const { muxer, onIncomingStream } = connection as unknown as ConnectionInternals
   const held: CustomEvent<Stream>[] = []

@@ -6,10 +6,10 @@ import type { PeerConnection } from './peer-connection.ts'
 import { createByteStream, type OpenStream } from '../stream/byte-stream.ts'
 import { duplexOf } from '../stream/libp2p-duplex.ts'
 
-/** Streams that one peer may have open here, and all peers together. One more is reset. */
+/** Maximum number of open inbound streams per peer, and in total. Further streams are reset. */
 export const MAX_INBOUND_PER_PEER = 512
 export const MAX_INBOUND = 16_384
-/** A stream that nobody reads after this time is reset, ms. */
+/** Time after which an inbound stream without a reader is reset, ms. */
 export const UNREAD_MS = 10_000
 const SWEEP_MS = 1000
 
@@ -17,15 +17,15 @@ export interface OpenStreamsInit {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: NetworkMetrics
-  /** Called when a stream has ended, or its reader has been told of the end. */
+  /** Called when a stream has closed or its reader has reached the end. */
   readonly onProgress: (conn: PeerConnection) => void
 }
 
-/** All open streams of an endpoint, and who serves those of the peers. */
+/** The open streams of an endpoint, and the handlers for inbound streams. */
 export class OpenStreams {
   readonly #init: OpenStreamsInit
   readonly #handlers = new Map<string, (stream: ByteStream) => void>()
-  /** Oldest first, with the time at which each becomes overdue. */
+  /** Streams without a reader, oldest first, each with the time at which it is reset. */
   readonly #unread = new Map<OpenStream, number>()
   #inbound = 0
   #cancelSweep: (() => void) | undefined
@@ -46,12 +46,12 @@ export class OpenStreams {
     this.#handlers.delete(protocol)
   }
 
-  /** A stream that this side has opened. */
+  /** Tracks a stream that this node has opened. */
   outbound(conn: PeerConnection, protocol: string, stream: Stream): ByteStream {
     return this.#track(conn, protocol, stream, 'outbound')
   }
 
-  /** A stream that a verified peer has opened: hands it to the protocol's handler, or refuses it. */
+  /** Passes a stream that a verified peer has opened to the protocol's handler, or refuses it. */
   inbound(conn: PeerConnection, protocol: string, stream: Stream): void {
     const accept = this.#handlers.get(protocol)
     if (accept === undefined) return this.#refuse(stream, 'unhandled', `this node does not serve ${protocol}`)
@@ -107,7 +107,7 @@ export class OpenStreams {
     this.#cancelSweep ??= this.#init.clock.after(SWEEP_MS, () => this.#sweep())
   }
 
-  /** Resets what nobody has read in time. */
+  /** Resets the streams that have had no reader for `UNREAD_MS`. */
   #sweep(): void {
     this.#cancelSweep = undefined
     const now = this.#init.clock.monotonic()
@@ -117,7 +117,7 @@ export class OpenStreams {
       else {
         this.#unread.delete(stream)
         this.#init.metrics.streamRefused('unread').add()
-        this.#init.logger.info('a stream of %s for %s was not read within %d ms', stream.peerId, stream.protocol, UNREAD_MS)
+        this.#init.logger.info('a stream from %s for protocol %s was not read within %d ms', stream.peerId, stream.protocol, UNREAD_MS)
         stream.abort(new MosaikError('ERR_TIMEOUT', `the stream was not read within ${UNREAD_MS} ms`))
       }
     }

@@ -11,9 +11,9 @@ import { socketAddressOf } from '../transport/tls/address.ts'
 import type { TlsConnection } from '../transport/tls/connection.ts'
 import { NEAR_MS } from '../transport/tls/transport.ts'
 
-/** For so long a peer that offers TLS may keep the hello waiting, ms. */
+/** Longest time by which dialling the offered TLS ports delays the hello, ms. */
 const TLS_DIAL_MS = 1000
-/** A port that did not answer is left alone for this time, ms. */
+/** Time for which a TLS address is skipped after it has failed, ms. */
 const FAILED_ADDRESS_MS = 60_000
 /** Time for which TCP is not used with a peer to which it carried no data, ms. */
 const AVOID_TCP_MS = 3_600_000
@@ -26,10 +26,13 @@ export interface TransportSelectorInit {
   readonly book: DialAddressBook
 }
 
-/** Moves new connections between machines that are near each other to TLS, before anything has happened on them, and back to QUIC when TCP fails. */
+/**
+ * Chooses between QUIC and TLS. It switches a new connection between nearby machines to TLS before the hello, and back
+ * to QUIC when TCP fails.
+ */
 export class TransportSelector {
   readonly #init: TransportSelectorInit
-  /** Addresses that were dialled in vain, with the time until which they are left alone; oldest first. */
+  /** Addresses that have failed, each with the time until which it is skipped; oldest first. */
   readonly #failed = new Map<string, number>()
   /** Peers to which TCP carried no data, with the time until which it is avoided; oldest first. */
   readonly #withoutTcp = new Map<string, number>()
@@ -41,13 +44,13 @@ export class TransportSelector {
     )
   }
 
-  /** True for a direct connection to this machine or a private network that is not over TLS. */
+  /** Returns true for a direct connection to this machine or a private network that does not use TLS yet. */
   mayPreferTls({ remoteAddr }: Connection): boolean {
     const address = remoteAddr.toString()
     return /^\/ip[46]\//.test(address) && !isTlsText(address) && isNear(address)
   }
 
-  /** The ports at which the other side of a connection can have TLS. */
+  /** Returns the TLS ports that this node offers to the peer of a connection. */
   tlsPorts({ remoteAddr, remotePeer }: Connection): number[] {
     const family = /^\/ip[46]\//.exec(remoteAddr.toString())?.[0]
     if (family === undefined || this.#avoidsTcp(remotePeer.toString())) return []
@@ -56,7 +59,7 @@ export class TransportSelector {
     return [...new Set(ports)].slice(0, MAX_TLS_PORTS)
   }
 
-  /** Without those that did not answer lately, unless there are no others. */
+  /** Filters out the addresses that have failed recently. Returns all addresses if none would remain. */
   withoutRecentFailures(addresses: readonly string[], peer?: PeerId): readonly string[] {
     const avoidsTcp = peer !== undefined && this.#avoidsTcp(peer)
     const usable = addresses.filter((address) => !this.#hasFailedRecently(address) && !(avoidsTcp && isTcpText(address)))
@@ -74,7 +77,10 @@ export class TransportSelector {
     this.#withoutTcp.delete(peer)
   }
 
-  /** Dials the peer of a connection at these ports. Answers the connection over TLS, if there is one now. */
+  /**
+   * Dials the peer of a connection at the TLS ports that it has offered. Returns the TLS connection, or undefined if no
+   * dial succeeded.
+   */
   async dialTls(connection: Connection, ports: readonly number[]): Promise<Connection | undefined> {
     const { logger, node, book } = this.#init
     if (!node.isOwn(connection) || this.#avoidsTcp(connection.remotePeer.toString())) return undefined
@@ -89,14 +95,23 @@ export class TransportSelector {
         book.learn(peer, [address])
         return better
       } catch (error) {
-        logger.info('%s stays on %s, since %s cannot be dialled: %s', peer, remoteAddr.toString(), address, (error as Error).message)
+        logger.info(
+          'the connection to %s stays on %s, because %s cannot be dialled: %s',
+          peer,
+          remoteAddr.toString(),
+          address,
+          (error as Error).message,
+        )
         this.#markFailed(address)
       }
     }
     return undefined
   }
 
-  /** Ends a stalled connection only when QUIC gets through and, after that, TCP does not: a short outage of the whole path ends nothing. */
+  /**
+   * Closes a stalled TLS connection if a QUIC probe succeeds and a subsequent TCP probe fails. A short outage of the
+   * whole path therefore closes nothing.
+   */
   async #leaveIfBlocked(connection: TlsConnection): Promise<void> {
     const peer = connection.remotePeer.toString() as PeerId
     const { address } = splitAddress(connection.remoteAddr.toString())
@@ -105,7 +120,7 @@ export class TransportSelector {
     if (quic === undefined || !isNear(address)) return
     if (!(await quicAnswers(host, Number(quic.split('/')[4]), NEAR_MS)) || !connection.isSilent) return
     if ((await tcpAnswers(host, port, NEAR_MS)) || !connection.isSilent) return
-    this.#init.logger.info('%s moves to %s, since TCP no longer gets through to %s', peer, quic, address)
+    this.#init.logger.info('the connection to %s moves to %s, because TCP no longer gets through to %s', peer, quic, address)
     this.#markFailed(address)
     connection.abort(new Error('TCP no longer gets through'))
   }

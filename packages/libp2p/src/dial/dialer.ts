@@ -9,11 +9,11 @@ import { HappyEyeballs } from './happy-eyeballs.ts'
 import type { PeerConnection } from '../connection/peer-connection.ts'
 import type { TransportSelector } from '../connection/transport-selector.ts'
 
-/** Transport dials under way at once, over all peers; more wait for their turn. */
+/** Maximum number of concurrent transport dials, over all peers. Further dials are queued. */
 export const MAX_PARALLEL_DIALS = 64
-/** Time for which a dial waits for one address, ms. */
+/** Timeout for dialling one address, ms. */
 const ADDRESS_MS = 5000
-/** A peer that runs on this machine or on the local network is shown within this time, ms. */
+/** Time to wait for local discovery to find a peer that runs on this machine or the local network, ms. */
 const DISCOVERY_WAIT_MS = 1000
 const LIBP2P_SELF_DIAL = 'Can not dial self'
 const SELF_DIAL = "this node's own peer id answered: the address leads back to this node, or another node uses the same secret key"
@@ -26,21 +26,24 @@ export interface DialerInit {
   readonly connections: ConnectionManager
   readonly book: DialAddressBook
   readonly metrics: NetworkMetrics
-  /** Where peers are looked for without an address, in words. They show a peer that starts a moment later. */
+  /**
+   * Descriptions of the enabled discovery sources, for error messages. If there are any, a dial waits briefly for them
+   * to find the peer.
+   */
   readonly searchedPlaces: readonly string[]
-  /** Dials one address by whichever transport takes it. */
+  /** Dials one address with the transport that supports it. */
   readonly dial: PendingHandshakesInit['dial']
   readonly selector: TransportSelector
-  /** The addresses that an address stands for; mostly itself. */
+  /** Expands a `/dnsaddr` address. Any other address is returned as it is. */
   readonly lookUp: (address: string, signal: AbortSignal) => Promise<readonly string[]>
-  /** The multiaddrs that an address given by the caller stands for, with DNS names resolved. */
+  /** Returns the multiaddrs to try for an address that the caller has given, with DNS names resolved. */
   readonly candidates: (address: string, signal: AbortSignal) => Promise<readonly string[]>
   readonly listensAt: (address: string) => boolean
-  /** Asks where a peer is; what is learned is in `book` then. Never rejects. */
+  /** Looks up a peer's addresses and adds them to `book`. Never rejects. */
   readonly seek?: (peer: PeerId) => Promise<void>
 }
 
-/** One dial to one peer, or to one address, shared by everyone who wants it. */
+/** A dial to one peer or address that is shared by all callers who wait for it. */
 interface SharedDial {
   readonly race: HappyEyeballs
   readonly controller: AbortController
@@ -50,11 +53,11 @@ interface SharedDial {
 /** A dial that is meant to replace a connection. */
 interface Upgrade {
   readonly peer: PeerId
-  /** The addresses are not remembered. */
+  /** True if the dialled address must not be added to the address book. */
   readonly isEphemeral: boolean
 }
 
-/** Finds and verifies peers. */
+/** Opens verified connections to peers, given a peer id or an address. */
 export class Dialer {
   readonly #init: DialerInit
   readonly #shared = new Map<string, SharedDial>()
@@ -72,7 +75,10 @@ export class Dialer {
     })
   }
 
-  /** A verified connection to a peer id or an address. Rejects with why there is none, or with the signal's reason. */
+  /**
+   * Returns a verified connection to a peer id or an address. Rejects with the cause of the failure, or with the
+   * signal's reason.
+   */
   async connect(to: string, signal: AbortSignal): Promise<PeerConnection> {
     const { address, peerId } = splitAddress(to)
     if (peerId === undefined) return this.#reachAny(address, signal)
@@ -85,7 +91,7 @@ export class Dialer {
       return await this.#reach(peerId, known, signal)
     } catch (error) {
       if (this.#init.seek === undefined || !MosaikError.is(error, 'ERR_UNREACHABLE')) throw error
-      await abortable(this.#init.seek(peerId), signal) // It may have moved.
+      await abortable(this.#init.seek(peerId), signal) // The peer's addresses may have changed.
       const latest = this.#init.book.get(peerId)
       if (latest.join() === known.join()) throw error
       return this.#reach(peerId, latest, signal)
@@ -105,7 +111,10 @@ export class Dialer {
     return this.#init.connections.current(peer) ?? this.#share(peer, addresses, peer, signal)
   }
 
-  /** The addresses of a peer that is known, shows within `DISCOVERY_WAIT_MS`, or is found; none when it has connected meanwhile. */
+  /**
+   * Returns a peer's addresses from the address book, from local discovery within `DISCOVERY_WAIT_MS`, or from a
+   * lookup. The list may be empty if the peer has connected in the meantime.
+   */
   async #find(peer: PeerId, signal: AbortSignal): Promise<readonly string[]> {
     const { book, clock, connections, searchedPlaces, seek } = this.#init
     const until = clock.monotonic() + (searchedPlaces.length > 0 ? DISCOVERY_WAIT_MS : 0)
@@ -126,7 +135,7 @@ export class Dialer {
     )
   }
 
-  /** Dials a connected peer anew; the new connection replaces the one there is. */
+  /** Dials a peer that is already connected. The new connection replaces the existing one. */
   async upgrade(peer: PeerId, addresses: readonly string[], signal: AbortSignal, isEphemeral = false): Promise<void> {
     const { upgrades } = this.#init.connections
     const upgrade: Upgrade = { peer, isEphemeral }
@@ -138,7 +147,7 @@ export class Dialer {
     }
   }
 
-  /** What the addresses of a peer stand for. Rejects where none of them leads anywhere. */
+  /** Resolves the DNS names in a peer's addresses. Rejects if none of the addresses resolves. */
   async #resolved(addresses: readonly string[], peer: PeerId, signal: AbortSignal, given?: string): Promise<string[]> {
     const { candidates, lookUp } = this.#init
     const found = await Promise.allSettled([
@@ -151,7 +160,7 @@ export class Dialer {
     return resolved.map((each) => splitAddress(each).address)
   }
 
-  /** Merges dials to the same target. The dial ends when the last who wants it has given up. */
+  /** Joins or starts the shared dial to a target. The dial is cancelled when its last caller gives up. */
   async #share(key: string, addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal): Promise<PeerConnection> {
     signal.throwIfAborted()
     let shared = this.#shared.get(key)
@@ -159,7 +168,7 @@ export class Dialer {
       const controller = new AbortController()
       const started: SharedDial = { race: this.#race(addresses, peer, controller.signal), controller, waiting: 0 }
       const forget = (): void => void (this.#shared.get(key) === started && this.#shared.delete(key))
-      started.race.result.then(forget, forget) // Those who wait hear of a failure.
+      started.race.result.then(forget, forget) // The waiting callers receive any error.
       this.#shared.set(key, started)
       shared = started
     }
@@ -177,14 +186,14 @@ export class Dialer {
   #race(addresses: readonly string[], peer: PeerId | undefined, signal: AbortSignal, upgrade?: Upgrade): HappyEyeballs {
     const { clock, connections, selector } = this.#init
     const attempt = (address: string, either: AbortSignal): Promise<PeerConnection> => this.#attempt(address, peer, either, upgrade)
-    // The other side may be first.
+    // The peer may connect to this node before the dial succeeds.
     const mayArrive = peer !== undefined && !connections.isUpgrading(peer)
     const arrival = (either: AbortSignal): Promise<PeerConnection> => connections.whenVerified(peer!, either)
     const race = new HappyEyeballs(
       { clock, peer, attempt, signal, ...(mayArrive && { arrival }) },
       selector.withoutRecentFailures(addresses, peer),
     )
-    // TCP that loses large packets is better than no connection.
+    // If no address works, allow TCP again: even TCP that loses large packets is better than no connection.
     if (peer !== undefined) race.result.catch(() => selector.allowTcp(peer))
     return race
   }
@@ -195,23 +204,27 @@ export class Dialer {
     const connection = await this.#dial(target, signal)
     const found = connection.remotePeer.toString()
     if (peer !== undefined && found !== peer) {
-      connection.abort(new Error(`another peer answered: ${found}`))
-      throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${found}`)
+      connection.abort(new Error(`a different peer answered: ${found}`))
+      throw new MosaikError('ERR_UNREACHABLE', `a different peer answered at that address: ${found}`)
     }
     try {
       const conn = await abortable(connections.settled(connection, signal), signal)
       if (isPeerId(found) && upgrade?.isEphemeral !== true) book.learn(found, [splitAddress(address).address])
       return conn
     } catch (error) {
-      // The peer may have moved to a connection that upgrades another, and ended that one: this side then hears of it in a moment.
+      // An upgrade is not abandoned: the peer may already have switched to it and closed the old connection, and its
+      // ack is about to arrive.
       const isUnwanted = upgrade === undefined && connections.current(found as PeerId)?.connection !== connection
-      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // The next caller joins this hello.
+      const isAwaited = isSharedHandshake(target) && isTimeout(signal.reason) // The next caller joins this pending hello.
       if (signal.aborted && isUnwanted && !isAwaited) connections.abandon(connection, error as Error)
       throw error
     }
   }
 
-  /** One transport dial, when it is its turn. libp2p's transports listen to their signal even later, so it is one of its own. */
+  /**
+   * Waits for a dial slot and dials one address. The dial gets its own signal, because libp2p's transports keep
+   * listening to the signal after the dial has succeeded.
+   */
   async #dial(address: string, signal: AbortSignal): Promise<Connection> {
     const { clock } = this.#init
     const released = this.#handshakes.released(address)

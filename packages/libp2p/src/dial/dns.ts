@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises'
 import { abortable, dialAddresses, MosaikError, readAddress, splitAddress } from '@mosaik/core'
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr'
 
-/** Addresses returned for one name. The rest is dropped. */
+/** Maximum number of addresses that are returned for one name. The rest are dropped. */
 const MAX_RESOLVED = 256
 
-/** Implements `Endpoint.resolve`. An address without a DNS name, or through a relay, stands for itself. */
+/** Implements `Endpoint.resolve`. Relay addresses and addresses without a DNS name are returned unchanged. */
 export async function resolve(address: string, signal: AbortSignal): Promise<readonly string[]> {
   const results = await Promise.allSettled((await lookUp(address, signal)).map((record) => resolveHost(record, signal)))
   signal.throwIfAborted()
@@ -26,7 +26,7 @@ export async function dialCandidates(address: string, signal: AbortSignal): Prom
   }
 }
 
-/** Uses the system's resolver, so that search domains and the hosts file apply. */
+/** Resolves the host name in an address with the system's resolver, so that search domains and the hosts file apply. */
 async function resolveHost(address: string, signal: AbortSignal): Promise<readonly string[]> {
   const [first] = dialAddresses(address)
   const [prefix, version = '0', name] = /^\/dns([46])?\/([^/]+)/.exec(first) ?? []
@@ -40,14 +40,14 @@ async function resolveHost(address: string, signal: AbortSignal): Promise<readon
     )
 }
 
-/** Steps that are followed where names refer to names, and addresses in the result. The rest is dropped. */
+/** Maximum depth of nested `/dnsaddr` records, and maximum number of addresses in the result. The rest are dropped. */
 const MAX_DEPTH = 4
 const MAX_ADDRESSES = 16
 const PREFIX = 'dnsaddr='
 
 /**
- * The addresses that `/dnsaddr/<name>` stands for: TXT records of `_dnsaddr.<name>`. With `/p2p/<peer id>` only those of that peer. Any
- * other address stands for itself.
+ * Expands `/dnsaddr/<name>` to the addresses in the TXT records of `_dnsaddr.<name>`. With `/p2p/<peer id>`, it returns
+ * only that peer's addresses. Any other address is returned unchanged.
  */
 export async function lookUp(address: string, signal: AbortSignal): Promise<readonly string[]> {
   if (!address.startsWith('/dnsaddr/')) return [address]
@@ -78,11 +78,11 @@ async function follow(address: string, textsOf: (name: string) => Promise<string
 
 const nameOf = (address: string): string => address.split('/')[2] ?? ''
 
-/** For each DNS server: ms, and attempts. */
+/** Timeout in ms and number of attempts for each DNS server. */
 const SERVER = { timeout: 2_000, tries: 2 } as const
 const HOSTS_FILE = process.platform === 'win32' ? `${process.env['SystemRoot']}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
 
-/** A question to DNS that the signal ends at once. */
+/** Runs a DNS query that the signal cancels immediately. */
 export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
   signal?.throwIfAborted()
   const resolver = new Resolver(SERVER)
@@ -98,8 +98,8 @@ export async function askDns<Answer>(ask: (resolver: Resolver) => Promise<Answer
 }
 
 /**
- * Rejects when no DNS server answers a question about the name of an address. `dns.lookup`, which the system answers, cannot be cancelled and would keep
- * the process from ending until then, so whoever uses it asks here first.
+ * Rejects if no DNS server responds to a query for the name in `address`. Call this before `dns.lookup`, which cannot
+ * be cancelled and would keep the process alive until it times out.
  */
 export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Promise<void> {
   const [{ name: kind, value: name = '' } = { name: '' }] = address.getComponents()
@@ -108,7 +108,7 @@ export async function dnsAnswers(address: Multiaddr, signal?: AbortSignal): Prom
     await askDns((resolver) => resolver.resolve4(name), signal)
   } catch (error) {
     signal?.throwIfAborted()
-    // That a name is not known is an answer, too: the system may know it from elsewhere.
+    // An unknown name is not an error here, because the system's resolver may know it from another source.
     if ((error as NodeJS.ErrnoException).code === 'ETIMEOUT')
       throw new Error(`no DNS server answers: ${(error as Error).message}`, { cause: error })
   }
@@ -121,7 +121,7 @@ function resolveError(address: string, cause: Error): MosaikError {
   return new MosaikError(isTemporary ? 'ERR_TIMEOUT' : 'ERR_UNREACHABLE', `${address} resolves to no address: ${cause.message}`, { cause })
 }
 
-/** True where no server has to be asked. */
+/** Returns true for a name that the system resolves without a DNS server. */
 async function isLocal(name: string): Promise<boolean> {
   if (!name.includes('.') || name.endsWith('.local') || name.endsWith('.localhost')) return true
   const hosts = await readFile(HOSTS_FILE, 'utf8').catch(() => '')

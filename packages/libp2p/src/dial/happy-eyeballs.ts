@@ -5,16 +5,19 @@ import type { PeerConnection } from '../connection/peer-connection.ts'
 
 export interface HappyEyeballsInit {
   readonly clock: Clock
-  /** Whose addresses they are, if that is known. */
+  /** The peer that the addresses belong to, if it is known. */
   readonly peer: PeerId | undefined
   /** Dials one address. */
   readonly attempt: (address: string, signal: AbortSignal) => Promise<PeerConnection>
-  /** Resolves when the peer has connected by itself. */
+  /** Resolves when the peer has connected to this node instead. */
   readonly arrival?: (signal: AbortSignal) => Promise<PeerConnection>
   readonly signal: AbortSignal
 }
 
-/** Tries all addresses, each a little after the one before, until one of them, or the peer itself, brings a verified connection. */
+/**
+ * Dials a peer's addresses with staggered starts ("happy eyeballs") until one attempt, or an inbound connection from
+ * the peer, yields a verified connection.
+ */
 export class HappyEyeballs {
   readonly result: Promise<PeerConnection>
   readonly #init: HappyEyeballsInit
@@ -36,7 +39,7 @@ export class HappyEyeballs {
     if (this.#candidates.length === 0) this.#lose(['none of its addresses can be dialled'])
   }
 
-  /** Tries these as well. False when it is too late for that. */
+  /** Adds addresses to try. Returns false if the dial has already failed or been aborted. */
   add(addresses: readonly string[]): boolean {
     if (this.#isLost || this.#init.signal.aborted) return false
     const added = dialOrder(addresses).filter((address) => !this.#candidates.includes(address))
@@ -45,10 +48,11 @@ export class HappyEyeballs {
     return true
   }
 
-  /** Starts the attempts: the next one after a pause, or as soon as the one before has failed. */
+  /** Starts the attempts in order. Each starts after a delay, or as soon as the previous one has failed. */
   async #start(): Promise<void> {
     this.#isStarting = true
-    // Callers often name a peer's addresses one by one. The best of them must be first, or the peer is asked for two handshakes.
+    // Callers often add a peer's addresses one by one, so wait one event-loop iteration. Unless the best address is
+    // tried first, the peer has to perform two handshakes.
     await new Promise<void>((resolve) => this.#init.clock.turn(resolve))
     while (this.#started < this.#candidates.length && !this.#signal.aborted) {
       const address = this.#candidates[this.#started++]!

@@ -17,22 +17,25 @@ import { toNextTick } from '../timers.ts'
 import { distance, isTlsText, isUnspecified, isZoneless, spreadByDistance } from './logic/dial-order.ts'
 import { dialableOf } from './target.ts'
 
-/** How often the interfaces of the machine are looked at, ms. */
+/** Interval at which the machine's network interfaces are polled, ms. */
 const REFRESH_MS = 5000
-/** As many as a node tells others. */
+/** Maximum number of addresses that a node advertises. */
 const MAX_ADDRESSES = 32
 
-/** Where this node can be dialled. */
+/** The addresses at which this node can be dialled. */
 export interface OwnAddresses {
   readonly watch: WatchSource<readonly string[]>
-  /** True while one of them is public or goes through a relay. */
+  /** True while this node has a public address or a relay address. */
   readonly online: WatchSource<boolean>
-  /** Replaces what `source` announced before. */
+  /** Advertises additional addresses, replacing those that `source` announced before. */
   announce(source: string, addresses: readonly string[]): void
   close(reason: Error): void
 }
 
-/** Follows the listeners of a started node, the machine's interfaces, and what is announced besides. */
+/**
+ * Tracks the addresses of a started node: those of its listeners, on the machine's current interfaces, and the
+ * announced ones.
+ */
 export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock: Clock, logger: Logger): OwnAddresses {
   const { id } = options
   const announced = new Map<string, readonly string[]>()
@@ -44,9 +47,10 @@ export function watchAddresses(node: Libp2pNode, options: ResolvedOptions, clock
       .filter(({ verified, type }) => verified || type === 'transport')
       .map(({ multiaddr }) => multiaddr.toString())
     const all = own.filter((address) => !isUnspecified(address) && !isZoneless(address))
-    // Right behind the first one, since some peers keep only a few.
+    // Announced addresses go right after the first address, because some peers keep only a few.
     all.splice(1, 0, ...[...announced.values()].flat())
-    // Released nodes that are given several addresses of one peer get no further when they have no transport for the first one.
+    // TLS addresses go last. Nodes of earlier releases give up on a peer's addresses if they have no transport for the
+    // first one.
     const ordered = [...all.filter((address) => !isTlsText(address)), ...all.filter(isTlsText)]
     const next = spreadByDistance(
       ordered.map((address) => joinAddress(address, id)),

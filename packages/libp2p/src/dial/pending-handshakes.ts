@@ -6,7 +6,7 @@ import { hostOf, isNearTls } from './logic/dial-order.ts'
 
 /** Time limit of a TLS handshake with a near, busy peer, ms. A bootstrap node accepts only one connection per event-loop iteration. */
 export const BUSY_PEER_MS = 60_000
-/** While more handshakes than this are pending, none outlives its callers. */
+/** Limit on pending handshakes. Above it, a handshake is cancelled as soon as its last caller gives up. */
 export const MAX_PENDING = 256
 
 export interface PendingHandshakesInit {
@@ -20,7 +20,7 @@ export interface PendingHandshakesInit {
 }
 
 interface Handshake {
-  /** The peer and its host. */
+  /** Key that identifies the peer and its host. */
   readonly target: string
   readonly connection: Promise<Connection>
   /** Resolves when the handshake has ended or stalled. */
@@ -28,20 +28,24 @@ interface Handshake {
   readonly controller: AbortController
   callers: number
   isStalled: boolean
-  /** It has outlived a caller. */
+  /** True once the handshake has outlived its callers. */
   isOverdue: boolean
 }
 
 /**
- * TLS handshakes with near addresses, until their hello is answered. Such an address answers over TCP within 250 ms or fails, so a handshake
- * that takes longer usually waits for a busy peer, and a second one would only add to that peer's work. A handshake therefore outlives
- * callers that time out, the next caller joins it, and other transports to the same host wait for it.
+ * Shares pending TLS handshakes with near addresses among callers, until the hello gets a reply. TCP to a near address
+ * connects within 250 ms or fails, so a slower handshake usually means that the peer is busy, and a second one would
+ * only add to its load. A handshake therefore outlives callers that time out, the next caller joins it, and other
+ * transports to the same host wait for it.
  */
 export class PendingHandshakes {
   readonly #init: PendingHandshakesInit
-  /** By address, which ends in the peer id. */
+  /** Pending handshakes by address, including the peer id. */
   readonly #pending = new Map<string, Handshake>()
-  /** Addresses at which waiting was in vain. A proxy may accept TCP for a peer that only QUIC reaches. */
+  /**
+   * Addresses at which an overdue handshake has failed, so that waiting is pointless. A proxy may accept TCP for a peer
+   * that only QUIC reaches.
+   */
   readonly #unresponsive = new Set<string>()
   readonly #unresponsiveExpiry: Expiry<string>
 
@@ -54,7 +58,7 @@ export class PendingHandshakes {
     })
   }
 
-  /** Dials an address, or joins the handshake that is under way there. */
+  /** Dials an address, or joins the pending handshake with that address. */
   async dial(address: string, signal: AbortSignal): Promise<Connection> {
     if (!isSharedHandshake(address) || this.#unresponsive.has(address)) return this.#init.dial(address, signal)
     const handshake = this.#pending.get(address) ?? this.#start(address)
@@ -66,7 +70,10 @@ export class PendingHandshakes {
     }
   }
 
-  /** Resolves when all TLS handshakes with the peer and host of this address have ended or stalled. Undefined if it need not wait. */
+  /**
+   * Returns a promise that resolves when all TLS handshakes with the peer and host of `address` have ended or stalled.
+   * Returns undefined if a dial of `address` need not wait.
+   */
   released(address: string): Promise<unknown> | undefined {
     if (isNearTls(address)) return undefined
     const target = targetOf(address)
@@ -102,13 +109,16 @@ export class PendingHandshakes {
     }
     const onEnd = (): void => {
       this.#forget(address, handshake)
-      clock.turn(resolve) // Dials that the result makes needless are cancelled first.
+      clock.turn(resolve) // The delay lets dials that are no longer needed be cancelled first.
     }
     void connection.then(hello).catch(onFailure).then(onEnd)
     return handshake
   }
 
-  /** The last caller has left. */
+  /**
+   * Called when the last caller has given up. Cancels the handshake, unless that caller timed out and the peer seems
+   * merely busy.
+   */
   #abandon(address: string, handshake: Handshake, reason: unknown): void {
     handshake.isOverdue = true
     if (isTimeout(reason) && !handshake.isStalled && this.#pending.size <= MAX_PENDING) return
@@ -121,11 +131,14 @@ export class PendingHandshakes {
   }
 }
 
-/** True for a near TLS address of one peer. Without a peer id it may be a load balancer's, where another dial finds a node that is well. */
+/**
+ * Returns true for a near TLS address with a peer id. An address without one may belong to a load balancer, where a new
+ * dial could reach a healthy node.
+ */
 export const isSharedHandshake = (address: string): boolean => isNearTls(address) && splitAddress(address).peerId !== undefined
 
 const targetOf = (address: string): string => `${splitAddress(address).peerId} ${hostOf(address)}`
 
-/** True for a timeout, and for an error that one has caused. */
+/** Returns true for a timeout error, and for an error caused by one. */
 export const isTimeout = (reason: unknown): boolean =>
   MosaikError.is(reason, 'ERR_TIMEOUT') || (reason instanceof Error && MosaikError.is(reason.cause, 'ERR_TIMEOUT'))

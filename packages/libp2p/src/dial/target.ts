@@ -1,7 +1,10 @@
 import { dialAddresses, isPeerId, MosaikError, readAddress, readTarget } from '@mosaik/core'
 import { multiaddr } from '@multiformats/multiaddr'
 
-/** The peer id, the multiaddr or the `host:port` that a caller means. Throws `ERR_INVALID_OPTION`, showing what to write. */
+/**
+ * Normalizes a dial target: a peer id, a multiaddr or `host:port`. Throws `ERR_INVALID_OPTION` with the expected
+ * format.
+ */
 export function targetOf(text: string): string {
   const read = readTarget(text)
   if ('address' in read && (isPeerId(read.address) || dialAddresses(read.address).every(isDialable))) return read.address
@@ -9,7 +12,7 @@ export function targetOf(text: string): string {
   throw new MosaikError('ERR_INVALID_OPTION', `${JSON.stringify(text)} cannot be dialled; it must be a peer id or ${wanted}`)
 }
 
-/** The multiaddrs among `texts`, in the form that the dialer takes. The rest is left out. */
+/** Returns the valid multiaddrs among `texts`, normalized for the dialer. */
 export function dialableOf(texts: readonly string[]): string[] {
   return texts.flatMap((text) => {
     const read = readAddress(text)

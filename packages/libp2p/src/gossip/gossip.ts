@@ -31,15 +31,18 @@ import {
 import { GossipStreams } from './streams.ts'
 
 const MAX_BUFFERED_BYTES = 16 * MAX_GOSSIP_BYTES
-/** What too much talk weighs beside a rejected message. */
+/** Penalty for a message above the rate limit. A rejected message has a penalty of 1. */
 const FLOOD_PENALTY = 0.05
-/** Points of the router's score per fault. Below 0 a peer leaves the mesh, below -80 (8 faults) nothing of it is heard. */
+/**
+ * Points of the router's score per unit of penalty. Below 0 a peer is pruned from the mesh; below -80 (8 rejected
+ * messages) all its messages are ignored.
+ */
 const POINTS_PER_PENALTY = -10
 
-/** Time for which the standing of a disconnected peer is kept, ms. Its faults have faded to 1/64 by then. */
+/** Time for which the penalty of a disconnected peer is kept, ms. It has decayed to 1/64 by then. */
 const SCORE_RETENTION_MS = 60_000
 
-/** Events after which the router may have something to mend. */
+/** Router events after which the mesh may need repair. */
 const CHANGES = ['subscription-change', 'gossipsub:graft', 'gossipsub:prune'] as const
 
 interface Topic {
@@ -55,8 +58,9 @@ export interface GossipPart {
 }
 
 /**
- * Serves gossipsub, whose router is loaded when the first peer connects. Messages are anonymous (`StrictNoSign`) and named by the hash of their topic and content, so what
- * is announced twice travels once; whatever must be attributed carries its own signature.
+ * Starts gossipsub. Its router is loaded when the first peer connects. Messages are anonymous (`StrictNoSign`) and
+ * identified by the hash of their topic and content, so a message that is published twice is sent once. A payload whose
+ * author matters carries its own signature.
  */
 export async function createGossip(host: ServiceHost): Promise<GossipPart> {
   const gossip = new GossipOverRouter(host)
@@ -68,7 +72,7 @@ class GossipOverRouter implements Gossip {
   readonly #host: ServiceHost
   readonly #logger: Logger
   readonly #gossipStreams: GossipStreams
-  /** Undefined until it has started. */
+  /** The gossipsub router; undefined until it has started. */
   #router: GossipSub | undefined
   #starting: Promise<void> | undefined
   readonly #peerScore = createPeerScore(PEER_SCORE_LIMITS)
@@ -131,7 +135,8 @@ class GossipOverRouter implements Gossip {
     const score = (peer: string): number => POINTS_PER_PENALTY * this.#peerScore.penalty(peer, this.#now())
     const router = await createRouter(componentsOf(host.libp2p), this.#gossipStreams, score)
     batchMessages(router, (task) => host.clock.turn(task))
-    // One validator for every topic, also for those that were never joined: nothing is cached or forwarded unseen.
+    // One validator handles all topics, including those that were never joined, so that no message is cached or
+    // forwarded unchecked.
     const validate: TopicValidatorFn = (peer, message) => this.#validate(peer.toString() as PeerId, message)
     router.topicValidators = { get: () => validate } as unknown as GossipSub['topicValidators']
     router.addEventListener('subscription-change', (event) => {
@@ -152,7 +157,7 @@ class GossipOverRouter implements Gossip {
 
   join(name: string, receive: Topic['receive']): GossipTopic {
     if (this.#closed) throw new MosaikError('ERR_CLOSED', `gossip is closed, the topic ${name} cannot be joined`)
-    if (this.#topics.has(name)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${name} is joined already`)
+    if (this.#topics.has(name)) throw new MosaikError('ERR_ALREADY_EXISTS', `the gossip topic ${name} has already been joined`)
     const topic: Topic = { receive, neighbours: createWatch<ReadonlySet<PeerId>>(new Set()) }
     this.#topics.set(name, topic)
     this.#router?.subscribe(name)
@@ -210,7 +215,8 @@ class GossipOverRouter implements Gossip {
         `a gossip message is at most ${MAX_GOSSIP_BYTES} bytes, not ${data.byteLength}; send a digest and let peers pull the rest`,
       )
     }
-    // The router would remember the message as said, and stay silent when it is said again to somebody.
+    // Do not publish without neighbours. The router would mark the message as seen, and drop it when it is published
+    // again later.
     if (this.#topics.get(name) !== topic || topic.neighbours.value.size === 0) {
       this.#counters.unheard.add()
       return
@@ -234,7 +240,7 @@ class GossipOverRouter implements Gossip {
     const verdict = this.#checkMessage(peer, message)
     this.#counters[verdict].add()
     if (verdict === 'reject') this.#peerScore.penalize(peer, 1, this.#now())
-    return verdict as TopicValidatorResult // the enum has the same texts
+    return verdict as TopicValidatorResult // The enum has the same string values.
   }
 
   #checkMessage(peer: PeerId, { topic, data }: Message): GossipVerdict {
@@ -253,7 +259,7 @@ class GossipOverRouter implements Gossip {
     }
   }
 
-  /** Derives the neighbours of a topic anew: who has joined it, of those who are connected. */
+  /** Recomputes the neighbours of a topic: the connected peers that subscribe to it. */
   #refresh(name: string): void {
     const topic = this.#topics.get(name)
     if (topic === undefined || this.#router === undefined) return
@@ -269,7 +275,7 @@ class GossipOverRouter implements Gossip {
 
 interface Counters extends Readonly<Record<GossipVerdict, Counter>> {
   readonly published: Counter
-  /** Published with no neighbour to hear it. */
+  /** Messages that were dropped because their topic had no neighbours. */
   readonly unheard: Counter
 }
 

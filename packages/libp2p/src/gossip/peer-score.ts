@@ -1,28 +1,28 @@
-/** How well a peer behaves, and how much of it is heard. */
+/** Parameters of the rate limit and the penalty that apply to each peer. */
 export interface PeerScoreLimits {
-  /** Messages per second that are heard from one peer in the long run. */
+  /** Sustained rate of messages accepted from one peer, per second. */
   readonly rate: number
-  /** Messages that may come at once after a quiet time. */
+  /** Number of messages accepted in one burst after a quiet period. */
   readonly burst: number
-  /** After this many milliseconds a fault weighs half. */
+  /** Half-life of a penalty, ms. */
   readonly halfLife: number
-  /** Peers that are remembered; the one heard of longest ago is forgotten first. */
+  /** Maximum number of peers that are tracked. The least recently seen peer is evicted first. */
   readonly peers: number
 }
 
 /**
- * Senders are heard up to this. A node may have one neighbour, which passes on what all others say, four messages each, when a network of 16 384 nodes starts at once. In
- * the long run a hub for 1 000 nodes that announce every 15 s stays below a fifth of the rate.
+ * The limits in use. The burst covers a network of 16 384 nodes that start at once and send four messages each, all
+ * through one neighbour. A hub for 1 000 nodes that announce every 15 s stays below a fifth of the rate.
  */
 export const PEER_SCORE_LIMITS: PeerScoreLimits = { rate: 400, burst: 4 * 16_384, halfLife: 10_000, peers: 4_096 }
 
-/** What is known of each sender: a token bucket and a sum of faults that fades. Pure: the caller says what time it is. */
+/** Keeps a token bucket and a decaying penalty for each peer. It reads no clock; the caller passes the time. */
 export interface PeerScore {
-  /** Takes a token. False: the sender says too much, the message is to be dropped. */
+  /** Takes a token. Returns false if the peer is over its rate limit and the message must be dropped. */
   allow(peer: string, now: number): boolean
-  /** Counts a fault; a rejected message weighs 1. */
+  /** Adds `weight` to a peer's penalty. A rejected message weighs 1. */
   penalize(peer: string, weight: number, now: number): void
-  /** The faded sum of faults, 0 for whoever is not known. */
+  /** Returns a peer's decayed penalty, or 0 for an unknown peer. */
   penalty(peer: string, now: number): number
   forget(peer: string): void
   readonly size: number
@@ -31,7 +31,7 @@ export interface PeerScore {
 interface Record {
   tokens: number
   penalty: number
-  /** When `tokens` and `faults` were last brought up to date. */
+  /** Time at which `tokens` and `penalty` were last updated. */
   at: number
 }
 

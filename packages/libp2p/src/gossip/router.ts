@@ -3,17 +3,24 @@ import type { GossipSub, GossipSubComponents } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_BYTES } from '@mosaik/core'
 import type { GossipStreams } from './streams.ts'
 
-/** The router mends its meshes this often while something changes, ms, and this often while nothing does. */
+/** Heartbeat interval of the router while the mesh is changing (`BUSY_MS`) and while it is stable (`QUIET_MS`), ms. */
 export const BUSY_MS = 2_000
 export const QUIET_MS = 10_000
-/** A change keeps the router busy for this long: it takes 15 heartbeats until a peer that was pruned may come back. */
+/**
+ * Time for which the short interval applies after a change, ms. A pruned peer may need 15 heartbeats to rejoin the
+ * mesh.
+ */
 const SETTLING_MS = 30_000
-/** More messages than this between two heartbeats keep it busy, too: its caches are emptied by heartbeats. */
+/**
+ * More messages than this between two heartbeats also keep the short interval, because heartbeats empty the router's
+ * caches.
+ */
 const FEW_MESSAGES = 64
 
 /**
- * When the gossip router's next heartbeat is due. Peers are grafted as they join and messages pushed at once, so a router
- * that has everyone in its mesh has nothing to do between changes; but each heartbeat of each node costs CPU for ever.
+ * Chooses the interval of the gossip router's heartbeat. Peers are grafted as they join and messages are pushed at
+ * once, so a router with a complete mesh has nothing to do between changes. Frequent heartbeats would only cost CPU on
+ * idle nodes.
  */
 export class HeartbeatSchedule {
   #changedAt: number
@@ -23,7 +30,7 @@ export class HeartbeatSchedule {
     this.#changedAt = now
   }
 
-  /** Peers, subscriptions or meshes have changed. */
+  /** Records that peers, subscriptions or meshes have changed. */
   changed(now: number): void {
     this.#changedAt = now
   }
@@ -32,7 +39,10 @@ export class HeartbeatSchedule {
     this.#messages++
   }
 
-  /** Called at a heartbeat. `isMeshComplete`: every subscriber is in the mesh, so that nobody has to be told of messages. */
+  /**
+   * Returns the interval until the next heartbeat; called at each heartbeat. `isMeshComplete` means that every
+   * subscriber is in the mesh, so no peer needs IHAVE announcements.
+   */
   next(now: number, isMeshComplete: boolean): number {
     const messages = this.#messages
     this.#messages = 0
@@ -41,18 +51,21 @@ export class HeartbeatSchedule {
   }
 }
 
-/** The newest version of the protocol, and no other: both ends are Mosaik. */
+/** The only gossipsub version that is offered. Older ones are not needed, because both ends run Mosaik. */
 export const GOSSIP_PROTOCOL = '/meshsub/1.2.0'
-/** Largest RPC that is read: a message, or an answer to IWANT with several. */
+/** Maximum size of an inbound RPC, bytes. An RPC holds one message, or several in response to IWANT. */
 const MAX_RPC_BYTES = 16 * MAX_GOSSIP_BYTES
 
 /**
- * How the mesh is built. A node looks for 4 to 6 peers and lets up to 256 graft it: so a hub carries all its leaves (the
- * usual cap of 12 makes 30 leaves of one hub wait seconds for IHAVE rounds), while dense networks stay sparse.
+ * Mesh degrees. A node seeks 4 to 6 peers and lets up to 256 graft it, so a hub serves all its leaves while dense
+ * networks keep a sparse mesh. With the usual cap of 12, the 30 leaves of one hub would wait seconds for IHAVE rounds.
  */
 const MESH = { D: 6, Dlo: 4, Dhi: 256, Dscore: 4, Dout: 2, Dlazy: 6 } as const
 
-/** Loads and creates the gossipsub router, not started yet. `score` is what is held against a peer, 0 or less. */
+/**
+ * Loads and creates the gossipsub router without starting it. `score` returns a peer's application score, which is 0 or
+ * negative.
+ */
 export async function createRouter(
   components: GossipSubComponents,
   gossipStreams: GossipStreams,
@@ -70,7 +83,7 @@ export async function createRouter(
     ignoreDuplicatePublishError: true,
     emitSelf: false,
     heartbeatInterval: BUSY_MS,
-    // A rejoin (leave, then join) is back in the mesh after a second or two instead of ten.
+    // A node that leaves a topic and joins it again is back in the mesh after a second or two instead of ten.
     unsubcribeBackoff: 1_000,
     pruneBackoff: 10_000,
     maxInboundDataLength: MAX_RPC_BYTES,
@@ -85,8 +98,9 @@ export async function createRouter(
       maxPeerInfos: 0,
     },
     tagMeshPeers: false,
-    // Only faults count, ours and the router's (broken IWANT promises, grafts against a prune). Many nodes behind one
-    // address are normal here, so the penalty on that is off; so are the rewards, which need traffic to mean anything.
+    // The score consists only of penalties: Mosaik's and the router's (broken IWANT promises, grafts during a prune
+    // backoff). The IP colocation penalty is off, because many nodes behind one address are normal. Rewards are off,
+    // because they need steady traffic to be meaningful.
     scoreParams: { appSpecificScore: score, appSpecificWeight: 1, IPColocationFactorWeight: 0, decayInterval: 30_000, retainScore: 60_000 },
     scoreThresholds: { gossipThreshold: -10, publishThreshold: -50, graylistThreshold: -80 },
   })({
@@ -99,7 +113,7 @@ export async function createRouter(
   })
 }
 
-/** What the router sends. Besides messages there are subscriptions, and control messages, which are added on the way out. */
+/** An RPC that the router sends: messages, subscriptions, and control messages, which are attached when it is sent. */
 interface Rpc {
   readonly subscriptions: readonly unknown[]
   readonly messages: readonly { readonly data?: Uint8Array }[]
@@ -111,26 +125,26 @@ interface Internals {
   stop(): Promise<void>
   heartbeat(): Promise<void>
   readonly status: { readonly heartbeatTimeout?: NodeJS.Timeout }
-  /** Who is in the mesh of each topic that was joined. */
+  /** The mesh peers of each joined topic. */
   readonly mesh: ReadonlyMap<string, ReadonlySet<string>>
   readonly streamsOutbound: ReadonlyMap<string, unknown>
   sendRpc(peer: string, rpc: Rpc): boolean
 }
 const internals = (router: GossipSub): Internals => router as unknown as Internals
 
-/** Starts it without its own clock: heartbeats are the caller's to run. */
+/** Starts the router without its heartbeat timer. The caller runs the heartbeats. */
 export async function startRouter(router: GossipSub): Promise<void> {
   await internals(router).start()
   clearTimeout(internals(router).status.heartbeatTimeout)
 }
 
-/** A batch is sent when it has this many bytes or messages: far below what peers read at once. */
+/** Size in bytes or in messages at which a batch is sent at once. Both are far below the peers' limits for an RPC. */
 const BATCH_BYTES = 4 * MAX_GOSSIP_BYTES
 const BATCH_MESSAGES = 256
 
 /**
- * Has the router send in one piece what it has for a peer in one turn. Renewals of many nodes come together, and each of them would be framed, sent, read and taken
- * apart by itself.
+ * Makes the router send all messages for a peer from one event-loop iteration as one RPC. Many nodes renew their
+ * entries at the same time, and each message would otherwise be framed, sent and parsed separately.
  */
 export function batchMessages(router: GossipSub, turn: (task: () => void) => void): void {
   const inner = internals(router)
@@ -143,7 +157,7 @@ export function batchMessages(router: GossipSub, turn: (task: () => void) => voi
   }
   inner.sendRpc = (peer, rpc) => {
     if (rpc.messages.length === 0 || rpc.subscriptions.length > 0 || rpc.control !== undefined) {
-      flush(peer) // in order
+      flush(peer) // preserves the order
       return send(peer, rpc)
     }
     if (!inner.streamsOutbound.has(peer)) return false
@@ -160,7 +174,7 @@ export function batchMessages(router: GossipSub, turn: (task: () => void) => voi
 export const stopRouter = (router: GossipSub): Promise<void> => internals(router).stop()
 export const runHeartbeat = (router: GossipSub): Promise<void> => internals(router).heartbeat()
 
-/** Every subscriber of every topic that was joined is in its mesh. */
+/** Returns true if every subscriber of every joined topic is in the topic's mesh. */
 export function isMeshComplete(router: GossipSub): boolean {
   for (const [topic, mesh] of internals(router).mesh) if (router.getSubscribers(topic).length > mesh.size) return false
   return true

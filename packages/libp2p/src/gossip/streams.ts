@@ -4,21 +4,27 @@ import { backoff, type Clock, type Logger, type Prng } from '@mosaik/core'
 
 type Registrar = GossipSubComponents['registrar']
 
-/** How long opening a gossip stream may take. */
+/** Timeout for opening a gossip stream, ms. */
 const OPEN_TIMEOUT = 5_000
-/** A stream that lived this long counts as healthy: the next loss is repaired at once. */
+/** Lifetime after which a stream counts as healthy, ms. The backoff is reset when such a stream is lost. */
 const HEALTHY_AFTER = 30_000
 const RETRY = { initial: 200, factor: 2, max: 10_000, jitter: 0.5 } as const
-/** Inbound streams of a connection that is not verified yet wait for it, this long and this many in all. */
+/**
+ * Inbound streams on unverified connections are parked for at most `PARK_TIMEOUT` ms, and at most `MAX_PARKED` in
+ * total.
+ */
 const PARK_TIMEOUT = 10_000
 const MAX_PARKED = 1024
-/** One stream each way is what gossip needs; a second one exists while the first is replaced. */
+/**
+ * Limit on gossip streams per connection. Gossip needs one in each direction, and a second one while the first is being
+ * replaced.
+ */
 const MAX_STREAMS = 4
 
 export interface GossipStreamsOptions {
   readonly registrar: Registrar
   readonly protocol: string
-  /** Bytes that may wait for a slow reader; above, its stream is reset and opened anew. */
+  /** Maximum number of bytes buffered for a slow reader. Above it, the stream is reset and reopened. */
   readonly maxBuffered: number
   readonly clock: Clock
   readonly prng: Prng
@@ -32,13 +38,12 @@ interface Parked {
 }
 
 /**
- * The streams under the gossip router. The router believes that it talks to libp2p's registrar; in truth it hears
- * only of peers whose connection is verified, gets streams that are open already (so that one slow peer holds up
- * nobody), and loses none of them for good: a stream that ends while the peer stays is opened again, and with it the
- * peer hears our topics again.
+ * Manages the gossip router's streams, and stands in for libp2p's registrar. The router sees only verified peers, and
+ * gets streams that are already open, so that one slow peer delays no other. A stream that ends while its peer stays
+ * connected is reopened, and the router then sends its subscriptions again.
  */
 export class GossipStreams {
-  /** What the router gets instead of libp2p's registrar. */
+  /** The registrar to give to the router instead of libp2p's. */
   readonly registrar: Registrar
   readonly #options: GossipStreamsOptions
   readonly #peers = new Map<string, PeerStreams>()
@@ -52,13 +57,13 @@ export class GossipStreams {
     this.registrar = this.#facade()
   }
 
-  /** Accepts inbound streams from now on. Each is parked until `use` names its connection. */
+  /** Starts accepting inbound streams. Each is parked until `use` is called for its connection. */
   listen(): Promise<void> {
     const limits = { maxInboundStreams: MAX_STREAMS, maxOutboundStreams: MAX_STREAMS, runOnLimitedConnection: true }
     return this.#options.registrar.handle(this.#options.protocol, (stream, connection) => this.#onStream(stream, connection), limits)
   }
 
-  /** This connection is the verified one of its peer from now on. */
+  /** Moves a peer's gossip streams to its new verified connection. */
   use(peer: string, connection: Connection): void {
     let peerStreams = this.#peers.get(peer)
     if (peerStreams?.connection === connection) return
@@ -66,7 +71,7 @@ export class GossipStreams {
       peerStreams = newPeerStreams(connection, this.#delays())
       this.#peers.set(peer, peerStreams)
     } else {
-      // The old stream would live until the old connection goes; moving at once keeps both ends on one connection.
+      // The old stream would last as long as the old connection. Moving at once keeps both ends on the same connection.
       peerStreams.connection = connection
       peerStreams.delays = this.#delays()
       takeOutbound(peerStreams)?.abort(new Error('moved to a newer connection'))
@@ -92,12 +97,15 @@ export class GossipStreams {
     return this.#peers.has(peer)
   }
 
-  /** Repairs what the router let go of: `known` are the peers that it still knows. */
+  /**
+   * Reopens the streams of connected peers that the router has dropped. `known` is the set of peers that the router
+   * still has.
+   */
   repair(known: ReadonlySet<string>): void {
     for (const [peer, peerStreams] of this.#peers) {
       if (known.has(peer) || peerStreams.outbound === undefined) continue
-      this.#options.logger.debug('the gossip router let go of %s, starting over with it', peer)
-      release(peerStreams, 'the gossip router gave this peer up')
+      this.#options.logger.debug('the gossip router dropped %s; reopening its streams', peer)
+      release(peerStreams, 'the gossip router dropped this peer')
       this.#retry(peer, peerStreams)
     }
   }
@@ -196,7 +204,10 @@ export class GossipStreams {
     else this.#park(stream, connection)
   }
 
-  /** Gives an inbound stream to the router, now or when it is ready. The newest one counts. */
+  /**
+   * Passes an inbound stream to the router, or holds it until the router is ready. A newer stream replaces an older
+   * one.
+   */
   #deliver(peerStreams: PeerStreams, stream: Stream): void {
     const slot = peerStreams.ready ? 'inbound' : 'waiting'
     peerStreams[slot]?.abort(new Error('replaced by a newer gossip stream'))
@@ -221,13 +232,16 @@ export class GossipStreams {
 /** The gossip streams of one peer. */
 interface PeerStreams {
   connection: Connection
-  /** Ours to write on. */
+  /** The stream on which this node writes. */
   outbound: Stream | undefined
-  /** The router has it, so it can answer what comes in: it grafts a peer upon its first word, or a second later. */
+  /**
+   * True once the router has taken `outbound` and can respond. It then grafts the peer on its first subscription, and
+   * not a second later.
+   */
   ready: boolean
-  /** The peer's. */
+  /** The stream on which the peer writes. */
   inbound: Stream | undefined
-  /** The peer's, come before the router was ready. */
+  /** An inbound stream that arrived before the router was ready. */
   waiting: Stream | undefined
   opening: boolean
   openedAt: number
@@ -249,7 +263,7 @@ function newPeerStreams(connection: Connection, delays: Iterator<number>): PeerS
   }
 }
 
-/** Takes our stream off the line; it is the caller's to end. */
+/** Detaches and returns the outbound stream. The caller must close it. */
 function takeOutbound(peerStreams: PeerStreams): Stream | undefined {
   const { outbound } = peerStreams
   peerStreams.outbound = undefined
@@ -259,7 +273,7 @@ function takeOutbound(peerStreams: PeerStreams): Stream | undefined {
   return outbound
 }
 
-/** Ends every stream of the line. */
+/** Resets all gossip streams of a peer. */
 function release(peerStreams: PeerStreams, reason: string): void {
   const streams = [takeOutbound(peerStreams), peerStreams.inbound, peerStreams.waiting]
   peerStreams.inbound = undefined
@@ -267,15 +281,16 @@ function release(peerStreams: PeerStreams, reason: string): void {
   for (const stream of streams) stream?.abort(new Error(reason))
 }
 
-/** What the gossip router is given in place of libp2p's connections and streams: just what it uses, and no way around the carrier. */
-
-/** A connection on which the router finds one open stream to write on; `taken` is called when it asks for it. */
+/**
+ * Returns a stand-in for a connection, whose `newStream` gives the router the already open `stream` and calls `taken`.
+ * The stand-ins have only the members that the router uses, so it cannot bypass `GossipStreams`.
+ */
 function outboundProxy(connection: Connection, stream: Stream, taken: () => void): Connection {
   const proxy = {
     protocol: stream.protocol,
     send: (data: Uint8Array) => stream.send(data),
     addEventListener: stream.addEventListener.bind(stream),
-    // Closing resets: the other end shall notice, and open its own anew.
+    // Closing resets the stream, so that the peer notices and reopens its own.
     close: async () => stream.abort(new Error('the gossip router closed this stream')),
     abort: (error: Error) => stream.abort(error),
   } as unknown as Stream
@@ -286,7 +301,7 @@ function outboundProxy(connection: Connection, stream: Stream, taken: () => void
   return { ...inboundConnection(connection), newStream }
 }
 
-/** A connection on which the router opens nothing. */
+/** Returns a stand-in for a connection on which the router cannot open streams. */
 function inboundConnection(connection: Connection): Connection {
   return {
     remotePeer: connection.remotePeer,
@@ -294,12 +309,15 @@ function inboundConnection(connection: Connection): Connection {
     direction: connection.direction,
     status: connection.status,
     newStream: async () => {
-      throw new Error('gossip streams are opened by the carrier')
+      throw new Error('the gossip router must not open streams itself')
     },
   } as unknown as Connection
 }
 
-/** A stream to read from. Its end, clean or not, is only an end: the router would forget the peer's topics over a reset. */
+/**
+ * Returns a stand-in for an inbound stream that reports a reset as a clean end. After a reset, the router would forget
+ * the peer's subscriptions.
+ */
 function inboundProxy(stream: Stream): Stream {
   return {
     protocol: stream.protocol,
@@ -307,7 +325,7 @@ function inboundProxy(stream: Stream): Stream {
       try {
         yield* stream
       } catch {
-        // The peer comes back with a new stream, or its connection is gone: both are seen elsewhere.
+        // Either the peer opens a new stream or its connection has closed. Both cases are handled elsewhere.
       }
     },
     close: async () => stream.abort(new Error('the gossip router closed this stream')),

@@ -8,38 +8,42 @@ import { framed } from './frames.ts'
 import { observedAddress } from './observed-address.ts'
 import { publicHost } from './public-address.ts'
 
-/** One peer asks another to dial some of its ports at the address where it is seen. */
+/** Protocol in which a node asks a peer to dial it back on some ports, at the IP address that the peer observes. */
 export const DIAL_BACK_PROTOCOL = '/mosaik/reach/1.0'
-/** Ports that are asked for and dialled. */
+/** Maximum number of ports in a dial-back request. */
 const MAX_PORTS = 4
 const PORT = /^(?:udp\/[1-9]\d{0,4}\/quic-v1|tcp\/[1-9]\d{0,4})$/
 const DIAL_TIMEOUT = 2_000
 const CHECK_TIMEOUT = 10_000
-/** A node asks where it is seen at most this often, ms, */
+/** Minimum time between two requests for this node's observed address, ms. */
 const ASK_INTERVAL = 10_000
-/** and whether it is reached there this often, as long as it is seen in the same place; sooner after a failure. */
+/**
+ * Interval between dial-backs while the observed address stays the same, ms. `RETRY_INTERVAL` applies after a failure.
+ */
 const CHECK_INTERVAL = 30 * 60_000
 const RETRY_INTERVAL = 90_000
-/** A peer is answered once in this time, ms; of so many peers. */
+/**
+ * Minimum time between two dial-backs for the same peer, ms. At most `MAX_ANSWERED` peers are served within that time.
+ */
 const ANSWER_INTERVAL = 60_000
 const MAX_ANSWERED = 4_096
 
 type Family = '/ip4/' | '/ip6/'
 
-/** Where this node is seen. */
+/** The IP address at which peers observe this node, with the result of the last dial-back. */
 interface Observation {
   readonly host: string
   readonly reached: Reached
-  /** When it is time for another check. */
+  /** Time at which the next dial-back is due. */
   readonly dueAt: number
 }
 
 const NONE_REACHED: Reached = new Map()
 
 /**
- * Finds out at which public addresses this node can be dialled although it does not have them itself: behind the 1:1 NAT of a cloud, or in a
- * container with a port let through. A verified peer on the internet is asked where it sees this node, and to dial it there. What it reached
- * is announced.
+ * Discovers public addresses at which this node can be dialled although none of its interfaces has them, such as behind
+ * a cloud's 1:1 NAT or in a container with a published port. The node asks a verified peer on the internet for its
+ * observed address and for a dial-back there, and announces the addresses that the peer reached.
  */
 export async function createDialBack(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const dialBack = new DialBack(host)
@@ -60,10 +64,10 @@ class DialBack {
   readonly #logger: Logger
   readonly #closed = new AbortController()
   readonly #observations = new Map<Family, Observation>()
-  /** Peers that were answered lately, with the time; oldest first. */
+  /** Peers that were recently dialled back, with the time; oldest first. */
   readonly #answered = new Map<PeerId, number>()
   #checks: Promise<void> = Promise.resolve()
-  /** No check before this time; a new connection may bring one forward to it. */
+  /** Earliest time of the next check. A new public connection moves the check forward to this time. */
   #notBefore = 0
   #due = Number.POSITIVE_INFINITY
   #cancel = (): void => undefined
@@ -82,7 +86,7 @@ class DialBack {
     if (isPublic(connection)) this.#checkAt(this.#notBefore)
   }
 
-  /** Plans a check, unless there will be one earlier. */
+  /** Schedules a check, unless an earlier one is already scheduled. */
   #checkAt(time: number): void {
     const { clock } = this.#host
     if (time >= this.#due || this.#closed.signal.aborted) return
@@ -95,7 +99,7 @@ class DialBack {
     })
   }
 
-  /** One check by one of the peers on the internet. */
+  /** Runs one check with a random peer on the internet, and schedules the next. */
   async #check(): Promise<void> {
     const { clock, connections, prng } = this.#host
     const open = [...connections.value].flatMap((peer) => this.#host.connection(peer) ?? []).filter(isPublic)
@@ -105,12 +109,15 @@ class DialBack {
     try {
       pause = await this.#ask(connection, AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CHECK_TIMEOUT)]))
     } catch (error) {
-      this.#logger.debug('%s did not check the addresses of this node: %o', connection.remotePeer.toString(), error)
+      this.#logger.debug('the dial-back check with %s failed: %o', connection.remotePeer.toString(), error)
     }
     this.#checkAt(clock.monotonic() + pause)
   }
 
-  /** Returns the pause before the next check, ms. */
+  /**
+   * Asks the peer for this node's observed address and, if it is due, for a dial-back. Returns the delay until the next
+   * check, ms.
+   */
   async #ask(connection: Connection, signal: AbortSignal): Promise<number> {
     const host = publicHost(await observedAddress(this.#host.libp2p, connection, signal))
     if (host === undefined) return CHECK_INTERVAL
@@ -126,17 +133,17 @@ class DialBack {
     const pause = [...reached.values()].some((failures) => failures > 0) ? RETRY_INTERVAL : CHECK_INTERVAL
     this.#learn(family, { host, reached, dueAt: now + pause })
     if (ports.length > 0) this.#count(reached.size > 0 ? 'reached' : 'unreached')
-    this.#logger.debug('seen at %s, where %d of %d ports can be reached', host, reached.size, ports.length)
+    this.#logger.debug('the observed address is %s, where %d of %d ports are reachable', host, reached.size, ports.length)
     return pause
   }
 
-  /** True when this node has an address there that no check has found. */
+  /** Returns true if this node already has a public address on `host` that did not come from a dial-back. */
   #has(host: string, found: Reached): boolean {
     const direct = this.#host.addresses.value.filter((address) => distance(address) === 'public')
     return direct.some((address) => publicHost(address) === host && !found.has(splitAddress(address).address))
   }
 
-  /** The ports that this node listens on for others, each with its transport. */
+  /** Returns the non-loopback ports that this node listens on, each with its transport, such as `udp/4001/quic-v1`. */
   #ports(family: Family): string[] {
     const listeners = componentsOf(this.#host.libp2p).transportManager.getListeners()
     const addresses = listeners.flatMap((listener) => listener.getAddrs()).map(String)
@@ -156,7 +163,7 @@ class DialBack {
     )
   }
 
-  /** The other side: dials the asker at the address where it is seen, and nowhere else. */
+  /** Serves a dial-back request. It dials only the IP address that the request came from. */
   async answer(stream: Stream, connection: Connection): Promise<void> {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CHECK_TIMEOUT)])
     const peer = connection.remotePeer.toString() as PeerId
@@ -164,14 +171,17 @@ class DialBack {
     const host = publicHost(address)
     try {
       if (host === undefined || !isPublic(connection) || this.#host.connection(peer) !== connection || !this.#tryAdmit(peer))
-        throw new MosaikError('ERR_PROTOCOL', `only a verified peer on the internet is dialled, once in ${ANSWER_INTERVAL / 1_000} s`)
+        throw new MosaikError(
+          'ERR_PROTOCOL',
+          `only verified peers on the internet are dialled back, at most once in ${ANSWER_INTERVAL / 1_000} s`,
+        )
       const frames = framed(stream)
       const ports = readPorts(await frames.read(signal))
       const results = ports.map((port) => this.#dial(`${address.startsWith('/ip6/') ? '/ip6/' : '/ip4/'}${host}/${port}/p2p/${peer}`))
       await frames.write(await Promise.all(results), signal)
       await stream.close({ signal })
     } catch (error) {
-      this.#logger.debug('%s was not dialled as it asked: %o', peer, error)
+      this.#logger.debug('the dial-back request of %s failed: %o', peer, error)
       stream.abort(error as Error)
     }
   }
@@ -187,12 +197,12 @@ class DialBack {
     return true
   }
 
-  /** The handshake proves who is there; the connection is of no other use. */
+  /** Returns true if the peer completes a handshake at `address`. The connection is closed at once. */
   async #dial(address: string): Promise<boolean> {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(DIAL_TIMEOUT)])
     try {
       const connection = await componentsOf(this.#host.libp2p).transportManager.dial(multiaddr(address), { signal })
-      connection.abort(new MosaikError('ERR_CLOSED', 'the peer was reached, which was the question'))
+      connection.abort(new MosaikError('ERR_CLOSED', 'the dial-back has succeeded'))
       return true
     } catch {
       return false
@@ -212,7 +222,7 @@ async function askToDial(connection: Connection, ports: readonly string[], signa
     const frames = framed(stream)
     await frames.write([...ports], signal)
     const answers = await frames.read(signal)
-    if (!Array.isArray(answers)) throw new MosaikError('ERR_PROTOCOL', 'a check of addresses ends with a list')
+    if (!Array.isArray(answers)) throw new MosaikError('ERR_PROTOCOL', 'a dial-back response must be a list')
     await stream.close({ signal })
     return answers
   } catch (error) {
@@ -221,24 +231,24 @@ async function askToDial(connection: Connection, ports: readonly string[], signa
   }
 }
 
-/** What a peer may ask to be dialled at. Throws for anything else. */
+/** Validates the ports of a dial-back request. Throws `ERR_PROTOCOL` if they are malformed. */
 export function readPorts(value: CanonicalValue): readonly string[] {
   const isPort = (port: unknown): boolean => typeof port === 'string' && PORT.test(port) && Number(port.split('/')[1]) < 65_536
   if (!Array.isArray(value) || value.length > MAX_PORTS || !value.every(isPort))
-    throw new MosaikError(
-      'ERR_PROTOCOL',
-      `a check of addresses begins with a list of at most ${MAX_PORTS} ports (udp/4001/quic-v1, tcp/4001)`,
-    )
+    throw new MosaikError('ERR_PROTOCOL', `a dial-back request must be a list of at most ${MAX_PORTS} ports (udp/4001/quic-v1, tcp/4001)`)
   return value as readonly string[]
 }
 
 /** Addresses at which this node was reached, with the number of checks that each has failed since. */
 export type Reached = ReadonlyMap<string, number>
 
-/** Checks in a row that an address may fail before it is given up. */
+/** Number of consecutive failed checks after which an address is withdrawn. */
 const MAX_FAILURES = 2
 
-/** What is left after a check, which says of each address that was tried whether somebody reached this node there. */
+/**
+ * Returns the addresses that remain confirmed after a check. `answers` tells for each address whether the dial-back
+ * succeeded.
+ */
 export function afterCheck(before: Reached, answers: ReadonlyMap<string, boolean>): Reached {
   const next = new Map<string, number>()
   for (const [address, isReached] of answers) {

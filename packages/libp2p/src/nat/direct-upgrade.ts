@@ -9,21 +9,30 @@ import { createPunchPlan, type PunchPlan, COOLDOWN_MS } from './logic/punch-plan
 import { MAX_OFFERED, type UpgradeOffer, offerFrame, readPunchedPort, readOffer } from './logic/upgrade-offer.ts'
 import { publicUdpAddress } from './public-address.ts'
 
-/** Where two peers on a relayed connection tell each other how to be dialled directly. The old version knows no doors. */
+/**
+ * Protocol in which two peers on a relayed connection exchange their direct addresses. Version 1.0 has no hole
+ * punching.
+ */
 export const UPGRADE_PROTOCOL = '/mosaik/upgrade/1.1'
 export const OLD_UPGRADE_PROTOCOL = '/mosaik/upgrade/1.0'
-/** The whole exchange, with the dials of both sides. */
+/** Timeout of a whole exchange, including the dials of both sides, ms. */
 const EXCHANGE_TIMEOUT = 15_000
 const DIAL_TIMEOUT = 2_000
-/** The peer's own addresses have this time to themselves: two nodes behind one router meet there, and few routers lead back to themselves. */
+/**
+ * Head start of the peer's ordinary addresses over its punched port, ms. Two nodes behind the same router must use the
+ * ordinary ones, because few routers support hairpinning.
+ */
 const PUNCHED_PORT_DELAY = 250
-/** A pair that could not be connected directly is tried again, since networks change; ever more rarely, and never before a new door is allowed. */
+/**
+ * Backoff for retrying a failed upgrade, since networks change. Even the shortest delay allows a new hole punch
+ * (`PUNCH_INTERVAL`).
+ */
 const RETRY = { initial: 40_000, factor: 2, max: 10 * 60_000, jitter: 0.25 } as const
 const MAX_STREAMS = 4
 
 /**
- * Direct connections for peers that met through a relay. The side that dialled the relayed connection opens the protocol and dials the
- * other's addresses and door; where that fails, the other side dials back.
+ * Upgrades relayed connections to direct ones. The node that dialled the relayed connection opens the protocol, and
+ * dials the peer's addresses and punched port. If that fails, the peer dials back.
  */
 export async function createDirectUpgrades(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const upgrades = new DirectUpgrades(host)
@@ -31,15 +40,15 @@ export async function createDirectUpgrades(host: ServiceHost): Promise<{ close()
   return upgrades
 }
 
-/** One exchange, from either side. */
+/** The state of one upgrade exchange, on either side. */
 interface Attempt {
   readonly peer: PeerId
   readonly relayed: Connection
-  /** The door that this side has made. */
+  /** The port that this node has punched for the peer. */
   ownPort?: PunchedPort | undefined
-  /** The door of the other side, as this one dials it. */
+  /** Address of the peer's punched port, as this node dials it. */
   peerPort?: string
-  /** Why the peer stays on the relay, should it. */
+  /** The reason to log if the connection stays relayed. */
   why?: string
 }
 
@@ -47,7 +56,7 @@ class DirectUpgrades {
   readonly #host: ServiceHost
   readonly #logger: Logger
   readonly #plan: PunchPlan = createPunchPlan()
-  /** Disconnected peers that were relayed. */
+  /** Timers that delete the punch plans of disconnected peers. */
   readonly #departed: Expiry<PeerId>
   readonly #holePuncher: HolePuncher
   readonly #closed = new AbortController()
@@ -115,7 +124,7 @@ class DirectUpgrades {
     this.#gauge.set(this.#relayed.size)
   }
 
-  /** Tries until the peer is connected directly, or not through this connection any more. */
+  /** Retries the upgrade until the peer is connected directly or `relayed` is no longer its connection. */
   async #improve(peer: PeerId, relayed: Connection): Promise<void> {
     const { clock, prng, metrics, labels } = this.#host
     const gone = new AbortController()
@@ -125,12 +134,12 @@ class DirectUpgrades {
     const delays = backoff(RETRY, prng)
     const cooldown = this.#plan.cooldown(peer, clock.monotonic())
     if (cooldown > 0) {
-      this.#logRelayReason(peer, 'direct connections to it break')
+      this.#logRelayReason(peer, 'direct connections to it keep breaking')
       await pause(cooldown)
     }
     while (!this.#closed.signal.aborted && this.#host.connection(peer) === relayed && relayed.status === 'open') {
       const attempt: Attempt = { peer, relayed }
-      await this.#ask(attempt).catch((error) => this.#logger.debug('the upgrade with %s broke off: %o', peer, error))
+      await this.#ask(attempt).catch((error) => this.#logger.debug('the direct upgrade with %s failed: %o', peer, error))
       const result = this.#conclude(attempt)
       if (result !== undefined) metrics.counter('mosaik.relay.upgrades', { ...labels, result }).add()
       if (result !== 'relayed') return
@@ -139,8 +148,8 @@ class DirectUpgrades {
   }
 
   /**
-   * How the peer is connected after an exchange. What the exchange said of it does not count: the relayed connection, and the exchange with
-   * it, may end as soon as there is a direct one.
+   * Returns how the peer is connected after an exchange. It checks the actual connection and not the exchange's result,
+   * because the relayed connection, and the exchange with it, may end as soon as a direct connection exists.
    */
   #conclude({ peer, relayed, ownPort, peerPort, why }: Attempt): 'direct' | 'punched' | 'relayed' | undefined {
     const current = this.#host.connection(peer)
@@ -161,7 +170,7 @@ class DirectUpgrades {
     if (this.#plan.isNewReason(peer, why)) this.#logger.info('%s stays on the relay: %s', peer, why)
   }
 
-  /** One exchange, from the side that dialled. */
+  /** Runs one exchange as the node that dialled the relayed connection. */
   async #ask(attempt: Attempt): Promise<void> {
     const { peer, relayed } = attempt
     const signal = this.#within(EXCHANGE_TIMEOUT)
@@ -173,9 +182,9 @@ class DirectUpgrades {
       const frames = framed(stream)
       await frames.write(offerFrame({ addresses: direct(this.#host), from }, isOld), signal)
       const theirs = readOffer(await frames.read(signal), peer)
-      attempt.why = isOld ? 'an older version there' : whyRelayed(why, theirs)
+      attempt.why = isOld ? 'the peer runs an older version without hole punching' : whyRelayed(why, theirs)
       if (await this.#dial(attempt, theirs)) {
-        // Told as a courtesy: the relayed connection, and this stream with it, may be gone already.
+        // Best effort: the relayed connection, and this stream with it, may already be closed.
         await frames.write(true, signal).catch(() => {})
         return
       }
@@ -189,10 +198,11 @@ class DirectUpgrades {
     }
   }
 
-  /** The other side of an exchange. */
+  /** Runs one exchange as the node that accepted the relayed connection. */
   async #answer(stream: Stream, relayed: Connection): Promise<void> {
     const peer = relayed.remotePeer.toString() as PeerId
-    // One at a time and only where it is of use: an answer makes this side dial where the peer says.
+    // An exchange makes this node dial addresses that the peer chooses. Allow only one at a time, and only on the
+    // peer's current relayed connection.
     if (this.#answering.has(peer) || !isRelayed(relayed) || this.#host.connection(peer) !== relayed) {
       stream.abort(new MosaikError('ERR_PROTOCOL', 'there is nothing to upgrade'))
       return
@@ -205,7 +215,7 @@ class DirectUpgrades {
       const frames = framed(stream)
       const theirs = readOffer(await frames.read(signal), peer)
       const [{ from, why }, ownPort] = isOld
-        ? [{ why: 'an older version there' }]
+        ? [{ why: 'the peer runs an older version without hole punching' }]
         : await Promise.all([this.#holePuncher.origin(relayed, signal), this.#holePuncher.punch(peer, relayed, theirs.from, signal)])
       attempt.ownPort = ownPort
       attempt.why = whyRelayed(why, theirs)
@@ -214,7 +224,7 @@ class DirectUpgrades {
       if (answer !== true) await frames.write(await this.#dial(attempt, { ...theirs, door: readPunchedPort(answer) }), signal)
       await stream.close({ signal })
     } catch (error) {
-      this.#logger.debug('the upgrade with %s ended: %o', peer, error)
+      this.#logger.debug('the direct upgrade with %s ended: %o', peer, error)
       stream.abort(error as Error)
     } finally {
       this.#answering.delete(peer)
@@ -222,7 +232,10 @@ class DirectUpgrades {
     }
   }
 
-  /** Dials the peer's addresses, and a little later its door beside them. True when there is a direct connection. */
+  /**
+   * Dials the peer's addresses and, after a short delay, also its punched port. Returns true if a direct connection
+   * results.
+   */
   async #dial(attempt: Attempt, { addresses, door }: UpgradeOffer): Promise<boolean> {
     const { peer } = attempt
     const race = new AbortController()
@@ -230,7 +243,7 @@ class DirectUpgrades {
     const ordinary = addresses.length === 0 ? Promise.reject(new Error('no addresses')) : this.#host.upgrade(peer, addresses, { signal })
     const udpAddress = publicUdpAddress(door ?? '')
     const enter = async (): Promise<void> => {
-      if (udpAddress === undefined) throw new Error('no door')
+      if (udpAddress === undefined) throw new Error('no punched port')
       const isConnected = ordinary.then(
         () => true,
         () => false,
@@ -247,7 +260,7 @@ class DirectUpgrades {
       this.#logger.debug('%s cannot be dialled directly: %s', peer, why)
       return false
     } finally {
-      race.abort(new MosaikError('ERR_CLOSED', 'the dials are over'))
+      race.abort(new MosaikError('ERR_CLOSED', 'the direct dials have finished'))
     }
   }
 
@@ -261,10 +274,10 @@ export function isRelayed(connection: Connection): boolean {
   return connection.remoteAddr.toString().includes('/p2p-circuit')
 }
 
-/** Own addresses that need no relay. */
+/** Returns this node's addresses that do not go through a relay. */
 function direct(host: ServiceHost): string[] {
   return host.addresses.value.filter((address) => !address.includes('/p2p-circuit')).slice(0, MAX_OFFERED)
 }
 
 const whyRelayed = (why: string | undefined, theirs: UpgradeOffer): string =>
-  why ?? (theirs.from === undefined ? 'no UDP there' : 'nothing came through (symmetric NAT?)')
+  why ?? (theirs.from === undefined ? 'the peer cannot use UDP' : 'hole punching failed (symmetric NAT?)')

@@ -11,14 +11,15 @@ export interface Frames {
   write(value: CanonicalValue, signal: AbortSignal): Promise<void>
 }
 
-/** Canonical CBOR behind 4-byte big-endian lengths, like every frame of Mosaik. */
+/** Reads and writes frames on a libp2p stream. Each frame is canonical CBOR with a 4-byte big-endian length prefix. */
 export function framed(stream: Stream): Frames {
   const bytes = byteStream(stream, { maxBufferSize: 2 * MAX_FRAME_BYTES })
   return {
     async read(signal) {
       const head = (await bytes.read({ bytes: HEAD_BYTES, signal })).subarray()
       const length = new DataView(head.buffer, head.byteOffset, HEAD_BYTES).getUint32(0)
-      if (length > MAX_FRAME_BYTES) throw new MosaikError('ERR_PROTOCOL', `a frame has at most ${MAX_FRAME_BYTES} bytes, not ${length}`)
+      if (length > MAX_FRAME_BYTES)
+        throw new MosaikError('ERR_PROTOCOL', `a frame may have at most ${MAX_FRAME_BYTES} bytes, not ${length}`)
       return decodeCanonical((await bytes.read({ bytes: length, signal })).subarray())
     },
     async write(value, signal) {

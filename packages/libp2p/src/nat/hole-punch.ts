@@ -11,11 +11,11 @@ import type { ServiceHost } from '../host.ts'
 import { publicUdpAddress } from './public-address.ts'
 import { observedAddressAt, quicOf } from './observed-address.ts'
 
-/** Open doors of a node; beyond them peers stay on their relay. */
+/** Maximum number of punched ports that a node has open. Further peers stay on their relay. */
 const MAX_PUNCH_PORTS = 64
-/** Doors that are made at once; others wait for their turn, at most as long as their exchange. */
+/** Maximum number of concurrent hole punches. Others are queued until their upgrade exchange times out. */
 const LANES = 4
-/** How long the relay may take to say where it sees a port, ms. */
+/** Timeout for asking the relay for a port's observed address, ms. */
 const ASK_TIMEOUT = 2_000
 const LOOPBACK = { 4: '127.0.0.1', 6: '::1' } as const
 
@@ -24,10 +24,10 @@ export interface PunchedPort {
   readonly listener: PunchPort
 }
 
-/** Where this node's dials come from, as a relay sees it, or why that is not known. */
+/** The public address from which this node's dials come, as a relay observes it, or the reason why it is unknown. */
 export type Origin = { readonly from: string; readonly why?: undefined } | { readonly from?: undefined; readonly why: string }
 
-/** UDP ports that are each open for one peer, through this node's NAT. */
+/** Punches holes in this node's NAT. Each hole is a UDP port on which one peer may connect over QUIC. */
 export class HolePuncher {
   readonly #host: ServiceHost
   readonly #logger: Logger
@@ -44,26 +44,32 @@ export class HolePuncher {
     this.#gauge = host.metrics.gauge('mosaik.network.doors', host.labels)
   }
 
-  /** Closes the doors that still wait for their peer. The others end with their connections, which have yet to say goodbye. */
+  /**
+   * Closes the ports that are still waiting for their peer. Ports in use close with their connections, which still have
+   * to send a goodbye.
+   */
   close(): void {
     for (const port of [...this.#open]) if (!port.isTaken) port.close()
   }
 
-  /** Asks the relay of a connection where this node's dials come from. */
+  /** Asks the relay of a connection for the public address from which this node's dials come. */
   async origin(relayed: Connection, outer: AbortSignal): Promise<Origin> {
     const quic = quicOf(this.#host.libp2p)
     const [relay] = this.#relays(relayed)
-    if (quic === undefined) return { why: 'the stock half of QUIC makes no doors' }
+    if (quic === undefined) return { why: 'the stock QUIC driver does not support hole punching' }
     if (relay === undefined) return { why: 'the relay has no public QUIC address' }
     try {
       const seen = await observedAddressAt(quic, relay, relayOf(relayed), AbortSignal.any([outer, AbortSignal.timeout(ASK_TIMEOUT)]))
       return publicUdpAddress(seen) === undefined ? { why: `the relay sees this node at ${seen}` } : { from: seen }
     } catch (error) {
-      return { why: MosaikError.is(error) ? error.message : 'no UDP here' }
+      return { why: MosaikError.is(error) ? error.message : 'this node cannot use UDP' }
     }
   }
 
-  /** Makes a door for a peer whose dials come from `from`, when it is its turn. Undefined where that is not possible or not allowed. */
+  /**
+   * Punches a hole for a peer whose dials come from the address `from`. Returns undefined if that fails, is not
+   * possible, or is rate-limited.
+   */
   async punch(peer: PeerId, relayed: Connection, from: string | undefined, signal: AbortSignal): Promise<PunchedPort | undefined> {
     const towards = publicUdpAddress(from ?? '')
     const relay = this.#relays(relayed).find(({ family }) => family === towards?.family)
@@ -77,9 +83,13 @@ export class HolePuncher {
 
   async #tryToPunch(peer: PeerId, route: PunchRoute, signal: AbortSignal): Promise<PunchedPort | undefined> {
     if (signal.aborted) return undefined
-    // The other lanes may each be making one.
+    // Leave room for the ports that concurrent punches may be opening.
     if (this.#open.size > MAX_PUNCH_PORTS - LANES) {
-      this.#logger.warn('no door for %s: %d are open', peer, this.#open.size)
+      this.#logger.warn(
+        'cannot punch a hole for %s: %d punched ports are already open, so the peer may stay on its relay',
+        peer,
+        this.#open.size,
+      )
       return undefined
     }
     const hops = this.#plan.nextHopLimit(peer, this.#host.clock.monotonic())
@@ -87,14 +97,15 @@ export class HolePuncher {
     try {
       return await this.#punch(peer, route, hops, signal)
     } catch (error) {
-      this.#logger.debug('no door for %s: %o', peer, error)
+      this.#logger.debug('hole punching for %s failed: %o', peer, error)
       return undefined
     }
   }
 
   /**
-   * The QUIC library cannot dial from a port that it listens on, but a mapping of the NAT outlives the socket that made it. So a plain socket
-   * asks the relay where it is seen and opens the NAT to the peer, and QUIC then listens on its port.
+   * The QUIC library cannot dial from a port that it listens on, but a NAT mapping outlives the socket that created it.
+   * So a plain UDP socket learns its observed address from the relay and sends a datagram towards the peer. The socket
+   * is then closed, and QUIC listens on its port.
    */
   async #punch(peer: PeerId, route: PunchRoute, hops: number, outer: AbortSignal): Promise<PunchedPort | undefined> {
     const quic = quicOf(this.#host.libp2p)
@@ -127,12 +138,12 @@ export class HolePuncher {
     return { address: `/ip${family}/${udpAddress.host}/udp/${udpAddress.port}`, listener }
   }
 
-  /** Where the relay of a connection listens with QUIC on the internet, the address in use first. */
+  /** Returns the public QUIC addresses of a connection's relay, the one in use first. */
   #relays(relayed: Connection): UdpAddress[] {
     const { libp2p, addresses, known } = this.#host
     const id = relayOf(relayed)
     const dialled = libp2p.getConnections().filter((each) => each.remotePeer.toString() === id && each.direction === 'outbound')
-    // Either side may know the relay by addresses of another family from those that lead through it.
+    // The relay addresses of either peer may reveal addresses of the relay in another IP family.
     const through = [...addresses.value, ...known(relayed.remotePeer.toString() as PeerId)]
     return [
       ...[...dialled, relayed].map(({ remoteAddr }) => remoteAddr.toString()),
@@ -146,14 +157,17 @@ interface PunchRoute {
   readonly relay: UdpAddress
   /** The relay's peer id. */
   readonly id: string
-  /** Where the peer's dials come from. */
+  /** The public address from which the peer's dials come. */
   readonly towards: UdpAddress
 }
 
-/** The relay's peer id, in the address of a connection through it. */
+/** Returns the relay's peer id from the address of a relayed connection. */
 const relayOf = ({ remoteAddr }: Connection): string => /\/p2p\/([^/]+)\/p2p-circuit/.exec(remoteAddr.toString())?.[1] ?? ''
 
-/** Passes datagrams on between the relay and this process, for the length of one question. */
+/**
+ * Makes `socket` proxy datagrams between the relay and this process's QUIC client, so that the relay observes the
+ * socket's port.
+ */
 function forward(socket: Socket, relay: UdpAddress, logger: Logger): void {
   let inner: RemoteInfo | undefined
   const onMessage = (data: Buffer, sender: RemoteInfo): void => {

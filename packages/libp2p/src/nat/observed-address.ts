@@ -9,15 +9,18 @@ import type { NativeConnection } from '../transport/quic/native.ts'
 import { isOwnQuic, type OwnQuic } from '../transport/quic/transport.ts'
 import { publicUdpAddress } from './public-address.ts'
 
-/** Its server sends one line, the remote address of the connection, and ends the stream. */
+/**
+ * Protocol that tells a node its observed address. The server sends the connection's remote address as one line, and
+ * ends the stream.
+ */
 export const OBSERVED_ADDRESS_PROTOCOL = '/mosaik/seen/1.0'
 const ANSWER_TIMEOUT = 5_000
 const MAX_STREAMS = 4
 const MAX_LINE_BYTES = 512
-/** Both lines of libp2p's negotiation at once, each behind its length. */
+/** The two length-prefixed lines of libp2p's protocol negotiation, which are sent in one write. */
 const QUESTION = Buffer.from(`\x13/multistream/1.0.0\n\x11${OBSERVED_ADDRESS_PROTOCOL}\n`)
 
-/** Tells whoever asks where their connection comes from. */
+/** Serves the protocol that tells a peer the address from which its connection comes. */
 export async function serveObservedAddress({ libp2p }: ServiceHost): Promise<{ close(): Promise<void> }> {
   const { registrar } = componentsOf(libp2p)
   const answer = async (stream: Stream, { remoteAddr }: Connection): Promise<void> => {
@@ -33,15 +36,15 @@ export async function serveObservedAddress({ libp2p }: ServiceHost): Promise<{ c
   return { close: () => registrar.unhandle(OBSERVED_ADDRESS_PROTOCOL) }
 }
 
-/** The node's QUIC, unless it is the stock half. */
+/** Returns the node's QUIC transport, or undefined if the node uses the stock driver. */
 export function quicOf(libp2p: Libp2p): OwnQuic | undefined {
   return componentsOf(libp2p).transportManager.getTransports().find(isOwnQuic)
 }
 
 /**
- * Where the node at the other end sees this node. Over QUIC it is asked on a connection of its own, from the socket of all dials: an
- * older one may have survived a change of address, which its other end then does not tell. It is asked on that one nevertheless where
- * it can have no second one: at a door, or where several nodes stand behind one address.
+ * Asks the peer of a connection for this node's observed address. Over QUIC it asks on a new connection from the socket
+ * that all dials use, because a connection that has survived an address change still reports the old address. It falls
+ * back to the existing connection if a second one fails, as at a punched port or with several nodes behind one address.
  */
 export async function observedAddress(libp2p: Libp2p, connection: Connection, signal: AbortSignal): Promise<string> {
   const udpAddress = publicUdpAddress(connection.remoteAddr.toString())
@@ -57,20 +60,22 @@ export async function observedAddress(libp2p: Libp2p, connection: Connection, si
       .toString()
       .trim()
   } finally {
-    stream.abort(new MosaikError('ERR_CLOSED', 'the question is answered'))
+    stream.abort(new MosaikError('ERR_CLOSED', 'the observed address has been received'))
   }
 }
 
-/** Asks the peer at a UDP port where it sees the question come from, past libp2p. */
+/** Asks the peer at a UDP address for this node's observed address, on a raw QUIC connection that bypasses libp2p. */
 export async function observedAddressAt(quic: OwnQuic, udpAddress: UdpAddress, peer: string, signal: AbortSignal): Promise<string> {
   const connection = await quic.connectTo(udpAddress, signal)
   try {
     if (!connection.remoteMultiaddr().endsWith(`/p2p/${peer}`))
-      throw new MosaikError('ERR_UNREACHABLE', `another peer answered there: ${connection.remoteMultiaddr()}`)
+      throw new MosaikError('ERR_UNREACHABLE', `a different peer answered at that address: ${connection.remoteMultiaddr()}`)
     return await raceSignal(ask(connection), signal)
   } catch (error) {
     if (MosaikError.is(error) || signal.aborted) throw error
-    throw new MosaikError('ERR_UNREACHABLE', `${peer} does not say where it sees this node; is its version older?`, { cause: error })
+    throw new MosaikError('ERR_UNREACHABLE', `${peer} did not report this node's observed address; does it run an older version?`, {
+      cause: error,
+    })
   } finally {
     connection.abort()
   }

@@ -1,7 +1,10 @@
 import { BlockList, isIP } from 'node:net'
 import type { UdpAddress } from '../transport/quic/address.ts'
 
-/** What no datagram may be sent to because a peer names it: this machine, private networks, groups, and what only looks public. */
+/**
+ * Ranges to which a peer must not be able to direct datagrams: loopback, private networks, multicast, and reserved
+ * ranges that look public.
+ */
 const NOT_PUBLIC = new BlockList()
 for (const [net, prefix] of [
   ['0.0.0.0', 8],
@@ -16,26 +19,26 @@ for (const [net, prefix] of [
   ['224.0.0.0', 3],
 ] as const)
   NOT_PUBLIC.addSubnet(net, prefix, 'ipv4')
-// Tunnels, whose addresses carry one of IPv4.
+// Teredo and 6to4 tunnels, whose addresses embed an IPv4 address.
 NOT_PUBLIC.addSubnet('2001::', 32, 'ipv6')
 NOT_PUBLIC.addSubnet('2002::', 16, 'ipv6')
 const GLOBAL_IP6 = new BlockList()
 GLOBAL_IP6.addSubnet('2000::', 3, 'ipv6')
 
-/** True for the address of one host on the internet. */
+/** Returns true for a public unicast IP address. */
 export function isPublicHost(host: string): boolean {
   const family = isIP(host)
   if (family === 4) return !NOT_PUBLIC.check(host, 'ipv4')
   return family === 6 && GLOBAL_IP6.check(host, 'ipv6') && !NOT_PUBLIC.check(host, 'ipv6')
 }
 
-/** The host at the beginning of an address, where that is one on the internet. */
+/** Returns the IP address at the start of a multiaddr if it is public. */
 export function publicHost(address: string): string | undefined {
   const host = /^\/ip[46]\/([^/]+)\//.exec(address)?.[1]
   return host !== undefined && isPublicHost(host) ? host : undefined
 }
 
-/** The UDP port of a host on the internet that an address names: `/ip4/203.0.113.7/udp/4001`, whatever follows. */
+/** Parses a multiaddr that starts like `/ip4/203.0.113.7/udp/4001`. Returns undefined unless its host is public. */
 export function publicUdpAddress(address: string): UdpAddress | undefined {
   const host = publicHost(address)
   const port = Number(/^\/ip[46]\/[^/]+\/udp\/(\d{1,5})(?:\/|$)/.exec(address)?.[1])

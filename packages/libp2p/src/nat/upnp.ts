@@ -6,16 +6,16 @@ import { type Clock, componentLogger, type Logger, sleep } from '@mosaik/core'
 import { componentsOf, type ServiceHost } from '../host.ts'
 import { type InterfaceAddress, interfaceAddresses } from '../system.ts'
 
-/** Ports that a router maps for us stay mapped for 12 min beyond the last renewal. */
+/** Lifetime of a port mapping on the router after its last renewal, ms. */
 const MAPPING_TTL = 12 * 60_000
 
 /**
- * Asks the router to map the listening ports (UPnP), and keeps the mappings while the endpoint lives. What it maps is
- * trusted and becomes an address of the node. No router, or one that refuses, is normal: nothing but the log says so.
+ * Asks the router to map the listening ports (UPnP), and renews the mappings until the endpoint closes. The mapped
+ * addresses are trusted and advertised. A missing or refusing router is normal, and is only logged.
  */
 export async function createPortMapping(host: ServiceHost): Promise<{ close(): Promise<void> }> {
   const logger = componentLogger(host.logger, 'mosaik:upnp')
-  const { uPnPNAT } = await import('@libp2p/upnp-nat') // hundreds of modules that hardly anybody needs
+  const { uPnPNAT } = await import('@libp2p/upnp-nat') // loaded on demand: hundreds of rarely needed modules
   const mapper = uPnPNAT({ portMappingDescription: 'mosaik', portMappingTTL: MAPPING_TTL, autoConfirmAddress: true })(
     componentsOf(host.libp2p),
   )
@@ -24,7 +24,7 @@ export async function createPortMapping(host: ServiceHost): Promise<{ close(): P
   try {
     await start(mapper)
   } catch (error) {
-    logger.warn('ports are not mapped: %o', error)
+    logger.warn('UPnP port mapping failed, so this node may be unreachable from outside its network: %o', error)
   }
   return {
     async close() {
@@ -37,7 +37,7 @@ export async function createPortMapping(host: ServiceHost): Promise<{ close(): P
   }
 }
 
-/** Gateways that are used; further ones are ignored. */
+/** Maximum number of gateways that are used. Further ones are ignored. */
 const MAX_GATEWAYS = 8
 
 /** The parts of a gateway of `@achingbrain/nat-port-mapper` that are used here. */
@@ -50,7 +50,7 @@ export interface Gateway {
   mapPort(...args: unknown[]): Promise<number>
 }
 
-/** The parts of that library's client that are used here. */
+/** The parts of the client of `@achingbrain/nat-port-mapper` that are used here. */
 export interface GatewayClient {
   findGateways(options: { readonly signal: AbortSignal }): AsyncGenerator<Gateway>
   getGateway(location: URL, options: { readonly signal: AbortSignal }): Promise<Gateway>
@@ -99,7 +99,7 @@ const REQUESTS = 2
 const WAIT_MS = 1200
 /** Hop limit of a request. */
 const HOP_LIMIT = 4
-/** Gateways that one search returns per interface; further ones are ignored. */
+/** Maximum number of gateways that one search returns per interface. Further ones are ignored. */
 const MAX_GATEWAYS_PER_INTERFACE = 4
 
 export interface SearchInit {

@@ -9,14 +9,14 @@ const RETRY = { initial: 500, factor: 1.6, max: 10_000, jitter: 0.25 } as const
 const DIAL_TIMEOUT = 5_000
 
 export interface RelayClient {
-  /** The relays that hold a slot for this node now, by the address they were configured with. */
+  /** The configured addresses of the relays at which this node currently has a reservation. */
   readonly held: Watch<ReadonlySet<string>>
   close(): Promise<void>
 }
 
 /**
- * Holds a slot at every one of `servers` for as long as the endpoint lives: a relay that is not there yet, refuses, or
- * goes away and comes back is asked again, after half a second at first and every ten seconds in the end.
+ * Keeps a reservation at each of `servers` until the endpoint closes. If a relay is unreachable, refuses or
+ * disconnects, the client retries with a backoff from 0.5 s to 10 s.
  */
 export function createRelayClient(host: ServiceHost, servers: readonly string[]): RelayClient {
   const closed = new AbortController()
@@ -32,10 +32,10 @@ export function createRelayClient(host: ServiceHost, servers: readonly string[])
         await reservations.hold(server, await connectToRelay(host, server, relays, closed.signal), closed.signal)
         delays = backoff(RETRY, host.prng)
         isReported = false
-        if (!closed.signal.aborted) reservations.logger.info('the relay %s is gone, it is asked again', server)
+        if (!closed.signal.aborted) reservations.logger.info('lost the connection to the relay %s, retrying', server)
       } catch (error) {
         if (!closed.signal.aborted)
-          reservations.logger[isReported ? 'debug' : 'warn']('no slot at the relay %s, which is asked again: %o', server, error)
+          reservations.logger[isReported ? 'debug' : 'warn']('cannot get a reservation at the relay %s, retrying: %o', server, error)
         isReported = true
       }
       await sleep(host.clock, delays.next().value, { signal: closed.signal }).catch(() => {})
@@ -54,7 +54,10 @@ export function createRelayClient(host: ServiceHost, servers: readonly string[])
   }
 }
 
-/** A connection to the relay: a verified one where it is of this network, any other where it is not. */
+/**
+ * Connects to a relay. The connection is verified if the relay belongs to this network, and a plain libp2p connection
+ * otherwise.
+ */
 async function connectToRelay(host: ServiceHost, server: string, relays: Set<string>, signal: AbortSignal): Promise<Connection> {
   const named = server.split('/p2p/')[1]
   if (named !== undefined) relays.add(named)
@@ -72,14 +75,17 @@ async function connectToRelay(host: ServiceHost, server: string, relays: Set<str
   return connection
 }
 
-/** Relays that are asked and used at a time. */
+/** Maximum number of relays that are used at the same time. */
 const RELAYS = 2
-/** A new peer on the internet first has this time to find out whether this node can be dialled, ms. */
+/**
+ * Delay between connecting to a public peer and asking it for a reservation, ms. It gives the dial-back time to show
+ * that no relay is needed.
+ */
 const CHECK_MS = 3_000
 
 /**
- * Makes a node that looks for others on the internet reachable behind a NAT, without the address of a relay: it takes a slot at any peer of
- * the network that it has dialled there and that serves as one.
+ * Finds relays for a node behind a NAT that has `zeroConfig: 'internet'` and no configured relay. The node requests a
+ * reservation from the public peers of the network that it has dialled.
  */
 export function createRelayFinder(host: ServiceHost): { close(): Promise<void> } {
   const closed = new AbortController()
@@ -91,9 +97,9 @@ export function createRelayFinder(host: ServiceHost): { close(): Promise<void> }
     const relay = connection.remoteAddr.toString()
     try {
       await reservations.hold(relay, connection, closed.signal)
-      reservations.logger.info('the relay %s is gone', relay)
+      reservations.logger.info('lost the connection to the relay %s', relay)
     } catch (error) {
-      reservations.logger.debug('no slot at %s: %s', relay, (error as Error).message)
+      reservations.logger.debug('cannot get a relay reservation at %s: %s', relay, (error as Error).message)
     }
   }
   const consider = (): void => {
@@ -126,6 +132,6 @@ export function createRelayFinder(host: ServiceHost): { close(): Promise<void> }
 const isOnInternet = ({ direction, remoteAddr }: Connection): boolean =>
   direction === 'outbound' && distance(remoteAddr.toString()) === 'public'
 
-/** Public addresses of IPv6 do not count: behind most home routers they cannot be dialled. */
+/** Returns true if this node has a public address other than IPv6. Most home routers block inbound IPv6 connections. */
 const canBeDialled = ({ addresses }: ServiceHost): boolean =>
   addresses.value.some((address) => !address.startsWith('/ip6/') && distance(address) === 'public')

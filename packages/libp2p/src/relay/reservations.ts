@@ -7,12 +7,15 @@ import { isTlsText, spreadByDistance } from '../dial/logic/dial-order.ts'
 import type { ServiceHost } from '../host.ts'
 
 const RESERVE_TIMEOUT = 10_000
-/** How often a slot is renewed, ms. Relays keep one for at least an hour; the expiry that they state is ignored, since their clock may differ. */
+/**
+ * Interval at which a reservation is renewed, ms. Relays keep one for at least an hour. The expiry that a relay states
+ * is ignored, because its clock may differ.
+ */
 const RENEW_INTERVAL = 30 * 60_000
-/** Addresses of one relay that are announced. */
+/** Maximum number of addresses that are announced per relay. */
 const MAX_ADDRESSES = 8
 
-/** The slots that this node holds at relays. Its addresses through them are announced. */
+/** Holds this node's reservations at relays, and announces its addresses through them. */
 export class Reservations {
   readonly logger: Logger
   readonly #host: ServiceHost
@@ -26,12 +29,12 @@ export class Reservations {
     this.#gauge = host.metrics.gauge('mosaik.relay.reservations', host.labels)
   }
 
-  /** The relays that hold a slot for this node now, by the addresses that `hold` was given. */
+  /** The relays at which this node currently has a reservation, by the address passed to `hold`. */
   get relays(): Watch<ReadonlySet<string>> {
     return this.#held
   }
 
-  /** Takes a slot at the other end of a connection, and renews it until that is gone. Rejects when it refuses. */
+  /** Makes a reservation at the relay and renews it until the relay disconnects. Rejects if the relay refuses. */
   async hold(relay: string, first: Connection, closed: AbortSignal): Promise<void> {
     let connection: Connection | undefined = first
     try {
@@ -60,7 +63,7 @@ export class Reservations {
   }
 }
 
-/** Settles when the slot is to be renewed: after a while, or when its connection is gone. */
+/** Resolves when the reservation must be renewed: after `RENEW_INTERVAL`, or when its connection closes. */
 async function renewalDue(host: ServiceHost, connection: Connection, signal: AbortSignal): Promise<void> {
   const gone = new AbortController()
   const onClose = (): void => gone.abort()
@@ -70,13 +73,16 @@ async function renewalDue(host: ServiceHost, connection: Connection, signal: Abo
   connection.removeEventListener('close', onClose)
 }
 
-/** The connection, or another one to the same relay that took its place. */
+/** Returns `last` if it is still open, and otherwise any other open connection to the same relay. */
 function openConnection(host: ServiceHost, last: Connection): Connection | undefined {
   if (last.status === 'open') return last
   return host.libp2p.getConnections(last.remotePeer).find(({ status }) => status === 'open')
 }
 
-/** Where this node is reached through a relay: by the address we know it by, and by those it gives out. Released nodes cannot dial TLS. */
+/**
+ * Returns this node's addresses through a relay, based on the relay's known address and those that it advertises.
+ * Advertised TLS addresses are left out, because nodes of earlier releases cannot dial them.
+ */
 function relayedAddresses(host: ServiceHost, server: string, { remotePeer }: Connection, given: readonly string[]): readonly string[] {
   const suffix = `/p2p/${remotePeer}`
   const whole = [server, ...given.filter((text) => !isTlsText(text))].map((text) => (text.endsWith(suffix) ? text : `${text}${suffix}`))
@@ -85,16 +91,16 @@ function relayedAddresses(host: ServiceHost, server: string, { remotePeer }: Con
 
 export const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
 const MAX_ANSWER_BYTES = 16 * 1024
-/** `HopMessage { type: RESERVE }` */
+/** The protobuf encoding of `HopMessage { type: RESERVE }`. */
 const RESERVE = new Uint8Array([0x08, 0x00])
 const OK = 100
 const REFUSALS: Readonly<Record<number, string>> = {
   200: 'it has no free slot',
-  201: 'it has reached a limit of its own',
-  202: 'it relays for other peers only; is it in the same network?',
+  201: 'it has reached a resource limit',
+  202: 'it denies this node permission; is it in the same network?',
 }
 
-/** Asks a relay for a slot, or renews the one that this node holds. Returns the addresses that the relay gives for itself. */
+/** Requests or renews a reservation at a relay. Returns the addresses that the relay advertises for itself. */
 async function reserveSlot(connection: Connection, signal: AbortSignal): Promise<readonly string[]> {
   const stream = await connection.newStream(HOP_PROTOCOL, { signal })
   try {
@@ -109,7 +115,10 @@ async function reserveSlot(connection: Connection, signal: AbortSignal): Promise
   }
 }
 
-/** Reads the `HopMessage` that answers a request for a slot. When the slot expires is not read: it is a time of the relay's clock. */
+/**
+ * Parses the `HopMessage` that responds to a reservation request, and returns the relay's addresses. The expiry is
+ * ignored, because it refers to the relay's clock.
+ */
 function readAnswer(message: Uint8Array): readonly string[] {
   let status: unknown
   let slot: Uint8Array = new Uint8Array()
@@ -120,13 +129,13 @@ function readAnswer(message: Uint8Array): readonly string[] {
   if (status !== OK) {
     throw new MosaikError(
       'ERR_UNREACHABLE',
-      `the relay refused a slot (status ${status}): ${REFUSALS[status as number] ?? 'no reason is known'}`,
+      `the relay refused a reservation (status ${status}): ${REFUSALS[status as number] ?? 'no reason is known'}`,
     )
   }
   return [...fieldsOf(slot)].flatMap(([field, value]) => (field === 2 && typeof value === 'object' ? addressText(value) : []))
 }
 
-/** The fields of a protobuf message, as far as integers and byte strings go. */
+/** Yields the fields of a protobuf message. Only varint and length-delimited fields are supported. */
 function* fieldsOf(message: Uint8Array): Generator<readonly [number, number | Uint8Array]> {
   let at = 0
   const next = (): number => {
@@ -139,11 +148,11 @@ function* fieldsOf(message: Uint8Array): Generator<readonly [number, number | Ui
     const value = next()
     if ((tag & 7) === 0) yield [tag >>> 3, value]
     else if ((tag & 7) === 2) yield [tag >>> 3, message.subarray(at, (at += value))]
-    else throw new MosaikError('ERR_PROTOCOL', `field type ${tag & 7} is not part of a relay's answer`)
+    else throw new MosaikError('ERR_PROTOCOL', `the relay's response has a field of the unexpected wire type ${tag & 7}`)
   }
 }
 
-/** An address of a kind that this node does not know is left out. */
+/** Decodes a binary multiaddr. Returns an empty list if this node cannot parse it. */
 function addressText(bytes: Uint8Array): string[] {
   try {
     return [multiaddr(bytes).toString()]

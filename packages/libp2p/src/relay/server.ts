@@ -5,21 +5,24 @@ import { componentsOf, type ServiceHost, withOverrides } from '../host.ts'
 import { MAX_RELAYED, STOP_PROTOCOL } from './transport.ts'
 
 /**
- * What one relay carries at most. Time and volume per connection are not limited (libp2p's 2 min and 128 KiB suit public
- * relays, and would cut a stream of data); the number of peers and of connections is.
+ * Limits of one relay. Duration and volume per connection are unlimited, because libp2p's defaults (2 min and 128 KiB)
+ * suit public relays and would cut off a data stream.
  */
 const LIMITS = {
-  /** Peers that are reachable through this node, each for as long as it is connected; one more is refused. */
+  /** Maximum number of reservations, each of which lasts while its peer is connected. Further requests are refused. */
   slots: 512,
-  /** Relayed connections in all; one more is refused. */
+  /** Maximum number of relayed connections. Further requests are refused. */
   connections: 1_024,
 }
-/** How long asking for a slot or a connection may take, ms. */
+/** Timeout of a request for a reservation or a relayed connection, ms. */
 const HOP_TIMEOUT = 10_000
-/** A peer may ask in the same breath in which it connects: its hello has this long to be answered, ms. */
+/**
+ * Time for which a request waits for its peer to be verified, ms. A peer may send a request as soon as it has
+ * connected.
+ */
 const VERIFY_TIMEOUT = 3_000
 
-/** Relays for peers of the network (`relay: { serve: true }`), and for nobody else. */
+/** Starts a relay server (`relay: { serve: true }`) that serves only verified peers of this network. */
 export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS = LIMITS): Promise<{ close(): Promise<void> }> {
   const denied = async (asking: Libp2pPeerId): Promise<boolean> => {
     const peer = asking.toString() as PeerId
@@ -48,7 +51,8 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
     peerStore: components.peerStore,
     registrar: components.registrar,
     addressManager: components.addressManager,
-    // Of several connections to the holder of a slot only the verified one lasts.
+    // Relay only over the verified connection to the reservation's holder. Any other connection to that peer is about
+    // to close.
     connectionManager: withOverrides(components.connectionManager, { getConnections: (holder) => verified(holder?.toString()) }),
     connectionGater: {
       denyInboundRelayReservation: denied,
@@ -68,13 +72,13 @@ export async function createRelayServer(host: ServiceHost, limits: typeof LIMITS
   }
 }
 
-/** Lifetime that clients are told, s. A slot really ends with its holder's connection. */
+/** Lifetime of a reservation as stated to clients, s. In fact a reservation lasts until its holder disconnects. */
 const STATED_SECONDS = 60 * 60
 
-/** A peer id, of ours or of libp2p's. */
+/** A peer id, as Mosaik's string or as libp2p's object. */
 type Holder = { toString(): string }
 
-/** What a relay of libp2p asks of its table of slots. */
+/** The interface that libp2p's relay server expects of its reservation store. */
 interface Slots {
   reserve(holder: Holder): { readonly status: 'OK' | 'RESERVATION_REFUSED'; readonly expire?: number }
   get(holder: Holder): { readonly signal: AbortSignal } | undefined
@@ -83,8 +87,8 @@ interface Slots {
 }
 
 /**
- * The peers that can be reached through this relay. Slots have no timer: libp2p's own table forgets to cancel some, which then end
- * renewed slots and every stream through them.
+ * Creates a reservation store without timers. libp2p's own store fails to cancel some timers, which then end renewed
+ * reservations and every stream through them.
  */
 function createSlots(max: number): Slots {
   const holders = new Set<string>()

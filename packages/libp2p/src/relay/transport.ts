@@ -3,28 +3,29 @@ import type { Connection, Startable, Stream, Transport } from '@libp2p/interface
 import { Circuit } from '@multiformats/multiaddr-matcher'
 import type { Components } from '../host.ts'
 
-/** Relayed connections that a node may have through one relay, each way. */
+/** Maximum number of relayed connections that a node may have through one relay, in each direction. */
 export const MAX_RELAYED = 1_024
-/** The relay's stream to the holder of a slot, one for each connection. */
+/** Protocol of the stream that a relay opens to the holder of a reservation for each relayed connection. */
 export const STOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/stop'
 
-/** libp2p's transport, with the members that its interface does not show. */
+/** libp2p's relay transport, including the members that its interface does not declare. */
 interface StockTransport extends Transport, Startable {
   readonly reservationStore: object
   onStop(stream: Stream, connection: Connection): Promise<void>
 }
 
 /**
- * libp2p's circuit relay v2 transport: dials `…/p2p-circuit/p2p/<id>` and takes relayed connections. Every endpoint
- * has it, so that peers behind a relay can be reached, and loads it for its first relayed connection. `client.ts` holds the slots.
+ * Creates libp2p's circuit relay v2 transport, which dials `…/p2p-circuit/p2p/<id>` and accepts relayed connections.
+ * Every endpoint has it, so that it can reach peers behind a relay, but loads it only for the first relayed connection.
+ * Reservations are made in `client.ts`.
  */
 export function circuitTransport(components: Components): Transport & Startable {
   let stock: StockTransport | undefined
   const load = async (): Promise<StockTransport> => {
     const { circuitRelayTransport } = await import('@libp2p/circuit-relay-v2')
-    // It is never started: that would only register its handler and begin to search for relays.
+    // The stock transport is never started. Starting it would only register its handler and search for relays.
     stock ??= circuitRelayTransport()(components) as StockTransport
-    // libp2p would reserve a slot at every relay that brings a connection and that it holds none at.
+    // Otherwise libp2p would make a reservation at every new relay that delivers a connection.
     Object.assign(stock.reservationStore, { hasReservation: () => true })
     return stock
   }
@@ -39,7 +40,7 @@ export function circuitTransport(components: Components): Transport & Startable 
     dialFilter: (addresses) => addresses.filter((address) => Circuit.exactMatch(address)),
     listenFilter: () => [],
     createListener: () => {
-      throw new Error('a relay slot is reserved without a listener')
+      throw new Error('the relay transport has no listener; reservations are made by the relay client')
     },
   }
 }

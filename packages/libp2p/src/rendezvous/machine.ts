@@ -7,23 +7,31 @@ import { interfaceAddresses, isOutOfResources } from '../system.ts'
 import { decodeEntry, parseEntryFileName, type MachineEntry, entryFileName, networkTag, encodeEntry } from './logic/machine-entry.ts'
 import { PeerListeners, type PeerSource } from './source.ts'
 
-/** How often a node looks whether the directory has changed, ms. */
+/** Interval at which the directory is polled for changes, ms. */
 const POLL_MS = 250
-/** An entry that was removed, or could not be written, is written again after this time, ms. */
+/**
+ * Minimum time between two writes of this node's entry, including retries after it was removed or could not be written,
+ * ms.
+ */
 const WRITE_AGAIN_MS = 5_000
-/** Peers are told one at a time, since a node hears of the others from the first one; the next after this time, ms. */
+/**
+ * Interval at which a node without connections reports the next peer, ms. One peer at a time is enough, because the
+ * node learns of the rest from the first.
+ */
 const ISOLATED_MS = 500
-/** The same while the node is connected: so that two halves of a network meet. */
+/**
+ * Interval at which a connected node reports the next peer, ms. These reports reconnect two halves of a split network.
+ */
 const CONNECTED_MS = 10_000
-/** Entries remembered, of all networks; more are not looked at. */
+/** Maximum number of entries that are tracked, over all networks. Further ones are ignored. */
 const MAX_ENTRIES = 8_192
 
 /**
- * Finds peers of this network among the processes of this user on this machine. Each node has a file in a directory of the
- * user's; whoever looks there removes what killed processes have left.
+ * Finds peers of this network among this user's processes on this machine. Each node writes a file into a per-user
+ * directory, and removes the files that killed processes have left there.
  *
- * Throws `ERR_STORAGE` when others may write to the directory. Any other failure is logged as a warning, once, and the node
- * goes on without.
+ * Throws `ERR_STORAGE` if other users can write to the directory. Any other failure is logged once as a warning, and
+ * the node continues.
  */
 export function createMachinePeers(host: ServiceHost): PeerSource {
   const peers = new MachinePeers(host)
@@ -38,9 +46,11 @@ class MachinePeers implements PeerSource {
   readonly #me: MachineEntry
   readonly #serial: string
   readonly #listeners: PeerListeners
-  /** By the names of their files: addresses of peers of this network, nothing of others. */
+  /** Addresses of each entry by file name. The list is empty for entries of other networks. */
   readonly #entries = new Map<string, readonly string[]>()
-  /** Whose turn it is to be told. It begins anywhere, so that not everybody dials the same peers. */
+  /**
+   * Round-robin position of the next peer to report. It starts at random, so that not all nodes dial the same peers.
+   */
   #cursor: number
   #nextReportAt = 0
   #own: { readonly name: string; readonly text: string } | undefined
@@ -91,7 +101,10 @@ class MachinePeers implements PeerSource {
     this.#reportNext()
   }
 
-  /** Written before read: of two nodes that start at once, one at least finds the other. */
+  /**
+   * Writes this node's entry before reading the others, so that of two nodes that start at once, at least one finds the
+   * other.
+   */
   #update(): void {
     try {
       this.#write()
@@ -134,20 +147,21 @@ class MachinePeers implements PeerSource {
     if (!this.#entries.keys().some((other) => other.startsWith(`${entry.network}.${entry.peer}.`))) this.#host.departed(entry.peer)
   }
 
-  /** @param addresses undefined while the file is being written */
+  /** Records another node's entry. `addresses` is undefined while its file is still being written. */
   #addEntry(name: string, { peer, pid }: MachineEntry, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) return
     const hasSameKey = peer === this.#host.id
     this.#entries.set(name, hasSameKey ? [] : addresses)
     if (hasSameKey) {
       this.#logger.warn(
-        'process %d runs with the same secret key as this node (%s): others take the two for one. Give each its own',
+        'process %d runs with the same secret key as this node (%s); the network treats the two as one node. Give each node its own key',
         pid,
         peer,
       )
     } else if (addresses.length > 0) {
       this.#host.learn(peer, addresses)
-      // Newcomers dial those who are there, unless these cannot be dialled.
+      // Normally the new node dials the existing ones. This node has no address to be dialled at, so it dials the new
+      // node.
       if (this.#host.addresses.value.length === 0) this.#listeners.emit(addresses)
     }
   }
@@ -165,23 +179,26 @@ class MachinePeers implements PeerSource {
     const message = error instanceof Error ? error.message : error
     if (this.#hasWarned) return this.#logger.debug('%s', message)
     this.#hasWarned = true
-    this.#logger.warn('processes of this machine may not find each other by the name of their network: %s', message)
+    this.#logger.warn('local discovery failed, so processes on this machine may not find each other by network name: %s', message)
   }
 }
 
-/** File systems date changes in steps of up to this, ms. */
+/** Coarsest granularity of file modification times, ms. */
 const TICK_MS = 1_000
 
 /**
- * The files by which processes of one user find each other: few, small and local, so no call is worth a thread. `ifChanged` and `write` throw
- * `ERR_STORAGE` where others may write.
+ * The directory through which the processes of one user find each other. Its files are few, small and local, so all
+ * calls are synchronous. `ifChanged` and `write` throw `ERR_STORAGE` if other users can write to it.
  */
 class MachineDirectory {
   readonly #path: string
   #changedAt = 0
   #readAt = 0
 
-  /** The same for all processes of a user, whatever `TMPDIR`, `HOME` or their session say. `MOSAIK_MACHINE_DIR` names another one. */
+  /**
+   * The path is the same for all processes of a user, regardless of `TMPDIR`, `HOME` or the login. `MOSAIK_MACHINE_DIR`
+   * overrides it.
+   */
   constructor() {
     const user = process.getuid?.()
     this.#path = process.env['MOSAIK_MACHINE_DIR'] || (user === undefined ? join(tmpdir(), 'mosaik') : join('/tmp', `mosaik-${user}`))
@@ -202,14 +219,14 @@ class MachineDirectory {
     }
   }
 
-  /** Makes a file, and the directory unless it exists. */
+  /** Creates a file, and the directory if it is missing. */
   write(name: string, text: string): void {
     mkdirSync(this.#path, { recursive: true, mode: 0o700 })
     this.#inspect()
     try {
       writeFileSync(join(this.#path, name), text, { flag: 'wx', mode: 0o600 })
     } catch (error) {
-      this.remove(name) // a full disk has room for its name
+      this.remove(name) // A full disk may leave an empty file behind.
       throw error
     }
   }
@@ -224,26 +241,26 @@ class MachineDirectory {
     }
   }
 
-  /** A file that cannot be removed stays. */
+  /** Removes a file, ignoring failures. */
   remove(name: string): void {
     try {
       rmSync(join(this.#path, name), { force: true })
     } catch {
-      // It is of no use to anybody, and does no harm.
+      // A leftover file does no harm.
     }
   }
 
-  /** When the names in it last changed, ms since the epoch. */
+  /** Checks the directory's owner and permissions, and returns its modification time in ms since the epoch. */
   #inspect(): number {
     const found = lstatSync(this.#path)
-    const user = process.getuid?.() // undefined on Windows, where it is below a directory of the user's
+    const user = process.getuid?.() // undefined on Windows, where the temporary directory is per user
     const mode = found.mode & 0o777
     let problem: string | undefined
     if (!found.isDirectory()) problem = 'is not a directory'
     else if (user !== undefined && found.uid !== user) problem = `belongs to user ${found.uid}, not to user ${user}`
     else if (user !== undefined && (mode & 0o022) !== 0) problem = `can be written by others (mode ${mode.toString(8)} instead of 700)`
     if (problem === undefined) return found.mtimeMs
-    const what = `${this.#path}, by which processes of this machine find each other, ${problem}`
+    const what = `${this.#path}, through which processes on this machine find each other, ${problem}`
     throw new MosaikError('ERR_STORAGE', `${what}; remove it, name another in MOSAIK_MACHINE_DIR, or set MOSAIK_ZERO_CONFIG=off`, {
       value: this.#path,
     })
@@ -251,18 +268,20 @@ class MachineDirectory {
 }
 
 /**
- * When a process of this user began, in a form that only compares, so that it is told from a later one with the same id.
- * Undefined when it has ended. Only Linux has it at hand; elsewhere all begin alike.
- * Throws when this process is out of file descriptors or memory, so that a live process is not taken for an ended one.
+ * Returns an opaque token for the start time of one of this user's processes, which distinguishes it from a later
+ * process with the same pid. Returns undefined if the process has ended. Without Linux's `/proc`, all processes have
+ * the same token. Throws if this process is out of file descriptors or memory, so that a live process is not mistaken
+ * for an ended one.
  */
 function processStartOf(pid: number): string | undefined {
   try {
     process.kill(pid, 0)
   } catch {
-    return undefined // or it is another user's, and not the one that is meant
+    return undefined // The process has ended, or its pid now belongs to another user.
   }
   try {
-    // The name comes first, in parentheses, and may contain anything. Then the state, and 19 fields on the start.
+    // The command name is in parentheses and may contain anything. The state follows it, and the start time is 19
+    // fields later.
     const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)?.split(' ') ?? []
     return fields[0] === 'Z' ? undefined : fields[19]
   } catch (error) {

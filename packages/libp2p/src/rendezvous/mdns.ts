@@ -7,18 +7,24 @@ import type { ServiceHost } from '../host.ts'
 import { type InterfaceAddress, interfaceAddresses } from '../system.ts'
 import { PeerListeners, type PeerSource } from './source.ts'
 
-/** How often the local network is asked, ms. */
+/** Interval between mDNS queries, ms. */
 const INTERVAL = 10_000
-/** Peers that are told to whoever starts listening later. */
+/** Maximum number of peers that are remembered for listeners that are added later. */
 const MAX_REMEMBERED = 256
 const NAME_BYTES = 16
 
-/** The service that peers of one network ask for: the first 8 digits of a hash of the network id, which it does not reveal. */
+/**
+ * Returns the mDNS service name of a network. It contains 8 digits of a hash of the network id, and so does not reveal
+ * the id.
+ */
 export function serviceTagOf(network: NetworkId): string {
   return `_mosaik-${deriveId(network, 'mdns').slice(0, 8)}._udp.local`
 }
 
-/** Asks the local network for peers of this network and answers those who ask. A socket that cannot be had is logged; nothing depends on it. */
+/**
+ * Finds peers of this network by mDNS, and responds to their queries. If the socket cannot be opened, a warning is
+ * logged and the node continues without mDNS.
+ */
 export async function createMdnsPeers(host: ServiceHost, open: typeof openMulticast = openMulticast): Promise<PeerSource> {
   const logger = componentLogger(host.logger, 'mosaik:mdns')
   const service = serviceTagOf(host.networkId)
@@ -54,7 +60,7 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
     multicast = await open(onPacket, logger)
     ask()
   } catch (error) {
-    logger.warn('the local network cannot be asked for peers: %o', error)
+    logger.warn('cannot open the mDNS socket, so peers on the local network will not be found: %o', error)
   }
 
   return {
@@ -67,22 +73,24 @@ export async function createMdnsPeers(host: ServiceHost, open: typeof openMultic
   }
 }
 
-/** How long others may remember an answer, s. */
+/** Time for which receivers may cache a response, s. */
 const TTL = 120
-/** A text in DNS has at most 255 bytes; a longer address is left out. */
+/** Maximum length of a TXT string, bytes. Longer addresses are left out. */
 const MAX_TEXT = 255
 const MAX_ADDRESSES = 16
 const PREFIX = 'dnsaddr='
 
-/** What a packet of the local network says of one service. */
+/** A decoded mDNS packet about one service: a query, or a peer's addresses. */
 export type MdnsMessage =
   | { readonly type: 'question' }
   | { readonly type: 'peer'; readonly id: string; readonly addresses: readonly string[] }
 
-/** Asks who offers `service`. */
+/** Encodes a query for the instances of `service`. */
 export const encodeQuery = (service: string): Uint8Array => encode({ type: 'query', questions: [{ name: service, type: 'PTR' }] })
 
-/** Tells that `name` offers `service` at `addresses`, each ending in `/p2p/<peer id>`. */
+/**
+ * Encodes a response stating that the instance `name` offers `service` at `addresses`, each ending in `/p2p/<peer id>`.
+ */
 export function encodeResponse(service: string, name: string, addresses: readonly string[]): Uint8Array {
   const texts = addresses.map((address) => `${PREFIX}${address}`).filter((text) => text.length <= MAX_TEXT)
   const full = `${name}.${service}`
@@ -96,7 +104,7 @@ export function encodeResponse(service: string, name: string, addresses: readonl
   })
 }
 
-/** What a packet says of `service`, if anything. */
+/** Decodes a packet. Returns undefined if it is malformed or does not concern `service`. */
 export function decodeMessage(service: string, bytes: Uint8Array): MdnsMessage | undefined {
   const packet = decoded(bytes)
   if (packet?.type === 'query') return packet.questions?.some(({ name }) => name === service) === true ? { type: 'question' } : undefined
@@ -113,7 +121,7 @@ export function decodeMessage(service: string, bytes: Uint8Array): MdnsMessage |
   return { type: 'peer', id, addresses: addresses.filter((address) => splitAddress(address).peerId === id).slice(0, MAX_ADDRESSES) }
 }
 
-/** Others speak on the same port, and not everything there is DNS. */
+/** Returns undefined for a packet that is not valid DNS. Other programs use the same port. */
 function decoded(bytes: Uint8Array): Packet | undefined {
   try {
     return decode(Buffer.from(bytes))
@@ -122,21 +130,21 @@ function decoded(bytes: Uint8Array): Packet | undefined {
   }
 }
 
-/** Where multicast DNS is spoken (RFC 6762). */
+/** Multicast group and port of mDNS (RFC 6762). */
 const GROUP = '224.0.0.251'
 const PORT = 5353
 /** Hop limit of multicast DNS; it shows that a packet comes from the same link. */
 const HOP_LIMIT = 255
-/** Packets that wait for one to leave; one more is dropped. */
+/** Maximum number of packets that wait to be sent. Further ones are dropped. */
 const MAX_WAITING = 8
 
 export interface Multicast {
-  /** Sends a packet out of every interface of the machine, also of those that came after the start. Never throws. */
+  /** Sends a packet on every interface of the machine, including those added after the start. Never throws. */
   send(packet: Uint8Array): void
   close(): Promise<void>
 }
 
-/** Opens the socket of multicast DNS. Rejects when the port cannot be had. */
+/** Opens the mDNS socket. Rejects if the port cannot be bound. */
 export async function openMulticast(
   onPacket: (packet: Uint8Array) => void,
   logger: Logger,
@@ -157,13 +165,16 @@ export async function openMulticast(
   let last = Promise.resolve()
   let isClosed = false
 
-  /** The system would take the interface of the default route, and none without one. */
+  /**
+   * Sends on one interface. By default the system uses only the interface of the default route, and none if there is no
+   * such route.
+   */
   const sendFrom = async (address: string, packet: Uint8Array): Promise<void> => {
     if (isClosed) return
     try {
       socket.addMembership(GROUP, address)
     } catch {
-      // It is a member already, or the interface knows no multicast, which sending shows.
+      // The socket has already joined the group, or the interface does not support multicast and the send below fails.
     }
     try {
       socket.setMulticastInterface(address)
@@ -171,7 +182,7 @@ export async function openMulticast(
         socket.send(packet, PORT, GROUP, (error) => (error === null ? resolve() : reject(error)))
       })
     } catch (error) {
-      logger.debug('no multicast from %s: %s', address, (error as Error).message)
+      logger.debug('cannot send multicast from %s: %s', address, (error as Error).message)
     }
   }
   const sendFromAll = async (packet: Uint8Array): Promise<void> => {

@@ -8,13 +8,13 @@ import { kadSettingsOf } from './kad/config.ts'
 
 export interface RendezvousPart {
   readonly rendezvous: Rendezvous
-  /** Learns where a peer is, from whoever can be asked for a single one. Never rejects. */
+  /** Looks up a peer's addresses in the sources that support it. Never rejects. */
   seek(peer: PeerId): Promise<void>
-  /** Leaves every table and stops asking the local network. Idempotent. */
+  /** Leaves every DHT and stops all discovery sources. Idempotent. */
   close(): Promise<void>
 }
 
-/** Where peers of this network are found without an address and without a table. Another such source is one more line. */
+/** Starts the enabled sources that find peers by the network's name alone: this machine, mDNS and the Mainline DHT. */
 async function openSources(host: ServiceHost): Promise<readonly PeerSource[]> {
   const { machine, mdns, mainline } = host.options
   const sources: PeerSource[] = []
@@ -24,10 +24,13 @@ async function openSources(host: ServiceHost): Promise<readonly PeerSource[]> {
   return sources
 }
 
-/** Of a table that this node is kept out of. */
+/** Stand-in for a DHT that `MOSAIK_ZERO_CONFIG` forbids this node to join. */
 const noopRendezvous: RendezvousSession = { provide: async () => {}, find: async function* () {}, close: async () => {} }
 
-/** Rendezvous on a running node. Other sources start now if they are asked for, a table when it is joined. */
+/**
+ * Starts rendezvous on a running node. The enabled discovery sources start now, and a Kademlia DHT starts when it is
+ * joined.
+ */
 export async function createRendezvous(host: ServiceHost): Promise<RendezvousPart> {
   const identifyService = createIdentify(host)
   const sources = await openSources(host)
@@ -35,11 +38,11 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
   const closing = createClosing()
 
   const join = async (table: RendezvousTable): Promise<RendezvousSession> => {
-    if (closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'the endpoint is closed, no table can be joined')
+    if (closing.hasBegun) throw new MosaikError('ERR_CLOSED', 'cannot join a DHT: the endpoint is closed')
     if (joined.has(table.kind))
-      throw new MosaikError('ERR_ALREADY_EXISTS', `the ${table.kind} table is joined already; close that session first`)
+      throw new MosaikError('ERR_ALREADY_EXISTS', `the ${table.kind} DHT has already been joined; close it before joining again`)
     if (table.kind === 'public' && !host.options.publicDht) {
-      host.logger.info('MOSAIK_ZERO_CONFIG keeps this node out of the public table')
+      host.logger.info('MOSAIK_ZERO_CONFIG keeps this node out of the public DHT')
       return noopRendezvous
     }
     const settings = kadSettingsOf(table)
@@ -67,7 +70,7 @@ export async function createRendezvous(host: ServiceHost): Promise<RendezvousPar
     const stops = sources.map((source) => source.onLocalPeer(found))
     return () => stops.forEach((stop) => stop())
   }
-  // So that a peer id is enough to dial a peer that was shown.
+  // Discovered peers go into the address book, so that they can be dialled by peer id alone.
   onLocalPeer((addresses) => {
     const { peerId } = splitAddress(addresses[0] ?? '')
     if (peerId !== undefined) host.learn(peerId, addresses)

@@ -1,15 +1,18 @@
 import type { Logger, PeerId } from '@mosaik/core'
 
-/** Finds peers of this network without an address. */
+/** A discovery source, which finds peers of this network without being given an address. */
 export interface PeerSource {
-  /** Calls `found` with the addresses of each peer that is shown, also of those shown before. Returns what stops it. */
+  /**
+   * Calls `found` with the addresses of each discovered peer, including peers discovered earlier. Returns a function
+   * that removes the listener.
+   */
   onLocalPeer(found: (addresses: readonly string[]) => void): () => void
-  /** Learns where one peer is, if this source can be asked for it. Never rejects. */
+  /** Looks up one peer's addresses and adds them to the address book. Never rejects. */
   seek?(peer: PeerId): Promise<void>
   close(): Promise<void>
 }
 
-/** Those who are told which peers a source finds. */
+/** The listeners to which a source reports discovered peers. */
 export class PeerListeners {
   readonly #logger: Logger
   readonly #listeners = new Set<(addresses: readonly string[]) => void>()
@@ -22,7 +25,7 @@ export class PeerListeners {
     return this.#listeners.size === 0
   }
 
-  /** @param before what the listener is told at once. Returns what removes it. */
+  /** Adds a listener and calls it at once for each peer in `before`. Returns a function that removes the listener. */
   add(found: (addresses: readonly string[]) => void, before: Iterable<readonly string[]> = []): () => void {
     const listener = (addresses: readonly string[]): void => found(addresses)
     this.#listeners.add(listener)

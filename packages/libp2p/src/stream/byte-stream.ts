@@ -9,17 +9,17 @@ export interface ByteStreamInit {
   readonly duplex: Duplex
   readonly ingress: Counter
   readonly egress: Counter
-  /** Called when the reader has been told that the peer finished its half. */
+  /** Called after the reader has been notified that the peer has finished sending. */
   readonly onEnd: () => void
-  /** Called with what a reader has thrown. */
+  /** Called with any exception that the reader throws. */
   readonly onBug: (error: unknown) => void
 }
 
-/** A stream as the endpoint sees it. */
+/** A stream with the additional state that the endpoint tracks. */
 export interface OpenStream extends ByteStream {
-  /** True once someone reads it. */
+  /** True once a reader is attached. */
   readonly attached: boolean
-  /** True once its reader knows that the peer finished its half. */
+  /** True once the reader has been notified that the peer has finished sending. */
   readonly ended: boolean
 }
 
@@ -73,7 +73,7 @@ class DuplexByteStream implements OpenStream {
     duplex.resume()
   }
 
-  /** A reader that throws, though it must not, ends its stream and nothing else. */
+  /** Calls a method of the reader. If it throws, which it must not, only this stream is aborted. */
   #callSink(call: () => void): void {
     try {
       call()

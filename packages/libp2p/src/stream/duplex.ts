@@ -1,39 +1,48 @@
-/** What a duplex tells its owner. No method may throw. */
+/** Receives the events of a duplex. No method may throw. */
 export interface DuplexSink {
   onData(chunk: Uint8Array): void
   onDrain(): void
-  /** The peer finished its half. */
+  /** Called when the peer has finished sending. */
   onEnd(): void
-  /** Once, last. Undefined only when both halves finished cleanly. */
+  /** Called once, as the last event. `error` is undefined only if both directions finished cleanly. */
   onClosed(error: Error | undefined): void
 }
 
-/** Bytes both ways, as the transports give them: a QUIC pipe, or a libp2p stream behind an adapter. */
+/** A bidirectional byte stream: a pipe of the QUIC or TLS transport, or a libp2p stream behind an adapter. */
 export interface Duplex {
-  /** Calls `closing` once, when the duplex has ended or failed, before its sink hears of it. */
+  /** Calls `closing` once when the duplex has closed or failed, before its sink is notified. */
   watch(closing: (error: Error | undefined) => void): void
-  /** From now on `sink` is told, beginning in a later microtask with what waited. */
+  /** Delivers events to `sink` from now on. Buffered data is delivered first, in a later microtask. */
   attach(sink: DuplexSink): void
-  /** False: `onDrain` follows when there is room. Ignored once ended or closed. `done` may be called when the bytes are not needed any more. */
+  /**
+   * Queues a chunk. Returns false if the writer should wait for `onDrain`. Chunks are ignored after the end or the
+   * close. `done` may be called when the chunk's memory can be reused.
+   */
   send(chunk: Uint8Array, done?: () => void): boolean
   end(): void
   pause(): void
   resume(): void
-  /** Ends both halves at once; the peer sees a reset. */
+  /** Aborts both directions at once. The peer sees a reset. */
   reset(error: Error): void
 }
 
-/** The bytes of one stream of a transport of ours, which libp2p uses until the protocol is negotiated and Mosaik afterwards. */
+/**
+ * One stream of Mosaik's QUIC or TLS transport. libp2p uses it to negotiate the protocol, and Mosaik then takes it
+ * over.
+ */
 export interface Pipe extends Duplex {
-  /** Unique among the streams of a connection that are open. */
+  /** Id that is unique among the open streams of a connection. */
   readonly id: string
-  /** Takes the pipe back from its sink, with bytes that the sink was given too early. The next sink is told all of it. */
+  /**
+   * Detaches the sink. `unread` holds the bytes that the sink received but did not consume; the next sink receives them
+   * first.
+   */
   detach(unread: Uint8Array): void
-  /** Asks the peer to send no more and drops what comes. */
+  /** Asks the peer to stop sending, and discards any data that still arrives. */
   stopReading(): void
 }
 
-/** The peer reset the stream, or told us to stop sending. */
+/** The error of a pipe when the peer has reset the stream or asked this node to stop sending. */
 export class PipeResetError extends Error {
   override readonly name = 'PipeResetError'
   constructor(reason = '') {

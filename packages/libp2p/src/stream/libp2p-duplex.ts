@@ -2,18 +2,18 @@ import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Duplex, DuplexSink } from './duplex.ts'
 import { PipedStream } from './pipe-muxer.ts'
 
-/** The bytes of a negotiated libp2p stream, by the shortest way there is. The stream itself must not be used any more. */
+/** Returns the most direct duplex for a negotiated libp2p stream. The stream itself must not be used afterwards. */
 export function duplexOf(stream: Stream): Duplex {
   return stream instanceof PipedStream ? stream.takePipe() : new Libp2pDuplex(stream)
 }
 
 const MAX_BATCH_BYTES = 64 * 1024
-/** So much may wait in libp2p's buffer of a stream before its writer is stopped. */
+/** Size of libp2p's write buffer for a stream at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
 
 /**
- * A libp2p stream (yamux, the stock QUIC) as a duplex. libp2p says "closed" in the same way for an end and for some
- * kinds of loss: only what ended at both sides counts as clean here.
+ * Adapts a libp2p stream (yamux or the stock QUIC) to a duplex. libp2p reports a clean end and some kinds of loss with
+ * the same event, so a close counts as clean only if both directions had ended.
  */
 export class Libp2pDuplex implements Duplex {
   readonly #stream: Stream
@@ -22,11 +22,11 @@ export class Libp2pDuplex implements Duplex {
   #listening = false
   #paused = true
   #starved = false
-  /** What came in one piece with a chunk at which the sink paused. */
+  /** Received chunks that have not been delivered yet because the sink has paused. */
   #held: Uint8Array[] = []
   #batch: Uint8Array[] = []
   #batched = 0
-  /** This side's half and the peer's. `delivered` means that the sink knows. */
+  /** State of each direction. `delivered` means that the sink has been notified of the end. */
   #outbound: 'open' | 'ending' | 'finished' = 'open'
   #inbound: 'open' | 'ended' | 'delivered' = 'open'
   #closed: { readonly error: Error | undefined } | undefined
@@ -49,7 +49,7 @@ export class Libp2pDuplex implements Duplex {
 
   attach(sink: DuplexSink): void {
     this.#sink = sink
-    this.#onRoom() // for what was sent before
+    this.#onRoom() // A write before the attach may be waiting for `onDrain`.
     this.resume()
   }
 
@@ -97,7 +97,7 @@ export class Libp2pDuplex implements Duplex {
     this.#onClose(error)
   }
 
-  /** What was sent in one go travels as one: encryption and the muxer have a price per call. */
+  /** Writes the batched chunks in one call, because encryption and the muxer have a cost per call. */
   #write(): void {
     const chunks = this.#batch
     if (chunks.length === 0 || this.#closed !== undefined) return
@@ -106,12 +106,12 @@ export class Libp2pDuplex implements Duplex {
     this.#batched = 0
     this.#attempt(() => this.#stream.send(bytes))
     if (this.#stream.writeBufferLength >= HIGH_WATER_BYTES) this.#starved = true
-    else this.#onRoom() // who was told to wait may have been, while this waited to be written
+    else this.#onRoom() // A writer may have been told to wait while this batch was pending.
   }
 
   /**
-   * libp2p says "drain" per connection, also to streams that still have much to send: only their own buffer tells. It
-   * does so from within its sending, where more must not be sent: so a little later.
+   * Calls `onDrain` if the stream's own buffer has room. libp2p emits `drain` per connection, even to streams with a
+   * full buffer. It emits from within its send path, which must not be re-entered, so the check runs in a microtask.
    */
   readonly #onRoom = (): void => {
     if (!this.#starved || this.#sink === undefined) return
@@ -126,7 +126,7 @@ export class Libp2pDuplex implements Duplex {
     if (this.#listening) return
     this.#listening = true
     this.#stream.addEventListener('message', ({ data }: StreamMessageEvent) => {
-      // In the pieces in which it came: to join them would be to copy everything once more.
+      // Keep the chunks separate, because joining them would copy all data again.
       if (data instanceof Uint8Array) this.#held.push(data)
       else this.#held.push(...data)
       this.#deliver()
@@ -154,7 +154,9 @@ export class Libp2pDuplex implements Duplex {
     this.#flush()
   }
 
-  /** Tells the sink of the end and of the close, behind all data. A failure need not wait for data. */
+  /**
+   * Notifies the sink of the end and of the close, after all data has been delivered. A failure is reported at once.
+   */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return
@@ -172,7 +174,7 @@ export class Libp2pDuplex implements Duplex {
     sink.onClosed(this.#closed.error)
   }
 
-  /** libp2p throws where a call comes too late; its `close` event tells the rest. */
+  /** Calls libp2p and ignores the exception that it throws for a closed stream. The `close` event reports the cause. */
   #attempt<T>(call: () => T): T | undefined {
     try {
       return call()

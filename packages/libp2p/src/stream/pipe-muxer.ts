@@ -13,23 +13,23 @@ import { AbstractStream } from '@libp2p/utils'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { type DuplexSink, type Pipe, PipeResetError } from './duplex.ts'
 
-/** The streams of one connection, as its transport gives them. */
+/** A connection of the QUIC or TLS transport, as a source of streams. */
 export interface PipeSource {
   /** Opens a stream. Waits while too many are open; rejects with the signal's reason. */
   open(signal: AbortSignal | undefined): Promise<Pipe>
-  /** Calls `onPipe` for each stream of the peer from now on, also for those that came before. */
+  /** Calls `onPipe` for each stream that the peer opens, including those opened before this call. */
   accept(onPipe: (pipe: Pipe) => void): void
 }
 
 export interface PipeMuxerInit {
-  /** The transport's name for its way of multiplexing. */
+  /** Name of the transport's multiplexing protocol. */
   readonly protocol: string
   readonly source: PipeSource
   readonly connection: MessageStream
   readonly log: Logger
 }
 
-/** The streams of one connection as libp2p takes them. Every one of them closes when the connection does. */
+/** Presents a connection's pipes to libp2p as a stream muxer. All streams close when the connection does. */
 export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>> implements StreamMuxer<PipedStream> {
   readonly protocol: string
   streams: PipedStream[] = []
@@ -46,7 +46,7 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
     connection.addEventListener('close', (event) => this.abort(event.error ?? new Error('the connection is closed')), { once: true })
   }
 
-  // Streams are taken once somebody listens for them; until then they wait in the transport.
+  // Inbound streams wait in the transport until the first `stream` listener is added.
   override addEventListener(...args: Parameters<TypedEventEmitter<StreamMuxerEvents<PipedStream>>['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] !== 'stream' || this.#accepting) return
@@ -55,7 +55,8 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
       if (this.status === 'open') this.safeDispatchEvent('stream', { detail: this.#wrap(pipe, 'inbound') })
       else pipe.reset(new Error('the connection is closing'))
     }
-    // The listener is added in the constructor of libp2p's connection. Early streams must wait until that connection is behind the gate.
+    // libp2p adds the listener in the constructor of its connection. The microtask delays early streams until the
+    // secret gate is installed on that connection.
     queueMicrotask(() => this.#source.accept(onPipe))
   }
 
@@ -92,7 +93,7 @@ export class PipeMuxer extends TypedEventEmitter<StreamMuxerEvents<PipedStream>>
   }
 }
 
-/** Largest write that libp2p's protocols pass on at once. */
+/** Maximum size of one write that libp2p passes to the pipe, bytes. */
 const MAX_WRITE_BYTES = 256 * 1024
 
 interface PipedStreamInit {
@@ -104,8 +105,8 @@ interface PipedStreamInit {
 type ReadBuffer = { readonly byteLength: number; slice(): Uint8Array; consume(bytes: number): void }
 
 /**
- * The face that libp2p's own protocols use of a stream of our transports. Mosaik's protocols take the pipe below it once the protocol
- * is negotiated, and so spare libp2p's buffers and events.
+ * Presents a pipe as a libp2p stream, for libp2p's own protocols. Mosaik's protocols take over the pipe after the
+ * negotiation, which avoids libp2p's buffers and events.
  */
 export class PipedStream extends AbstractStream {
   readonly #pipe: Pipe
@@ -120,7 +121,7 @@ export class PipedStream extends AbstractStream {
     pipe.attach(this.#sink())
   }
 
-  /** Hands over the bytes, paused. From now on this face only forwards closes and aborts. */
+  /** Returns the underlying pipe, paused. From now on this stream only forwards closes and aborts. */
   takePipe(): Pipe {
     this.#taken = true
     const buffer = (this as unknown as { readBuffer: ReadBuffer }).readBuffer
@@ -164,7 +165,7 @@ export class PipedStream extends AbstractStream {
     else super.abort(error)
   }
 
-  // Data waits at the peer while nobody listens. The base class adds listeners before the pipe exists.
+  // The pipe stays paused until there is a `message` listener. The base class adds listeners before `#pipe` exists.
   override addEventListener(...args: Parameters<AbstractStream['addEventListener']>): void {
     super.addEventListener(...args)
     if (args[0] === 'message' && #pipe in this && this.readStatus !== 'paused') this.#pipe.resume()

@@ -1,12 +1,20 @@
-/** Probes that a host answers however busy the peer's JavaScript is. They tell a broken path from a slow peer. */
+/**
+ * Probes that a host answers even while the peer's event loop is busy. They distinguish a broken path from a slow peer.
+ */
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import { isOutOfResources } from '../system.ts'
 
-/** A first packet of QUIC with a reserved version, which every server answers with its own versions (RFC 9000, 6.1 and 15). */
+/**
+ * A QUIC Initial packet with a reserved version, to which every server responds with version negotiation (RFC 9000, 6.1
+ * and 15).
+ */
 const VERSION_PROBE = Buffer.concat([Buffer.of(0xc0, 0x1a, 0x1a, 0x1a, 0x1a, 8), Buffer.from('mosaik..'), Buffer.of(0)], 1200)
 
-/** Whether the host's kernel accepts or refuses a TCP connection within `ms`. Also true without a free socket: the path may be intact. */
+/**
+ * Returns true if the host's kernel accepts or refuses a TCP connection within `ms`. Also returns true if this process
+ * has no free socket, because the path may be intact.
+ */
 export function tcpAnswers(host: string, port: number, ms: number): Promise<boolean> {
   const socket = connect({ host, port }).unref()
   return within(ms, (answer) => {
@@ -27,7 +35,7 @@ export function quicAnswers(host: string, port: number, ms: number): Promise<boo
 
 function within(ms: number, begin: (answer: (isReached: boolean) => void) => void): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  // The answer may be there already when this process was busy: it is read before the immediate.
+  // If this process was busy, the response may already have arrived. It is read before the immediate runs.
   const timer = setTimeout(() => setImmediate(resolve, false), ms).unref()
   Promise.try(begin, resolve).catch(() => resolve(false)) // a peer may have announced a port that does not exist
   return promise.finally(() => clearTimeout(timer))

@@ -20,7 +20,7 @@ export async function removeStaleSockets(listen: readonly string[]): Promise<voi
 async function removeIfStale(path: string): Promise<void> {
   const before = lstatSync(path, { throwIfNoEntry: false })
   if (before?.isSocket() !== true || !(await refuses(path))) return
-  // Another process may have taken the place meanwhile.
+  // Another process may have replaced the socket file in the meantime.
   const now = lstatSync(path, { throwIfNoEntry: false })
   if (now !== undefined && isSame(now, before)) unlinkSync(path)
 }

@@ -18,7 +18,7 @@ it('two nodes with one secret key are both told by a third, and then one of them
   const secretKey = generateSecretKey()
   const twins = [await start(secretKey, warnings[0]), await start(secretKey, warnings[1])]
   const isTold = (): boolean =>
-    warnings.every((heard) => heard.some((text) => text.startsWith('another node uses the secret key of this one')))
+    warnings.every((heard) => heard.some((text) => text.startsWith('another node uses the same secret key as this one')))
   let connections = 0
   void (async () => {
     for await (const peers of third.connections) connections += peers.size

@@ -179,7 +179,9 @@ test('a relay serves nodes with the secret, and a relayed connection needs its o
   expect(await (await start({ secret: next, listen: [] })).connect(address!)).toBe(hidden.id)
   await expect((await start({ secret: old, listen: [] })).connect(address!)).rejects.toThrow('has a different network secret')
   await expect(stranger.connect(address!)).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' })
-  await eventually('a failed reservation', () => stranger.warnings!().some(({ text }) => text.startsWith('no slot at the relay')))
+  await eventually('a failed reservation', () =>
+    stranger.warnings!().some(({ text }) => text.startsWith('cannot get a reservation at the relay')),
+  )
   expect(stranger.addresses).toEqual([])
 })
 

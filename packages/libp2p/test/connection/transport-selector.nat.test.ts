@@ -47,7 +47,9 @@ describeInLab('two machines of one network', () => {
       const { at, ms } = await connect(near, far, given)
       expect([dropped, at]).toEqual([dropped, expected])
       latencyBound(ms, 1000)
-      const reasons = near.lines.filter((line) => line.startsWith(`${far.id} stays on ${QUIC}`) && line.includes('no answer over TCP'))
+      const reasons = near.lines.filter(
+        (line) => line.startsWith(`the connection to ${far.id} stays on ${QUIC}`) && line.includes('no answer over TCP'),
+      )
       expect(reasons).toHaveLength(dropped === 'tcp' ? 1 : 0)
       await near.echo(far.id)
       await far.kill()
@@ -110,7 +112,7 @@ describeInLab('a busy connection over TLS', () => {
     expect(near.lines.filter((line) => line.startsWith('broken'))).toEqual([])
 
     drop(lab, 'meta l4proto tcp')
-    const moved = `${far.id} moves to ${QUIC}, since TCP no longer gets through to ${TLS}`
+    const moved = `the connection to ${far.id} moves to ${QUIC}, because TCP no longer gets through to ${TLS}`
     const [times] = await Promise.all([roundTrips(near, 8), near.until('the move', ({ lines }) => lines.includes(moved))])
     latencyBound(Math.max(...times), 1000)
     expect(near.lines.findLast((line) => line.startsWith(`connected to ${far.id} at `))).toContain(QUIC)

@@ -23,7 +23,7 @@ describeInLab('nodes behind NATs', () => {
     from.until('a way through both NATs', ({ lines }) => lines.slice(before).some(ROUTES.punched(to.id)), 10_000)
 
   const lost = async (from: Peer, to: Peer, before: number): Promise<void> => {
-    const isEnd = (line: string): boolean => line.startsWith(`connection to ${to.id} ended`) && !line.endsWith('by agreement')
+    const isEnd = (line: string): boolean => line.startsWith(`connection to ${to.id} ended`) && !line.endsWith('closed gracefully')
     await from.until('the end of the connection', ({ lines }) => lines.slice(before).some(isEnd))
   }
 
@@ -65,7 +65,7 @@ describeInLab('nodes behind NATs', () => {
     await lost(home1, home2, before)
     await meet(home1, home2)
     await home1.until('a rest on the relay', ({ lines }) =>
-      lines.includes(`${home2.id} stays on the relay: direct connections to it break`),
+      lines.includes(`${home2.id} stays on the relay: direct connections to it keep breaking`),
     )
   }, 60_000)
 

@@ -9,7 +9,7 @@ describeInLab('public addresses', () => {
     const relay = await startRelay(lab)
     const peers = await startBehind(lab, relay, ['cloud', 'docker', 'home', 'bare', 'sym'])
     for (const [i, peer] of peers.entries()) {
-      await peer.until('a check of its addresses', ({ lines }) => lines.some((line) => line.startsWith('seen at')))
+      await peer.until('a check of its addresses', ({ lines }) => lines.some((line) => line.startsWith('the observed address is')))
       const places = i < 2 ? ['udp/4001/quic-v1', 'tcp/4001'] : []
       const expected = places.map((place) => `/ip4/${publicAddress(i + 2)}/${place}/p2p/${peer.id}`)
       await peer.until('its public addresses', ({ addresses }) => expected.every((address) => addresses.includes(address)))

@@ -24,7 +24,7 @@ describe('what the sides of an upgrade tell each other', () => {
   })
 
   it.each<CanonicalValue>([null, true, 'text', 7, {}, { addresses: 'text' }, new Uint8Array(3)])('is refused: %o', (frame) => {
-    expect(() => readOffer(frame, peer)).toThrow('begins with a list of addresses')
+    expect(() => readOffer(frame, peer)).toThrow('must contain a list of addresses')
   })
 
   it('may end with a door', () => {

@@ -25,7 +25,7 @@ test('the public table is that of IPFS, asked as a client, without local address
 
 test('neither table stores values', async () => {
   for (const table of [{ kind: 'public' }, { kind: 'private', bootstrap: [], serve: true }] as const) {
-    await expect(kadSettingsOf(table).kad.validators?.['pk']?.(new Uint8Array(), new Uint8Array())).rejects.toThrow(/provider records only/)
+    await expect(kadSettingsOf(table).kad.validators?.['pk']?.(new Uint8Array(), new Uint8Array())).rejects.toThrow(/only provider records/)
   }
 })
 

@@ -16,7 +16,8 @@ const ACTIONS: ((pipe: Pipe) => unknown)[] = [
   (pipe) => pipe.reset(new Error('reset')),
 ]
 /** Every way in which a peer can break the rules. Any other failure is an exception of the multiplexer itself. */
-const VIOLATION = /^(?:a frame of type|data (?:on|for) stream|more (?:data|credit)|stream \d+ ended twice|a credit of|an echo without)/
+const VIOLATION =
+  /^(?:(?:received )?a frame of type|received (?:data (?:on|for) stream|more data|an echo without)|the credit for stream|stream \d+ ended twice|a credit frame has)/
 
 it('survives arbitrary frames, closes every stream exactly once, and leaves other connections intact', async () => {
   const prng = seededPrng(1)

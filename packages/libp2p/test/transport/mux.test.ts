@@ -134,7 +134,7 @@ describe('streams over one connection', () => {
     await until(() => acceptor.opened.length === 1)
     acceptor.opened[0]!.stopReading()
     await until(() => !near.send(new Uint8Array(1)))
-    expect(atNear.events[0]).toMatch(/reads no more/)
+    expect(atNear.events[0]).toMatch(/has stopped reading/)
   })
 
   it('all end with their connection', async () => {
@@ -252,10 +252,10 @@ describe('frames that break the rules end the connection', () => {
     ['data for a stream that only this side can open', [data(2)], /not opened/],
     ['a credit for a stream that is not open', [frame(MuxFrameType.Credit, 1, uint32(1))], /not open/],
     ['data without credit', [data(1, 64 * KIB), data(1, 64 * KIB), data(1)], /credit/],
-    ['data behind the end', [data(1), frame(MuxFrameType.End, 1), data(1)], /behind its end/],
+    ['data behind the end', [data(1), frame(MuxFrameType.End, 1), data(1)], /after its end/],
     ['two ends', [data(1), frame(MuxFrameType.End, 1), frame(MuxFrameType.End, 1)], /ended twice/],
-    ['a short credit', [data(1), frame(MuxFrameType.Credit, 1, 'abc')], /credit of 3 bytes/],
-    ['endless credit', [data(1), frame(MuxFrameType.Credit, 1, uint32(MAX_STREAM_WINDOW))], /more credit/],
+    ['a short credit', [data(1), frame(MuxFrameType.Credit, 1, 'abc')], /credit frame has a payload of 3 bytes/],
+    ['endless credit', [data(1), frame(MuxFrameType.Credit, 1, uint32(MAX_STREAM_WINDOW))], /credit for stream 1 exceeds/],
     ['an echo without a mark', [frame(MuxFrameType.Echo, 0)], /echo without a mark/],
   ]
   const acceptor = (): MuxSide => muxSide(false, (_, done) => setImmediate(done))

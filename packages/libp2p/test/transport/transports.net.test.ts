@@ -273,7 +273,7 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
   it('another peer than the one dialled is refused', async () => {
     const [a, b, c] = await Promise.all([createNode(kind), createNode(kind), createNode(kind)])
     const plain = b.getMultiaddrs()[0]!.toString().split('/p2p/')[0]!
-    await expect(a.dial(multiaddr(`${plain}/p2p/${c.peerId}`))).rejects.toThrow(/another peer/)
+    await expect(a.dial(multiaddr(`${plain}/p2p/${c.peerId}`))).rejects.toThrow(/a different peer/)
   })
 
   it('listens on all interfaces and names each of them', async () => {

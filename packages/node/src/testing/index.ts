@@ -1,5 +1,6 @@
 /**
- * The simulated world with whole nodes in it: a minute of partitions and crashes in a few seconds, the same for the same seed.
+ * A simulated world for complete nodes. It runs a minute of partitions and crashes in a few seconds, and the same seed
+ * always gives the same run.
  *
  * ```ts
  * import { simWorld } from '@mosaik/node/testing'

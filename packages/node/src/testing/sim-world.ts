@@ -4,33 +4,45 @@ import type { SimWorld as EndpointWorld, PathOptions, SimEndpointOptions, SimWor
 import { networkOn } from '../network.ts'
 import type { Network, NetworkOptions } from '../types.ts'
 
-/** Options of a node and of the machine it runs on. What only the real world has (`listen`, `relay`, `mdns`) is not among them. */
+/**
+ * Options of a simulated node and its machine. Options that need a real network (`listen`, `relay`, `mdns`) are not
+ * available.
+ */
 export type SimNodeOptions = SimEndpointOptions & Pick<NetworkOptions, 'discovery' | 'streams' | 'groups' | 'quorum' | 'inspect'>
 
-/** One or several machines, named by what runs on them. */
+/** One or more simulated machines, each identified by the network or endpoint that runs on it. */
 export type Group = Network | Endpoint | readonly (Network | Endpoint)[]
 
-/** A world of whole nodes. Whatever takes an endpoint in `@mosaik/core/testing` takes a network here. */
+/**
+ * A simulated world of complete nodes. Methods that take an endpoint in `@mosaik/core/testing` also take a network
+ * here.
+ */
 export interface SimWorld extends Omit<
   EndpointWorld,
   'partition' | 'breakConnection' | 'shapePath' | 'pause' | 'resume' | 'crash' | 'restart' | 'stepClock'
 > {
   /** Starts a node of the network called `name`, on a machine of its own. */
   node(name: string, options?: SimNodeOptions): Promise<Network>
-  /** Cuts the ways between a group and another one, by default everyone else. `oneWay` cuts only the way from `group`. Returns what heals just this cut. */
+  /**
+   * Partitions `group` from `others`, which defaults to all other machines. With `oneWay`, only traffic from `group` is
+   * blocked. Returns a function that heals only this partition.
+   */
   partition(group: Group, others?: Group, options?: { readonly oneWay?: boolean }): () => void
-  /** Both ends lose their connection now. False when there is none. */
+  /** Breaks the connection between two nodes at both ends. Returns false if they are not connected. */
   breakConnection(a: Network | Endpoint, b: Network | Endpoint): boolean
-  /** Changes both ways between two machines from now on. */
+  /** Changes the properties of the path between two machines, in both directions. */
   shapePath(a: Network | Endpoint, b: Network | Endpoint, shape: PathOptions): void
   /** Stops a process as `SIGSTOP` does. */
   pause(node: Network | Endpoint): void
   resume(node: Network | Endpoint): void
-  /** Ends a process as `SIGKILL` does: no goodbye, and its handles are dead. */
+  /** Kills a process as `SIGKILL` does. It sends no goodbye, and its handles stop working. */
   crash(node: Network | Endpoint): void
-  /** Crashes a node unless that has happened, and starts it again: same key, same machine, same options, fresh memory. */
+  /**
+   * Crashes a node unless it has already crashed, and starts it again with the same key, machine and options. Its
+   * in-memory state is lost.
+   */
   restart(node: Network): Promise<Network>
-  /** Moves a wall clock by the given milliseconds, either way. */
+  /** Moves a machine's wall clock by `ms`, which may be negative. */
   stepClock(node: Network | Endpoint, ms: number): void
 }
 

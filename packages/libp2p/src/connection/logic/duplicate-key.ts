@@ -1,27 +1,34 @@
 import type { PeerId } from '@mosaik/core'
 
-/** Peers remembered; the one heard of longest ago is forgotten first. */
+/** Maximum number of peers that are tracked. The least recently seen peer is evicted first. */
 const MAX_PEERS = 4096
-/** Earlier runs remembered of each. */
+/** Number of former incarnations that are remembered for each peer. */
 const MAX_FORMER = 3
-/** A run may come back so often in place of another: the first time proves nothing, and then each of the two is told. */
+/**
+ * How often a former incarnation may replace the current one. The first return proves nothing; the second and third
+ * each notify one of the two nodes.
+ */
 const MAX_RETURNS = 3
 
 interface Incarnations {
-  /** Incarnations of a node are random, one for each run. */
+  /** Latest incarnation of the peer. An incarnation is a random id that a node draws each time it starts. */
   readonly current: string
   readonly former: readonly string[]
   readonly returns: number
 }
 
 /**
- * The runs of each peer that were connected here. One that comes back after another has taken its place is alive beside that one: two nodes use one
- * secret key, and would take each other's connection for ever.
+ * Detects two running nodes that use the same secret key, by tracking the incarnations of each peer. If an incarnation
+ * reconnects after another one has replaced it, both are alive. Left alone, they would replace each other's connection
+ * forever.
  */
 export class DuplicateKeyDetector {
   readonly #peers = new Map<PeerId, Incarnations>()
 
-  /** A run wants to connect. False where it has a twin that is connected, and both have been told. */
+  /**
+   * Records that an incarnation wants to connect. Returns false if its duplicate is connected and both have already
+   * been notified.
+   */
   admits(peer: PeerId, incarnation: string, isConnected: boolean): boolean {
     const seen = this.#peers.get(peer) ?? { current: incarnation, former: [], returns: 0 }
     const { current, former, returns } = seen
@@ -38,7 +45,7 @@ export class DuplicateKeyDetector {
     this.#peers.delete(peer)
   }
 
-  /** True when two runs of the peer are alive. */
+  /** Returns true if two incarnations of the peer are running at the same time. */
   hasDuplicate(peer: PeerId): boolean {
     return (this.#peers.get(peer)?.returns ?? 0) > 1
   }

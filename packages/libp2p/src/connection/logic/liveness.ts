@@ -1,16 +1,16 @@
-/** Peers' silence is judged this often, ms. */
+/** Interval at which connections are checked for silence, ms. */
 export const TICK_MS = 2500
-/** The dialer of a connection beats at every so many ticks; the acceptor answers. */
+/** Ticks between two heartbeats. The dialer of a connection sends them, and the acceptor replies. */
 export const TICKS_PER_BEAT = 2
-/** Beats that come sooner after the one before are not answered, ms. */
+/** Minimum time between two replies to heartbeats, ms. Heartbeats that arrive sooner get no reply. */
 export const MIN_ANSWER_MS = 1000
-/** Nothing heard for so long: the peer is suspect, which is logged and counted. */
+/** Silence after which a peer is suspected to have failed, ms. The suspicion is logged and counted. */
 export const SUSPECT_MS = 7500
-/** Nothing heard for so long: the peer is dead and its connection is ended. */
+/** Silence after which a peer is considered dead and its connection is closed, ms. */
 export const DEAD_MS = 15_000
 
 export interface Liveness {
-  /** When something was last heard, by our monotonic clock. */
+  /** Time at which the last frame was received, by this node's monotonic clock. */
   readonly lastReceivedAt: number
   readonly suspect: boolean
 }
@@ -18,8 +18,8 @@ export interface Liveness {
 export type LivenessVerdict = 'well' | 'suspect' | 'recovered' | 'dead'
 
 /**
- * Judges a peer at a tick. `late`: by how much this tick came too late. For so long we did not listen ourselves, so the
- * silence does not count against the peer.
+ * Checks a peer's silence at a tick. `late` is the delay of this tick in ms. This node was not reading during that
+ * time, so it does not count as silence of the peer.
  */
 export function checkLiveness(state: Liveness, now: number, late: number): readonly [Liveness, LivenessVerdict] {
   const lastReceivedAt = Math.min(now, state.lastReceivedAt + late)

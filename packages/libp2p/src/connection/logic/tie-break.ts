@@ -1,37 +1,39 @@
-// Which of several connections between two peers lives. Pure; one state per peer. The rule, in words:
+// Decides which of several connections between two peers survives. The logic is pure, with one state per peer.
 //
-// The dialer of a connection says hello on it, the acceptor answers. Nothing but a hello travels on a connection before
-// its answer, so a connection may be dropped until then without harm. A peer has one hello under way at a time, and
-// numbers them. When the hellos of both cross, the one of the peer with the smaller id is answered and the other one is
-// void: the larger peer drops its own attempt as it answers, and its ack names the last number it has used, below which
-// every hello is void; the smaller peer holds the other's hello back until its own is answered. Any other hello replaces
-// the connection there was, which its sender no longer has.
+// The dialer of a connection sends a hello, and the acceptor replies with an ack. Nothing else is sent before the ack,
+// so a connection can be dropped without loss until then. A node numbers its hellos, and has at most one pending per
+// peer.
+//
+// When two hellos cross, the hello of the node with the smaller id wins. The larger node acks it and drops its own
+// attempt; its ack carries the last number that it has used, which makes its hellos up to that number obsolete. The
+// smaller node holds back the hello that it received until its own gets a reply. Any other hello replaces the existing
+// connection, because the sender no longer has that connection.
 
-/** A connection, by the driver's name for it. */
+/** The id by which the connection manager identifies a connection. */
 export type ConnectionKey = string
 
 export interface TieBreakState {
   readonly current: Current | undefined
-  /** Our hello that has no answer yet. */
+  /** The connection on which this node's hello awaits a reply. */
   readonly pendingHello: ConnectionKey | undefined
-  /** Connections that we have dialled and that wait behind `greeting`. */
+  /** Outbound connections that wait until `pendingHello` gets a reply. */
   readonly waiting: readonly Dialled[]
-  /** Hellos of the peer that wait for the answer to ours. */
+  /** Hellos of the peer that are held back until `pendingHello` gets a reply. */
   readonly parked: readonly ReceivedHello[]
 }
 
 export interface Current {
   readonly key: ConnectionKey
   readonly incarnation: string
-  /** Hellos of the peer up to this number are void; some may still be on the way. */
+  /** Highest sequence number of the peer's obsolete hellos, some of which may still be in flight. */
   readonly floor: number
 }
 
 export interface Dialled {
   readonly key: ConnectionKey
-  /** The number of our hello: higher than any before it. */
+  /** Sequence number of this node's hello, higher than any before it. */
   readonly attempt: number
-  /** The connection there is may be well; this one shall take over. */
+  /** True if this connection is meant to replace a working one. */
   readonly upgrade: boolean
 }
 
@@ -51,18 +53,18 @@ export type TieBreakEvent =
 export type TieBreakEffect =
   | ({ readonly type: 'greet' } & Dialled)
   | { readonly type: 'ack'; readonly key: ConnectionKey }
-  /** One connection too many, which nothing depends on. */
+  /** Close a redundant connection that nothing depends on yet. */
   | { readonly type: 'drop'; readonly key: ConnectionKey }
-  /** The peer has given this connection up, or runs anew: its streams are dead. */
+  /** Close the previous connection. The peer has abandoned it or has restarted, so its streams are dead. */
   | { readonly type: 'replace'; readonly key: ConnectionKey }
-  /** Lives on until its streams have ended; new ones use the current one. */
+  /** Keep the previous connection open until its streams have ended. New streams use the current connection. */
   | { readonly type: 'retire'; readonly key: ConnectionKey }
   | { readonly type: 'verified'; readonly key: ConnectionKey }
   | { readonly type: 'lost' }
 
 export const INITIAL_TIE_BREAK: TieBreakState = Object.freeze({ current: undefined, pendingHello: undefined, waiting: [], parked: [] })
 
-/** One step. `smaller`: our peer id sorts before the other's. */
+/** Applies one event. `smaller` is true if this node's peer id sorts before the peer's. */
 export function tieBreakStep(
   state: TieBreakState,
   event: TieBreakEvent,
@@ -80,7 +82,7 @@ export function tieBreakStep(
   }
 }
 
-/** True when nothing is left to remember. */
+/** Returns true if the state holds no connection and can be deleted. */
 export const isIdle = (state: TieBreakState): boolean =>
   state.current === undefined && state.pendingHello === undefined && state.waiting.length === 0 && state.parked.length === 0
 
@@ -106,7 +108,7 @@ function onAcked(state: TieBreakState, { key, incarnation, crossing }: TieBreakE
   return settle({ ...state, pendingHello: undefined }, { key, incarnation, floor: crossing }, true, [])
 }
 
-/** A new current connection: everything else of this pair goes. */
+/** Makes `current` the verified connection, and drops, retires or replaces all other connections to the peer. */
 function settle(state: TieBreakState, current: Current, gentle: boolean, effects: TieBreakEffect[]): Step {
   const before = state.current
   effects.push({ type: 'verified', key: current.key })
@@ -124,7 +126,7 @@ function onGone(state: TieBreakState, key: ConnectionKey): Step {
   return next({ ...state, pendingHello, waiting, parked }, [])
 }
 
-/** With no hello of ours under way: the latest held-back hello is answered, or the next of ours said. */
+/** If this node has no hello pending, acks the latest held-back hello or else sends the next waiting one. */
 function next(state: TieBreakState, effects: TieBreakEffect[]): Step {
   if (state.pendingHello !== undefined) return [state, effects]
   const held = state.parked.at(-1)

@@ -1,18 +1,21 @@
 import type { PeerId } from '@mosaik/core'
 import { spreadByDistance } from './dial-order.ts'
 
-/** Peers remembered, as many as a catalog holds; the one touched longest ago is forgotten first. */
+/** Maximum number of peers, the same as in a catalog. The least recently updated peer is evicted first. */
 export const MAX_BOOK_PEERS = 16_384
-/** Addresses per peer; the newest of each distance win. */
+/** Maximum number of addresses per peer. The newest addresses of each `distance` are kept. */
 export const MAX_BOOK_ADDRESSES = 16
-/** Departed peers whose addresses are kept, since a peer may restart at the same address; the earliest to depart is forgotten first. */
+/**
+ * Maximum number of departed peers whose addresses are kept, since a peer may restart at the same address. The earliest
+ * to depart is evicted first.
+ */
 export const MAX_BOOK_DEPARTED = 128
 
-/** Where peers may be found. Bounded. */
+/** A bounded map from peer ids to the addresses at which they may be dialled. */
 export interface DialAddressBook {
-  /** The addresses of a peer, without `/p2p/<id>`, the most promising first. */
+  /** Returns the addresses of a peer, without `/p2p/<id>`, the most promising first. */
   get(peer: PeerId): readonly string[]
-  /** Puts addresses first, in their order. */
+  /** Adds addresses, in the given order, ahead of those already known. */
   learn(peer: PeerId, addresses: readonly string[]): void
   /** Marks a peer as departed until the next `learn` or `returned`. */
   departed(peer: PeerId): void

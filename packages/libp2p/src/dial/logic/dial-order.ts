@@ -1,11 +1,11 @@
-/** Addresses tried for one dial. */
+/** Maximum number of addresses that one dial tries. */
 export const MAX_CANDIDATES = 16
 
 const PRIVATE_IP4 = /^\/ip4\/(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|169\.254\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.)/
 const PRIVATE_IP6 = /^\/ip6\/(?:f[cd][0-9a-f]{2}:|fe80:)/i
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/(?:::1|0:0:0:0:0:0:0:1)\/)/i
 
-/** Where an address leads: this machine, a private network, the internet, or through a relay. */
+/** Classifies where an address leads: to this machine, a private network, the internet, or through a relay. */
 export function distance(address: string): 'local' | 'private' | 'public' | 'relay' {
   if (address.includes('/p2p-circuit')) return 'relay'
   if (LOOPBACK.test(address) || /^\/(?:unix|memory)\//.test(address)) return 'local'
@@ -14,16 +14,16 @@ export function distance(address: string): 'local' | 'private' | 'public' | 'rel
 
 const NEAR = { local: 0, private: 1, public: 2, relay: 3 } as const
 
-/** True for this machine and private networks. */
+/** Returns true for a near address: one on this machine or in a private network. */
 export const isNear = (address: string): boolean => NEAR[distance(address)] <= NEAR.private
 
-/** True for TLS over TCP with streams of our own. */
+/** Returns true for an address of Mosaik's TLS transport (`…/tcp/<port>/tls`). */
 export const isTlsText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d+\/tls(?:\/p2p\/[^/]+)?$/.test(address)
 
 /** True for TLS to this machine or a private network. TCP answers there within 250 ms, or the dial fails. */
 export const isNearTls = (address: string): boolean => isTlsText(address) && isNear(address)
 
-/** The machine that a direct address leads to, such as `/ip4/10.0.0.1`. An address through a relay is returned whole. */
+/** Returns the host part of a direct address, such as `/ip4/10.0.0.1`. A relay address is returned whole. */
 export const hostOf = (address: string): string => (distance(address) === 'relay' ? address : address.split('/', 3).join('/'))
 
 /** True for a direct connection over TCP, with or without TLS. */
@@ -32,12 +32,12 @@ export const isTcpText = (address: string): boolean => /^\/[^/]+\/[^/]+\/tcp\/\d
 /** True for an IPv6 link-local address without the zone that would make it dialable. */
 export const isZoneless = (address: string): boolean => /^\/ip6\/fe80:/i.test(address)
 
-/** True for an address that means "all of mine". */
+/** Returns true for a wildcard address (`0.0.0.0` or `::`). */
 export const isUnspecified = (address: string): boolean => /^\/(?:ip4\/0\.0\.0\.0|ip6\/::|ip6\/0:0:0:0:0:0:0:0)(?:\/|$)/.test(address)
 
 /**
- * At most `max` of the addresses, in their order: of each distance in turn, the first ones. A machine with many private networks would
- * otherwise crowd out its one public address.
+ * Selects at most `max` addresses, round-robin over the `distance` classes, and keeps their order. Otherwise the many
+ * private addresses of a machine could crowd out its only public one.
  */
 export function spreadByDistance(addresses: readonly string[], max: number): string[] {
   const all = [...new Set(addresses)]
@@ -49,9 +49,9 @@ export function spreadByDistance(addresses: readonly string[], max: number): str
 }
 
 /**
- * The order in which addresses of one peer are tried: near ones first, and there TLS, which is quicker; on the internet QUIC, which copes
- * with loss and NATs; then the rest, IPv6 before IPv4, relays last; otherwise as given. Without what cannot be dialled, at most
- * `MAX_CANDIDATES`.
+ * Sorts a peer's addresses for dialling: near ones first and relays last. On near addresses TLS comes first, because it
+ * is faster; on the internet QUIC does, because it copes with loss and NATs. Within a transport, IPv6 precedes IPv4,
+ * and ties keep their order. Drops undialable addresses, and returns at most `MAX_CANDIDATES`.
  */
 export function dialOrder(addresses: readonly string[]): string[] {
   const dialable = addresses.filter((address) => !isUnspecified(address) && !isZoneless(address))
@@ -70,9 +70,14 @@ function preference(address: string): number {
 
 const PAUSES_MS = { local: 25, private: 100, public: 250, relay: 250 } as const
 
-/** TLS keeps the transports behind it waiting for longer: whoever is first stays. */
+/**
+ * Head start of a TLS attempt over other transports, ms. It is longer because the first connection to succeed is kept.
+ */
 const TLS_PAUSE_MS = 250
 
-/** How long an address has to itself before the next one is tried beside it, ms: about the time in which it should answer. */
+/**
+ * Returns the delay between dialling `address` and dialling `next`, ms. It is about the time in which `address` should
+ * respond.
+ */
 export const staggerMs = (address: string, next: string = address): number =>
   isTlsText(address) && !isTlsText(next) ? TLS_PAUSE_MS : PAUSES_MS[distance(address)]

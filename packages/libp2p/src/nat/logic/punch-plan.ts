@@ -1,16 +1,17 @@
 import type { PeerId } from '@mosaik/core'
 
-/** After a door in vain, the next one for the same peer may be made after this time, ms. */
+/** Time after an unsuccessful hole punch before the next one for the same peer, ms. */
 export const PUNCH_INTERVAL = 30_000
 /**
- * Routers that the datagram of a door passes, by turns. It must open this side's NAT and not arrive: some gateways remember a stranger who
- * knocks first, and give the answer to him another port. The second number is for who sits behind many routers.
+ * Hop limits (TTL) of the punching datagram, used alternately. The datagram should open this node's NAT without
+ * reaching the peer's: some gateways remember an unsolicited datagram, and then map the reply to another port. The
+ * higher limit is for nodes behind many routers.
  */
 const HOPS = [5, 64] as const
-/** A direct way that breaks twice within the first time is left alone for the second, ms. */
+/** If a punched connection breaks twice within `FLAP_WINDOW_MS`, the peer stays on its relay for `COOLDOWN_MS`. */
 export const FLAP_WINDOW_MS: number = 2 * 60_000
 export const COOLDOWN_MS: number = 10 * 60_000
-/** Peers remembered; the one touched longest ago is forgotten first, and starts anew. */
+/** Maximum number of peers that are tracked. The least recently used peer is evicted first. */
 export const MAX_PUNCH_PLANS = 4_096
 
 interface PeerPlan {
@@ -21,17 +22,20 @@ interface PeerPlan {
   readonly reasons: Set<string>
 }
 
-/** What is remembered of the ways to peers that were met through a relay. Times are of one monotonic clock, ms. */
+/** Schedules hole punches for each relayed peer. All times are milliseconds of one monotonic clock. */
 export interface PunchPlan {
-  /** Takes the turn for a door: how many routers its datagram may pass, or undefined when it is too early for one. */
+  /**
+   * Records a hole punch and returns the hop limit for its datagram. Returns undefined if it is too early for another
+   * punch.
+   */
   nextHopLimit(peer: PeerId, now: number): number | undefined
-  /** The peer is connected through both NATs, so it had named its true address: the next door need not wait. */
+  /** Records a successful punch. The peer has evidently given its true address, so the next punch need not wait. */
   succeeded(peer: PeerId): void
-  /** That connection broke. */
+  /** Records that a punched connection has broken. */
   broke(peer: PeerId, now: number): void
-  /** How long the peer is left on its relay, ms. */
+  /** Returns the remaining time for which the peer must stay on its relay, ms. */
   cooldown(peer: PeerId, now: number): number
-  /** True the first time for each reason. */
+  /** Returns true the first time that `why` is given for this peer, so that each reason is logged once. */
   isNewReason(peer: PeerId, why: string): boolean
   has(peer: PeerId): boolean
   forget(peer: PeerId): void

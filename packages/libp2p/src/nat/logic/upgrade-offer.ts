@@ -1,28 +1,31 @@
 import { isAddress, MosaikError, splitAddress } from '@mosaik/core'
 import type { CanonicalValue, PeerId } from '@mosaik/core'
 
-/** Addresses that are told and heeded; the rest is dropped. */
+/** Maximum number of addresses that are sent in an offer or read from one. The rest are dropped. */
 export const MAX_OFFERED = 16
 
-/** What one side of an upgrade tells the other. */
+/** The addresses that each side of a direct upgrade sends to the other. */
 export interface UpgradeOffer {
-  /** Where it can be dialled without a relay. */
+  /** Addresses at which the sender can be dialled without a relay. */
   readonly addresses: readonly string[]
-  /** Where its dials come from. */
+  /** The public address from which the sender's dials come. */
   readonly from?: string | undefined
-  /** A port that it has opened for the other side alone. */
+  /** Address of the port that the sender has punched for the receiver. `door` is its name on the wire. */
   readonly door?: string | undefined
 }
 
-/** The frame of an offer. Version 1.0 knows addresses only. */
+/** Returns the frame for an offer. In version 1.0 (`isOld`), the frame is only the list of addresses. */
 export function offerFrame({ addresses, from, door }: UpgradeOffer, isOld: boolean): CanonicalValue {
   return isOld ? addresses : { addresses, ...(from !== undefined && { from }), ...(door !== undefined && { door }) }
 }
 
-/** What the peer says of itself: addresses of that peer and no other, without relays. Throws for what is no offer. */
+/**
+ * Parses a peer's offer, keeping only direct addresses that end in that peer's id. Throws `ERR_PROTOCOL` if the frame
+ * is not an offer.
+ */
 export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
   const { addresses, from, door } = (Array.isArray(frame) ? { addresses: frame } : (frame ?? {})) as Readonly<Record<string, unknown>>
-  if (!Array.isArray(addresses)) throw new MosaikError('ERR_PROTOCOL', 'an upgrade begins with a list of addresses')
+  if (!Array.isArray(addresses)) throw new MosaikError('ERR_PROTOCOL', 'an upgrade offer must contain a list of addresses')
   const own = addresses.slice(0, MAX_OFFERED).filter((text) => isAddress(text))
   return {
     addresses: own.filter((text) => !text.includes('/p2p-circuit') && splitAddress(text).peerId === peer),
@@ -31,7 +34,10 @@ export function readOffer(frame: CanonicalValue, peer: PeerId): UpgradeOffer {
   }
 }
 
-/** The door in the frame behind the first dials, where there is one; version 1.0 says `false`. */
+/**
+ * Returns the punched port, if any, from the frame that follows the first failed dials. In version 1.0 that frame is
+ * `false`.
+ */
 export function readPunchedPort(frame: CanonicalValue): string | undefined {
   const door = typeof frame === 'object' && frame !== null && 'door' in frame ? frame['door'] : undefined
   return isAddress(door) ? door : undefined

@@ -4,14 +4,17 @@ import type { KadDHTInit } from '@libp2p/kad-dht'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-/** Protocol of the tables that Mosaik nodes make up among themselves. */
+/** Protocol of the private DHTs that Mosaik nodes form among themselves. */
 export const PRIVATE_PROTOCOL = '/mosaik/kad/1.0.0'
-/** Protocol of the public table that IPFS nodes make up. */
+/** Protocol of the public IPFS DHT. */
 export const PUBLIC_PROTOCOL = '/ipfs/kad/1.0.0'
-/** How long a table of ours answers with a provider that did not renew, ms. */
+/** Lifetime of a provider record in a private DHT unless it is renewed, ms. */
 export const RECORD_VALIDITY: number = 10 * 60_000
 
-/** The public table keeps records for two days, and the addresses in them for one. Each publishing costs some 50 dials there. */
+/**
+ * Interval at which a record in the public DHT is renewed, ms. That DHT keeps records for two days and their addresses
+ * for one, and each publication costs about 50 dials.
+ */
 const PUBLIC_RENEWAL = 12 * 60 * 60_000
 
 const PUBLIC_BOOTSTRAP = [
@@ -21,19 +24,22 @@ const PUBLIC_BOOTSTRAP = [
   '/dnsaddr/bootstrap.libp2p.io/p2p/QmcZf59bWwK5XFi76CZX8cbJ4BhTzzA3gU1ZjYZcYW3dwt',
 ] as const
 
-/** What a table is made of. */
+/** The settings of one Kademlia DHT. */
 export interface KadSettings {
   readonly name: 'private' | 'public'
   readonly bootstrap: readonly Multiaddr[]
   readonly serve: boolean
-  /** Whether private and loopback addresses are of use: a closed network has no others. */
+  /** Whether private and loopback addresses are published and used. An isolated network has no others. */
   readonly isClosed: boolean
-  /** How long a record is left as it is while the node's addresses stay the same, ms. */
+  /** Time after which a record is published again even though the node's addresses are unchanged, ms. */
   readonly renewal: number
   readonly kad: KadDHTInit
 }
 
-/** Settings of the table that `join` names. Throws `ERR_INVALID_OPTION` for a malformed bootstrap address. */
+/**
+ * Returns the settings for the DHT that was passed to `join`. Throws `ERR_INVALID_OPTION` for a malformed bootstrap
+ * address.
+ */
 export function kadSettingsOf(table: RendezvousTable): KadSettings {
   return table.kind === 'private' ? privateDht(table.bootstrap, table.serve) : publicDht()
 }
@@ -77,10 +83,13 @@ function publicDht(): KadSettings {
 }
 
 const refuse = async (): Promise<never> => {
-  throw new Error('this table keeps provider records only')
+  throw new Error('this DHT stores only provider records')
 }
 
-/** Only provider records are kept (values would need validators that know who may write), and renewing them is the caller's. */
+/**
+ * Settings of both DHTs. Only provider records are stored, because values would need validators that know who may
+ * write. The caller renews its records.
+ */
 const COMMON: KadDHTInit = {
   validators: { pk: refuse },
   reprovide: { interval: 60_000, threshold: 0, validity: RECORD_VALIDITY },

@@ -22,12 +22,12 @@ import { RECORD_VALIDITY, type KadSettings } from './config.ts'
 import type { Identify } from './identify.ts'
 import { createRecordStore } from './record-store.ts'
 
-/** Longest time that one `provide` or `find` takes. */
+/** Timeout of one `provide` or `find`, ms. */
 const QUERY_TIMEOUT = 30_000
 const MAX_ADDRESSES = 16
 const STORE_LIMITS = { validity: RECORD_VALIDITY, records: 8_192, perProvider: 64, valueBytes: 8_192 } as const
 
-/** What kad-dht's object has and its interface does not show. */
+/** Members of kad-dht's object that its interface does not declare. */
 interface KadInternals extends EventTarget {
   readonly routingTable: { readonly size: number; find(peer: Libp2pPeerId): Promise<Libp2pPeerId | undefined> }
   readonly providers: { addProvider(cid: CID, provider: Libp2pPeerId): Promise<void>; getProviders(cid: CID): Promise<Libp2pPeerId[]> }
@@ -35,12 +35,12 @@ interface KadInternals extends EventTarget {
 
 const internalsOf = (kad: KadDHT): KadInternals => kad as unknown as KadInternals
 
-/** The name of a key in a table: CID v1, raw codec, sha2-256 of the key's 32 bytes. */
+/** Returns the CID under which a key is stored in the DHT: CID v1, raw codec, sha2-256 of the key's 32 bytes. */
 export async function cidOf(key: UniqueId): Promise<CID> {
   return CID.createV1(raw.code, await sha256.digest(toBytes(key)))
 }
 
-/** Joins a table: starts a kad-dht on the running node and keeps looking for its bootstrap nodes in the background. */
+/** Joins a DHT: starts kad-dht on the running node, and keeps dialling the bootstrap nodes in the background. */
 export async function joinKadDht(
   host: ServiceHost,
   identifyService: Identify,
@@ -53,7 +53,7 @@ export async function joinKadDht(
   return new KadRendezvous(host, identifyService, settings, own, kad)
 }
 
-/** Loads kad-dht, now that a table is joined: it takes megabytes that most programs never need. */
+/** Imports kad-dht on demand, because it takes megabytes that most programs never need. */
 export async function loadKad({ kad, isClosed }: KadSettings): Promise<{ readonly kadDHT: typeof KadFactory; readonly init: KadDHTInit }> {
   const { kadDHT, passthroughMapper, removePrivateAddressesMapper } = await import('@libp2p/kad-dht')
   return { kadDHT, init: { ...kad, peerInfoMapper: isClosed ? passthroughMapper : removePrivateAddressesMapper } }
@@ -74,12 +74,12 @@ async function createKad(host: ServiceHost, settings: KadSettings, own: Publishe
     events: components.events,
     logger: components.logger,
   })
-  // What the table says of addresses goes where libp2p looks when the table wants to dial.
+  // Addresses learned from the DHT go into the peer store, where libp2p looks them up when the DHT dials.
   internalsOf(kad).addEventListener('peer', (event) => {
     const { id, multiaddrs } = (event as CustomEvent<PeerInfo>).detail
     if (multiaddrs.length === 0 || id.equals(components.peerId)) return
     components.peerStore.merge(id, { multiaddrs: multiaddrs.slice(0, MAX_ADDRESSES) }).catch((error: unknown) => {
-      host.logger.debug('addresses of %s were not kept: %o', id.toString(), error)
+      host.logger.debug('could not store the addresses of %s: %o', id.toString(), error)
     })
   })
   return kad
@@ -94,7 +94,10 @@ class KadRendezvous implements RendezvousSession {
   readonly #bootstrap: readonly Multiaddr[]
   readonly #background: readonly Promise<void>[]
   readonly #own: PublishedRecords
-  /** A table is made up of whoever takes part in it, of whichever network. With a secret, a private one has only verified peers. */
+  /**
+   * Stops tolerating the DHT's peers. A DHT may include nodes of any network, except that a private DHT of a node that
+   * requires a secret has only verified peers.
+   */
   readonly #stopTolerating: () => void
   readonly #releaseRecords: () => void
   readonly #closing = createClosing()
@@ -116,7 +119,7 @@ class KadRendezvous implements RendezvousSession {
 
   async provide(key: UniqueId, options?: WaitOptions): Promise<void> {
     this.#admit('provide', options)
-    // Records without addresses are dropped by those who receive them.
+    // Do not publish a record without addresses, because its receivers would drop it.
     if (this.#own.isCurrent(key) || (this.#own.addresses.length === 0 && !this.#own.isWaiting)) return
     const { serve, name } = this.#settings
     const cid = await cidOf(key)
@@ -141,7 +144,7 @@ class KadRendezvous implements RendezvousSession {
       this.#own.note(key, addresses)
       return
     }
-    throw new MosaikError('ERR_UNREACHABLE', `no node of the ${name} table took the record; it is tried again when provide is called again`)
+    throw new MosaikError('ERR_UNREACHABLE', `no node of the ${name} DHT stored the record; call provide() again to retry`)
   }
 
   async *find(key: UniqueId, options?: WaitOptions): AsyncGenerator<readonly string[]> {
@@ -165,7 +168,7 @@ class KadRendezvous implements RendezvousSession {
         if (next.value.name === 'PROVIDER') yield* this.#fresh(next.value.providers, seen)
       }
     } catch (error) {
-      // Time is up after some answers: those were the answers.
+      // A timeout after some results is a normal end of the query.
       if (seen.size > 1 && !this.#isAborted(options)) return
       throw this.#failure('find', options, error)
     } finally {
@@ -178,7 +181,7 @@ class KadRendezvous implements RendezvousSession {
   }
 
   async #close(): Promise<void> {
-    this.#closed.abort(this.#closedError('the session'))
+    this.#closed.abort(this.#closedError('the query'))
     this.#stopTolerating()
     this.#releaseRecords()
     await Promise.all(this.#background)
@@ -190,7 +193,10 @@ class KadRendezvous implements RendezvousSession {
     return this.#internals.routingTable.size > 0
   }
 
-  /** A serving node without anybody to look for is the table by itself; whoever comes asks it. */
+  /**
+   * True if this node is the only member of the DHT: a server without bootstrap nodes or peers. Nodes that join later
+   * query it.
+   */
   get #alone(): boolean {
     return this.#settings.serve && this.#bootstrap.length === 0 && !this.#populated
   }
@@ -209,24 +215,24 @@ class KadRendezvous implements RendezvousSession {
     return this.#closed.signal.aborted || options?.signal?.aborted === true
   }
 
-  /** Why a query was cut: the caller's reason, the close, or the time that is up. */
+  /** Returns the error for an interrupted query: the caller's abort reason, `ERR_CLOSED` or `ERR_TIMEOUT`. */
   #failure(what: string, options: WaitOptions | undefined, cause: unknown): unknown {
     if (options?.signal?.aborted === true) return options.signal.reason
     if (this.#closed.signal.aborted) return this.#closedError(what)
-    const message = `${what} in the ${this.#settings.name} table did not succeed within ${QUERY_TIMEOUT / 1000} s: ${this.#missing(what)}`
+    const message = `${what} in the ${this.#settings.name} DHT did not succeed within ${QUERY_TIMEOUT / 1000} s: ${this.#missing(what)}`
     return new MosaikError('ERR_TIMEOUT', message, { cause })
   }
 
   #missing(what: string): string {
-    if (!this.#populated) return `no node of the table is reachable; bootstrap: ${this.#settings.bootstrap.join(', ') || 'none given'}`
-    return what === 'provide' && this.#own.isWaiting ? 'no relay has given this node an address yet' : 'no node of the table answered'
+    if (!this.#populated) return `no node of the DHT is reachable; bootstrap: ${this.#settings.bootstrap.join(', ') || 'none given'}`
+    return what === 'provide' && this.#own.isWaiting ? 'no relay has given this node an address yet' : 'no node of the DHT answered'
   }
 
   #closedError(what: string): MosaikError {
-    return new MosaikError('ERR_CLOSED', `the ${this.#settings.name} table was left, ${what} was cut; join it again`)
+    return new MosaikError('ERR_CLOSED', `${what} was cancelled because this node left the ${this.#settings.name} DHT; join it again`)
   }
 
-  /** Addresses of those who were not seen yet. */
+  /** Yields the addresses of each provider that is not in `seen` yet. */
   async *#fresh(providers: readonly PeerInfo[], seen: Set<string>): AsyncGenerator<readonly string[]> {
     for (const provider of providers) {
       const id = provider.id.toString()
@@ -239,7 +245,7 @@ class KadRendezvous implements RendezvousSession {
   }
 }
 
-/** Texts to dial a provider by: those that came with the answer, or those that are known anyway. */
+/** Returns a provider's dialable addresses, from the DHT's response or else from the peer store. */
 async function addressesOf(host: ServiceHost, provider: PeerInfo): Promise<readonly string[]> {
   const id = provider.id.toString()
   const given = provider.multiaddrs.length > 0 ? provider.multiaddrs : await stored(host, provider.id)
@@ -253,16 +259,16 @@ async function stored(host: ServiceHost, peer: Libp2pPeerId): Promise<PeerInfo['
   try {
     return (await host.libp2p.peerStore.get(peer)).addresses.map(({ multiaddr }) => multiaddr)
   } catch {
-    return [] // not known: there is nothing to dial
+    return [] // The peer is not in the peer store.
   }
 }
 
 const withPeer = (address: string, id: string): string => (address.endsWith(`/p2p/${id}`) ? address : `${address}/p2p/${id}`)
 
-/** Keys remembered as published; whatever was published before them is published again when asked. */
+/** Maximum number of keys that are remembered as published. An evicted key is published again at its next `provide`. */
 const MAX_KEYS = 64
 
-/** What a node publishes of itself in one table, and since when. */
+/** Tracks which records this node has published in one DHT, when, and with which addresses. */
 export class PublishedRecords {
   readonly #host: ServiceHost
   readonly #settings: KadSettings
@@ -273,12 +279,12 @@ export class PublishedRecords {
     this.#settings = settings
   }
 
-  /** Where this node can be met by those who look into the table. */
+  /** The addresses of this node that are published in this DHT. */
   get addresses(): readonly string[] {
     return this.#host.addresses.value.filter((address) => this.#settings.isClosed || ['public', 'relay'].includes(distance(address)))
   }
 
-  /** True while an address is still to come from a relay. */
+  /** True while this node has no address to publish and expects one from a relay. */
   get isWaiting(): boolean {
     const { relay } = this.#host.options
     return this.addresses.length === 0 && typeof relay === 'object' && 'servers' in relay
@@ -289,14 +295,14 @@ export class PublishedRecords {
     await this.#host.addresses.until(() => !this.isWaiting, { signal })
   }
 
-  /** True while the table has what would be published under the key. */
+  /** Returns true if the record under `key` was published recently and with the current addresses. */
   isCurrent(key: UniqueId): boolean {
     const last = this.#published.get(key)
     if (last === undefined || this.#host.clock.monotonic() - last.at >= this.#settings.renewal) return false
     return last.addresses === this.addresses.join()
   }
 
-  /** Remembers what has just been published. */
+  /** Records that `key` has just been published with these addresses. */
   note(key: UniqueId, addresses: readonly string[]): void {
     this.#published.delete(key)
     this.#published.set(key, { at: this.#host.clock.monotonic(), addresses: addresses.join() })
@@ -307,20 +313,20 @@ export class PublishedRecords {
 
 const RETRY = { initial: 1_000, factor: 1.6, max: 10_000, jitter: 0.25 } as const
 const DIAL_TIMEOUT = 5_000
-/** How often a connected bootstrap node is looked at. */
+/** Interval at which the connection to a bootstrap node is checked, ms. */
 const CHECK_INTERVAL = 2_000
 
 interface BootstrapOptions {
   readonly host: ServiceHost
   readonly address: Multiaddr
   readonly signal: AbortSignal
-  /** Whether the table knows anybody. */
+  /** Returns true if the DHT's routing table has at least one peer. */
   readonly populated: () => boolean
-  /** Called for a connected node while the table knows nobody. Never rejects. */
+  /** Called for a connected bootstrap node while the routing table is empty. Never rejects. */
   readonly introduce: (connection: Connection) => Promise<void>
 }
 
-/** Keeps a connection to one bootstrap node for as long as the signal lives. Settles only then; never rejects. */
+/** Keeps a connection to one bootstrap node. Resolves when the signal aborts, and never rejects. */
 async function keepBootstrap({ host, address, signal, populated, introduce }: BootstrapOptions): Promise<void> {
   let delays = backoff(RETRY, host.prng)
   let connection: Connection | undefined
@@ -340,7 +346,7 @@ async function keepBootstrap({ host, address, signal, populated, introduce }: Bo
   }
 }
 
-/** The connection, or another one to the same peer that took its place. */
+/** Returns `last` if it is still open, and otherwise any other open connection to the same peer. */
 function current(host: ServiceHost, last: Connection | undefined): Connection | undefined {
   if (last === undefined || last.status === 'open') return last
   return host.libp2p.getConnections(last.remotePeer).find((connection) => connection.status === 'open')

@@ -4,17 +4,17 @@ import { logFailure } from '../../guard.ts'
 import { componentsOf, type ServiceHost } from '../../host.ts'
 
 const IDENTIFY_TIMEOUT = 5_000
-/** Changes of this node within this time are pushed to its peers together, ms. */
+/** Time for which changes to this node's record are collected before they are pushed to its peers, ms. */
 const PUSH_MS = 1_000
 
 /**
- * libp2p's identify and ping, started when a table is first joined: kad-dht learns through them who serves it and at
- * which addresses. Nodes without a table do not pay for them on every connection.
+ * Runs libp2p's identify and ping, from which kad-dht learns which peers serve the DHT and at which addresses. They
+ * start when a DHT is first joined, so that other nodes avoid their cost on every connection.
  */
 export interface Identify {
-  /** Starts them once, and asks whoever is connected already. */
+  /** Starts identify and ping unless they are running, and identifies the peers that are already connected. */
   ensure(): Promise<Ping>
-  /** Asks again, since the other side may have joined the table meanwhile. Never rejects. */
+  /** Identifies a peer again, since it may have joined the DHT in the meantime. Never rejects. */
   ask(connection: Connection): Promise<void>
   close(): Promise<void>
 }
@@ -28,7 +28,7 @@ export function createIdentify(host: ServiceHost): Identify {
     const [{ identify, identifyPush }, { ping }] = await Promise.all([import('@libp2p/identify'), import('@libp2p/ping')])
     await host.recordProtocols()
     const asker = identify({ timeout: IDENTIFY_TIMEOUT })(components)
-    // Its own timer outlives it and keeps the process from ending.
+    // The push service's own debounce timer would outlive it and keep the process alive, so pushes are scheduled here.
     const pusher = identifyPush({ timeout: IDENTIFY_TIMEOUT, runOnSelfUpdate: false, debounce: 0 })(components)
     const onUpdate = (): void => {
       cancelPush()

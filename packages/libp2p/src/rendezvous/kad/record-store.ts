@@ -5,13 +5,16 @@ export type Datastore = KadDHTComponents['datastore']
 type Key = Parameters<Datastore['get']>[0]
 
 export interface RecordStoreLimits {
-  /** Milliseconds that a record lives after it was last put. */
+  /** Lifetime of a record after it was last put, ms. */
   readonly validity: number
-  /** Records in all; the one put longest ago makes room. */
+  /** Maximum number of records. The oldest is evicted first. */
   readonly records: number
-  /** Records under one last segment of the key: of one provider. Its own oldest makes room. */
+  /**
+   * Maximum number of records per provider, which is the last segment of the key. That provider's oldest record is
+   * evicted first.
+   */
   readonly perProvider: number
-  /** Bytes of one value; a larger one is refused. */
+  /** Maximum size of a value, bytes. A larger one is refused. */
   readonly valueBytes: number
 }
 
@@ -22,8 +25,8 @@ interface Entry {
 }
 
 /**
- * Where a table keeps what others ask it to remember: in memory, bounded in every direction, and forgetful. kad-dht's
- * own rule forgets after days and checks once an hour; here nothing is answered past its validity.
+ * Creates the bounded in-memory store for the records that peers put into the DHT. It never returns an expired record,
+ * whereas kad-dht itself expires records after days and checks only once an hour.
  */
 export function createRecordStore(limits: RecordStoreLimits, now: () => number): Datastore {
   const entries = new Map<string, Entry>()
@@ -55,7 +58,7 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
     const names = byProvider.get(provider) ?? new Set<string>()
     if (names.size >= limits.perProvider) oldest(names)
     if (entries.size >= limits.records) oldest(entries.keys())
-    // The key and the value may be views of pooled buffers, so neither is kept.
+    // The key and the value may be views of pooled buffers, so only copies are kept.
     entries.set(name, { provider, value: new Uint8Array(value), expires: now() + limits.validity })
     byProvider.set(provider, names.add(name))
     return key
@@ -72,7 +75,7 @@ export function createRecordStore(limits: RecordStoreLimits, now: () => number):
     }
   }
 
-  // The few methods that kad-dht calls; batches and streams of keys are none of them.
+  // kad-dht calls only these methods of a datastore. It uses neither batches nor key streams.
   return {
     put: async (key: Key, value: Uint8Array) => put(key, value),
     get: async (key: Key) => get(key),

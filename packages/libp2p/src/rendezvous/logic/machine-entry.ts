@@ -4,31 +4,35 @@ import { distance } from '../../dial/logic/dial-order.ts'
 
 const MAX_ADDRESSES = 16
 
-/** A node in a directory that processes of one machine share, as far as the name of its file tells. */
+/** The fields in the name of a node's file in the directory that the processes of one machine share. */
 export interface MachineEntry {
-  /** Stands for the network and does not reveal its name. */
+  /** Tag that identifies the network without revealing its name. */
   readonly network: string
   readonly peer: PeerId
   readonly pid: number
-  /** When its process started, so that a later one with its pid is not taken for it. */
+  /** Start time of the process, which distinguishes it from a later process with the same pid. */
   readonly start: string
 }
 
 export const networkTag = (network: NetworkId): string => deriveId(network, 'machine').slice(0, 16)
 
-/** @param serial makes the name unique among the files of a process; without dots */
+/**
+ * Returns the file name for an entry. `serial` makes it unique among the files of a process, and must not contain dots.
+ */
 export function entryFileName({ network, peer, pid, start }: MachineEntry, serial: string): string {
   return [network, peer, pid, start, serial].join('.')
 }
 
-/** Undefined for a file that is not an entry. */
+/** Parses a file name. Returns undefined if the file is not an entry. */
 export function parseEntryFileName(name: string): MachineEntry | undefined {
   const [network = '', peer, pid = '', start = '', serial] = name.split('.')
   if (!/^[0-9a-f]{16}$/.test(network) || !isPeerId(peer) || !/^[1-9]\d*$/.test(pid) || serial === undefined) return undefined
   return { network, peer, pid: Number(pid), start }
 }
 
-/** What an entry's file holds: an address a line. Addresses that lead nowhere but to this machine are enough where there are any. */
+/**
+ * Returns the content of an entry's file: one address per line. If the node has local addresses, only those are listed.
+ */
 export function encodeEntry(addresses: readonly string[]): string {
   const local = addresses.filter((address) => distance(address) === 'local')
   const told = local.length > 0 ? local : addresses.filter((address) => distance(address) !== 'relay')
@@ -36,8 +40,8 @@ export function encodeEntry(addresses: readonly string[]): string {
 }
 
 /**
- * The addresses in an entry's file, without those that lead to another machine: this one may have moved since.
- * Undefined while the file is being written.
+ * Parses an entry's file. Drops addresses that are not on this machine, whose IP addresses may have changed since.
+ * Returns undefined if the file is still being written.
  *
  * @param hosts IP addresses of this machine
  */

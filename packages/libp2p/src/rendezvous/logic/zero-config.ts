@@ -1,21 +1,21 @@
 export const SCOPES = ['off', 'machine', 'lan', 'internet'] as const
 
-/** How far a node looks for its network by the name alone. Each includes those before it. */
+/** Where a node looks for peers by the network's name alone. Each scope includes the ones before it in `SCOPES`. */
 export type ZeroConfigScope = (typeof SCOPES)[number]
-/** `true` is `'internet'`, `false` is `'off'`. */
+/** Where a node looks for peers by the network's name alone. `true` means `'internet'`, and `false` means `'off'`. */
 export type ZeroConfig = boolean | ZeroConfigScope
 
-/** Ways of looking that are on. */
+/** The discovery sources that are enabled. */
 export interface DiscoverySources {
   readonly machine: boolean
   readonly mdns: boolean
-  /** The Mainline DHT, the one of BitTorrent. */
+  /** Whether BitTorrent's Mainline DHT is used. */
   readonly mainline: boolean
-  /** Whether a public table may be joined; whoever wants one joins it. */
+  /** Whether joining the public Kademlia DHT is allowed. It is joined only on request. */
   readonly publicDht: boolean
 }
 
-/** `mdns` wins over `asked`, and `limit` over both. */
+/** Returns the sources for the option `zeroConfig` (`asked`). The option `mdns` overrides it, and `limit` caps both. */
 export function discoverySourcesOf(asked: ZeroConfig, mdns: boolean | undefined, limit: ZeroConfigScope): DiscoverySources {
   return {
     machine: includes(asked, 'machine') && includes(limit, 'machine'),
@@ -29,7 +29,7 @@ function includes(scope: ZeroConfig, needed: ZeroConfigScope): boolean {
   return typeof scope === 'boolean' ? scope : SCOPES.indexOf(scope) >= SCOPES.indexOf(needed)
 }
 
-/** Where peers are looked for without an address, in words. */
+/** Describes the enabled sources for error messages. */
 export const describeSources = ({ machine, mdns, mainline }: DiscoverySources): string[] => [
   ...(machine ? ['on this machine'] : []),
   ...(mdns ? ['on the local network (mDNS)'] : []),

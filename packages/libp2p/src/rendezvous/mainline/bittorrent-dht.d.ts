@@ -1,4 +1,4 @@
-/** What is used of the library, which has no types of its own. */
+/** Types for the parts of `bittorrent-dht` that are used here. The library has none of its own. */
 declare module 'bittorrent-dht' {
   import type { EventEmitter } from 'node:events'
 

@@ -9,28 +9,37 @@ import { guarded } from '../../guard.ts'
 import type { WritableDhtKey, DhtKey } from './keys.ts'
 import { isKrpcResponse } from './logic/krpc-response.ts'
 
-/** Longest time that one `get` or `put` takes, ms. Most take a few seconds, until the last node that is gone has been waited for. */
+/** Timeout of one `get` or `put`, ms. Most take a few seconds, spent waiting for DHT nodes that no longer respond. */
 const QUERY_MS = 15_000
-/** Queries in flight; more wait for their turn. */
+/** Maximum number of queries in flight. Further ones are queued. */
 const CONCURRENCY = 64
 
-/** The newest value under a key that nodes of the DHT returned. */
+/** The newest value that the DHT's nodes returned for a key. */
 export interface MainlineItem {
   readonly bytes: Uint8Array
-  /** The highest wins. */
+  /** Sequence number of the value. The DHT keeps the value with the highest one. */
   readonly seq: number
 }
 
 /** A client of the Mainline DHT. */
 export interface MainlineDht {
-  /** Undefined where nothing is. Rejects with `ERR_UNREACHABLE` when nobody answers, with `ERR_TIMEOUT` or with `ERR_CLOSED`. */
+  /**
+   * Returns the item under a key, or undefined if there is none. Rejects with `ERR_UNREACHABLE` if no node responds,
+   * with `ERR_TIMEOUT` or with `ERR_CLOSED`.
+   */
   get(dhtKey: DhtKey): Promise<MainlineItem | undefined>
-  /** Rejects as `get` does, and when every node asked has an item with this `seq` or a higher one. */
+  /**
+   * Stores an item. Rejects like `get`, and also if every node that was asked already has an item with this `seq` or a
+   * higher one.
+   */
   put(dhtKey: WritableDhtKey, item: MainlineItem): Promise<void>
   close(): void
 }
 
-/** @param nodes `host:port` of those to ask first. Rejects with `ERR_UNREACHABLE` when no name among them resolves, or with the signal's reason. */
+/**
+ * Opens a client of the Mainline DHT. `nodes` are its bootstrap nodes, each `host:port`. Rejects with `ERR_UNREACHABLE`
+ * if none of them resolves, or with the signal's reason.
+ */
 export async function openMainlineDht(
   clock: Clock,
   nodes: readonly string[],
@@ -74,7 +83,7 @@ export async function openMainlineDht(
       await query<void>((done) => dht.put(item, (error) => done(error, undefined)))
     },
     close() {
-      closed.abort(new MosaikError('ERR_CLOSED', 'the Mainline DHT was left'))
+      closed.abort(new MosaikError('ERR_CLOSED', 'the Mainline DHT client was closed'))
       dht.destroy()
     },
   }
@@ -85,7 +94,10 @@ const optional = (salt: Uint8Array | undefined): { salt?: Buffer } => (salt === 
 const isSigned = (signature: Uint8Array, bytes: Uint8Array, publicKey: Uint8Array): boolean =>
   publicKey.length === 32 && verify(peerIdFromPublicKey(publicKey), bytes, signature)
 
-/** Resolves names here: the library uses `dns.lookup`, which cannot be cancelled and keeps a process from ending. */
+/**
+ * Resolves the names of the bootstrap nodes. The library would use `dns.lookup`, which cannot be cancelled and keeps
+ * the process alive.
+ */
 async function resolved(nodes: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
   const lookUp = async (node: string): Promise<string> => {
     const [host = '', port] = node.split(':')
@@ -98,11 +110,16 @@ async function resolved(nodes: readonly string[], signal: AbortSignal): Promise<
   throw new MosaikError('ERR_UNREACHABLE', `no name of a Mainline DHT node resolves: ${nodes.join(', ')}`)
 }
 
-/** Marks a query of a node that answers none (BEP 43). It belongs before the last 14 bytes of a query, `1:t2:…1:y1:qe`. */
+/**
+ * The bencoded flag that marks a query as coming from a read-only node (BEP 43). It is inserted before the query's last
+ * 14 bytes, `1:t2:…1:y1:qe`.
+ */
 const READ_ONLY = Buffer.from('2:roi1e')
 const TAIL_BYTES = 14
 
-/** What `bittorrent-dht` needs of a UDP socket. It passes on well-formed answers only, so this node serves no queries. */
+/**
+ * The UDP socket that `bittorrent-dht` uses. It passes on only well-formed responses, so this node serves no queries.
+ */
 class ReadOnlySocket extends EventEmitter {
   readonly #socket: Socket
   #isClosed = false
@@ -120,14 +137,14 @@ class ReadOnlySocket extends EventEmitter {
     this.#socket.on('close', () => this.emit('close'))
   }
 
-  /** Takes any free port with the first packet. */
+  /** Sends a query with the read-only flag. The first packet binds the socket to a free port. */
   send(packet: Buffer, _offset: number, _length: number, port: number, host: string): void {
     if (this.#isClosed) return
     const parts = [packet.subarray(0, -TAIL_BYTES), READ_ONLY, packet.subarray(-TAIL_BYTES)]
     try {
       this.#socket.send(parts, port, host, (error) => void (error !== null && this.emit('error', error)))
     } catch (error) {
-      this.emit('error', error) // The library also sends from its timers.
+      this.emit('error', error) // Do not throw: the library also sends from its timers.
     }
   }
 

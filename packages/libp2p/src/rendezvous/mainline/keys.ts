@@ -2,13 +2,15 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { deriveId, type NetworkId, type PeerId, peerIdOf, publicKeyOf, secretKey, type SecretKey, signWith, toBytes } from '@mosaik/core'
 import { type MainlineRecord, decodeRecord, encodeRecord } from './logic/record.ts'
 
-/** Slots of a network: enough that some of the peers there can be dialled, few enough to read all of them. */
+/**
+ * Number of slots per network: enough that some of the listed peers can be dialled, and few enough to read all of them.
+ */
 const SLOTS = 8
 const CIPHER = 'aes-256-gcm'
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
-/** Where a record is in the DHT: under a public key and a salt (BEP 44). */
+/** The location of a record in the DHT: a public key and a salt (BEP 44). */
 export interface DhtKey {
   readonly publicKey: Uint8Array
   readonly salt?: Uint8Array
@@ -18,12 +20,15 @@ export interface WritableDhtKey extends DhtKey {
   readonly sign: (bytes: Uint8Array) => Uint8Array
 }
 
-/** The places that every node of a network can write to. Without the network's name, their keys cannot be linked. */
+/**
+ * Returns the keys of the slots that every node of a network can write to. They cannot be linked to each other without
+ * the network's name.
+ */
 export function slotsOf(network: NetworkId): readonly WritableDhtKey[] {
   return Array.from({ length: SLOTS }, (_, index) => writableKey(secretKey(deriveId(network, `mainline/slot/${index}`))))
 }
 
-/** The place that only `peer` can write to. The salt separates the networks that it belongs to. */
+/** Returns the key that only `peer` can write to. The salt separates the networks that the peer belongs to. */
 export const dhtKeyOf = (network: NetworkId, peer: PeerId): DhtKey => ({
   publicKey: publicKeyOf(peer),
   salt: toBytes(deriveId(network, `mainline/peer/${peer}`)),
@@ -38,14 +43,14 @@ const writableKey = (key: SecretKey): WritableDhtKey => ({ publicKey: publicKeyO
 
 const sealingKeyOf = (network: NetworkId): Uint8Array => toBytes(deriveId(network, 'mainline/seal'))
 
-/** A record as the DHT keeps it: nonce, text encrypted for this network, tag. */
+/** Encrypts a record with the network's key. The result is the nonce, the ciphertext and the authentication tag. */
 export function seal(network: NetworkId, record: MainlineRecord): Uint8Array {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv(CIPHER, sealingKeyOf(network), nonce)
   return Buffer.concat([nonce, cipher.update(encodeRecord(record), 'latin1'), cipher.final(), cipher.getAuthTag()])
 }
 
-/** Undefined for what was not sealed in this network, and for what is not a record. */
+/** Decrypts a record. Returns undefined if it was not sealed with this network's key or is malformed. */
 export function unseal(network: NetworkId, bytes: Uint8Array): MainlineRecord | undefined {
   if (bytes.length < NONCE_BYTES + TAG_BYTES) return undefined
   const decipher = createDecipheriv(CIPHER, sealingKeyOf(network), bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES })

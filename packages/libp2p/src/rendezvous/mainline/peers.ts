@@ -7,30 +7,33 @@ import { openMainlineDht, type MainlineDht } from './dht.ts'
 import { type WritableDhtKey, ownDhtKeyOf, type DhtKey, dhtKeyOf, seal, slotsOf, unseal } from './keys.ts'
 import { isRecordCurrent, type MainlineRecord, decodeRecord, chooseSlot, encodeRecord } from './logic/record.ts'
 
-/** Pauses between rounds while no peer is connected, or after a round that has failed. */
+/** Backoff between rounds while no peer is connected, or after a round has failed. */
 const ISOLATED_BACKOFF = { initial: 1_000, factor: 1.6, max: 120_000, jitter: 0.25 } as const
-/** Shortest pause between rounds of a connected node; the longest is a third more. Such rounds let two halves of a network meet, ms. */
+/**
+ * Shortest pause between the rounds of a connected node, ms; the longest is a third more. These rounds reconnect two
+ * halves of a split network.
+ */
 const SETTLED_MS = 10 * 60_000
-/** How often a pausing node checks its connections and addresses, ms. */
+/** Interval at which a node checks its connections and addresses between rounds, ms. */
 const POLL_MS = 1_000
-/** Time for which the answer of the last look-up of a peer holds, ms. */
+/** Time for which the result of looking up a peer is reused, ms. */
 const SEEK_AGAIN_MS = 15_000
-/** Look-ups remembered for that; the oldest is forgotten. */
+/** Maximum number of cached lookups. The oldest is evicted first. */
 const MAX_SOUGHT = 256
 
-/** What one place held when it was read. */
+/** The result of reading one key of the DHT. */
 interface ReadResult<P extends DhtKey> {
   readonly dhtKey: P
   readonly record: MainlineRecord | undefined
-  /** 0 where nothing was. */
+  /** Sequence number of the stored item, or 0 if there was none. */
   readonly seq: number
 }
 
 /**
- * Finds peers of this network in the Mainline DHT by the network's name, and single ones by their ids. Failures are logged, the first as a
- * warning; nothing depends on it.
+ * Finds peers of this network in the Mainline DHT by the network's name, and individual peers by their ids. Failures
+ * are only logged, the first one as a warning.
  *
- * @param isClosed whether private and loopback addresses are of use, as in tests
+ * @param isClosed whether private and loopback addresses are published too, as in tests
  */
 export function createMainlinePeers(host: ServiceHost, isClosed = false): PeerSource {
   const peers = new MainlinePeers(host, isClosed)
@@ -61,7 +64,7 @@ class MainlinePeers implements PeerSource {
     this.#slots = slotsOf(host.networkId)
   }
 
-  /** Reads and publishes until the end. Never rejects. */
+  /** Runs rounds of reading and publishing until `close`. Never rejects. */
   async run(): Promise<void> {
     const { prng } = this.#host
     let delays = backoff(ISOLATED_BACKOFF, prng)
@@ -108,7 +111,7 @@ class MainlinePeers implements PeerSource {
     return this.#isClosed ? addresses.value : addresses.value.filter(isOfUse)
   }
 
-  /** Ends early when the node has other addresses than `published`, or loses its last peer. */
+  /** Waits for `ms`. Returns early if the node's addresses differ from `published`, or if it loses its last peer. */
   async #pause(ms: number, published: readonly string[]): Promise<void> {
     const { clock } = this.#host
     const { signal } = this.#closing
@@ -119,7 +122,7 @@ class MainlinePeers implements PeerSource {
       await sleep(clock, Math.min(left, POLL_MS), { signal }).catch(() => {})
   }
 
-  /** Whether a round has worked. After a failure the next one begins with another socket. */
+  /** Runs one round and returns true if it succeeded. After an error, the next round uses a new socket. */
   async #try(addresses: readonly string[]): Promise<boolean> {
     try {
       const isDone = await this.#round(await this.#open(), addresses)
@@ -146,7 +149,9 @@ class MainlinePeers implements PeerSource {
     left?.close()
   }
 
-  /** Reads every place, and writes where this node's record is missing or outdated. False when that did not work everywhere. */
+  /**
+   * Reads every key, and writes this node's record where it is missing or outdated. Returns false if a write failed.
+   */
   async #round(dht: MainlineDht, addresses: readonly string[]): Promise<boolean> {
     const { id, clock, prng } = this.#host
     const own = decodeRecord(encodeRecord({ peer: id, at: clock.now(), addresses }))
@@ -162,7 +167,7 @@ class MainlinePeers implements PeerSource {
     return (await Promise.all(outdated.map((seen) => this.#write(dht, seen, own)))).every(Boolean)
   }
 
-  /** Reads a place, and tells who is there. */
+  /** Reads one key, and reports the peer in its record to the listeners. */
   async #read<P extends DhtKey>(dht: MainlineDht, dhtKey: P): Promise<ReadResult<P>> {
     const item = await dht.get(dhtKey)
     const record = item && unseal(this.#host.networkId, item.bytes)

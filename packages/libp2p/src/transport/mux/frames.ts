@@ -1,27 +1,29 @@
 // The frames of a connection over TLS. Byte layout and rules: docs/protocol/tls.md.
 
 export const MuxFrameType = {
-  /** Bytes of a stream; the first one opens it. */
+  /** Carries bytes of a stream. The first data frame opens the stream. */
   Data: 1,
   /** The sender will send no more on this stream. */
   End: 2,
-  /** Both halves of the stream end at once. Rest: why, in words. */
+  /** Aborts both directions of the stream. The payload is the reason, as text. */
   Reset: 3,
   /** The sender reads no more of this stream. */
   Stop: 4,
-  /** So many more bytes of the stream may come, u32. */
+  /**
+   * Grants flow-control credit. The payload is the number of additional bytes that may be sent on the stream, as a u32.
+   */
   Credit: 5,
-  /** Belongs to no stream and is returned as an echo with the same rest. */
+  /** A ping that belongs to no stream. The peer replies with an `Echo` that has the same payload. */
   Mark: 6,
   Echo: 7,
 } as const
 export type MuxFrameType = (typeof MuxFrameType)[keyof typeof MuxFrameType]
 
-/** Type u8, length of the rest u24, stream u32. */
+/** Size of a frame header: type (u8), payload length (u24) and stream id (u32). */
 export const MUX_HEADER_BYTES = 8
-/** Longest rest of a data frame: for as long, no other stream gets its turn. */
+/** Maximum payload of a data frame, bytes. It bounds how long one stream can block the others. */
 export const MAX_DATA_BYTES: number = 64 * 1024
-/** Longest rest of any other frame. */
+/** Maximum payload of any other frame, bytes. */
 export const MAX_PAYLOAD_BYTES = 1024
 
 const EMPTY = new Uint8Array(0)
@@ -38,20 +40,20 @@ export function writeHeader(into: Uint8Array, at: number, type: MuxFrameType, st
 }
 
 export interface MuxFrameHandler {
-  /** A piece of a data frame, as it came; an empty frame is one empty piece. */
+  /** Called with each piece of a data frame's payload as it arrives. An empty frame yields one empty piece. */
   onData(stream: number, piece: Uint8Array): void
-  /** Any other frame, whole. */
+  /** Called with each complete frame that is not a data frame. */
   onFrame(type: number, stream: number, payload: Uint8Array): void
 }
 
-/** Takes frames out of the bytes of a connection. Keeps nothing but a header and the rest of one short frame. */
+/** Parses frames from the bytes of a connection. It buffers at most a header and the payload of one non-data frame. */
 export class MuxFrameReader {
   readonly #handler: MuxFrameHandler
   readonly #header = new Uint8Array(MUX_HEADER_BYTES)
   #headerBytes = 0
   #type = 0
   #stream = 0
-  /** What is still to come of the rest. */
+  /** Payload bytes of the current frame that have not arrived yet. */
   #missing = 0
   #payload: Uint8Array = EMPTY
 
@@ -59,7 +61,7 @@ export class MuxFrameReader {
     this.#handler = handler
   }
 
-  /** Throws an `Error` for a frame that is too long, and whatever the handler throws. Nothing may be pushed afterwards. */
+  /** Parses a chunk. Throws if a frame is too long or the handler throws; the reader must not be used after that. */
   push(chunk: Uint8Array): void {
     const end = chunk.length
     let at = 0
@@ -85,8 +87,7 @@ export class MuxFrameReader {
     this.#missing = ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)
     this.#stream = uint32(bytes, at + 4)
     const longest = this.#type === MuxFrameType.Data ? MAX_DATA_BYTES : MAX_PAYLOAD_BYTES
-    if (this.#missing > longest)
-      throw new Error(`a frame of type ${this.#type} with ${this.#missing} bytes; at most ${longest} are allowed`)
+    if (this.#missing > longest) throw new Error(`a frame of type ${this.#type} has ${this.#missing} bytes; at most ${longest} are allowed`)
     if (this.#missing === 0) this.#take(EMPTY)
   }
 

@@ -6,20 +6,23 @@ import { MuxFrameReader, MuxFrameType, type MuxFrameHandler } from './frames.ts'
 import { MuxPipe, type PipeHost } from './pipe.ts'
 import { MuxSender, type MuxWriter, type SendSource } from './sender.ts'
 
-/** Open streams per connection and side. An open beyond it waits for its turn or its signal; one that comes nevertheless is reset. */
+/**
+ * Maximum number of open streams that each side may initiate on a connection. Beyond it, `open` waits, and an inbound
+ * stream is reset.
+ */
 export const MAX_MUX_STREAMS = 1024
 const MAX_NUMBER = 2 ** 32 - 1
-/** Memory for unread bytes of all streams together, beside the initial window of each. */
+/** Total bytes by which the receive windows of a connection's streams may grow beyond their initial size. */
 const MAX_LENT_BYTES = 16 * 1024 * 1024
 
 export interface MuxInit extends MuxWriter {
   readonly isDialer: boolean
   readonly now: () => number
-  /** Called when the peer breaks the rules or does not read: the connection has to end. */
+  /** Called when the peer violates the protocol or stops reading. The connection must then be closed. */
   readonly onFailure: (error: Error) => void
 }
 
-/** Many streams over one reliable connection. Frames and rules: docs/protocol/tls.md. */
+/** Multiplexes streams over one reliable connection. Frames and rules: docs/protocol/tls.md. */
 export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly now: () => number
   readonly #reader: MuxFrameReader = new MuxFrameReader(this)
@@ -27,7 +30,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   readonly #onFailure: (error: Error) => void
   readonly #pipes = new Map<number, MuxPipe>()
   readonly #waiting: Fifo<() => void> = createFifo()
-  /** The number of this side's next stream, and the highest of the peer's. Dialers have odd ones. */
+  /** Id of this side's next stream, and the highest id that the peer has used. The dialer uses odd ids. */
   #next: number
   #latest: number
   #own = 0
@@ -49,11 +52,11 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
       const { promise, resolve } = Promise.withResolvers<void>()
       this.#waiting.push(resolve)
       await raceSignal(promise, signal).catch((error: Error) => {
-        void promise.then(() => this.#waiting.shift()?.()) // it is somebody else's turn
+        void promise.then(() => this.#waiting.shift()?.()) // Pass the wake-up to the next waiter.
         throw error
       })
     }
-    if (this.#next > MAX_NUMBER) this.#fail(new Error('the connection has no numbers for more streams'))
+    if (this.#next > MAX_NUMBER) this.#fail(new Error('the connection has run out of stream ids'))
     if (this.#ended !== undefined) throw this.#ended
     const pipe = new MuxPipe(this, this.#next, false)
     this.#pipes.set(this.#next, pipe)
@@ -67,12 +70,12 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     for (const pipe of this.#early.splice(0)) onPipe(pipe)
   }
 
-  /** Asks the peer for a sign of life. */
+  /** Sends a mark, which the peer echoes like a ping. */
   mark(): void {
     this.#sender.mark()
   }
 
-  /** Takes what the connection has received. */
+  /** Processes bytes that the connection has received. */
   push(chunk: Uint8Array): void {
     if (this.#ended !== undefined) return
     try {
@@ -82,7 +85,7 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     }
   }
 
-  /** The connection is gone, and all streams with it. */
+  /** Closes all streams with `error`. Called when the connection has ended. */
   end(error: Error): void {
     if (this.#ended !== undefined) return
     this.#ended = error
@@ -97,12 +100,12 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
   }
 
   onFrame(type: number, stream: number, payload: Uint8Array): void {
-    if (type === MuxFrameType.Mark) return this.control(MuxFrameType.Echo, 0, new Uint8Array(payload)) // A view would keep its whole chunk.
+    if (type === MuxFrameType.Mark) return this.control(MuxFrameType.Echo, 0, new Uint8Array(payload)) // Copy, because a view would keep its whole chunk alive.
     if (type === MuxFrameType.Echo) return this.#sender.echoed()
-    if (type > MuxFrameType.Echo) return // a later version's
+    if (type > MuxFrameType.Echo) return // Frame types of later versions are skipped.
     const pipe = this.#pipes.get(stream)
     if (pipe !== undefined) return pipe.onFrame(type, payload)
-    if (!this.#isPast(stream)) throw new Error(`a frame of type ${type} for stream ${stream}, which is not open`)
+    if (!this.#isPast(stream)) throw new Error(`received a frame of type ${type} for stream ${stream}, which is not open`)
   }
 
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void {
@@ -125,10 +128,13 @@ export class Mux implements PipeSource, PipeHost, MuxFrameHandler {
     this.#waiting.shift()?.()
   }
 
-  /** A stream that the peer opens with its first data; undefined for the rest of one that has ended here. */
+  /**
+   * Creates the stream that the peer opens with its first data frame. Returns undefined for late data of a stream that
+   * this side has closed.
+   */
   #opened(stream: number): MuxPipe | undefined {
     if (this.#isPast(stream) || this.#ended !== undefined) return undefined
-    if (!this.#isPeers(stream)) throw new Error(`data for stream ${stream}, which this side has not opened`)
+    if (!this.#isPeers(stream)) throw new Error(`received data for stream ${stream}, which this side has not opened`)
     this.#latest = stream
     const pipe = new MuxPipe(this, stream, true)
     this.#pipes.set(stream, pipe)

@@ -3,28 +3,33 @@ import { PipeResetError, type DuplexSink, type Pipe } from '../../stream/duplex.
 import { MuxFrameType, MAX_DATA_BYTES, uint32 } from './frames.ts'
 import type { FrameBatch, SendSource } from './sender.ts'
 
-/** Unread bytes that the peer may have under way on a new stream. */
+/** Receive window of a new stream, bytes. */
 export const INITIAL_STREAM_WINDOW: number = 128 * 1024
-/** The same for a stream whose reader keeps up. */
+/** Size to which the receive window can grow if the reader keeps up, bytes. */
 export const MAX_STREAM_WINDOW: number = 2 * 1024 * 1024
-/** So much may wait to be sent before the writer is stopped. */
+/** Size of the send queue at which the writer must wait, bytes. */
 const HIGH_WATER_BYTES = 256 * 1024
-/** A stream that sends more within a lap lets others go first. */
+/** Bytes sent or queued since the last mark above which a stream counts as bulk and gets lower priority. */
 const BULK_BYTES = 16 * 1024
-/** A window holds what is read in four times this, ms, so that no path is too long for it. */
+/**
+ * The window grows while the reader consumes a quarter of it in less than this time, ms. That keeps even long paths
+ * full.
+ */
 const QUARTER_MS = 25
 const MAX_REASON_BYTES = 256
 const NOTHING = new Uint8Array(0)
 
-/** What a stream needs of its connection. */
+/** The services that a stream needs from its connection. */
 export interface PipeHost {
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void
   ready(source: SendSource): void
-  /** By a monotonic clock, ms. */
+  /** Returns the time of a monotonic clock, ms. */
   now(): number
-  /** Asks for memory beyond the initial window. Answers how much there is; a negative number returns it. */
+  /**
+   * Requests memory to grow the window, and returns the number of bytes granted. A negative number gives memory back.
+   */
   lend(bytes: number): number
-  /** Both sides have ended the stream. Its reader may still have something to read. */
+  /** Frees the stream's id once both sides have ended the stream. Its reader may still have data to read. */
   over(stream: number): void
 }
 
@@ -43,22 +48,25 @@ export class MuxPipe implements Pipe, SendSource {
   #paused = false
   readonly #held: Fifo<Uint8Array> = createFifo()
   #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
-  /** What the peer may have under way in all, may still send, and what was read since it was last told. */
+  /**
+   * Receive-side flow control: the window size, the peer's remaining credit, and the bytes read since credit was last
+   * granted.
+   */
   #window = INITIAL_STREAM_WINDOW
   #allowed = INITIAL_STREAM_WINDOW
   #taken = 0
   #grantedAt = 0
   readonly #queue: Fifo<Chunk> = createFifo()
-  /** How much of the first chunk has been sent. */
+  /** Bytes of the first queued chunk that have been sent. */
   #offset = 0
   #queued = 0
   #credit = INITIAL_STREAM_WINDOW
-  /** It is among those that wait for their turn. */
+  /** True while this stream is in the sender's queue. */
   #isReady = false
   #starved = false
-  /** `stopped`: the peer reads no more. */
+  /** State of the sending direction. `stopped` means that the peer has stopped reading. */
   #outbound: 'open' | 'ending' | 'ended' | 'stopped' = 'open'
-  /** The peer knows of this stream. */
+  /** True once the peer knows that this stream exists. */
   #isKnown: boolean
   #lap = 0
   #burst = 0
@@ -166,17 +174,17 @@ export class MuxPipe implements Pipe, SendSource {
     return isReady
   }
 
-  /** A piece of data from the peer. Throws an `Error` when the peer breaks the rules. */
+  /** Handles a piece of data from the peer. Throws on a protocol violation. */
   onData(piece: Uint8Array): void {
-    if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`data on stream ${this.#stream} behind its end`)
+    if (this.#inbound === 'ended' || this.#inbound === 'delivered') throw new Error(`received data on stream ${this.#stream} after its end`)
     this.#allowed -= piece.length
-    if (this.#allowed < 0) throw new Error(`more data on stream ${this.#stream} than it has credit for`)
+    if (this.#allowed < 0) throw new Error(`received more data on stream ${this.#stream} than it has credit for`)
     if (this.#closed || this.#inbound === 'stopped' || piece.length === 0) return
     if (this.#sink === undefined || this.#paused || this.#held.length > 0) this.#hold(piece)
     else this.#deliver(this.#sink, piece)
   }
 
-  /** Any other frame of this stream. Throws as `onData`. */
+  /** Handles a frame of this stream other than data. Throws on a protocol violation. */
   onFrame(type: number, payload: Uint8Array): void {
     switch (type) {
       case MuxFrameType.End:
@@ -187,9 +195,9 @@ export class MuxPipe implements Pipe, SendSource {
       case MuxFrameType.Reset:
         return this.close(new PipeResetError(singleLine(Buffer.from(payload.subarray(0, MAX_REASON_BYTES)).toString())))
       case MuxFrameType.Credit:
-        if (payload.length < 4) throw new Error(`a credit of ${payload.length} bytes`)
+        if (payload.length < 4) throw new Error(`a credit frame has a payload of ${payload.length} bytes instead of 4`)
         this.#credit += uint32(payload, 0)
-        if (this.#credit > MAX_STREAM_WINDOW) throw new Error(`more credit for stream ${this.#stream} than anyone may have`)
+        if (this.#credit > MAX_STREAM_WINDOW) throw new Error(`the credit for stream ${this.#stream} exceeds the maximum window`)
         return this.#askForTurn()
       case MuxFrameType.Stop:
         if (this.#outbound !== 'open' && this.#outbound !== 'ending') return
@@ -198,7 +206,7 @@ export class MuxPipe implements Pipe, SendSource {
     }
   }
 
-  /** The end, clean or not, for whoever uses this side. */
+  /** Closes the stream locally and notifies its watchers and sink. `error` is undefined for a clean close. */
   close(error: Error | undefined): void {
     if (this.#closed) return
     this.#closed = true
@@ -244,13 +252,13 @@ export class MuxPipe implements Pipe, SendSource {
     this.#host.control(type, this.#stream, NOTHING)
   }
 
-  /** What is sent would be read by nobody. */
+  /** Resets the stream, because there is data to send and the peer has stopped reading. */
   #onStopped(): void {
-    this.reset(new PipeResetError('it reads no more'))
+    this.reset(new PipeResetError('it has stopped reading'))
   }
 
   #hold(piece: Uint8Array): void {
-    // A small piece must not keep all of the memory alive that it came in.
+    // Copy a small piece, so that it does not keep its large buffer alive.
     this.#held.push(piece.length < piece.buffer.byteLength >> 2 ? new Uint8Array(piece) : piece)
   }
 
@@ -259,7 +267,10 @@ export class MuxPipe implements Pipe, SendSource {
     sink.onData(piece)
   }
 
-  /** Lets the peer send as much as was read, a quarter of the window at a time, and widens the window of a quick reader. */
+  /**
+   * Grants the peer credit for the bytes that were read, a quarter of the window at a time, and grows the window of a
+   * fast reader.
+   */
   #grant(bytes: number): void {
     this.#taken += bytes
     if (this.#taken < this.#window / 4 || this.#inbound === 'ended' || this.#inbound === 'delivered') return
@@ -276,7 +287,7 @@ export class MuxPipe implements Pipe, SendSource {
     this.#host.control(MuxFrameType.Credit, this.#stream, payload)
   }
 
-  /** Tells the sink, in order, what it may hear now. */
+  /** Delivers pending data, the end and the close to the sink, in order. */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return

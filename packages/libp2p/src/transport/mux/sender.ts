@@ -1,25 +1,31 @@
 import { createFifo, type Fifo } from '@mosaik/core'
 import { MuxFrameType, MUX_HEADER_BYTES, MAX_DATA_BYTES, writeHeader } from './frames.ts'
 
-/** How much bulk may be under way on a connection over TLS before the peer has read it. Small messages wait behind that at most. */
+/**
+ * Initial and minimum limit on the bulk bytes in flight on a TLS connection. A small message waits behind at most the
+ * current limit.
+ */
 export const MIN_FLIGHT_BYTES: number = 512 * 1024
-/** On a long and fast path. */
+/** Maximum limit on the bulk bytes in flight, which is reached on a long and fast path. */
 export const MAX_FLIGHT_BYTES: number = 16 * 1024 * 1024
 
-/** How long bulk may hold up what comes behind it, beside half a round trip, ms. */
+/** Queueing delay that bulk data may cause in addition to half a round trip, ms. */
 const TOLERATED_MS = 1
-/** The quickest round trip is forgotten by this factor with each one, since a route may change. */
+/** Factor by which the minimum round-trip time grows with each sample, so that it adapts when the route changes. */
 const FORGET = 1.01
 
 export interface Flight {
   readonly limit: number
-  /** Shortest time in which the peer has returned a mark, ms. */
+  /** Minimum round-trip time of a mark, ms. */
   readonly quickest: number
 }
 
 export const NO_FLIGHT: Flight = Object.freeze({ limit: MIN_FLIGHT_BYTES, quickest: Number.POSITIVE_INFINITY })
 
-/** After a mark has come back. `full`: the limit has held up something since the one before. */
+/**
+ * Adjusts the in-flight limit after a mark was echoed in `ms`. `full` is true if the limit was reached since the
+ * previous echo.
+ */
 export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean): Flight {
   const best = Math.min(quickest * FORGET, ms)
   if (ms > 2 * best + 2 * TOLERATED_MS) return { limit: Math.max(MIN_FLIGHT_BYTES, limit * 0.8), quickest: best }
@@ -27,38 +33,44 @@ export function afterEcho({ limit, quickest }: Flight, ms: number, full: boolean
   return { limit: grows ? Math.min(MAX_FLIGHT_BYTES, limit * 1.25) : limit, quickest: best }
 }
 
-/** What is under the frames: it takes one piece of bytes at a time. */
+/** The connection that frames are written to. It takes one write at a time. */
 export interface MuxWriter {
-  /** `done` is called, never from within, when the next piece may come and this one may be written again. */
+  /**
+   * Writes bytes. `done` is called asynchronously, when the next write may start and the memory of `bytes` may be
+   * reused.
+   */
   write(bytes: Uint8Array, done: () => void): void
 }
 
 /** A stream that has something to send. */
 export interface SendSource {
-  /** Has sent much lately, so that others go first. `lap` counts marks. */
+  /**
+   * Returns true if the stream has sent so much recently that others go first. `lap` is the number of marks sent so
+   * far.
+   */
   isBulk(lap: number): boolean
-  /** Writes one data frame, and the end behind the last one. True when there is more. */
+  /** Writes one data frame, and the end frame after the last one. Returns true if the stream can send more. */
   write(batch: FrameBatch, lap: number): boolean
 }
 
-/** Credits, echoes and resets that wait for a peer that does not read. */
+/** Maximum number of queued control frames (credits, echoes, resets). More mean that the peer is not reading. */
 const MAX_CONTROLS = 16_384
-/** What a stream writes at a time: data, and the end behind it. */
+/** Maximum number of bytes that a stream writes at a time: one data frame and an end frame. */
 const TURN_BYTES: number = MUX_HEADER_BYTES + MAX_DATA_BYTES + MUX_HEADER_BYTES
-/** Four of the longest turns, and a mark. */
+/** Capacity of a batch: four maximal stream writes and a mark. */
 const BATCH_BYTES: number = 4 * TURN_BYTES + MUX_HEADER_BYTES
-/** A batch up to this size is copied once more, so that its memory can be written again at once. */
+/** Size up to which a batch is copied before it is written, so that its buffer can be reused at once. */
 const SMALL_BYTES = 4096
-/** Memory of batches that is kept to be written again, by all connections of the process. */
+/** Maximum number of batch buffers that are pooled for reuse by all connections of the process. */
 const MAX_SPARE = 8
 const spare: Uint8Array[] = []
 
-/** Frames, one behind the other, that are written at once. */
+/** Consecutive frames that are written in one call. */
 export class FrameBatch {
   readonly #memory: Uint8Array = spare.pop() ?? new Uint8Array(BATCH_BYTES)
   length = 0
 
-  /** Room for another turn of a stream, or any other frame. */
+  /** True if the batch has room for another stream write or any other frame. */
   get hasRoom(): boolean {
     return this.length + TURN_BYTES + MUX_HEADER_BYTES <= BATCH_BYTES
   }
@@ -79,8 +91,9 @@ export class FrameBatch {
 }
 
 /**
- * Decides what a connection sends next. Streams that send little go first, the others take turns; and of these no more is under way than the
- * peer reads within a millisecond or two, so that nothing waits long behind bulk.
+ * Schedules the frames that a connection sends. Streams that send little go first, and bulk streams share the rest
+ * round-robin. Bulk data in flight is limited to what the peer reads within a millisecond or two, so that small
+ * messages never wait long behind it.
  */
 export class MuxSender {
   readonly #writer: MuxWriter
@@ -89,14 +102,14 @@ export class MuxSender {
   readonly #interactive: Fifo<SendSource> = createFifo()
   readonly #bulk: Fifo<SendSource> = createFifo()
   readonly #controls: [MuxFrameType, number, Uint8Array][] = []
-  /** What of bulk was sent before each mark, and when. */
+  /** For each mark that awaits its echo: the bulk bytes sent before it, and the time at which it was sent. */
   readonly #marks: Fifo<{ readonly bulk: number; readonly at: number }> = createFifo()
   #flight: Flight = NO_FLIGHT
   #isFull = false
   #isAsking = false
   /** Bytes since the last mark. */
   #unmarked = 0
-  /** Bytes of bulk, and those of them that the peer has read. */
+  /** Total bulk bytes that have been sent, and that the peer has read. */
   #bulkSent = 0
   #bulkRead = 0
   #lap = 0
@@ -104,14 +117,14 @@ export class MuxSender {
   #writing = false
   #stopped = false
 
-  /** `onStuck` is called when the peer makes us answer and does not read the answers. */
+  /** `onStuck` is called if the peer keeps causing replies without reading them. */
   constructor(writer: MuxWriter, now: () => number, onStuck: (error: Error) => void) {
     this.#writer = writer
     this.#now = now
     this.#onStuck = onStuck
   }
 
-  /** A frame that goes before all data. */
+  /** Queues a control frame, which is sent before all data. */
   control(type: MuxFrameType, stream: number, payload: Uint8Array): void {
     if (this.#stopped) return
     this.#controls.push([type, stream, payload])
@@ -119,23 +132,23 @@ export class MuxSender {
     else this.#schedule()
   }
 
-  /** This stream has something to send, and did not before. */
+  /** Queues a stream that now has something to send. */
   ready(source: SendSource): void {
     if (source.isBulk(this.#lap)) this.#bulk.push(source)
     else this.#interactive.push(source)
     this.#schedule()
   }
 
-  /** Has the peer return a mark soon, though little is under way. */
+  /** Sends a mark with the next batch, even if little data is in flight. */
   mark(): void {
     this.#isAsking = true
     this.#schedule()
   }
 
-  /** The peer has read everything up to the oldest mark. */
+  /** Handles an echo, which shows that the peer has read everything up to the oldest mark. */
   echoed(): void {
     const mark = this.#marks.shift()
-    if (mark === undefined) throw new Error('an echo without a mark')
+    if (mark === undefined) throw new Error('received an echo without a mark')
     this.#bulkRead = mark.bulk
     this.#flight = afterEcho(this.#flight, this.#now() - mark.at, this.#isFull)
     this.#isFull = false

@@ -11,7 +11,7 @@ export interface UdpAddress {
   readonly port: number
 }
 
-/** Where a QUIC address points: one place, or those that the system knows for a name, the most promising first. */
+/** Resolves a QUIC multiaddr to its UDP addresses, the most promising first. Only a DNS name yields more than one. */
 export async function udpAddresses(address: Multiaddr, signal?: AbortSignal): Promise<readonly [UdpAddress, ...UdpAddress[]]> {
   const [ip, udp] = address.getComponents()
   if (ip?.value === undefined || udp?.name !== 'udp') throw new Error(`${address} is not a QUIC address`)
@@ -26,7 +26,7 @@ export async function udpAddresses(address: Multiaddr, signal?: AbortSignal): Pr
   return [first, ...others]
 }
 
-/** The addresses of a socket: one per interface where it listens on all of them. */
+/** Returns the multiaddrs of a bound socket: one per interface if it is bound to a wildcard address. */
 export function listeningAddresses(socket: UdpAddress): Multiaddr[] {
   const { family, host, port } = socket
   return boundHosts(host).map((each) => multiaddr(`/ip${family}/${each}/udp/${port}/quic-v1`))

@@ -6,7 +6,7 @@ import type { NativeConnection } from './native.ts'
 import { PipeMuxer } from '../../stream/pipe-muxer.ts'
 import { quicStreams } from './pipe.ts'
 
-/** A QUIC connection as libp2p's upgrader takes it: authenticated and multiplexed already. */
+/** A QUIC connection for libp2p's upgrader. It is already authenticated and multiplexed. */
 export class QuicConnection extends AbstractMultiaddrConnection {
   readonly #native: NativeConnection
 
@@ -17,7 +17,7 @@ export class QuicConnection extends AbstractMultiaddrConnection {
     native.closed().then(gone, gone)
   }
 
-  /** Whom the TLS handshake has proven to be at the other end. */
+  /** The peer id that the TLS handshake has authenticated. */
   get remotePeer(): PeerId {
     const id = this.remoteAddr.getComponents().findLast((part) => part.code === CODE_P2P)?.value
     if (id === undefined) throw new Error(`the QUIC handshake named no peer: ${this.remoteAddr}`)
@@ -31,7 +31,7 @@ export class QuicConnection extends AbstractMultiaddrConnection {
   }
 
   override sendData(): never {
-    throw new Error('bytes travel on the streams of a QUIC connection')
+    throw new Error('cannot send on a QUIC connection itself; open a stream')
   }
 
   override sendReset(): void {
@@ -42,7 +42,7 @@ export class QuicConnection extends AbstractMultiaddrConnection {
     this.#native.abort()
   }
 
-  // Flow control is QUIC's, per stream and per connection.
+  // These do nothing, because QUIC has its own flow control per stream and per connection.
   override sendPause(): void {}
   override sendResume(): void {}
 }

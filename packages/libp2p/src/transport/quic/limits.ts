@@ -1,26 +1,35 @@
-/** What the QUIC transport allows. docs/reference/limits.md lists these limits. */
+/** The limits of the QUIC transport. docs/reference/limits.md lists them. */
 export interface QuicLimits {
   /**
-   * A connection without a sign of life ends after this, ms. It starts anew with the first keep-alive into the silence:
-   * a killed process is noticed within `idleMs` and one pause between keep-alives.
+   * Idle timeout of a connection, ms. It restarts with the first unanswered keep-alive, so a killed process is detected
+   * within `idleMs` plus one keep-alive interval.
    */
   readonly idleMs: number
-  /** A listener that closes tells its peers for so long at most, ms. */
+  /** Longest time that a closing listener spends notifying its peers, ms. */
   readonly shutdownMs: number
-  /** How often the dialer of an idle connection shows a sign of life, ms. Its acknowledgement is that of the other side. */
+  /**
+   * Interval at which the dialer of an idle connection sends a keep-alive, ms. The acknowledgement shows that the
+   * acceptor is alive.
+   */
   readonly keepAliveMs: number
-  /** After so much silence the acceptor sends one itself, ms: a little longer, so that in quiet times only one side does. */
+  /**
+   * Silence after which the acceptor sends a keep-alive itself, ms. It is slightly longer than `keepAliveMs`, so that
+   * normally only the dialer sends them.
+   */
   readonly acceptorKeepAliveMs: number
-  /** Open streams per connection and direction; an open beyond it waits for its turn or its signal. */
+  /** Maximum number of open streams per connection and direction. Beyond it, opening a stream waits. */
   readonly streams: number
-  /** Unread bytes that the peer may have under way per stream and per connection. */
+  /** Receive windows per stream and per connection, bytes. */
   readonly streamBytes: number
   readonly connectionBytes: number
   /** Kernel buffers of a socket, bytes. */
   readonly socketBytes: number
-  /** Handshakes that a listener is always ready to take, beside those that are half open. */
+  /** Number of new handshakes that a listener is always ready to accept, in addition to the half-open ones. */
   readonly handshakes: number
-  /** Half-open handshakes per listener; beyond them a new one waits until an old one has ended, at `idleMs`. */
+  /**
+   * Maximum number of half-open handshakes per listener. Beyond it, a new one waits until an old one ends, after
+   * `idleMs` at the latest.
+   */
   readonly maxHandshakes: number
 }
 
@@ -37,18 +46,28 @@ export const DEFAULT_QUIC_LIMITS: QuicLimits = Object.freeze({
   maxHandshakes: 1024,
 })
 
-/** Native calls that wait for streams of one peer: the most streams that one turn of the event loop accepts. */
+/**
+ * Maximum number of pending native accept calls per connection, and so of streams accepted in one event-loop iteration.
+ */
 export const MAX_ACCEPTS = 32
 
-/** Smallest and largest native read. A read that waits holds its size in memory, so idle streams use the smallest. */
+/**
+ * Smallest and largest native read, bytes. A pending read allocates its full size, so idle streams use the smallest.
+ */
 export const MIN_READ_BYTES = 2048
 export const MAX_READ_BYTES: number = 128 * 1024
-/** Largest native write, and what may be queued behind one. */
+/** Maximum size of one native write, and of the queue behind it, bytes. */
 export const MAX_NATIVE_WRITE_BYTES: number = 256 * 1024
-/** Chunks that queue up meanwhile are copied together up to this size; beyond it a copy costs more than a native write does. */
+/**
+ * Size up to which queued chunks are concatenated into one write, bytes. Beyond it, copying costs more than another
+ * native write.
+ */
 export const MAX_JOINED_BYTES: number = 64 * 1024
 
-/** The size of the next read after one of `size` brought `got` bytes: quick to grow, slow to shrink. */
+/**
+ * Returns the size of the next read, after a read of `size` returned `got` bytes. The size grows quickly and shrinks
+ * slowly.
+ */
 export function nextReadSize(size: number, got: number): number {
   if (got >= size) return Math.min(size * 4, MAX_READ_BYTES)
   if (got < size >> 3) return Math.max(size >> 1, MIN_READ_BYTES)

@@ -15,13 +15,13 @@ export interface ListenerInit {
   readonly options: CreateListenerOptions
 }
 
-/** How often a listener looks at how many handshakes are half open, ms: while there are some, and while there are none. */
+/** Interval at which a listener counts its half-open handshakes, while it has some and while it has none, ms. */
 const POLL_MS = 100
 const IDLE_POLL_MS = 500
 
 /**
- * A bound UDP socket. The native side takes one handshake per call that waits for a connection, so there are always
- * some calls more than handshakes under way: half-open ones hold up nobody.
+ * A QUIC listener on one UDP socket. The native side performs one handshake per pending accept call. The listener keeps
+ * more calls pending than there are handshakes in progress, so that half-open handshakes block no other peer.
  */
 export class QuicListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #init: ListenerInit
@@ -30,7 +30,7 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
   readonly #connections = new Set<QuicConnection>()
   #server: NativeServer | undefined
   #socket: UdpAddress | undefined
-  /** Calls that wait for a connection, and those that have had an answer. */
+  /** Number of accept calls that are pending, and that have settled. */
   #waiting = 0
   #answered = 0
   #pollTimer: NodeJS.Timeout | undefined
@@ -77,7 +77,10 @@ export class QuicListener extends TypedEventEmitter<ListenerEvents> implements L
     this.#pollTimer = setTimeout(() => this.#poll(server), wait).unref()
   }
 
-  /** Waits for as many connections as are half open, and some more. Answers how many are. */
+  /**
+   * Keeps one accept call pending for each half-open handshake, plus `limits.handshakes`. Returns the number of
+   * half-open handshakes.
+   */
   #provide(server: NativeServer): number {
     if (this.#server !== server) return 0
     const { handshakes, maxHandshakes } = this.#init.limits

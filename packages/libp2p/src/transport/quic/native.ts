@@ -2,13 +2,18 @@ import { createRequire } from 'node:module'
 import { MosaikError } from '@mosaik/core'
 import type { ResolvedOptions } from '../../options.ts'
 
-// The shapes of the native half of `@chainsafe/libp2p-quic` (quinn behind napi), as far as it is used here.
+// Types for the parts of the native binding of `@chainsafe/libp2p-quic` (quinn through napi) that are used here.
 
 export interface NativeStream {
   id(): number
-  /** At most `max` bytes; null at a clean end, and once more after a failure was told. Allocates `max` while it waits. */
+  /**
+   * Reads at most `max` bytes, and allocates that many while it waits. Returns null at a clean end, and also after an
+   * earlier read has failed.
+   */
   read(max: number): Promise<Uint8Array | null>
-  /** Settles when everything was taken over. One at a time. `resetWrite` waits behind it. */
+  /**
+   * Resolves when the native side has accepted all bytes. Only one write may be pending, and `resetWrite` waits for it.
+   */
   write(bytes: Uint8Array): Promise<void>
   finishWrite(): Promise<void>
   resetWrite(): Promise<void>
@@ -17,21 +22,24 @@ export interface NativeStream {
 
 export interface NativeConnection {
   id(): number
-  /** Includes `/p2p/<peer id>`, proven by the TLS handshake. */
+  /** Returns the peer's address, including the `/p2p/<peer id>` that the TLS handshake has authenticated. */
   remoteMultiaddr(): string
   inboundStream(): Promise<NativeStream>
-  /** Waits without a limit while the peer's stream limit is reached. */
+  /** Opens a stream. Waits indefinitely while the peer's stream limit is reached. */
   outboundStream(): Promise<NativeStream>
-  /** Settles, without telling why, when the connection is gone. */
+  /** Settles when the connection has closed, without reporting the cause. */
   closed(): Promise<void>
   abort(): void
 }
 
 export interface NativeServer {
-  /** Settles after a handshake: one half-open handshake occupies one call. Which of several calls gets a connection is open. */
+  /**
+   * Accepts one connection, and settles when its handshake has ended. A half-open handshake occupies one call. Which
+   * pending call gets a connection is unspecified.
+   */
   inboundConnection(): Promise<NativeConnection>
   port(): number
-  /** Handshakes begun since the start, also those that are half open. */
+  /** Returns the number of handshakes begun since the start, including half-open ones. */
   stats(): { readonly acceptedHandshakes: number }
   abort(): Promise<void>
 }
@@ -44,7 +52,7 @@ export interface NativeClient {
 export interface NativeConfig {
   readonly privateKeyProto: Uint8Array
   readonly handshakeTimeout: number
-  /** How long a server that is aborted waits until its connections have heard of it, ms. */
+  /** Time for which an aborted server waits for its peers to be notified, ms. */
   readonly shutdownTimeout: number
   readonly maxIdleTimeout: number
   readonly keepAliveInterval: number
@@ -55,7 +63,7 @@ export interface NativeConfig {
   readonly sendBufferSize: number
 }
 
-/** A configuration that the native side has taken over. */
+/** Opaque handle of a configuration on the native side. */
 export interface NativeQuinnConfig {
   readonly '~quinn': true
 }
@@ -69,7 +77,7 @@ export interface Native {
 
 const PACKAGE = '@chainsafe/libp2p-quic'
 
-/** The suffixes of the packages that carry a binary for this platform, most likely first. */
+/** Returns the suffixes of the packages that contain a binary for this platform, the most likely first. */
 export function binaryNames(platform: string, arch: string): readonly string[] {
   if (platform === 'linux' && (arch === 'x64' || arch === 'arm64')) return [`linux-${arch}-gnu`, `linux-${arch}-musl`]
   if (platform === 'darwin' && (arch === 'x64' || arch === 'arm64')) return [`darwin-${arch}`]
@@ -79,7 +87,7 @@ export function binaryNames(platform: string, arch: string): readonly string[] {
 
 let loaded: Native | undefined
 
-/** The native binary for this platform. Throws `ERR_QUIC_UNAVAILABLE`, naming the package that is missing. */
+/** Loads the native binary for this platform. Throws `ERR_QUIC_UNAVAILABLE`, naming the missing package. */
 export function loadNative(platform: string = process.platform, arch: string = process.arch): Native {
   if (loaded !== undefined && platform === process.platform && arch === process.arch) return loaded
   const names = binaryNames(platform, arch)

@@ -7,8 +7,8 @@ import type { NativeConnection, NativeStream } from './native.ts'
 const ignore = (): void => undefined
 
 /**
- * Bytes over one native QUIC stream, without libp2p: one read and one write in flight at most. A pipe that is paused, or that
- * nobody has attached to, holds the one chunk that was on its way; the rest waits at the peer by QUIC's flow control.
+ * A pipe over one native QUIC stream, bypassing libp2p. At most one read and one write are pending. While the pipe is
+ * paused or has no sink, it buffers one chunk, and QUIC's flow control holds back the rest at the peer.
  */
 class QuicPipe implements Pipe {
   readonly id: string
@@ -21,9 +21,9 @@ class QuicPipe implements Pipe {
   #held: Uint8Array[] = []
   #inbound: 'open' | 'ended' | 'delivered' | 'stopped' = 'open'
   readonly #queue: Uint8Array[] = []
-  /** For each queued chunk, what to call when it is not needed any more. */
+  /** The `done` callback of each queued chunk, called when the chunk's memory can be reused. */
   readonly #dones: ((() => void) | undefined)[] = []
-  /** The same for the native write under way. */
+  /** The `done` callback of the chunk that is being written. */
   #writingDone: (() => void) | undefined
   #queued = 0
   #writing = false
@@ -43,7 +43,7 @@ class QuicPipe implements Pipe {
     else this.#closing.push(closing)
   }
 
-  /** Replaces the sink before, if there was one. */
+  /** Attaches a sink, replacing any previous one. */
   attach(sink: DuplexSink): void {
     this.#sink = sink
     queueMicrotask(() => {
@@ -68,7 +68,10 @@ class QuicPipe implements Pipe {
     queueMicrotask(() => this.#flush())
   }
 
-  /** False: `onDrain` follows when there is room. Ignored once ending or closed. */
+  /**
+   * Queues a chunk. Returns false if the writer should wait for `onDrain`. Chunks are ignored after the end or the
+   * close.
+   */
   send(chunk: Uint8Array, done?: () => void): boolean {
     if (this.#closed || this.#outbound !== 'open') return false
     if (chunk.byteLength > 0) {
@@ -82,7 +85,7 @@ class QuicPipe implements Pipe {
     return false
   }
 
-  /** Finishes this side's half behind what is queued. */
+  /** Ends the sending direction after the queued data. */
   end(): void {
     if (this.#closed || this.#outbound !== 'open') return
     this.#outbound = 'ending'
@@ -120,7 +123,8 @@ class QuicPipe implements Pipe {
     }
     const size = this.#readSize
     this.#readSize = nextReadSize(size, chunk.byteLength)
-    // The chunk stands on memory of the read's whole size: a small one must not keep all of it alive.
+    // The chunk is a view of a buffer of the full read size. A small chunk is copied, so that it does not keep that
+    // buffer alive.
     const kept = chunk.byteLength < size >> 2 ? new Uint8Array(chunk) : chunk
     if (this.#sink === undefined || this.#paused || this.#held.length > 0) {
       this.#held.push(kept)
@@ -141,7 +145,7 @@ class QuicPipe implements Pipe {
     this.#close(new PipeResetError())
   }
 
-  /** Tells the sink, in order, what it may hear now. */
+  /** Delivers pending data, the end and the close to the sink, in order. */
   #flush(): void {
     const sink = this.#sink
     if (sink === undefined) return
@@ -165,7 +169,10 @@ class QuicPipe implements Pipe {
     this.#native.write(chunk).then(this.#wrote, this.#writeFailed)
   }
 
-  /** The next native write: one queued chunk as it is, or several copied together. */
+  /**
+   * Removes the bytes for the next native write from the queue: one chunk, part of a large one, or several small ones
+   * concatenated.
+   */
   #take(): Uint8Array {
     const first = this.#queue[0]!
     if (first.byteLength > MAX_NATIVE_WRITE_BYTES) {
@@ -246,7 +253,7 @@ class QuicPipe implements Pipe {
   }
 }
 
-/** The streams of a QUIC connection. */
+/** Returns a source of pipes for the streams of a QUIC connection. */
 export function quicStreams(native: NativeConnection): PipeSource {
   return {
     open: async (signal) => {
@@ -263,8 +270,8 @@ export function quicStreams(native: NativeConnection): PipeSource {
 }
 
 /**
- * A native call brings one stream per turn of the event loop, so that a busy node would need seconds for a burst of them. The more
- * streams are open, the more calls wait; a connection with few streams pays for one.
+ * Accepts the peer's streams. One native call accepts one stream per event-loop iteration, so a busy node would need
+ * seconds for a burst. The number of pending calls therefore grows with the number of open streams, starting at one.
  */
 function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void {
   let open = 0
@@ -279,7 +286,7 @@ function acceptAll(native: NativeConnection, onPipe: (pipe: Pipe) => void): void
   }
   const wait = (): void => {
     const wanted = Math.min(1 + (open >> 1), MAX_ACCEPTS)
-    // A call fails when the connection is gone, which its own `closed` reports.
+    // An accept call fails when the connection has closed, which `closed()` already reports.
     for (; waiting < wanted; waiting++) native.inboundStream().then(arrived, ignore)
   }
   wait()

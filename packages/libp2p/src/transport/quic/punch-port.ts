@@ -1,16 +1,16 @@
 import type { NativeConnection, NativeServer } from './native.ts'
 import type { QuicConnection } from './connection.ts'
 
-/** A door without its peer closes after this time, ms. */
+/** Time after which the port closes if its peer has not connected, ms. */
 const WAIT_MS = 10_000
-/** Calls that wait for a handshake; one that is half open occupies one. */
+/** Number of accept calls that are kept pending. A half-open handshake occupies one of them. */
 const PENDING_ACCEPTS = 2
-/** Handshakes of anybody; beyond them nobody else comes in. */
+/** Maximum number of handshakes, from any sender. After that, the port accepts no more. */
 const MAX_HANDSHAKES = 16
 
 export interface PunchPortInit {
   readonly server: NativeServer
-  /** The one who may come in. */
+  /** Id of the only peer that may connect. */
   readonly peer: string
   readonly enter: (native: NativeConnection) => QuicConnection
   readonly onClosed: () => void
@@ -18,7 +18,7 @@ export interface PunchPortInit {
   readonly onFailure: (error: unknown) => void
 }
 
-/** A UDP port on which one peer may connect, once. It closes with that connection. */
+/** A hole-punched UDP port on which one peer may connect, once. The port closes with that connection. */
 export class PunchPort {
   readonly #init: PunchPortInit
   readonly #timer: NodeJS.Timeout
@@ -32,7 +32,7 @@ export class PunchPort {
     for (let i = 0; i < PENDING_ACCEPTS; i++) this.#wait()
   }
 
-  /** True once the peer has come in, also when it has left. */
+  /** True once the peer has connected, even if it has since disconnected. */
   get isTaken(): boolean {
     return this.#isTaken
   }

@@ -27,16 +27,19 @@ interface TransportComponents {
   readonly upgrader: Upgrader
 }
 
-/** QUIC for libp2p, over the native half of `@chainsafe/libp2p-quic`. Throws `ERR_QUIC_UNAVAILABLE` on first use without a binary. */
+/**
+ * Creates a QUIC transport for libp2p on the native binding of `@chainsafe/libp2p-quic`. Without a binary, it throws
+ * `ERR_QUIC_UNAVAILABLE` on first use.
+ */
 export function quic(limits: Partial<QuicLimits> = {}): (components: TransportComponents) => Transport {
   return (components) => new QuicTransport(components, { ...DEFAULT_QUIC_LIMITS, ...limits })
 }
 
-/** What Mosaik's half of QUIC offers beside libp2p's interface. */
+/** The methods that Mosaik's QUIC transport has in addition to libp2p's interface. */
 export interface OwnQuic {
-  /** Listens on a port for one peer. libp2p does not know this listener, so its address is told to nobody. */
+  /** Listens on a port for one peer. libp2p does not know this listener, so its address is not advertised. */
   listenFor(peer: string, udpAddress: Pick<UdpAddress, 'family' | 'port'>, onClosed: () => void): PunchPort
-  /** A connection with nothing of libp2p on it. */
+  /** Opens a raw QUIC connection that bypasses libp2p. */
   connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection>
 }
 
@@ -44,15 +47,18 @@ export function isOwnQuic(transport: Transport): transport is Transport & OwnQui
   return transport instanceof QuicTransport
 }
 
-/** Addresses of one name that are tried, and the time that each has to itself, ms. */
+/** Maximum number of addresses that are tried for one DNS name, and the delay between their attempts in ms. */
 const MAX_ADDRESSES = 8
 const STAGGER_MS = 100
-/** What the native side says of a dial that came among too many. Tried again so often, after pauses that double: 2 s in all. */
+/**
+ * Part of the native error for a dial that a listener refused during a burst. Such a dial is retried up to `REFUSALS`
+ * times, with pauses that double and total about 2 s.
+ */
 const REFUSED = 'refused to accept a new connection'
 const REFUSALS = 6
 const FIRST_PAUSE_MS = 30
 
-/** The binary, and what its two halves are told. */
+/** The native binding, with its configurations for outbound and inbound connections. */
 interface Loaded {
   readonly binding: Native
   readonly dialer: NativeQuinnConfig
@@ -110,7 +116,8 @@ class QuicTransport implements Transport, OwnQuic {
     try {
       const { remotePeer, muxerFactory } = connection
       const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
-      if (expected !== undefined && expected !== remotePeer.toString()) throw new Error(`another peer answered there: ${remotePeer}`)
+      if (expected !== undefined && expected !== remotePeer.toString())
+        throw new Error(`a different peer answered at that address: ${remotePeer}`)
       const { signal, upgrader } = options
       return await upgrader.upgradeOutbound(connection, { skipEncryption: true, skipProtection: true, remotePeer, muxerFactory, signal })
     } catch (error) {
@@ -124,7 +131,7 @@ class QuicTransport implements Transport, OwnQuic {
     this.#clients.clear()
   }
 
-  /** A name may have several addresses, and its node listen on one of them: each is tried a little after the one before. */
+  /** Dials the addresses of a DNS name with staggered starts, because the peer may listen on only one of them. */
   async #connect(address: Multiaddr, outer: AbortSignal): Promise<NativeConnection> {
     const [first, ...others] = await udpAddresses(address, outer)
     if (others.length === 0) return this.connectTo(first, outer)
@@ -133,7 +140,7 @@ class QuicTransport implements Transport, OwnQuic {
     const attempts = [first, ...others].slice(0, MAX_ADDRESSES).map(async (udpAddress, i) => {
       await setTimeout(i * STAGGER_MS, undefined, { signal })
       const connection = await this.connectTo(udpAddress, signal)
-      // Two may answer in the same moment.
+      // Two attempts may succeed at the same moment; only the first is kept.
       if (race.signal.aborted) connection.abort()
       race.abort(new Error('another address was faster'))
       return connection
@@ -146,7 +153,10 @@ class QuicTransport implements Transport, OwnQuic {
     }
   }
 
-  /** A listener refuses a part of what comes in one burst, and takes it a moment later. */
+  /**
+   * Dials a UDP address, and retries if the listener refuses. A listener refuses part of a burst of dials, but accepts
+   * them shortly afterwards.
+   */
   async connectTo(udpAddress: UdpAddress, signal: AbortSignal): Promise<NativeConnection> {
     for (let tries = 0; ; tries++) {
       try {

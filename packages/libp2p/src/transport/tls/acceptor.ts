@@ -4,9 +4,9 @@ import type { ComponentLogger, CreateListenerOptions, Logger } from '@libp2p/int
 import { type TlsIdentity, verifyCertificate } from './certificate.ts'
 import { MUX_PROTOCOL, TlsConnection } from './connection.ts'
 
-/** A handshake may take this long, ms. */
+/** Timeout of a TLS handshake, ms. */
 export const HANDSHAKE_MS = 10_000
-/** Half-open handshakes per listener; one more is refused. */
+/** Maximum number of half-open handshakes per listener. Further connections are refused. */
 export const MAX_HANDSHAKES = 1024
 
 export interface TlsAcceptorInit {
@@ -18,7 +18,7 @@ export interface TlsAcceptorInit {
   readonly maxHandshakes?: number
 }
 
-/** Makes connections of the TCP sockets that come in at a port. */
+/** Performs the TLS handshake on inbound TCP sockets, and passes the resulting connections to libp2p. */
 export class TlsAcceptor {
   readonly #init: TlsAcceptorInit
   readonly #log: Logger
@@ -37,7 +37,7 @@ export class TlsAcceptor {
     return (this.#server ??= this.#start())
   }
 
-  /** Takes a socket over, with what it has received. */
+  /** Takes over a socket, including any bytes that it has already received. */
   async accept(socket: Socket): Promise<void> {
     try {
       const server = await this.server
@@ -48,7 +48,7 @@ export class TlsAcceptor {
     }
   }
 
-  /** Ends all connections that came in here. */
+  /** Closes all connections that this acceptor has accepted. */
   close(): void {
     this.#closing.abort()
     for (const socket of this.#sockets) socket.destroy()
@@ -59,7 +59,7 @@ export class TlsAcceptor {
     const server = createServer({
       ...options,
       requestCert: true,
-      rejectUnauthorized: false, // Certificates are their own issuers; `peerOf` judges them.
+      rejectUnauthorized: false, // Certificates are self-signed; `verifyCertificate` checks them.
       handshakeTimeout: this.#init.handshakeMs ?? HANDSHAKE_MS,
       ALPNProtocols: [MUX_PROTOCOL],
     })

@@ -15,7 +15,7 @@ import { boundHosts } from '../../system.ts'
 
 const HOSTS: readonly number[] = [CODE_IP4, CODE_IP6, CODE_DNS, CODE_DNS4, CODE_DNS6]
 
-/** True for `/ip4/…/tcp/…/tls`, also with a DNS name and with a peer id behind it. */
+/** Returns true for `/ip4/…/tcp/…/tls`. The host may also be IPv6 or a DNS name, and a peer id may follow. */
 export function isTlsAddress(address: Multiaddr): boolean {
   const [host, tcp, tls, ...rest] = address.getComponents().map(({ code }) => code)
   if (!HOSTS.includes(host ?? 0) || tcp !== CODE_TCP || tls !== CODE_TLS) return false
@@ -25,7 +25,7 @@ export function isTlsAddress(address: Multiaddr): boolean {
 export interface TcpAddress {
   readonly host: string
   readonly port: number
-  /** 0: either. */
+  /** IP version, or 0 for either. */
   readonly family: 0 | 4 | 6
 }
 

@@ -4,8 +4,9 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { PeerId, PrivateKey } from '@libp2p/interface'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 
-// Certificates as libp2p defines them: a fresh key signs its own certificate, whose extension carries the node's public key and its
-// signature of the fresh one. `@libp2p/tls` does the same, but takes 0.2 s to load and 6 ms for each certificate that it checks.
+// Certificates as libp2p specifies them: a fresh key signs its own certificate, whose extension carries the node's
+// public key and the node's signature of the fresh key. `@libp2p/tls` does the same, but takes 0.2 s to load and 6 ms
+// to check each certificate.
 
 const SIGNED_PREFIX = Buffer.from('libp2p-tls-handshake:')
 const TAG = {
@@ -21,16 +22,16 @@ const TAG = {
   extensions: 0xa3,
 }
 const OID = {
-  /** 1.3.6.1.4.1.53594.1.1 */
+  /** Object identifier of libp2p's extension: 1.3.6.1.4.1.53594.1.1. */
   identity: Buffer.from('060a2b0601040183a25a0101', 'hex'),
-  /** ecdsa-with-SHA256 */
+  /** Object identifier of ecdsa-with-SHA256. */
   signature: Buffer.from('06082a8648ce3d040302', 'hex'),
   commonName: Buffer.from('0603550403', 'hex'),
 }
 const CRITICAL = Buffer.from('0101ff', 'hex')
 const SERIAL_BYTES = 8
 
-/** A fresh key and the certificate that ties it to the node's key, both as PEM. */
+/** Creates a fresh key and a certificate that binds it to the node's key, both as PEM. */
 export async function createCertificate(identity: PrivateKey): Promise<{ readonly key: string; readonly cert: string }> {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const fresh = publicKey.export({ type: 'spki', format: 'der' })
@@ -42,14 +43,14 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
   const algorithm = der(TAG.sequence, OID.signature)
   const name = der(TAG.sequence, der(TAG.set, der(TAG.sequence, OID.commonName, der(TAG.text, Buffer.from('libp2p')))))
   const serial = randomBytes(SERIAL_BYTES)
-  serial[0] = ((serial[0] as number) & 0x7f) | 0x40 // positive, and of this length
+  serial[0] = ((serial[0] as number) & 0x7f) | 0x40 // Keeps the DER integer positive and at its full length.
   const content = der(
     TAG.sequence,
     der(TAG.version, der(TAG.integer, Uint8Array.of(2))),
     der(TAG.integer, serial),
     algorithm,
     name,
-    // It lives as long as its process. No clock has to be right.
+    // The certificate lives only as long as its process. It is valid at all times, so that no clock has to be correct.
     der(TAG.sequence, der(TAG.time, Buffer.from('19700101000000Z')), der(TAG.time, Buffer.from('99991231235959Z'))),
     name,
     fresh,
@@ -60,10 +61,14 @@ export async function createCertificate(identity: PrivateKey): Promise<{ readonl
   return { key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string, cert }
 }
 
-/** The node whose certificate this is. Rejects for one that proves nobody. */
+/**
+ * Returns the peer id that a certificate proves. Rejects if the certificate is missing, malformed or not signed by that
+ * peer.
+ */
 export async function verifyCertificate(certificate: X509Certificate | undefined): Promise<PeerId> {
   if (certificate === undefined) throw new Error('the peer has no certificate')
-  // Wherever these bytes stand: only the owner of the named key can have signed the key that this connection was made with.
+  // It is safe to search for the extension anywhere in the certificate: only the owner of the named key can have signed
+  // the key that this connection uses.
   const at = certificate.raw.indexOf(OID.identity)
   if (at === -1) throw new Error('the certificate names no peer')
   const behind = certificate.raw.subarray(at + OID.identity.length)
@@ -78,7 +83,7 @@ export async function verifyCertificate(certificate: X509Certificate | undefined
   return peerIdFromPublicKey(identity)
 }
 
-/** One value of ASN.1. */
+/** Encodes one ASN.1 value in DER. */
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
   const { length } = content
@@ -86,7 +91,10 @@ function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Uint8Array.of(tag, 0x82, length >> 8, length), content])
 }
 
-/** The content of the value at the beginning, and what is behind it. Throws for another value. */
+/**
+ * Returns the content of the first DER value in `bytes`, and the bytes after it. Throws if the value is malformed or
+ * has another tag.
+ */
 function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
   const [found, first = 0] = bytes
   const more = first < 0x80 ? 0 : first - 0x80
@@ -97,15 +105,15 @@ function read(tag: number, bytes: Buffer): readonly [Buffer, Buffer] {
   return [bytes.subarray(start, start + length), bytes.subarray(start + length)]
 }
 
-/** What both ends of a TLS connection are set up with. */
+/** The TLS configuration of this node, for both inbound and outbound connections. */
 export interface TlsIdentity {
   readonly options: SecureContextOptions
-  /** The same, ready for dials. */
+  /** The secure context that is created from `options`, for dials. */
   readonly context: SecureContext
 }
 
 const VERSION = 'TLSv1.3'
-/** The quickest first where the processor has AES. */
+/** Cipher suites, ordered by their speed on processors with AES instructions. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 
 export async function createTlsIdentity(key: PrivateKey): Promise<TlsIdentity> {

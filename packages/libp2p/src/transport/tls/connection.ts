@@ -9,33 +9,33 @@ import { PipeMuxer } from '../../stream/pipe-muxer.ts'
 import { tlsAddress } from './address.ts'
 import { KeepAlive } from './keep-alive.ts'
 
-/** What TLS agrees on (ALPN), with the version of the frames. */
+/** The ALPN protocol name, which includes the version of the frame format. */
 export const MUX_PROTOCOL = 'mosaik-mux/1'
-/** The kernel asks an idle peer whether it is there: after this time, ms, */
+/** Idle time before the kernel sends a TCP keep-alive, and the interval between keep-alives, ms. */
 const KEEP_ALIVE_MS = 1000
-/** and so many times in vain. */
+/** Number of unanswered keep-alives after which the kernel closes the socket. */
 const KEEP_ALIVE_TRIES = 3
-/** A host that can be reached answers within this time, ms. */
+/** Time within which a reachable host responds to a TCP probe, ms. */
 const PROBE_MS = 900
 
-/** Has the kernel end the socket when the peer's machine is gone. */
+/** Enables TCP keep-alives, so that the kernel closes the socket when the peer's machine is gone. */
 export function enableTcpKeepAlive(socket: TLSSocket): void {
   socket.setKeepAlive(true, KEEP_ALIVE_MS, KEEP_ALIVE_MS, KEEP_ALIVE_TRIES)
 }
 
-/** Told when a busy connection that this node has dialled falls silent. */
+/** Callback for a busy outbound connection that has stopped receiving data. */
 export type OnStalled = (connection: TlsConnection) => void
 
 export interface TlsConnectionInit {
   readonly socket: TLSSocket
   readonly direction: MessageStreamDirection
-  /** Whom the certificate has proven to be at the other end. */
+  /** The peer id that the certificate has authenticated. */
   readonly remotePeer: PeerId
   readonly log: Logger
   readonly onStalled?: OnStalled | undefined
 }
 
-/** A connection over TLS as libp2p's upgrader takes it: authenticated and multiplexed already. */
+/** A TLS connection for libp2p's upgrader. It is already authenticated and multiplexed. */
 export class TlsConnection extends AbstractMultiaddrConnection {
   readonly remotePeer: PeerId
   readonly #socket: TLSSocket
@@ -71,11 +71,12 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     socket.setNoDelay(true)
     enableTcpKeepAlive(socket)
     socket.on('data', (chunk: Buffer) => {
-      // A mark alone is the peer's own question, which also arrives over a path that is blocked in the other direction.
+      // A lone mark is the peer's own ping. It does not count as a sign of life, because it also arrives when the path
+      // is blocked in the other direction.
       if (chunk.length !== MUX_HEADER_BYTES || chunk[0] !== MuxFrameType.Mark) keepAlive.received()
       this.#mux.push(chunk)
     })
-    socket.on('end', () => socket.destroy()) // The kernel tells it also of a process that was killed.
+    socket.on('end', () => socket.destroy()) // The kernel also sends this end for a killed process.
     socket.on('error', (error) => this.#gone(error))
     socket.on('close', () => {
       keepAlive.stop()
@@ -83,7 +84,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     })
   }
 
-  /** The peer was asked for a sign of life, and has not been heard since. */
+  /** True if the peer was pinged and nothing has been received since. */
   get isSilent(): boolean {
     return this.#keepAlive.isSilent
   }
@@ -97,7 +98,7 @@ export class TlsConnection extends AbstractMultiaddrConnection {
   }
 
   override sendData(): never {
-    throw new Error('bytes travel on the streams of a connection')
+    throw new Error('cannot send on a TLS connection itself; open a stream')
   }
 
   override sendReset(): void {
@@ -108,11 +109,14 @@ export class TlsConnection extends AbstractMultiaddrConnection {
     this.#socket.destroySoon()
   }
 
-  // Flow control is the streams' own.
+  // These do nothing, because each stream has its own flow control.
   override sendPause(): void {}
   override sendResume(): void {}
 
-  /** Ends a connection whose path is dead, which TCP itself takes a quarter of an hour for while something is under way. */
+  /**
+   * Closes the connection if its path is dead. With unacknowledged data, TCP itself would take a quarter of an hour to
+   * notice.
+   */
   async #probe(host: string, port: number): Promise<void> {
     if (!(await tcpAnswers(host, port, PROBE_MS)) && this.isSilent) this.abort(new Error(`${host} does not answer any more`))
   }

@@ -1,14 +1,17 @@
 import type { Clock } from '@mosaik/core'
 import { toNextTick } from '../../timers.ts'
 
-/** Interval at which a quiet connection is looked at, ms. */
+/** Interval at which a quiet connection is checked, ms. */
 const QUIET_MS = 1000
 /** Shortest interval, ms. All intervals divide `QUIET_MS`, so that connections share their timers. */
 const BUSY_MS = QUIET_MS / 64
-/** Reads and writes in one interval from which it is halved, and below which it is doubled. */
+/** The interval is halved at `MANY` or more reads and writes per interval, and doubled below `FEW`. */
 const [MANY, FEW] = [16, 4]
 
-/** How long a peer may be silent before it is asked for a sign of life: the time of several messages, so that asking adds little traffic. */
+/**
+ * Returns how long the peer may be silent before it is pinged, ms. The interval spans several messages, so that pings
+ * add little traffic.
+ */
 function nextInterval(interval: number, traffic: number): number {
   if (traffic < FEW) return Math.min(QUIET_MS, interval * 2)
   return traffic < MANY || interval <= BUSY_MS ? interval : nextInterval(interval / 2, traffic / 2)
@@ -21,19 +24,23 @@ const SILENT_MS = 2000
 
 export interface KeepAliveInit {
   readonly clock: Pick<Clock, 'after' | 'monotonic'>
-  /** Only the dialer watches a quiet connection: otherwise each answer would cause the next question. */
+  /**
+   * True on the side that dialled. Only that side watches a quiet connection; otherwise each reply would trigger
+   * another ping.
+   */
   readonly isDialer: boolean
-  /** Asks the peer's process for a sign of life. */
+  /** Pings the peer's process. */
   readonly ask: () => void
-  /** A busy connection has stalled. Called once for each silence. */
+  /** Called when a busy connection has stalled, once per period of silence. */
   readonly onStalled: () => void
-  /** Called each second from 2 s of silence on. */
+  /** Called every second once the silence has lasted 2 s. */
   readonly onSilent: () => void
 }
 
 /**
- * Notices when a peer falls silent, the sooner the busier the connection is, and asks it for a sign of life. That also repairs a lost packet: TCP
- * repeats it as soon as a later one arrives, and otherwise only after 200 ms. Costs nothing while nothing is sent.
+ * Pings a peer that has fallen silent. The busier the connection, the sooner the ping is sent. A ping also repairs a
+ * lost packet: TCP retransmits it as soon as a later packet arrives, and otherwise only after 200 ms. No timer runs
+ * while nothing is sent.
  */
 export class KeepAlive {
   readonly #init: KeepAliveInit
@@ -41,9 +48,12 @@ export class KeepAlive {
   /** Reads and writes in this interval. */
   #traffic = 0
   #hasReceived = false
-  /** Something was sent since the peer was last heard. */
+  /** True if the dialer has sent data since it last received any. */
   #isWaiting = false
-  /** Sum of the waits without a word, ms. Not by the clock: the time for which this process was busy does not count. */
+  /**
+   * Duration of the current silence, ms. It is the sum of the timer delays, so that time in which this process was busy
+   * does not count.
+   */
   #silence = 0
   #isStalled = false
   #cancel: (() => void) | undefined
@@ -53,7 +63,7 @@ export class KeepAlive {
     this.#init = init
   }
 
-  /** The peer was asked, and has not been heard since. */
+  /** True if the peer was pinged and nothing has been received since. */
   get isSilent(): boolean {
     return this.#silence > 0 && !this.#stopped
   }
@@ -82,11 +92,11 @@ export class KeepAlive {
   #count(): void {
     this.#traffic++
     if (this.#cancel !== undefined) return
-    this.#hasReceived = true // a part of an interval is not silence
+    this.#hasReceived = true // The first, partial interval does not count as silence.
     this.#arm()
   }
 
-  /** The interval; in a silence as long again as it has lasted. */
+  /** Delay until the next check: the interval, or during a silence the time that it has lasted so far. */
   get #wait(): number {
     return Math.min(QUIET_MS, Math.max(this.#interval, this.#silence))
   }

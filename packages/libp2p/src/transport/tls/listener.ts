@@ -8,7 +8,7 @@ import { isWildcard } from '../../system.ts'
 import { HANDSHAKE_MS, MAX_HANDSHAKES, type TlsAcceptor } from './acceptor.ts'
 import { socketAddressOf, wildcardAddresses } from './address.ts'
 
-/** A TCP port that speaks TLS. */
+/** A listener on a TCP port that accepts only TLS. */
 export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Listener {
   readonly #acceptor: TlsAcceptor
   #server: Server | undefined
@@ -42,7 +42,7 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   }
 
   updateAnnounceAddrs(): void {
-    // Nothing in these addresses is known only at run time.
+    // TLS addresses contain nothing that is known only at run time.
   }
 
   async close(): Promise<void> {
@@ -57,15 +57,17 @@ export class TlsListener extends TypedEventEmitter<ListenerEvents> implements Li
   }
 }
 
-/** The first byte of a TLS handshake. What libp2p speaks over TCP begins with the length of a line. */
+/**
+ * First byte of a TLS handshake. libp2p's plain TCP connections begin with the length of a negotiation line instead.
+ */
 const HANDSHAKE = 0x16
 
-/** What libp2p's listener for TCP has and its interface does not show. */
+/** Members of libp2p's TCP listener that its interface does not declare. */
 interface TcpListener extends Listener {
   readonly server: Server
 }
 
-/** Has a TCP listener of libp2p's take TLS on the same port. */
+/** Makes a libp2p TCP listener also accept TLS on the same port. */
 export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
   const listener = given as TcpListener
   const { server } = listener
@@ -76,7 +78,7 @@ export function withTls(given: Listener, acceptor: TlsAcceptor): Listener {
     const gone = (): void => void waiting.delete(socket)
     const onBytes = (): void => {
       const bytes = socket.read() as Buffer | null
-      if (bytes === null) return // It has ended.
+      if (bytes === null) return // The socket has ended.
       socket.off('readable', onBytes).off('close', gone).setTimeout(0)
       gone()
       socket.unshift(bytes)

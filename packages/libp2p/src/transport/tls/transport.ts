@@ -33,18 +33,24 @@ export interface TlsDialOptions {
   readonly onHandshakeStalled?: (() => void) | undefined
 }
 
-/** A machine that is near answers within this time, ms. Otherwise TCP does not get through, or the path is one for QUIC. */
+/**
+ * Time within which a near host accepts a TCP connection, ms. If it takes longer, TCP is blocked or the path is better
+ * suited to QUIC.
+ */
 export const NEAR_MS = 250
 const NEAR_STEPS = 5
 const STEP_MS = NEAR_MS / NEAR_STEPS
 
-/** TLS over TCP for libp2p, with streams of our own: much quicker than QUIC between machines that are near each other. */
+/**
+ * Creates the transport for TLS over TCP with Mosaik's own multiplexer. Between nearby machines it is much faster than
+ * QUIC.
+ */
 export function tls(onStalled?: OnStalled): (components: TlsComponents) => SecureTransport {
   return (components) => new TlsTransport(components, onStalled)
 }
 
 export interface SecureTransport extends Transport {
-  /** Takes the sockets of somebody else's listener. */
+  /** Creates an acceptor for sockets that another listener has accepted. */
   acceptor(options: CreateListenerOptions): TlsAcceptor
 }
 
@@ -88,7 +94,7 @@ class TlsTransport implements SecureTransport {
       port,
       ...(family !== 0 && { family }),
       secureContext: identity.context,
-      rejectUnauthorized: false, // Certificates are their own issuers; `peerOf` judges them.
+      rejectUnauthorized: false, // Certificates are self-signed; `verifyCertificate` checks them.
       ALPNProtocols: [MUX_PROTOCOL],
     })
     try {
@@ -97,7 +103,8 @@ class TlsTransport implements SecureTransport {
       await secured(socket, signal)
       const remotePeer = await verifyCertificate(socket.getPeerX509Certificate())
       const expected = address.getComponents().findLast((part) => part.code === CODE_P2P)?.value
-      if (expected !== undefined && expected !== remotePeer.toString()) throw new Error(`another peer answered there: ${remotePeer}`)
+      if (expected !== undefined && expected !== remotePeer.toString())
+        throw new Error(`a different peer answered at that address: ${remotePeer}`)
       const log = this.#components.logger.forComponent('libp2p:mosaik:tls')
       const connection = new TlsConnection({ socket, direction: 'outbound', remotePeer, log, onStalled: this.#onStalled })
       const { muxerFactory } = connection
@@ -118,16 +125,17 @@ function expectSoon(socket: Socket): void {
   const check = (): void => {
     if (socket.connecting) socket.destroy(new Error(`no answer over TCP within ${NEAR_MS} ms`))
   }
-  // The answer may be there already when this process was busy. Node reads it before the next immediate, but Deno needs further iterations of
-  // its event loop. A busy period uses up only one of the steps.
+  // If this process was busy, the response may already have arrived. Node reads it before the next immediate, but Deno
+  // needs further event-loop iterations. The wait is split into steps, so that a busy period uses up only one of them.
   let steps = 0
   const timer = setInterval(() => ++steps === NEAR_STEPS && setImmediate(check), STEP_MS)
   socket.once('connect', () => clearInterval(timer)).once('close', () => clearInterval(timer))
 }
 
 /**
- * Tells a busy peer from a path that loses the handshake's large packets. If the handshake is late, a second connection is opened and ended
- * at once. The peer's process serves its sockets in order, so it closes that connection only after it has answered a handshake that arrived.
+ * Distinguishes a busy peer from a path that loses the handshake's large packets. If the handshake is late, a second
+ * connection is opened and ended at once. The peer's process serves its sockets in order, so it closes that connection
+ * only after it has responded to any handshake that arrived.
  */
 function detectStall(socket: TLSSocket, host: string, port: number, onStalled: () => void): void {
   enableTcpKeepAlive(socket)
@@ -151,13 +159,13 @@ function detectStall(socket: TLSSocket, host: string, port: number, onStalled: (
   })
 }
 
-/** Waits for the handshake, and for both sides to mean the same by it. */
+/** Waits for the TLS handshake, and checks that both sides have agreed on the multiplexer by ALPN. */
 async function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
-  socket.on('error', () => undefined) // `once` rejects with it, or the connection is closed by it.
+  socket.on('error', () => undefined) // `once` rejects with the error, or the error closes the connection.
   try {
     await once(socket, 'secureConnect', { signal })
   } catch (error) {
     throw signal.aborted ? signal.reason : error
   }
-  if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error('the peer speaks TLS but not with these streams')
+  if (socket.alpnProtocol !== MUX_PROTOCOL) throw new Error('the peer speaks TLS, but did not select the Mosaik multiplexer by ALPN')
 }

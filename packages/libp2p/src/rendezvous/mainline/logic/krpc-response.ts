@@ -1,18 +1,19 @@
-/** Nesting of lists and dictionaries; answers need 3. */
+/** Maximum nesting depth of lists and dictionaries. Responses need 3. */
 const MAX_DEPTH = 8
 
-/** Byte strings as text of one character a byte. */
+/** A bencoded value. Byte strings are represented as text with one character per byte. */
 type Value = string | number | readonly Value[] | ReadonlyMap<string, Value>
 
-/** Fields of an answer that are byte strings wherever they are present. */
+/** Fields of a response that must be byte strings if they are present. */
 const TEXTS = ['id', 'nodes', 'token', 'v', 'k', 'sig', 'salt']
 const ID_BYTES = 20
 
 /**
- * Whether a packet is a well-formed answer, or a refusal, of a node of the Mainline DHT. `bittorrent-dht` must not
- * get any other: its decoder never returns from a string of negative length, and fields of unexpected types make it throw.
+ * Returns true if a packet is a well-formed KRPC response or error from a Mainline DHT node. No other packet may reach
+ * `bittorrent-dht`: its decoder loops forever on a string of negative length, and fields of unexpected types make it
+ * throw.
  *
- * @param packet a character a byte
+ * @param packet the packet as text with one character per byte
  */
 export function isKrpcResponse(packet: string): boolean {
   try {
@@ -33,7 +34,7 @@ function isResponse(response: Value | undefined): boolean {
   return TEXTS.every(isText) && response.get('id')?.length === ID_BYTES && Number.isSafeInteger(response.get('seq') ?? 0)
 }
 
-/** Reads bencode, strictly. Throws where it is none. */
+/** A strict bencode parser. It throws on malformed input. */
 class Reader {
   readonly #text: string
   #at = 0
@@ -61,7 +62,7 @@ class Reader {
   /** Rejects names that every object inherits: the library would read them as fields. */
   #key(): string {
     const key = this.#string()
-    if (key in {}) throw new TypeError(`${key} is no field`)
+    if (key in {}) throw new TypeError(`${key} is not allowed as a key`)
     return key
   }
 

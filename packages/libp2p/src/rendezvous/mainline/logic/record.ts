@@ -1,25 +1,28 @@
 import { isAddress, isPeerId, joinAddress, splitAddress } from '@mosaik/core'
 import type { PeerId } from '@mosaik/core'
 
-/** Length of every record's text, so that it reveals nothing. */
+/** Length to which every record is padded, so that its size reveals nothing. */
 const TEXT_LENGTH = 960
 const MAX_ADDRESSES = 8
 /**
- * Age from which a record is written again, ms. The DHT would keep it for about two hours; a slot that any node renews earlier mostly names a
- * peer that is alive.
+ * Age at which a record is renewed or replaced, ms. The DHT would keep it for about two hours; renewing sooner means
+ * that a slot usually names a live peer.
  */
 export const RECORD_RENEWAL_MS: number = 20 * 60_000
 
-/** Addresses that a peer has published. A hint. */
+/** The addresses that a peer has published. They are unverified hints. */
 export interface MainlineRecord {
   readonly peer: PeerId
-  /** By the peer's clock, ms since the epoch. */
+  /** Time of publication by the peer's clock, ms since the epoch. */
   readonly at: number
-  /** Each ends in `/p2p/<peer>`. */
+  /** The peer's addresses, each ending in `/p2p/<peer>`. */
   readonly addresses: readonly string[]
 }
 
-/** Time, peer id and addresses, a line each, filled up with line feeds. Addresses beyond the eighth, or without room, are left out. */
+/**
+ * Encodes a record as lines: the time, the peer id and the addresses, padded with line feeds. Addresses after the
+ * eighth, or that do not fit, are left out.
+ */
 export function encodeRecord({ peer, at, addresses }: MainlineRecord): string {
   let text = `${at}\n${peer}`
   for (const full of addresses.slice(0, MAX_ADDRESSES)) {
@@ -29,7 +32,7 @@ export function encodeRecord({ peer, at, addresses }: MainlineRecord): string {
   return text.padEnd(TEXT_LENGTH, '\n')
 }
 
-/** Undefined for text that is not a record with an address. */
+/** Decodes a record. Returns undefined if the text is malformed or has no address. */
 export function decodeRecord(text: string): MainlineRecord | undefined {
   const [at = '', peer, ...lines] = text.split('\n')
   if (!/^\d{1,15}$/.test(at) || !isPeerId(peer)) return undefined
@@ -45,11 +48,12 @@ const isRecent = (own: MainlineRecord, record: MainlineRecord | undefined): bool
   record !== undefined && Math.abs(own.at - record.at) <= RECORD_RENEWAL_MS
 
 /**
- * The slot that a node writes `own` to, if any: the one that names it, unless that is current, otherwise one that is empty or old. A node
- * that reaches none of the peers there (`isIsolated`) takes any slot.
+ * Returns a list of at most one slot that the node should write `own` to. If a slot already names the node, it is
+ * chosen unless it is up to date. Otherwise an empty or old slot is chosen. A node that reaches none of the listed
+ * peers (`isIsolated`) may take any slot.
  *
- * @param slots those that the DHT has answered for; `record` is undefined where a slot is empty or unreadable
- * @param random below 1: nodes that choose at once should choose differently
+ * @param slots the slots that could be read; `record` is undefined if a slot is empty or malformed
+ * @param random a number in [0, 1), so that nodes that choose at the same time pick different slots
  */
 export function chooseSlot<Slot extends { readonly record: MainlineRecord | undefined }>(
   own: MainlineRecord,
