@@ -1,6 +1,6 @@
 /**
- * Bytes per second over one QUIC stream between two processes, 64 KiB at a time: Mosaik's JavaScript half and the one that
- * the native binary ships with, in turns in one run; the ratio is what counts.
+ * Measures the throughput of one QUIC stream between two processes, in writes of 64 KiB. It alternates between Mosaik's
+ * QUIC driver and the stock one; the result of interest is their ratio.
  *
  *     node --conditions=@mosaik/source packages/libp2p/bench/quic.ts [rounds]
  */
@@ -16,7 +16,7 @@ const kinds = ['own', 'stock'] as const
 type Kind = (typeof kinds)[number]
 const ignore = (): void => undefined
 
-/** Counts what comes and says how fast it came. */
+/** Counts the received bytes and reports the rate. */
 async function receive(quic: Kind): Promise<void> {
   const endpoint = await createEndpoint('bench', { listen: LISTEN, quic, logger: silentLogger })
   endpoint.handle('/bench/1.0', (stream) => {
@@ -37,7 +37,7 @@ async function receive(quic: Kind): Promise<void> {
   process.send?.({ address: endpoint.addresses[0] })
 }
 
-/** One round: megabytes per second. */
+/** Runs one round and returns megabytes per second. */
 async function send(quic: Kind): Promise<number> {
   const child = fork(import.meta.filename, ['receive', quic], { execArgv: process.execArgv })
   const [{ address }] = (await once(child, 'message')) as [{ address: string }]

@@ -36,7 +36,7 @@ it('records protocols only on request, and deletes the record of a peer after th
   }
 })
 
-it('holds no session of a client that has left', async () => {
+it('keeps no connection state for a client that has left', async () => {
   await using server = await createEndpoint('departed', { listen })
   const visit = async (): Promise<void> => {
     await using client = await createEndpoint('departed', { listen: [] })

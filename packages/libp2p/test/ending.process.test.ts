@@ -3,7 +3,9 @@ import { promisify } from 'node:util'
 import { it } from 'vitest'
 import { latencyBound } from '../../../tools/test/time.ts'
 
-/** Prints how long the process lives on after its endpoint, ms. Nobody answers at the address that it looks at. */
+/**
+ * A program that prints how long its process outlives its endpoint, ms. Nothing responds at the address that it dials.
+ */
 const PROGRAM = `
   import { createEndpoint } from '@mosaik/libp2p'
   const options = { listen: ['/ip4/127.0.0.1/udp/0/quic-v1'], zeroConfig: true, mdns: false, mainlineNodes: ['127.0.0.1:1'] }

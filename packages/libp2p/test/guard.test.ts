@@ -12,7 +12,7 @@ const fail = (): never => {
   throw new Error('a fault of the user')
 }
 
-test('what a logger throws is a warning of the process, once', () => {
+test('an exception from a logger becomes one process warning', () => {
   const heard: unknown[] = []
   const given: Logger = {
     ...silentLogger,
@@ -34,7 +34,7 @@ test('what a logger throws is a warning of the process, once', () => {
   expect(heard).toHaveLength(2)
 })
 
-test('what metrics throw is a warning of the process, once', () => {
+test('an exception from a metrics registry becomes one process warning', () => {
   const added: number[] = []
   const given: Metrics = {
     counter: (name) => ({ add: (n = 1) => (name === 'bad' ? fail() : void added.push(n)) }),

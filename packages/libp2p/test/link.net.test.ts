@@ -6,7 +6,7 @@ import { createEndpoint } from '../src/index.ts'
 const MESSAGES = 100_000
 const PROTOCOL = '/test/link'
 
-/** Message `n`: its number, then as many bytes of it as make sizes vary from 4 to 600. */
+/** Returns message `n`: its number, padded so that sizes vary from 4 to 600 bytes. */
 function message(n: number): Uint8Array {
   const bytes = new Uint8Array(4 + ((n * 7919) % 597)).fill(n)
   new DataView(bytes.buffer).setUint32(0, n)

@@ -127,7 +127,7 @@ describe('the grid of ticks', () => {
 })
 
 describe('the pace of gossip', () => {
-  it('is quick after changes, with many messages, and while somebody has to be told of messages; otherwise slow', () => {
+  it('is fast after changes, with many messages, and while a peer outside the mesh needs gossip; otherwise slow', () => {
     const schedule = new HeartbeatSchedule(0)
     expect(schedule.next(2000, true)).toBe(BUSY_MS)
     expect(schedule.next(31_000, true)).toBe(QUIET_MS)

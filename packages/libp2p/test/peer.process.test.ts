@@ -9,7 +9,10 @@ import { createEndpoint } from '../src/index.ts'
 
 /** How soon a killed or stopped process must be noticed over QUIC. */
 const NOTICED_MS = 4000
-/** The kernel tells it over TLS. Most of this is for the end of a process on a busy machine. */
+/**
+ * How soon a killed process must be noticed over TLS, where the kernel reports it. Most of this is for the process to
+ * exit on a busy machine.
+ */
 const AT_ONCE_MS = 250
 
 interface Peer {
@@ -53,14 +56,14 @@ async function converse(endpoint: Endpoint, address: string): Promise<Conversati
   return { stream, closed, ask }
 }
 
-/** Waits until the peer is gone and answers how long that took, ms. */
+/** Waits until the peer is disconnected and returns how long that took, ms. */
 async function lost(endpoint: Endpoint, peer: PeerId): Promise<number> {
   const began = performance.now()
   await endpoint.connections.until((peers) => !peers.has(peer), { signal: AbortSignal.timeout(25_000 * TIME_FACTOR) })
   return performance.now() - began
 }
 
-// Some silences take 15 s to be judged, and processes take their time to start on a busy machine.
+// Detecting a silent peer can take 15 s, and processes start slowly on a busy machine.
 describe('a peer in another process', { timeout: 60_000 * TIME_FACTOR }, () => {
   it('that is killed is noticed within 4 s, and all its streams close', async (t) => {
     const peer = await startPeer(t, 'quic')

@@ -37,7 +37,7 @@ test('thirty endpoints on one hub hear an announcement within two seconds', asyn
   for (const leaf of leaves)
     await topics.get(leaf)?.neighbours.until((set) => set.has(hub.id), { signal: AbortSignal.timeout(10_000 * TIME_FACTOR) })
   const [sender, ...others] = leaves as [Endpoint, ...Endpoint[]]
-  // An announcement that overtakes a leaf's joining is not repeated for it; the next one reaches everybody.
+  // A leaf misses an announcement that is sent before it has joined. The next announcement reaches every leaf.
   let sent = 0
   const everyone = (): boolean =>
     Array.from({ length: sent }, (_, i) => `hello ${i}`).some((text) => [hub, ...others].every((each) => heard.get(each)?.includes(text)))
@@ -45,7 +45,7 @@ test('thirty endpoints on one hub hear an announcement within two seconds', asyn
   await eventually('everyone has heard', everyone, 2_000).finally(() => clearInterval(timer))
 }, 30_000)
 
-test('ten endpoints that know one bootstrap address of the table find each other', async () => {
+test('ten endpoints that know one bootstrap address of the DHT find each other', async () => {
   const boot = await endpoint()
   await boot.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
   const nodes = await endpoints(10)
@@ -69,7 +69,7 @@ test('ten endpoints that know one bootstrap address of the table find each other
   )
 }, 30_000)
 
-test('a table is shared by networks that refuse each other otherwise', async () => {
+test('a DHT is shared by networks that otherwise refuse each other', async () => {
   const boot = await endpoint('another network')
   await boot.rendezvous.join({ kind: 'private', bootstrap: [], serve: true })
   const [a, b] = (await endpoints(2)) as [Endpoint, Endpoint]

@@ -13,7 +13,10 @@ import type { NetworkOptions } from '../src/index.ts'
 const TALKER = new URL('nat/talker.ts', import.meta.url)
 const MAINLINE = new URL('../../libp2p/test/nat/mainline.ts', import.meta.url)
 
-/** A node that knows the network's name. What processes of one machine tell each other is kept apart: the lab's hosts share a disk. */
+/**
+ * Starts a node that knows only the network's name. Each host gets its own machine directory, because the lab's hosts
+ * share a disk.
+ */
 function startTalker(lab: Lab, host: string, options: NetworkOptions): Promise<Peer> {
   const directory = mkdtempSync(join(tmpdir(), 'mosaik-lab-'))
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }))

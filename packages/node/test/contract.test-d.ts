@@ -1,4 +1,5 @@
-// Programs as outsiders write them, and both directions of every public type against `contract/shapes.ts`. Only compiled.
+// Programs as users write them, and assignability of every public type to and from `contract/shapes.ts`. This file is
+// only compiled.
 import {
   cbor,
   createMetrics,
@@ -67,11 +68,11 @@ import type {
 } from '@mosaik/streams'
 import type * as shape from './contract/shapes.ts'
 
-/** Compiles while every `From` may stand where a `To` is asked for. */
+/** Compiles only if `From` is assignable to `To`. */
 type Fits<To, From extends To> = From
-/** Both directions. */
+/** Compiles only if `A` and `B` are assignable to each other. */
 type Same<A extends B, B extends C, C = A> = [A, B, C]
-/** True where properties can be assigned one after another, as programs do that build their options. */
+/** True if no property of `T` is readonly, so that a program can build its options step by step. */
 type Settable<T> = (<G>() => G extends T ? 1 : 2) extends <G>() => G extends { -readonly [K in keyof T]: T[K] } ? 1 : 2 ? true : false
 type Yes<T extends true> = T
 
@@ -161,7 +162,7 @@ export type NodeShapes = [
   Yes<Settable<NetworkOptions>>,
 ]
 
-/** Ids, keys, errors: what the calls answer. */
+/** Checks the return types of the functions for ids, keys and errors. */
 export function identities(): readonly (UniqueId | PeerId)[] {
   const key: SecretKey = secretKey('seed')
   const network: NetworkId = uniqueId('my-app')
@@ -214,7 +215,7 @@ export async function stepByStep(port: number | undefined, known: string[]): Pro
   return createStreams(discovery, defaults)
 }
 
-/** A schema of nobody in particular, as Standard Schema describes it. */
+/** A minimal schema that follows Standard Schema without using any library. */
 export const schema: StandardSchemaV1<{ pair: string }, Trade> = {
   '~standard': { version: 1, vendor: 'own', validate: (value) => ({ value: value as Trade }) },
 }

@@ -18,7 +18,7 @@ const program = `
   console.log(performance.now() - began)
 `
 
-/** Runs it in a process of its own until it knows somebody. Answers how long that took, ms. */
+/** Runs the program in its own process until it has found a peer. Returns the process and the time that took, ms. */
 async function run(): Promise<{ readonly child: ChildProcess; readonly tookMs: number }> {
   const child = spawn(process.execPath, ['--conditions=@mosaik/source', '--input-type=module', '--eval', program], {
     cwd: import.meta.dirname,
@@ -38,7 +38,7 @@ it('finds a process by the name alone, and again when it was killed and runs ane
   await once(first.child, 'exit')
   const second = await run()
   await network.discovery.catalog.until((catalog) => (catalog.get(id)?.startedAt ?? 0) > startedAt)
-  expect(entries()).toHaveLength(2) // what the killed one left is gone
-  // An idle machine takes a tenth of it.
+  expect(entries()).toHaveLength(2) // the killed process's entry has been removed
+  // An idle machine needs a tenth of this bound.
   for (const { tookMs } of [first, second]) latencyBound(tookMs, 2_000)
 })

@@ -11,7 +11,7 @@ const CLOSE_MS = 4000
 const ECHO = '/churn/1.0'
 const ignore = (): void => undefined
 
-/** Opens, talks, aborts, disconnects, dials crosswise, closes and starts again, at random and all at once. */
+/** Opens and aborts streams, disconnects, dials in both directions and restarts nodes, concurrently and at random. */
 async function churn(create: () => Promise<Endpoint>, prng: Prng): Promise<Record<string, number>> {
   const pick = (n: number): number => prng.uint32() % n
   const counts: Record<string, number> = {}
@@ -48,7 +48,7 @@ async function churn(create: () => Promise<Endpoint>, prng: Prng): Promise<Recor
   const work = async (): Promise<void> => {
     while (performance.now() < end) {
       const outcome = await act().catch((error: unknown) => {
-        // What another worker does to the same nodes at that moment is told as such, and in no other way.
+        // Interference from another worker must surface as a `MosaikError`, never as another kind of error.
         if (MosaikError.is(error)) return error.code
         throw error
       })

@@ -21,7 +21,7 @@ async function startEndpoint(t: TestContext, options: EndpointOptions = {}): Pro
   return endpoint
 }
 
-/** A plain libp2p node, which speaks nothing of Mosaik by itself. */
+/** Starts a plain libp2p node that speaks none of Mosaik's protocols. */
 async function startStranger(t: TestContext): Promise<Libp2p> {
   const node = await createLibp2p({
     privateKey: await generateKeyPair('Ed25519'),
@@ -38,7 +38,7 @@ const gone = (connection: Connection): Promise<void> =>
   new Promise((resolve) => connection.addEventListener('close', () => resolve(), { once: true }))
 const ended = (stream: Stream): Promise<void> => new Promise((resolve) => stream.addEventListener('close', () => resolve(), { once: true }))
 
-/** The control frames that come on a stream. */
+/** Collects the control frames that arrive on a stream. */
 function framesOf(stream: Stream): ControlFrame[] {
   const frames: ControlFrame[] = []
   let carry = Buffer.alloc(0)
@@ -62,7 +62,7 @@ function hello(node: Libp2p, endpoint: Endpoint, changes: Partial<Extract<Contro
 }
 
 describe.concurrent('the control stream', () => {
-  it('cuts off who dials and stays silent', async (t) => {
+  it('disconnects a dialer that sends no hello', async (t) => {
     const metrics = createMetrics()
     const endpoint = await startEndpoint(t, { metrics })
     const connection = await dial(await startStranger(t), endpoint)
@@ -72,14 +72,14 @@ describe.concurrent('the control stream', () => {
     expect(metrics.text()).toMatch(/mosaik_network_connections_refused\{[^}]*reason="silent"[^}]*\} 1/)
   })
 
-  it('resets streams of who has not said hello, and never shows them to a handler', async (t) => {
+  it('resets the streams of a peer that has sent no hello, and never passes them to a handler', async (t) => {
     const endpoint = await startEndpoint(t)
     const accepted: ByteStream[] = []
     endpoint.handle(ECHO, (stream) => accepted.push(stream))
     const connection = await dial(await startStranger(t), endpoint)
     let reset = 0
     const opening = Array.from({ length: 70 }, async () => ended(await connection.newStream(ECHO, { maxOutboundStreams: 100 })))
-    for (const one of opening) void one.catch(() => undefined).finally(() => reset++) // Reset before or after it was negotiated.
+    for (const one of opening) void one.catch(() => undefined).finally(() => reset++) // The stream may be reset before or after its negotiation.
     await until(() => reset === 6)
     expect(accepted).toHaveLength(0)
     connection.abort(new Error('done'))
@@ -162,7 +162,7 @@ describe.concurrent('the control stream', () => {
     const control = await connection.newStream(CONTROL)
     control.send(hello(stranger, endpoint))
     const second = connection.newStream(CONTROL).then(ended)
-    await second.catch(() => undefined) // Reset before or after it was negotiated.
+    await second.catch(() => undefined) // The stream may be reset before or after its negotiation.
     expect(connection.status).toBe('open')
   })
 

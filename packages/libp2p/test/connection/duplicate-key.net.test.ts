@@ -42,7 +42,7 @@ it('two nodes with one secret key are both told by a third, and then one of them
   await Promise.all(work)
 })
 
-it('a node that starts anew, however often, is no twin, nor is one whose last hello comes late', () => {
+it('neither repeated restarts nor a late hello count as a duplicate key', () => {
   const runs = new DuplicateKeyDetector()
   const peer = 'peer' as Endpoint['id']
   for (const run of 'abcdefgh') expect(runs.admits(peer, run, true)).toBe(true)

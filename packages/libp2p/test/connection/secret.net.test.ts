@@ -56,7 +56,7 @@ async function start(options: EndpointOptions): Promise<Endpoint> {
   return endpoint
 }
 
-/** Starts an endpoint that serves everything that an endpoint can. */
+/** Starts an endpoint with every service enabled. */
 async function startServer(options: EndpointOptions): Promise<Endpoint> {
   const server = await start({ relay: { serve: true }, ...options })
   server.handle('/shop/orders/1.0', (stream) => stream.end())
@@ -118,7 +118,7 @@ test('a dialled node that never proves the secret gets the hello and no other st
   await plain.libp2p.handle(CONTROL[0]!, async (control, connection) => {
     await byteStream(control).read()
     served.resolve(Promise.any([listProtocols(connection), connection.newStream('/ipfs/id/1.0.0')]).catch(() => 'nothing'))
-    await new Promise((resolve) => setTimeout(resolve, 300)) // Time for what must not happen.
+    await new Promise((resolve) => setTimeout(resolve, 300)) // Wait long enough for a wrongly admitted stream to show up.
     control.send(encodeControl({ type: 'refuse', code: 101, detail: 'DifferentNetwork' }))
   })
   const member = await start({ secret })
@@ -136,7 +136,7 @@ test('a stream that overtakes the ack is served after it', async () => {
   await plain.libp2p.handle(CONTROL[0]!, async (control, connection) => {
     await byteStream(control).read()
     connection.newStream('/shop/orders/1.0').then(early.resolve, early.reject)
-    await new Promise((resolve) => setTimeout(resolve, 200)) // The ack is late.
+    await new Promise((resolve) => setTimeout(resolve, 200)) // Delay the ack.
     control.send(encodeControl({ type: 'ack', version: 1, proof, incarnation: '07'.repeat(16), crossing: 0 }))
   })
   const [, stream] = await Promise.all([member.connect(addressOf(plain)), early.promise])
@@ -195,7 +195,10 @@ test('a private DHT stores and returns records only for nodes with the secret', 
   await vi.waitFor(async () => expect(await providers(ofHalfOpen)).toEqual([member.id]), patience)
 })
 
-/** Joins the public DHT behind the gate, as an endpoint does. An endpoint's bootstrap nodes are on the internet, so this one is put together here. */
+/**
+ * Joins the public DHT behind the secret gate, as an endpoint does. The parts are assembled here because a real
+ * endpoint would use bootstrap nodes on the internet.
+ */
 async function joinPublicDht(server: Libp2pNode): Promise<{ readonly id: PeerId; readonly session: RendezvousSession }> {
   const options = resolveOptions({ secret, listen: [QUIC], logger: false })
   const node = await createNode(options, {})

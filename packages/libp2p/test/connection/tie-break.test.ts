@@ -26,7 +26,7 @@ class World {
   readonly verified = new Set<string>()
   readonly incarnations: Record<SideName, string> = { small: 's1', large: 'l1' }
   readonly attempts: Record<SideName, number> = { small: 0, large: 0 }
-  /** Verified connections that were ended although nothing had broken. */
+  /** Verified connections that were closed although nothing had failed. */
   readonly hurt: string[] = []
   #keys = 0
 
@@ -36,7 +36,7 @@ class World {
     return key
   }
 
-  /** The connection breaks: both sides notice, each in its own time. */
+  /** Breaks a connection. Each side notices at a different time. */
   break(key: string): void {
     for (const side of ['small', 'large'] as const) this.send(side, key, { type: 'close' })
   }
@@ -60,7 +60,7 @@ class World {
       if (this.verified.has(key)) this.hurt.push(key)
       this.close(side, key)
     }
-    if (effect.type === 'retire') this.close(side, key) // It has no streams here.
+    if (effect.type === 'retire') this.close(side, key) // Connections have no streams in this model, so a retired one closes at once.
   }
 
   close(side: SideName, key: string): void {
@@ -76,7 +76,7 @@ class World {
     this.queues.set(name, [...queue, message])
   }
 
-  /** Delivers the first message of the nth queue that has one. False when all is quiet. */
+  /** Delivers the first message of the nth non-empty queue. Returns false if all queues are empty. */
   deliver(n: number): boolean {
     const names = [...this.queues.keys()].filter((name) => (this.queues.get(name)?.length ?? 0) > 0)
     const name = names[n % Math.max(1, names.length)]
@@ -102,7 +102,7 @@ const dials = fc.array(fc.record({ side: fc.constantFrom<SideName>('small', 'lar
 })
 const orders = fc.array(fc.nat(50), { minLength: 1, maxLength: 60 })
 
-describe('pairing', () => {
+describe('the tie-break between connections', () => {
   it('ends with one and the same connection at both sides, and hurts none that was verified', () => {
     fc.assert(
       fc.property(dials, orders, (plan, order) => {
@@ -145,7 +145,7 @@ describe('pairing', () => {
     )
   })
 
-  it('lets a peer that runs anew replace its old connection at once', () => {
+  it('lets a restarted peer replace its old connection at once', () => {
     const world = new World()
     const old = world.dial('large')
     world.settle([0])

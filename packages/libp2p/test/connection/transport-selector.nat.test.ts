@@ -11,7 +11,9 @@ import { startPeer, type Peer } from '../nat/peers.ts'
 const listen = ['/ip4/0.0.0.0/udp/4001/quic-v1', '/ip4/0.0.0.0/tcp/4001/tls']
 const [QUIC, TLS] = ['/ip4/10.0.0.3/udp/4001/quic-v1', '/ip4/10.0.0.3/tcp/4001/tls']
 
-/** Connects to these addresses of a peer at once. Answers where it is connected, and how long that took, ms. */
+/**
+ * Dials all these addresses of a peer at once. Returns the address that was connected and the time that it took, ms.
+ */
 async function connect(near: Peer, far: Peer, addresses: readonly string[]): Promise<{ at: string; ms: number }> {
   const began = performance.now()
   for (const address of addresses) near.connect(`${address}/p2p/${far.id}`)
@@ -25,7 +27,7 @@ function drop(lab: Lab, match: string, host = 'far'): void {
   lab.run(host, `nft 'flush ruleset; table ip firewall { chain hosts { type filter hook input priority filter; ${match} drop; }; }'`)
 }
 
-/** The next so many hundred round trips of a rally, ms. */
+/** Returns the durations of the next `hundreds` × 100 round trips of a rally, ms. */
 async function roundTrips(peer: Peer, hundreds: number): Promise<number[]> {
   const before = peer.lines.length
   const logged = (): string[] => peer.lines.slice(before).filter((line) => line.startsWith('round trips '))
@@ -34,7 +36,7 @@ async function roundTrips(peer: Peer, hundreds: number): Promise<number[]> {
 }
 
 describeInLab('two machines of one network', () => {
-  test('are connected by what gets through, within a second, and the log says by what', async () => {
+  test('connect within a second over a transport that works, and log which one', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const near = await startPeer(lab, 'near', { listen })
     for (const [dropped, given, expected] of [
@@ -65,7 +67,7 @@ describeInLab('two machines of one network', () => {
     latencyBound(ms, 2000)
   }, 60_000)
 
-  test('move to what is left when their way dies, within seconds', async () => {
+  test('move to the other transport within seconds when theirs fails', async () => {
     await using lab = await makeLab({ near: 'home' }, { far: 'near' })
     const [near, far] = await Promise.all([startPeer(lab, 'near', { listen }), startPeer(lab, 'far', { listen })])
     expect((await connect(near, far, [QUIC])).at).toBe(TLS)

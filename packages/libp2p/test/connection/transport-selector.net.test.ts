@@ -11,7 +11,7 @@ const QUIC = '/ip4/127.0.0.1/udp/0/quic-v1'
 const TLS = '/ip4/127.0.0.1/tcp/0/tls'
 const TCP = '/ip4/127.0.0.1/tcp/0'
 
-/** An endpoint, and what it logs. */
+/** Starts an endpoint and collects its log lines. */
 async function start(t: TestContext, network: string, options: EndpointOptions): Promise<{ endpoint: Endpoint; lines: string[] }> {
   const lines: string[] = []
   const line = (...args: unknown[]): void => void lines.push(format(...args))
@@ -123,7 +123,7 @@ describe('by default', () => {
     expect(endpoint.addresses.slice(firstTls).every(isTls)).toBe(true)
   })
 
-  it('a taken port gives way to another one', async (t) => {
+  it('another port is used if the first is taken', async (t) => {
     const network = randomId()
     const first = await start(t, network, { listen: [QUIC] })
     const port = addressOf(first.endpoint, '/quic-v1').split('/')[4]!
@@ -145,7 +145,7 @@ describe('by default', () => {
   })
 })
 
-/** A port that takes connections and says nothing, as one behind a firewall seems to. */
+/** Opens a port that accepts connections and never responds, like one behind a firewall. */
 async function silentPort(t: TestContext): Promise<number> {
   const server: Server = createServer((socket) => void socket.on('error', () => undefined)).listen(0, '127.0.0.1')
   t.onTestFinished(() => void server.close())

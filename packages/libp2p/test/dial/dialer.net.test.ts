@@ -48,7 +48,7 @@ describe('dialling', () => {
     expect(await Promise.all(peers.map((peer) => peer.connect(hub.addresses[0]!)))).toEqual(peers.map(() => hub.id))
   })
 
-  it('that ends for one who waits goes on for the other', async () => {
+  it('that one caller abandons continues for the other', async () => {
     const [a, b] = [await start(), await start()]
     const controller = new AbortController()
     const impatient = a.connect(b.addresses[0]!, { signal: controller.signal })
@@ -58,7 +58,7 @@ describe('dialling', () => {
     expect(await patient).toBe(b.id)
   })
 
-  it('in vain says what was tried, how each failed, and what to do', async () => {
+  it('without success reports each address, its failure, and what to do', async () => {
     const metrics = createMetrics()
     const a = await start({ metrics })
     const peer = nobody()
@@ -74,7 +74,7 @@ describe('dialling', () => {
     expect(metrics.text()).toMatch(/mosaik_network_dials_failed\{[^}]*\} 1/)
   })
 
-  it('a peer of whom nothing is known says how to make it known', async () => {
+  it('a peer without a known address fails with advice on how to add one', async () => {
     const a = await start()
     await expect(a.open(nobody(), '/x/1')).rejects.toMatchObject({
       code: 'ERR_UNREACHABLE',
@@ -122,7 +122,7 @@ describe('an endpoint', () => {
     }
   })
 
-  it('says which address could not be had', async () => {
+  it('reports which address could not be bound', async () => {
     const a = await start({ listen: ['/ip4/127.0.0.1/tcp/0'] })
     await expect(createEndpoint('dialer-test', { listen: [plain(a)], logger: silentLogger })).rejects.toMatchObject({
       code: 'ERR_LISTEN',
@@ -149,7 +149,7 @@ describe('an endpoint', () => {
     const hub = all[0]!
     await Promise.all(all.slice(1).map((endpoint) => endpoint.connect(hub.addresses[0]!)))
     await hub.connections.until((peers) => peers.size === 49)
-    // One endpoint after the other: 150 handshakes at once on one busy thread take longer than a handshake may.
+    // Connect one endpoint at a time, because 150 concurrent handshakes on one thread would time out.
     for (const [i, endpoint] of all.entries())
       await Promise.all([1, 2, 3].map((step) => endpoint.connect(all[(i + step) % 50]!.addresses[0]!)))
     const began = performance.now()

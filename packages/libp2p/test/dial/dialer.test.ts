@@ -86,7 +86,7 @@ test.each([[[]], [[1]]])('a peer that is not at its known addresses (%j) is look
   expect([...dialled]).toEqual([...known, 2].map((port) => `/ip4/127.0.0.1/tcp/${port}/p2p/${peer}`))
 })
 
-test('those who dial one peer at several addresses at the same time have all of them tried', async () => {
+test('concurrent dials to one peer try the addresses of all callers', async () => {
   const dialled: string[] = []
   const dial = async (address: string): Promise<never> => {
     dialled.push(address)

@@ -75,7 +75,7 @@ describe('a node is reached', () => {
     await expect(dialer.connect(`127.0.0.2:${portOf(node)}`)).rejects.toThrow('is this node itself')
   })
 
-  it('not by what says too little, and the error shows what to write', async () => {
+  it('not by an incomplete address, and the error shows the expected format', async () => {
     const dialer = await start()
     const refused = { code: 'ERR_INVALID_OPTION', message: expect.stringMatching(/"node\.test".*\/dns\/node\.test\/udp\/4001\/quic-v1/) }
     await expect(dialer.connect('node.test')).rejects.toMatchObject(refused)

@@ -8,7 +8,7 @@ interface Rpc {
   readonly control?: object
 }
 
-/** A router that notes what it would send, and an end of the turn that comes when the test says so. */
+/** Creates a router that records its RPCs. The test decides when the event-loop iteration ends. */
 function setUp(peers: readonly string[]) {
   const sent: unknown[][] = []
   const router = {
@@ -26,7 +26,7 @@ function setUp(peers: readonly string[]) {
   return { router, sent, say, endTurn }
 }
 
-test('messages of one turn go to each peer in one piece', () => {
+test('messages of one event-loop iteration go to each peer in one batch', () => {
   const { sent, say, endTurn } = setUp(['a', 'b'])
   for (const length of [1, 2, 3]) expect(say('a', length)).toBe(true)
   say('b', 4)
@@ -38,7 +38,7 @@ test('messages of one turn go to each peer in one piece', () => {
   expect(sent.slice(2)).toEqual([['a', [5]]])
 })
 
-test('they do not wait for anything else that is sent, and whoever has no stream is not promised anything', () => {
+test('any other RPC flushes the batch, and sending to a peer without a stream fails', () => {
   const { router, sent, say, endTurn } = setUp(['a'])
   say('a', 1)
   const control = { graft: [] }
@@ -49,7 +49,7 @@ test('they do not wait for anything else that is sent, and whoever has no stream
   expect(sent).toHaveLength(2)
 })
 
-test('pieces stay far below what a peer reads at once', () => {
+test('batches stay far below the size limit of an RPC', () => {
   const { sent, say, endTurn } = setUp(['a'])
   for (let i = 0; i < 9; i++) say('a', 64 * 1024)
   for (let i = 0; i < 300; i++) say('a', 1)

@@ -73,7 +73,7 @@ test('five nodes on a hub hear each other, once', async () => {
 test('thirty leaves of one hub hear an announcement within two seconds', async () => {
   const { leaves } = await star(30, QUIC)
   const [sender, ...others] = leaves as [Member, ...Member[]]
-  // The first may overtake the joining of a leaf; from then on nobody misses one.
+  // The first message may arrive before a leaf has joined. No leaf may miss a later one.
   await new Promise((resolve) => setTimeout(resolve, 500))
   for (let round = 0; round < 3; round++) {
     sender.topic.publish(bytes(`round ${round}`))
@@ -81,7 +81,7 @@ test('thirty leaves of one hub hear an announcement within two seconds', async (
   }
 }, 30_000)
 
-test('the same content is heard once, whoever sends it', async () => {
+test('the same content is delivered once, regardless of its sender', async () => {
   const { leaves } = await star(3, {})
   const [a, b, c] = leaves as [Member, Member, Member]
   a.topic.publish(bytes('same'))
@@ -102,7 +102,7 @@ test('nothing above 64 KiB goes out or comes in', async () => {
   expect(hub.got).toHaveLength(1)
 })
 
-test('a message above 64 KiB is not heard, and one far above is not read: its stream is reset and opened anew', async () => {
+test('a message above 64 KiB is not delivered, and one far above is not read: its stream is reset and reopened', async () => {
   const hub = await member()
   const rude = await rawHost({
     parts: { services: { identify: identify(), pubsub: gossipsub({ globalSignaturePolicy: 'StrictNoSign', fallbackToFloodsub: false }) } },
@@ -130,7 +130,7 @@ test('a message above 64 KiB is not heard, and one far above is not read: its st
   await rude.stop()
 })
 
-test('what is rejected or ignored is not passed on, and rejecting costs the sender its voice', async () => {
+test('rejected and ignored messages are not forwarded, and a sender of rejected ones is graylisted', async () => {
   const hub = await member((content) => (content.startsWith('bad') ? 'reject' : content.startsWith('old') ? 'ignore' : 'accept'))
   const [sender, other] = [await member(), await member()]
   await Promise.all([dial(sender.host, hub.host), dial(other.host, hub.host)])
@@ -162,7 +162,7 @@ test('neighbours follow joins, leaves and lost connections', async () => {
   await Promise.all([a.topic.neighbours.until((set) => set.size === 0), again.neighbours.until((set) => set.size === 0)])
 })
 
-test('publishing to nobody is counted and does not spoil the next time', async () => {
+test('publishing without neighbours is counted and does not suppress a later publish', async () => {
   const [a, b] = [await member(), await member()]
   a.topic.publish(bytes('hello'))
   expect(a.counts.get('mosaik.gossip.unheard[]')).toBe(1)

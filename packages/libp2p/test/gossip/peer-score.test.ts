@@ -12,7 +12,7 @@ test('a sender may burst, then speaks at the rate', () => {
   expect([1, 2, 3, 4, 5, 6].map(() => peerScore.allow('a', 60_000))).toEqual([true, true, true, true, true, false])
 })
 
-test('faults add up and fade by half every half-life', () => {
+test('penalties add up and halve every half-life', () => {
   const peerScore = createPeerScore(limits)
   expect(peerScore.penalty('a', 0)).toBe(0)
   peerScore.penalize('a', 4, 0)
@@ -28,7 +28,7 @@ test('it remembers as many peers as it may, the latest ones', () => {
   expect([peerScore.penalty('a', 0), peerScore.penalty('b', 0), peerScore.penalty('c', 0)]).toEqual([2, 0, 1])
 })
 
-test('a neighbour that passes on what ten thousand nodes say when they start at once has no faults', () => {
+test('a neighbour is not penalized for forwarding the messages of ten thousand nodes that start at once', () => {
   const peerScore = createPeerScore(PEER_SCORE_LIMITS)
   for (let message = 0; message < 4 * 10_000; message++) expect(peerScore.allow('neighbour', 0)).toBe(true)
 })

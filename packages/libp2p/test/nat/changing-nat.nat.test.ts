@@ -27,7 +27,7 @@ describeInLab('nodes behind NATs', () => {
     await from.until('the end of the connection', ({ lines }) => lines.slice(before).some(isEnd))
   }
 
-  /** Gives a site another address, and connects again when that has broken the connection, as whoever needs the peer would. */
+  /** Gives a site another address, and reconnects once that has broken the connection, as an application would. */
   const renumbered = async (site: string, from: Peer, to: Peer): Promise<void> => {
     const before = from.lines.length
     const start = performance.now()
@@ -38,7 +38,7 @@ describeInLab('nodes behind NATs', () => {
     latencyBound(performance.now() - start, 10_000)
   }
 
-  test('meet at their private addresses where they share a router', async () => {
+  test('connect at their private addresses if they share a router', async () => {
     await meet(home1, beside1)
     await home1.until('a direct connection', ({ lines }) => lines.some(ROUTES.direct(beside1.id)))
     expect(home1.lines.find(ROUTES.direct(beside1.id))).toContain('/ip4/10.0.0.3/')
@@ -50,7 +50,7 @@ describeInLab('nodes behind NATs', () => {
     await meet(home1, home2)
     await punched(home1, home2)
     const before = home1.lines.length
-    await setTimeout(8_000) // Time is what is tested: several times what the gateways remember.
+    await setTimeout(8_000) // Stay idle for several times the lifetime of the gateways' NAT mappings.
     await home1.echo(home2.id)
     expect(home1.lines.slice(before).filter((line) => line.startsWith(`connection to ${home2.id}`))).toEqual([])
   })
@@ -61,7 +61,7 @@ describeInLab('nodes behind NATs', () => {
     await punched(bare, home2)
     const before = home1.lines.length
     await renumbered('home2', bare, home2)
-    // The second one that breaks between these two.
+    // This is the second direct connection between these two peers to break.
     await lost(home1, home2, before)
     await meet(home1, home2)
     await home1.until('a rest on the relay', ({ lines }) =>
@@ -72,7 +72,9 @@ describeInLab('nodes behind NATs', () => {
   test('do not miss the relay when it dies', async () => {
     const before = bare.lines.length
     await relay.kill()
-    await bare.until('the end of the relay', ({ lines }) => lines.slice(before).some((line) => line.startsWith('the relay')))
+    await bare.until('the end of the relay', ({ lines }) =>
+      lines.slice(before).some((line) => line.startsWith('lost the connection to the relay')),
+    )
     await bare.echo(home2.id)
     expect(bare.lines.slice(before).filter((line) => line.includes(home2.id) && line.startsWith('connect'))).toEqual([])
   })

@@ -8,7 +8,7 @@ const peer = peerIdOf(generateSecretKey())
 const other = peerIdOf(generateSecretKey())
 const at = (n: number, id = peer): string => `/ip4/203.0.113.7/udp/${n}/quic-v1/p2p/${id}`
 
-describe('what the sides of an upgrade tell each other', () => {
+describe('the offers of a direct upgrade', () => {
   it('is read as it was written, by old nodes too', () => {
     const offer = { addresses: [at(1)], from: '/ip4/203.0.113.7/udp/2', door: '/ip4/203.0.113.7/udp/3' }
     expect(readOffer(offerFrame(offer, false), peer)).toEqual(offer)
@@ -27,15 +27,15 @@ describe('what the sides of an upgrade tell each other', () => {
     expect(() => readOffer(frame, peer)).toThrow('must contain a list of addresses')
   })
 
-  it('may end with a door', () => {
+  it('may end with a punched port', () => {
     expect(readPunchedPort({ door: '/ip4/203.0.113.7/udp/3' })).toBe('/ip4/203.0.113.7/udp/3')
     for (const frame of [true, false, null, {}, [], 'door', { door: 4 }, { door: '' }])
       expect(readPunchedPort(frame), String(frame)).toBeUndefined()
   })
 })
 
-describe('the ways to peers behind NATs', () => {
-  it('a door in vain is followed by the next one after 30 s, which reaches further', () => {
+describe('the punch plan', () => {
+  it('a failed punch is repeated after 30 s with a higher hop limit', () => {
     const plan = createPunchPlan()
     expect(plan.nextHopLimit(peer, 0)).toBe(5)
     expect(plan.nextHopLimit(peer, PUNCH_INTERVAL - 1)).toBeUndefined()
@@ -44,7 +44,7 @@ describe('the ways to peers behind NATs', () => {
     expect(plan.nextHopLimit(peer, 2 * PUNCH_INTERVAL)).toBe(5)
   })
 
-  it('after a connection the next door need not wait', () => {
+  it('after a successful punch the next one need not wait', () => {
     const plan = createPunchPlan()
     plan.nextHopLimit(peer, 0)
     plan.succeeded(peer)

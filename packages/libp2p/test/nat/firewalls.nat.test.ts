@@ -5,7 +5,7 @@ import { isRelayed, meet, startPeer, ROUTES } from './peers.ts'
 
 const network = (site: number): string => `2001:db8:${site}::`
 
-/** Gives the relay and two homes IPv6 beside IPv4: no NAT, and firewalls that let in answers only. */
+/** Adds IPv6 to the relay and two homes, without NAT and with firewalls that admit only replies. */
 function addIp6(lab: Lab): void {
   const forwarding = 'sysctl -qw net.ipv6.conf.all.forwarding=1'
   const links = [1, 2, 3].map((site) => `ip addr add fe80::1/64 dev to${site} nodad`)

@@ -4,7 +4,7 @@ import { makeLab, type Site } from './lab.ts'
 import { meet, startBehind, startPeer, startRelay, ROUTES, type Peer } from './peers.ts'
 
 const KINDS: readonly Site[] = ['home', 'bare', 'symmetric', 'cloud', 'docker', 'tcp']
-/** Who dials through the relay, and to whom: in the order of KINDS. */
+/** Expected route for each dialling site (row) and dialled site (column), both in the order of `KINDS`. */
 const TABLE: readonly (readonly (keyof typeof ROUTES)[])[] = [
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
   ['punched', 'punched', 'relayed', 'direct', 'direct', 'relayed'],
@@ -14,7 +14,7 @@ const TABLE: readonly (readonly (keyof typeof ROUTES)[])[] = [
   ['relayed', 'relayed', 'relayed', 'direct', 'direct', 'relayed'],
 ]
 
-describeInLab('two nodes that meet at a relay', () => {
+describeInLab('two nodes that connect through a relay', () => {
   test('talk directly wherever their NATs allow it, and say so where not', async () => {
     const sites = Object.fromEntries([1, 2].flatMap((n) => KINDS.map((kind) => [`${kind}${n}`, kind])))
     await using lab = await makeLab({ relay: 'public', ...sites })
@@ -39,7 +39,7 @@ describeInLab('two nodes that meet at a relay', () => {
     }
   }, 180_000)
 
-  test('come in at the door of the one that dialled, where only that is open', async () => {
+  test('connect at the punched port of the dialer if only that port is reachable', async () => {
     await using lab = await makeLab({ relay: 'public', cloud: 'cloud', sym: 'symmetric' })
     const relay = await startRelay(lab)
     const [sym] = (await startBehind(lab, relay, ['sym'])) as [Peer]

@@ -39,7 +39,7 @@ async function freePort(): Promise<number> {
   return port
 }
 
-test('a door lets in its peer and nobody else, and closes behind it', async () => {
+test('a punched port admits only its peer, and closes with that connection', async () => {
   const [host, peer, stranger] = await Promise.all([node(), node(), node()])
   const port = await freePort()
   const closed = Promise.withResolvers<void>()
@@ -76,7 +76,7 @@ test('no datagram goes to an address that is not one host on the internet', asyn
   expect(turns).toEqual([host.id])
 })
 
-/** Two nodes that can be dialled, and the address of the second one through a relay. */
+/** Starts two dialable nodes, and returns them with the second one's address through a relay. */
 async function acrossRelay(): Promise<{ a: RawHost; b: RawHost; address: string; metrics: ReturnType<typeof countingMetrics> }> {
   const metrics = countingMetrics()
   const start = async (): Promise<RawHost> => {

@@ -2,14 +2,14 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 
-// A small internet in network namespaces of its own: hosts, the gateways before them, and one router between all. It has no link to the
-// machine's network, and the kernel removes it with the process that holds it.
+// A small internet in private network namespaces: hosts, their gateways, and one router between them. It has no link to
+// the machine's network, and the kernel removes it when the process that owns it ends.
 
-/** What stands between a site's host and the internet. */
+/** The kind of gateway between a site's host and the internet. */
 export type Site =
-  /** Nothing: the public address is the host's own. */
+  /** No gateway: the host has the public address. */
   | 'public'
-  /** NAT that maps a socket to one port, whomever it talks to, and a firewall that drops unrequested packets. */
+  /** A NAT that maps a socket to the same port for every destination, and a firewall that drops unsolicited packets. */
   | 'home'
   /** The same NAT with no firewall. A packet from an unknown sender reserves the port for that sender, and the socket gets another one. */
   | 'bare'
@@ -22,7 +22,7 @@ export type Site =
   /** `home` that blocks UDP. */
   | 'tcp'
 
-/** Needs root, `unshare`, and Debian's iproute2 and nftables. */
+/** The missing prerequisite of the lab, if any. It needs root, `unshare`, iproute2 and nftables. */
 export const labMissing: string | undefined = whatIsMissing()
 
 function whatIsMissing(): string | undefined {
@@ -32,11 +32,11 @@ function whatIsMissing(): string | undefined {
   return spawnSync('unshare', ['--net', '--mount', 'true']).status === 0 ? undefined : 'may not make network namespaces'
 }
 
-/** Ends with everything that was started in it. */
+/** A running lab. Disposing it ends everything that was started in it. */
 export interface Lab extends AsyncDisposable {
-  /** Called when the lab ends, before its hosts go. */
+  /** Cleanups that run when the lab ends, before its hosts are removed. */
   readonly ending: (() => Promise<void>)[]
-  /** What a command needs in front of it to run on a host. */
+  /** Returns the prefix that makes a command run on a host. */
   on(host: string): string[]
   /** Runs shell commands on a gateway (`home1-gw`) or a host. */
   run(host: string, commands: string): void
@@ -45,7 +45,7 @@ export interface Lab extends AsyncDisposable {
 }
 
 const ROUTER = '198.51.100.1'
-/** Datagrams with fewer hops left do not pass the router: sites seem to be that far apart. */
+/** The router drops datagrams with a lower hop limit, so that sites appear to be this many hops apart. */
 const HOPS = 8
 
 /** Makes a lab of these sites. `neighbours` are second hosts behind the gateway of a site. */
@@ -122,7 +122,7 @@ function site(name: string, kind: Site, number: number): string {
     ${nft(outer, gatewayRules(kind))}`
 }
 
-/** Hosts behind gateways all have the same private address, as in life. */
+/** Attaches a host to a gateway. All sites use the same private addresses, as real homes do. */
 function join(name: string, gateway: string, last: number): string {
   return `ip link add port${last} netns ${gateway} type veth peer name eth0 netns ${name}
     ip -n ${gateway} link set port${last} master lan up

@@ -1,4 +1,4 @@
-// A Mainline DHT on a host of the lab. Tells its parent where it can be asked.
+// Runs a Mainline DHT on a host of the lab, and sends its addresses to the parent process.
 import { openMainline } from '../support/mainline-nodes.ts'
 
 const { addresses } = await openMainline(8, process.argv[2]!)

@@ -1,4 +1,5 @@
-// An endpoint on a host of the lab. Started by peers.ts, tells its parent what it logs and where it can be reached, and connects when told to.
+// An endpoint on a host of the lab, started by peers.ts. It sends its log lines and addresses to the parent process,
+// and connects on request.
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { format } from 'node:util'
@@ -27,7 +28,7 @@ process.on('message', async ({ connect, echo }: { readonly connect?: string; rea
     line('failed: %s', (error as Error).message)
   }
 })
-/** Round trips on one stream, one after the other, and on another stream when that one breaks. Logs each hundred of them. */
+/** Runs round trips on one stream, and opens a new stream when it breaks. Logs the durations after every hundred. */
 async function rally(peer: string): Promise<void> {
   const times: number[] = []
   let last = performance.now()
@@ -40,7 +41,7 @@ async function rally(peer: string): Promise<void> {
         times.push(Math.round(performance.now() - last))
         last = performance.now()
         if (times.length === 100) line('round trips %j', times.splice(0))
-        await delay(1) // leaves the processors to others
+        await delay(1) // leaves CPU time for the other processes
         await writer.write(chunk.slice())
       }
     } catch (error) {

@@ -12,7 +12,7 @@ const LISTEN = ['/ip4/0.0.0.0/udp/4001/quic-v1', '/ip4/0.0.0.0/tcp/4001']
 export interface Peer {
   readonly id: string
   readonly addresses: readonly string[]
-  /** What it has logged. */
+  /** The lines that the peer has logged. */
   readonly lines: readonly string[]
   /** Logs `reached <peer>` or `failed: …`. */
   connect(address: string): void
@@ -25,7 +25,7 @@ export interface Peer {
   signal(name: NodeJS.Signals): void
   /** Waits until `holds` is true of this peer. */
   until(what: string, holds: (peer: Peer) => boolean, ms?: number): Promise<void>
-  /** As `kill -9`. */
+  /** Kills the process with SIGKILL. */
   kill(): Promise<void>
 }
 
@@ -34,7 +34,7 @@ type Message = { readonly id?: string; readonly addresses?: readonly string[]; r
 export const startPeer = (lab: Lab, host: string, options: EndpointOptions = {}): Promise<Peer> =>
   startProgram(lab, host, PROGRAM, JSON.stringify({ listen: LISTEN, ...options }))
 
-/** Runs a program that tells the same things as `peer.ts`. */
+/** Runs a program that sends its parent the same messages as `peer.ts`. */
 export async function startProgram(lab: Lab, host: string, program: URL, argument: string, env: NodeJS.ProcessEnv = {}): Promise<Peer> {
   const [command, ...args] = [...lab.on(host), process.execPath, '--conditions=@mosaik/source', fileURLToPath(program), argument]
   const child = spawn(command!, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'], env: { ...process.env, ...env } })
@@ -85,7 +85,9 @@ export async function startProgram(lab: Lab, host: string, program: URL, argumen
 /** A relay on the lab's first host. */
 export const startRelay = (lab: Lab): Promise<Peer> => startPeer(lab, 'relay', { relay: { serve: true } })
 
-/** Peers on these hosts, each with a slot at the relay: over QUIC, or over TCP where the host's name says so. */
+/**
+ * Starts peers on these hosts, each with a reservation at the relay: over QUIC, or over TCP if the host's name says so.
+ */
 export async function startBehind(lab: Lab, relay: Peer, hosts: readonly string[]): Promise<Peer[]> {
   const servers = (host: string): string[] => {
     const start = `/ip4/${publicAddress(1)}/${host.startsWith('tcp') ? 'tcp' : 'udp'}/`
@@ -96,7 +98,9 @@ export async function startBehind(lab: Lab, relay: Peer, hosts: readonly string[
   return peers
 }
 
-/** Connects two peers through the relay, which both then leave where they can. Tries until it works. */
+/**
+ * Connects two peers through the relay, retrying until it works. They then upgrade to a direct connection if they can.
+ */
 export async function meet(from: Peer, to: Peer): Promise<void> {
   for (;;) {
     const tried = from.lines.length
@@ -109,7 +113,7 @@ export async function meet(from: Peer, to: Peer): Promise<void> {
 
 export const isRelayed = (address: string): boolean => address.includes('/p2p-circuit/')
 
-/** What a peer logs when it has left the relay by a door, directly in any way, or not at all. */
+/** Matchers for the log lines of a punched connection, any direct connection, and a connection that stays relayed. */
 export const ROUTES = {
   punched: (id: string) => (line: string) => line === `connected to ${id} directly, through both NATs`,
   direct: (id: string) => (line: string) => line.startsWith(`connected to ${id} at `) && !line.includes('/p2p-circuit'),

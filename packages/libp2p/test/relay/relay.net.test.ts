@@ -18,7 +18,7 @@ function echo(stream: ByteStream): void {
   stream.attach({ onData: (chunk) => void stream.send(chunk), onDrain() {}, onEnd: () => stream.end(), onClose() {} })
 }
 
-/** Sends bytes through an echo and resolves with what came back. */
+/** Sends bytes to an echo handler and returns the number of bytes that came back. */
 async function roundTrip(stream: ByteStream, bytes: Uint8Array): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<number>()
   let received = 0
@@ -129,7 +129,7 @@ test('where only the listening side can be dialled back, it dials', async () => 
   const relay = await endpoint({ listen: [QUIC], relay: { serve: true } })
   const servers = [relay.addresses[0] as string]
   const metrics = createMetrics()
-  // b is hidden behind the relay, a can be dialled: a asks, b dials
+  // Only a can be dialled directly, so a starts the upgrade and b dials.
   const [a, b] = [await endpoint({ listen: [QUIC], metrics }), await endpoint({ listen: [], relay: { servers } })]
   await b.addressesWatch.until(hasRelays(1), { signal: AbortSignal.timeout(5_000 * TIME_FACTOR) })
   await a.connect(b.addresses[0] as string)

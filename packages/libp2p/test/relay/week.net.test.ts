@@ -19,7 +19,7 @@ async function endpoint(options: EndpointOptions): Promise<Endpoint> {
   return made
 }
 
-/** Waits for a wall clock that shows `ms` more. */
+/** Waits until the accelerated wall clock has advanced by `ms`. */
 async function pass(ms: number): Promise<void> {
   const end = time.passed + ms
   await expect.poll(() => time.passed, { timeout: 30_000 * TIME_FACTOR, interval: 5 }).toBeGreaterThan(end)

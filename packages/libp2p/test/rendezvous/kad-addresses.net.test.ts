@@ -19,7 +19,7 @@ async function endpoint(options: EndpointOptions, network = 'table-test'): Promi
   return made
 }
 
-/** Everything that is found under the key, asking until there is something. */
+/** Returns all addresses found under the key, retrying until there are some. */
 async function found(session: RendezvousSession): Promise<readonly string[]> {
   const all: string[] = []
   await expect
@@ -57,7 +57,7 @@ test('a node is found at its relay, also when it publishes before it has a slot 
   expect(await seeker.connect(address as string)).toBe(hidden.id)
 })
 
-test('the public table is told no private addresses', async () => {
+test('no private addresses are published in the public DHT', async () => {
   const host = await rawHost()
   cleanups.push(host.stop)
   const [near, far] = ['/ip4/10.0.0.1/udp/1/quic-v1', '/ip4/11.0.0.1/udp/1/quic-v1']
@@ -68,7 +68,7 @@ test('the public table is told no private addresses', async () => {
   expect(own.addresses).toEqual([far])
 })
 
-test('a record of a table that keeps it for long is published again only with other addresses', async () => {
+test('a long-lived DHT record is published again only if its addresses change', async () => {
   const node = async (): Promise<RawHost> => {
     const host = await rawHost({ listen: [QUIC] })
     cleanups.push(host.stop)

@@ -8,14 +8,14 @@ import { kadSettingsOf } from '../../src/rendezvous/kad/config.ts'
 const id = uniqueId('somewhere')
 const peer = { id: {} as never, multiaddrs: [multiaddr('/ip4/127.0.0.1/udp/1/quic-v1'), multiaddr('/ip4/8.8.8.8/udp/1/quic-v1')] }
 
-test('a private table speaks its own protocol, keeps local addresses and serves when told to', async () => {
+test('a private DHT has its own protocol, keeps local addresses and serves on request', async () => {
   const settings = kadSettingsOf({ kind: 'private', bootstrap: ['/ip4/127.0.0.1/udp/1/quic-v1'], serve: true })
   expect(settings.kad).toMatchObject({ protocol: '/mosaik/kad/1.0.0', clientMode: false })
   expect((await loadKad(settings)).init.peerInfoMapper?.(peer).multiaddrs).toHaveLength(2)
   expect(kadSettingsOf({ kind: 'private', bootstrap: [], serve: false }).kad.clientMode).toBe(true)
 })
 
-test('the public table is that of IPFS, asked as a client, without local addresses', async () => {
+test('the public DHT is that of IPFS, used as a client and without local addresses', async () => {
   const settings = kadSettingsOf({ kind: 'public' })
   expect(settings.kad).toMatchObject({ protocol: '/ipfs/kad/1.0.0', clientMode: true })
   expect((await loadKad(settings)).init.peerInfoMapper?.(peer).multiaddrs.map(String)).toEqual(['/ip4/8.8.8.8/udp/1/quic-v1'])
@@ -23,7 +23,7 @@ test('the public table is that of IPFS, asked as a client, without local address
   expect(settings.bootstrap.length).toBeGreaterThan(2)
 })
 
-test('neither table stores values', async () => {
+test('neither DHT stores values', async () => {
   for (const table of [{ kind: 'public' }, { kind: 'private', bootstrap: [], serve: true }] as const) {
     await expect(kadSettingsOf(table).kad.validators?.['pk']?.(new Uint8Array(), new Uint8Array())).rejects.toThrow(/only provider records/)
   }

@@ -20,21 +20,21 @@ async function start(network: string, options: EndpointOptions = {}): Promise<En
   return endpoint
 }
 
-/** Peers that it is shown. */
+/** Collects the peers that an endpoint discovers. */
 function shownTo(endpoint: Endpoint): Set<string> {
   const shown = new Set<string>()
   endpoint.rendezvous.onLocalPeer((addresses) => void shown.add(addresses[0]!.split('/').at(-1)!))
   return shown
 }
 
-/** A logger, and the warnings that it was given. */
+/** Returns a logger and the warnings that it has received. */
 function listening(): { readonly logger: Logger; readonly warnings: string[] } {
   const warnings: string[] = []
   const warn = (...args: unknown[]): void => void warnings.push(args.join(' '))
   return { logger: { ...silentLogger, warn, forComponent: () => ({ ...silentLogger, warn }) }, warnings }
 }
 
-it('shows each other the nodes of one network, before and after them, and nobody else', async () => {
+it('finds earlier and later nodes of the same network, and no others', async () => {
   const first = await start('machine')
   const seenByFirst = shownTo(first)
   const second = await start('machine')
@@ -60,7 +60,7 @@ it('takes a peer id for an address, also of a node that starts a moment later, a
   expect(await dialled).toBe(id)
 })
 
-it('tells two nodes that have one key', async () => {
+it('warns two nodes that have the same key', async () => {
   const secretKey = generateSecretKey()
   const [first, second] = [listening(), listening()]
   const { id } = await start('machine', { secretKey, logger: first.logger })
@@ -69,7 +69,7 @@ it('tells two nodes that have one key', async () => {
   for (const { warnings } of [first, second]) expect(warnings).toEqual([expect.stringMatching(`same secret key.*${process.pid} ${id}`)])
 })
 
-it('keeps out of the public table where the variable says so, without a failure', async () => {
+it('stays out of the public DHT without an error if the variable forbids it', async () => {
   vi.stubEnv('MOSAIK_ZERO_CONFIG', 'lan')
   const table = await (await start('machine')).rendezvous.join({ kind: 'public' })
   await table.provide(uniqueId('key'))

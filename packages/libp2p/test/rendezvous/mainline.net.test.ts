@@ -24,13 +24,13 @@ import { eventually, rawHost, type RawHost } from '../support/raw-host.ts'
 
 const NETWORK = 'mainline'
 
-interface Libp2pNode {
+interface TestNode {
   readonly id: PeerId
   readonly host: RawHost
   readonly source: PeerSource
-  /** The peers that it was shown. */
+  /** The peers that this node has discovered. */
   readonly shown: Set<PeerId>
-  /** The addresses that it learned because it looked for a peer. */
+  /** The addresses that this node has learned by looking up a peer. */
   readonly learned: Map<PeerId, readonly string[]>
   stop(): Promise<void>
 }
@@ -41,8 +41,8 @@ interface StartOptions {
   readonly logger?: Logger
 }
 
-/** A node that dials whom it is shown while it is alone. */
-async function start(mainlineNodes: readonly string[], options: StartOptions = {}): Promise<Libp2pNode> {
+/** Starts a node that dials discovered peers while it has no connection. */
+async function start(mainlineNodes: readonly string[], options: StartOptions = {}): Promise<TestNode> {
   const { secretKey = generateSecretKey(), network = NETWORK, logger = silentLogger } = options
   const host = await rawHost({
     network,
@@ -65,7 +65,7 @@ async function start(mainlineNodes: readonly string[], options: StartOptions = {
   return { id: host.id, host, source, shown, learned, stop }
 }
 
-const isConnected = ({ host }: Libp2pNode): boolean => host.connections.value.size > 0
+const isConnected = ({ host }: TestNode): boolean => host.connections.value.size > 0
 
 it('nodes find each other by the name of their network, and nobody else', async () => {
   const { addresses, records } = await startMainline(20)
@@ -79,7 +79,7 @@ it('nodes find each other by the name of their network, and nobody else', async 
   expect(new Set(records.map((record) => record.length)).size).toBe(1)
 })
 
-/** A client of the DHT, to put there what nodes then find. */
+/** Opens a DHT client with which the test stores records for nodes to find. */
 async function client(addresses: readonly string[]): Promise<MainlineDht> {
   const dht = await openMainlineDht(systemClock, addresses.slice(0, 1), new AbortController().signal)
   onTestFinished(() => dht.close())
@@ -92,7 +92,7 @@ it('a node that has moved is found by its id', async () => {
   const { addresses } = await startMainline(20)
   const dht = await client(addresses)
   const secretKey = generateSecretKey()
-  const publishes = async ({ id, host }: Libp2pNode): Promise<void> => {
+  const publishes = async ({ id, host }: TestNode): Promise<void> => {
     const published = async (): Promise<unknown> => unseal(network, (await dht.get(dhtKeyOf(network, id)))?.bytes ?? new Uint8Array())
     await vi.waitFor(async () => expect(await published()).toMatchObject({ addresses: host.addresses.value }), { timeout: 15_000 })
   }
@@ -106,7 +106,7 @@ it('a node that has moved is found by its id', async () => {
   expect([...late.learned]).toEqual([[after.id, after.host.addresses.value]])
 })
 
-it('nodes meet where all slots name peers that have just gone', async () => {
+it('nodes find each other although all slots name peers that have just left', async () => {
   const { addresses } = await startMainline(20)
   const dht = await client(addresses)
   const at = Date.now()
@@ -119,12 +119,12 @@ it('nodes meet where all slots name peers that have just gone', async () => {
   await eventually('the two have met', () => nodes.every(isConnected), 20_000)
 })
 
-/** A node of the DHT that answers every question with packets that a reader may trip over. */
+/** Starts a DHT node that responds to every query with malformed packets. */
 async function startHostile(): Promise<string> {
   const socket = createSocket('udp4')
   onTestFinished(() => void socket.close())
   socket.on('message', (question, { port, address }) => {
-    const end = question.subarray(-14) // the number of the question, and that it is one
+    const end = question.subarray(-14) // the query's transaction id and message type
     const answer = Buffer.concat([end.subarray(0, -2), Buffer.from('re')])
     for (const said of ['l-3:', 'd1:rd2:idi5ee', `d1:rd2:id20:${'x'.repeat(20)}4:salti5e1:v1:xe`])
       socket.send(Buffer.concat([Buffer.from(said), answer]), port, address)
@@ -134,7 +134,7 @@ async function startHostile(): Promise<string> {
   return `127.0.0.1:${socket.address().port}`
 }
 
-it('nodes meet among garbage in all slots and broken answers', async () => {
+it('nodes find each other despite garbage in all slots and malformed responses', async () => {
   const { addresses } = await startMainline(20)
   const dht = await client(addresses)
   const seq = Date.now() + 86_400_000
@@ -158,7 +158,7 @@ it('warns once where nobody answers, and closes at once', async () => {
   latencyBound(performance.now() - began, 200)
 })
 
-/** A port that nobody has at the moment. */
+/** Returns a port that is currently free. */
 async function freePort(): Promise<number> {
   const socket = createSocket('udp4').bind(0, '127.0.0.1')
   await once(socket, 'listening')

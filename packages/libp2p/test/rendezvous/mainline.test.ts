@@ -56,7 +56,7 @@ it('is read with the name of the network only, looks different each time, and fi
   expect(new Set(keys).size).toBe(keys.length)
 })
 
-it('takes a slot that is empty or old, keeps its own, and others only when it is lost', () => {
+it('takes an empty or old slot, keeps its own, and takes another only when it is isolated', () => {
   const peers = Array.from({ length: 4 }, () => ({ record: record(peerIdOf(generateSecretKey())) }))
   const [old, ahead, empty] = [
     { record: record(BOB, NOW - RECORD_RENEWAL_MS - 1) },

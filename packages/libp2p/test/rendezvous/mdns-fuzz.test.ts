@@ -18,7 +18,7 @@ const record = (name: Buffer, type: number, data: Buffer, length = data.length):
 const [PTR, TXT] = [12, 16]
 /** Every record type that the decoder parses. */
 const TYPES = [1, 2, 5, 6, 10, PTR, 13, 15, TXT, 17, 28, 33, 35, 39, 41, 43, 44, 46, 47, 48, 50, 52, 257, 65_535]
-/** Also a pointer loop, a pointer past the end, and a name that is too long. */
+/** Names to encode, including a pointer loop, a pointer past the end, and a name that is too long. */
 const NAMES = [NAME, Buffer.of(0), Buffer.of(0xc0, 12), Buffer.of(0xff, 0xff), Buffer.alloc(300, 1)]
 const TEXTS = [
   '',

@@ -36,7 +36,7 @@ test('the service tag names the network without showing it, and fits in a label'
   expect(uniqueId('lan')).not.toContain(SERVICE.slice(8, 16))
 })
 
-test('peers become addresses to dial, also for those who listen later; not this node, not nothing', async () => {
+test('reports the addresses of peers, also to later listeners, but neither this node nor an empty list', async () => {
   const { local, hear } = await join()
   const early: string[] = []
   const late: string[] = []
@@ -64,7 +64,7 @@ test('a node asks at once, and answers with the addresses that need no relay, pr
   await local.close()
 })
 
-test('a listener that throws disturbs nobody, and a network that cannot be asked is no failure', async () => {
+test('neither a listener that throws nor an unavailable socket causes a failure', async () => {
   const { local, hear } = await join()
   const heard: string[] = []
   local.onLocalPeer(() => {
@@ -78,7 +78,7 @@ test('a listener that throws disturbs nobody, and a network that cannot be asked
   await (await createMdnsPeers(host, () => Promise.reject(new Error('no multicast here')))).close()
 })
 
-test('packets are those of libp2p, and what is none of them says nothing', () => {
+test('packets have the format of libp2p, and other packets are ignored', () => {
   const name = `x.${SERVICE}`
   const records: Answer[] = [{ name, type: 'TXT', data: [`dnsaddr=${at('10.0.0.1', OTHER)}`, 'else'] }]
   const answers: Answer[] = [{ name: SERVICE, type: 'PTR', data: name }]

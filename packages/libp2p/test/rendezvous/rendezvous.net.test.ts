@@ -15,13 +15,13 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-interface Libp2pNode {
+interface TestNode {
   readonly host: RawHost
   readonly part: RendezvousPart
   readonly address: string
 }
 
-async function node(options: RawHostOptions = {}): Promise<Libp2pNode> {
+async function node(options: RawHostOptions = {}): Promise<TestNode> {
   const host = await rawHost({ listen: QUIC, ...options })
   const part = await createRendezvous(host)
   cleanups.push(async () => {
@@ -31,7 +31,7 @@ async function node(options: RawHostOptions = {}): Promise<Libp2pNode> {
   return { host, part, address: host.libp2p.getMultiaddrs()[0]?.toString() ?? '' }
 }
 
-/** Who is found, asking until it is what was expected: that a record is on its way does not say that it has arrived. */
+/** Retries `find` until it returns the expected peers, because a record that was sent may not have arrived yet. */
 async function finds(session: RendezvousSession, expected: readonly string[]): Promise<void> {
   const end = performance.now() + 10_000
   let ids: string[] = []
@@ -113,7 +113,7 @@ test('a record that is not renewed runs out', async () => {
   await finds(hub, [])
 })
 
-test('waits end when the caller gives up and when the session closes', async () => {
+test('queries end when the caller aborts and when the DHT is left', async () => {
   const lonely = await node()
   const session = await lonely.part.rendezvous.join({
     kind: 'private',
@@ -134,7 +134,7 @@ test('waits end when the caller gives up and when the session closes', async () 
   await expect(session.provide(key)).rejects.toMatchObject({ code: 'ERR_CLOSED' })
 })
 
-test('a table is joined once at a time, with addresses that can be read', async () => {
+test('a DHT is joined once at a time, and only with valid addresses', async () => {
   const { part } = await node()
   await expect(part.rendezvous.join({ kind: 'private', bootstrap: ['nonsense'], serve: false })).rejects.toMatchObject({
     code: 'ERR_INVALID_OPTION',

@@ -6,7 +6,7 @@ import { Libp2pDuplex } from '../../src/stream/libp2p-duplex.ts'
 const FULL = 256 * 1024
 const PIECE = 64 * 1024
 
-/** As much of a libp2p stream as is needed to write: what is sent waits until `empty`. */
+/** A minimal writable libp2p stream, which buffers all data until `empty` is called. */
 class Waiting extends EventTarget {
   status = 'open'
   remoteWriteStatus = 'writable'
@@ -32,7 +32,7 @@ function fill(): { readonly stream: Waiting; readonly duplex: Libp2pDuplex; read
   return { stream, duplex, drains: () => drains }
 }
 
-test('who is told to wait hears of room once', async () => {
+test('a blocked writer gets one drain', async () => {
   const { stream, drains } = fill()
   await turn()
   expect(drains()).toBe(0)
@@ -41,7 +41,7 @@ test('who is told to wait hears of room once', async () => {
   expect(drains()).toBe(1)
 })
 
-test('who is told to wait hears of room that comes before the bytes are written', async () => {
+test('a blocked writer gets a drain that occurs before its bytes are written', async () => {
   const { stream, duplex, drains } = fill()
   expect(duplex.send(new Uint8Array(1))).toBe(false) // written a microtask later
   stream.empty()
@@ -50,7 +50,7 @@ test('who is told to wait hears of room that comes before the bytes are written'
   expect(duplex.send(new Uint8Array(1))).toBe(true)
 })
 
-test('who is told to wait hears of room that nobody has told of', async () => {
+test('a blocked writer gets a drain even if libp2p emits no event', async () => {
   const { stream, duplex, drains } = fill()
   expect(duplex.send(new Uint8Array(1))).toBe(false)
   stream.writeBufferLength = 0

@@ -8,7 +8,7 @@ import { createEndpoint, type EndpointOptions } from '../../src/index.ts'
 interface Exceptions {
   /** Cases that the transport does not pass. They are left out. */
   readonly knownFailures?: readonly string[]
-  /** Cases that run with no others beside them. */
+  /** Cases that must not run concurrently with others. */
   readonly alone?: readonly string[]
 }
 

@@ -2,7 +2,7 @@ import type { ByteStream } from '@mosaik/core'
 import { isMainThread, parentPort, Worker } from 'node:worker_threads'
 import { createEndpoint } from '../../src/index.ts'
 
-/** Ends threads whose endpoints are in the middle of something, one after the other. */
+/** Terminates worker threads one after the other while their endpoints are busy. */
 async function endThreads(count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     const worker = new Worker(new URL(import.meta.url))

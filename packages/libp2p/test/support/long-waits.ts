@@ -1,6 +1,6 @@
 /**
- * A wall clock of its own for waits of five minutes and more: they end one after the other, each after a millisecond, and the date moves
- * on to their end. Dials, answers and heartbeats take the time that they take.
+ * An accelerated wall clock. Waits of five minutes or more end in order, each after one real millisecond, and the date
+ * jumps to their end. Dials, responses and heartbeats take real time.
  */
 export interface LongWaits {
   /** Milliseconds of the wall clock since the start. */

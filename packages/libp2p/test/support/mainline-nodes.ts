@@ -4,7 +4,7 @@ import { peerIdFromPublicKey, verify } from '@mosaik/core'
 export interface Mainline {
   /** `host:port` of each node. */
   readonly addresses: readonly string[]
-  /** Everything that was put there, once for each node that keeps it. */
+  /** All stored records, once for each node that holds them. */
   readonly records: readonly Buffer[]
   close(): Promise<void>
 }
@@ -22,7 +22,8 @@ export async function openMainline(size: number, host: string): Promise<Mainline
       verify: (signature, bytes, key) => verify(peerIdFromPublicKey(key), bytes, signature),
     })
     nodes.push(node)
-    // The library takes whoever asks for a node of the table. Others do not where the question says that it comes from a client.
+    // The library adds every querying node to its routing table. Real DHT nodes skip those that mark their queries as
+    // read-only.
     node.on('node', ({ id, port }: { id: Buffer; port: number }) => void (ports.has(port) || node.removeNode(id)))
     node.on('put', (_key: Buffer, value: Buffer) => void records.push(value))
     await new Promise<void>((resolve) => node.listen(0, host, resolve))

@@ -5,11 +5,11 @@ export interface MuxSide {
   readonly mux: Mux
   /** Streams that the other side has opened, oldest first. */
   readonly opened: Pipe[]
-  /** Why the connection had to end. */
+  /** The error that ended the connection. */
   failure: Error | undefined
 }
 
-/** One side over a wire that the test holds: `write` takes what is sent. */
+/** Creates one side of a connection whose output goes to `write`. */
 export function muxSide(isDialer: boolean, write: (bytes: Uint8Array, done: () => void) => void): MuxSide {
   const side: MuxSide = {
     mux: new Mux({ isDialer, write, now: () => performance.now(), onFailure: (error) => void (side.failure = error) }),
@@ -20,7 +20,7 @@ export function muxSide(isDialer: boolean, write: (bytes: Uint8Array, done: () =
   return side
 }
 
-/** Two sides of one connection, which cuts bytes into `pieces` wherever it likes. */
+/** Creates both sides of a connection that delivers its bytes in chunks of at most `pieces`. */
 export function muxPair(pieces: number = 16 * 1024): { dialer: MuxSide; acceptor: MuxSide } {
   const wire =
     (to: () => MuxSide) =>
@@ -42,7 +42,7 @@ export function muxPair(pieces: number = 16 * 1024): { dialer: MuxSide; acceptor
   return { dialer, acceptor }
 }
 
-/** What the reader of a stream has heard. */
+/** The data and events that the reader of a stream has received. */
 export interface Heard {
   readonly bytes: () => Buffer
   /** `end`, then `closed`, or the message of an error. */

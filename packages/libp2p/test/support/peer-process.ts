@@ -17,7 +17,7 @@ process.send?.({ address: endpoint.addresses[0] })
 process.on('message', (message: { readonly block?: number; readonly close?: boolean }) => {
   if (message.block !== undefined) {
     const end = performance.now() + message.block
-    while (performance.now() < end); // The event loop stands still.
+    while (performance.now() < end); // Block the event loop.
     process.send?.({ unblocked: true })
   }
   if (message.close === true) {

@@ -42,7 +42,7 @@ export function countingMetrics(): Metrics & { readonly counts: Map<string, numb
 
 let memoryAddress = 0
 
-/** A plain libp2p node behind the seam: every connection counts as verified, the newest one wins. */
+/** Creates a `ServiceHost` on a plain libp2p node. Every connection counts as verified, and the newest one wins. */
 export async function rawHost({ network = 'raw', listen, parts = {}, seed, metrics, options }: RawHostOptions = {}): Promise<RawHost> {
   const privateKey = await generateKeyPairFromSeed('Ed25519', seed ?? seedOf(generateSecretKey()))
   const libp2p = await createLibp2p({
@@ -134,7 +134,7 @@ export async function rawHost({ network = 'raw', listen, parts = {}, seed, metri
 /** Connects the first node to the second. */
 export const dial = (from: ServiceHost, to: ServiceHost): Promise<Connection> => from.libp2p.dial(to.libp2p.getMultiaddrs())
 
-/** Waits until `holds`, looking every few milliseconds, and says what was waited for when it never does. */
+/** Polls until `holds` returns true. On timeout, it fails with the description `what`. */
 export async function eventually(what: string, holds: () => boolean, timeout = 10_000): Promise<void> {
   const end = performance.now() + timeout
   while (!holds()) {

@@ -2,7 +2,7 @@ import { simWorld } from '@mosaik/core/testing'
 import { expect, it } from 'vitest'
 import { KeepAlive } from '../../src/transport/tls/keep-alive.ts'
 
-/** A pulse whose peer answers after 1 ms while it is there. */
+/** Creates a `KeepAlive` whose peer responds after 1 ms while it is reachable. */
 function scene(isDialer = true) {
   const world = simWorld({ seed: 1 })
   const { clock } = world

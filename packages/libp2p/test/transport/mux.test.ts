@@ -28,7 +28,7 @@ function frame(type: number, stream: number, payload: Uint8Array | string = ''):
 
 const uint32 = (value: number): Uint8Array => Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value)
 
-/** Sends all of it, waiting where the stream asks to. */
+/** Sends all bytes, respecting the stream's backpressure. */
 function pour(pipe: Pipe, bytes: Uint8Array, size: number): void {
   let at = 0
   const write = (): void => {
@@ -79,7 +79,7 @@ describe('streams over one connection', () => {
     expect(atFar.events).toEqual(['end', 'closed'])
   })
 
-  it('a reset carries its reason, and is no end', async () => {
+  it('a reset carries its reason, and is not an end', async () => {
     const { dialer, acceptor } = muxPair()
     const near = await dialer.mux.open()
     const atNear = hear(near)
@@ -126,7 +126,7 @@ describe('streams over one connection', () => {
     slow.reset(new Error('the test is over'))
   })
 
-  it('a writer hears that nobody reads any more', async () => {
+  it('a writer is notified when the peer stops reading', async () => {
     const { dialer, acceptor } = muxPair()
     const near = await dialer.mux.open()
     const atNear = hear(near)
@@ -149,7 +149,7 @@ describe('streams over one connection', () => {
 })
 
 describe('bulk on the same connection', () => {
-  it('is overtaken by what is small, and never has more under way than its limit', async () => {
+  it('is overtaken by small messages, and never has more in flight than its limit', async () => {
     const wire: { bytes: Uint8Array; done: () => void }[] = []
     const { mux } = muxSide(true, (bytes, done) => wire.push({ bytes: Uint8Array.from(bytes), done }))
     const bulk = await Promise.all(Array.from({ length: 8 }, () => mux.open()))
@@ -266,7 +266,7 @@ describe('frames that break the rules end the connection', () => {
     expect(side.failure?.message).toMatch(message)
   })
 
-  it('but frames of later versions are skipped, and so is what comes late', async () => {
+  it('but frames of later versions and late frames are skipped', async () => {
     const side = acceptor()
     side.mux.push(data(1))
     side.opened[0]!.reset(new Error('enough'))
@@ -283,7 +283,7 @@ describe('frames that break the rules end the connection', () => {
       const side = acceptor()
       const heard: number[] = []
       side.mux.accept((pipe) => void hear(pipe, { onData: (chunk) => void heard.push(chunk.length) }))
-      // Often nearly right: a known type, a short length, one of few streams.
+      // Most frames are almost valid: a known type, a short length, and one of a few stream ids.
       for (let n = 0; n < 20; n++) {
         const length = random() % 12
         side.mux.push(Uint8Array.of(random() % 9, 0, 0, length, 0, 0, 0, random() % 6, ...Array.from({ length }, () => random() & 0xff)))

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 
-/** A platform that nobody has built QUIC for: nothing of its package is found. */
+/** Simulates a platform without a QUIC binary by hiding the QUIC packages. */
 const HIDDEN = `
   import { registerHooks } from 'node:module'
   registerHooks({

@@ -22,7 +22,7 @@ async function listen(): Promise<{ node: Libp2p; port: number }> {
   return { node, port: Number(node.getMultiaddrs()[0]?.getComponents()[1]?.value) }
 }
 
-/** A client of our making at a listener, behind its handshake. */
+/** Connects a raw TLS client to a listener and completes the handshake. */
 async function secure(port: number, options: ConnectionOptions): Promise<TLSSocket> {
   const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...options })
   sockets.push(socket)
@@ -42,13 +42,13 @@ const ended = async (socket: Socket): Promise<void> => {
 }
 
 describe('a TLS listener', () => {
-  it('refuses those who do not prove who they are', async () => {
+  it('refuses clients that do not prove their identity', async () => {
     const { node, port } = await listen()
     await ended(await secure(port, { ALPNProtocols: [MUX_PROTOCOL] }))
     expect(node.getConnections()).toHaveLength(0)
   })
 
-  it('refuses those who mean something else by it', async () => {
+  it('refuses clients that offer another ALPN protocol', async () => {
     const { port } = await listen()
     await expect(secure(port, { ...(await identity()), ALPNProtocols: ['h2'] })).rejects.toThrow(/no application protocol/)
     await ended(await secure(port, { ...(await identity()), ALPNProtocols: [] }))

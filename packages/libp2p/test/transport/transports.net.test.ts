@@ -20,7 +20,7 @@ interface Kind {
   readonly name: string
   // eslint-disable-next-line typescript/no-explicit-any -- as libp2p has it
   readonly transport: (components: any) => Transport
-  /** What follows the host in an address. */
+  /** The part of an address after the host. */
   readonly port: string
 }
 
@@ -52,7 +52,7 @@ interface Pair {
   readonly a: Libp2p
   readonly b: Libp2p
   readonly connection: Connection
-  /** Opens a stream and answers both of its ends. */
+  /** Opens a stream and returns both of its ends. */
   open(): Promise<[Stream, Stream]>
 }
 
@@ -69,7 +69,7 @@ async function connect(kind: Kind): Promise<Pair> {
   return { a, b, connection, open }
 }
 
-/** The `close` event of a stream: its error, if any. */
+/** Resolves with the error of a stream's `close` event, if it has one. */
 const closed = (stream: Stream): Promise<Error | undefined> =>
   new Promise((resolve) => stream.addEventListener('close', (event) => resolve(event.error), { once: true }))
 
@@ -79,7 +79,7 @@ function received(stream: Stream): { bytes: number } {
   return seen
 }
 
-/** The bytes below a stream of ours, as Mosaik's protocols use them. */
+/** Returns the pipe underneath a stream, as Mosaik's protocols use it. */
 function pipeOf(stream: Stream): Duplex {
   if (!(stream instanceof PipedStream)) throw new Error('not a stream of the own transport')
   return stream.takePipe()
@@ -165,7 +165,7 @@ describe.each([QUIC, TLS])('$name: the face for libp2p', (kind) => {
     await until(() => seen.bytes === total)
   })
 
-  it('nobody listening stops the writer too', async () => {
+  it('a stream without a listener also stops the writer', async () => {
     const { open } = await connect(kind)
     const [near, far] = await open()
     const total = 12 * MIB
@@ -180,7 +180,7 @@ describe.each([QUIC, TLS])('$name: the face for libp2p', (kind) => {
 })
 
 describe.each([QUIC, TLS])('$name: the pipe below', (kind) => {
-  it('takes over what had arrived already, and the end', async () => {
+  it('takes over the data that had already arrived, and the end', async () => {
     const { open } = await connect(kind)
     const [near, far] = await open()
     near.send(Uint8Array.of(1, 2, 3))
@@ -242,7 +242,7 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
     await open()
   })
 
-  it('a busy node accepts several streams in each turn of its event loop', async () => {
+  it('a busy node accepts several streams in each event-loop iteration', async () => {
     const { open } = await connect(kind)
     let turns = 0
     const busy = setInterval(() => {
@@ -258,7 +258,7 @@ describe.each([QUIC, TLS])('$name: connections', (kind) => {
     const streams: Stream[] = []
     for (let i = 0; i < 8; i++) streams.push(...(await Promise.all(Array.from({ length: 128 }, open))).map(([near]) => near))
     await expect(connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(200) })).rejects.toThrow()
-    for (const stream of streams.slice(0, 256)) stream.abort(new Error('make room')) // Room is announced in lots.
+    for (const stream of streams.slice(0, 256)) stream.abort(new Error('make room')) // The peer raises the stream limit in batches.
     await connection.newStream(ECHO, { ...MANY, signal: AbortSignal.timeout(8000 * TIME_FACTOR) })
   })
 
@@ -305,7 +305,7 @@ describe('QUIC: handshakes', () => {
   })
 })
 
-/** A port that takes what it is sent and says nothing. */
+/** Opens a port that accepts data and never responds. */
 async function silentPort({ name }: Kind): Promise<number> {
   if (name === 'QUIC') return (await boundSocket()).address().port
   const server = createServer().listen(0, '127.0.0.1')
@@ -321,7 +321,9 @@ async function boundSocket(): Promise<Socket> {
   return socket
 }
 
-/** A way to a listener that swallows everything behind a client's first packet, so that a handshake begins and never ends. */
+/**
+ * Starts a proxy to a listener that forwards only a client's first packet, so that a handshake begins and never ends.
+ */
 async function firstPacketOnly(port: number): Promise<number> {
   const [way, onward] = [await boundSocket(), await boundSocket()]
   way.once('message', (packet) => onward.send(packet, port, '127.0.0.1'))

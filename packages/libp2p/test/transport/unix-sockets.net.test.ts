@@ -18,7 +18,7 @@ const start = (): ReturnType<typeof createEndpoint> =>
 test('the socket file of a process that was killed is replaced', async () => {
   const server = createServer().listen(join(directory, 'other.sock'))
   await once(server, 'listening')
-  linkSync(join(directory, 'other.sock'), path()) // it outlives the server, as after a kill
+  linkSync(join(directory, 'other.sock'), path()) // The link outlives the server, like the socket file of a killed process.
   await new Promise((closed) => server.close(closed))
   await using node = await start()
   expect(node.addresses).toHaveLength(1)

@@ -17,7 +17,7 @@ async function pair(
   return { dialer, stream, [Symbol.asyncDispose]: async () => void (await Promise.all([dialer.close(), acceptor.close()])) }
 }
 
-test('who only writes to the Web face is told when there is room again', async () => {
+test('a writer that uses only the web stream resumes when there is room again', async () => {
   const { promise, resolve } = Promise.withResolvers<void>()
   let bytes = 0
   await using two = await pair((stream) =>
@@ -36,7 +36,7 @@ test('who only writes to the Web face is told when there is room again', async (
   await promise
 })
 
-test('what a reader that pauses in the middle of a record has not seen comes after its resume, in order', async () => {
+test('a reader that pauses in the middle of a record gets the rest in order when it resumes', async () => {
   const { promise, resolve } = Promise.withResolvers<number[]>()
   const [seen, late]: [number[], number[]] = [[], []]
   await using two = await pair((stream) => {

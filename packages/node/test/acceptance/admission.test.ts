@@ -291,7 +291,7 @@ describe('who is not known', () => {
         await sleep(round % 5 === 0 ? 200 : 3)
       }
       a!.discovery.addTags('good')
-      await sleep(200) // the consumer hears of every toggle, and of the last one after it may have left over the one before
+      await sleep(200) // The consumer sees every toggle, and may leave because of one before it sees the next.
       await producer.when.subscribed()
       for (let n = 0; n < 20; n += 1) await producer.send(sent++)
       await sleep(500)

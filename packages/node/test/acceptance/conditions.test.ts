@@ -17,7 +17,7 @@ describe('when', () => {
         producer.when.unmet(),
         producer.when.unmet({ minimumOf: 3, tags: ['a', 'b'] }),
         producer.when.subscribed({ minimumOf: 0 }),
-        consumer.when.online(), // a consumer is online with nobody
+        consumer.when.online(), // a consumer is online even without producers
         consumer.when.unsubscribed(),
       ]) {
         expect(await stateOf(holds)).toBe('resolved')
@@ -164,7 +164,7 @@ describe('condition', () => {
       expect(await two.until((holds) => !holds)).toBe(false)
       await second.close()
       await producer.close()
-      await followed // a closed end ends the iteration
+      await followed // closing ends the iteration
       expect(seen).toEqual([false, true, false])
       expect(await codeOf(two.changed())).toBe('ERR_CLOSED')
     }))

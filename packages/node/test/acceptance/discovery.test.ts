@@ -10,7 +10,7 @@ const nobody = peerIdOf(secretKey('nobody'))
 const somebody = { peerId: nobody, addresses: ['/ip4/127.0.0.1/udp/9/quic-v1'] }
 const address = (node: Network): string => node.local.addresses[0]!
 
-/** What has happened so far, read after the fact. */
+/** Collects a node's discovery events in an array. */
 function record(node: Network): DiscoveryEvent[] {
   const seen: DiscoveryEvent[] = []
   void (async () => {
@@ -96,7 +96,7 @@ describe('departures', () => {
     stage('departed', async ({ world, nodes, pass }) => {
       const [a, b, c] = await nodes(3)
       const old = b!.discovery.exportMe()
-      world.partition(c!, [a!, b!]) // it does not hear of it
+      world.partition(c!, [a!, b!]) // c misses the change
       const events = record(a!)
       const before = world.now
       void b!.close()

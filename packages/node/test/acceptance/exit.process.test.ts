@@ -40,7 +40,7 @@ it('a program ends by itself when its networks are closed, and prints nothing of
     console.log(Date.now())
   `)
   expect({ code, errors }).toEqual({ code: 0, errors: '' })
-  latencyBound(Date.now() - Number(output), 900) // nothing lingers
+  latencyBound(Date.now() - Number(output), 900) // nothing keeps the process alive
 })
 
 it('a program ends at once after close, though a dial that nobody answers is under way', async () => {

@@ -88,7 +88,7 @@ describe('metrics', () => {
       expect(streamValue(metrics, 'producer_consumers_rejected')).toBeGreaterThanOrEqual(1)
       expect(nodeValue(metrics, 'streams_connections_rejected')).toBeGreaterThanOrEqual(1)
       expect(streamValue(metrics, 'producer_consumers_accepted')).toBe(2)
-      expect(fill(producer)).toBeGreaterThan(100) // as much as the quick one has room for
+      expect(fill(producer)).toBeGreaterThan(100) // as many as the fast consumer has room for
       expect(streamValue(metrics, 'producer_items_dropped')).toBeGreaterThan(100)
       expect(streamValue(metrics, 'producer_items_dropped')).toBe(producer.stats.dropped)
     }))

@@ -150,7 +150,7 @@ it('a result that is read before it is there says that `await` is missing', asyn
       () => Reflect.get(jobs.extend([]), 'result'),
     ]
     for (const read of reads) expect(read, String(read)).toThrow('put `await` before the call')
-    await jobs.when.reaches(write) // takes it as it is
+    await jobs.when.reaches(write) // accepts the write's result directly
     expect(jobs.size).toBe(1)
   })
   await refused

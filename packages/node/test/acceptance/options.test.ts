@@ -83,20 +83,20 @@ const listening: Table = {
 const cases = (table: Table): [string, unknown][] =>
   Object.entries(table).flatMap(([option, values]) => values.map((value): [string, unknown] => [option, value]))
 
-/** `{ a: { b: value } }` for `a.b`; what else a section needs is put beside it. */
+/** Returns `{ a: { b: value } }` for `a.b`, together with any other options that the section requires. */
 function nested(option: string, value: unknown): Record<string, unknown> {
   const [head = '', ...rest] = option.split('.')
   if (rest.length === 0) return { [head]: value }
   return { [head]: { ...(head === 'dht' && { bootstrap: [] }), ...nested(rest.join('.'), value) } }
 }
 
-/** Expects every value of the table to be refused by the name of its option. */
+/** Expects every value of the table to be rejected with an error that names its option. */
 async function refuses(table: Table, run: (option: string, value: unknown) => unknown): Promise<void> {
   const faults: string[] = []
   for (const [option, value] of cases(table)) {
     const name = option.split('.').at(-1) as string
     const answer = await answerTo(() => run(option, value))
-    // and says more than the name
+    // The message must also say more than the name.
     if (!new RegExp(`^ERR_INVALID_OPTION: .*\\b${name}\\b`).test(answer) || answer.length < name.length + 30)
       faults.push(`${option} = ${shown(value)}: ${answer}`)
   }

@@ -107,7 +107,7 @@ describe('nodes of one process', () => {
 
   it('are reached at every address they name', async () => {
     const name = randomId()
-    await using a = await createNetwork(name) // every interface
+    await using a = await createNetwork(name) // listens on every interface
     await using b = await start(name, [], { listen: [QUIC, TCP] })
     expect(a.local.addresses.length).toBeGreaterThan(0)
     for (const [from, to] of [
@@ -159,7 +159,7 @@ describe('over the wire', () => {
     const ticket = (expiresIn: Duration): Ticket => issueJwt({ key, peer: b.local.id, issuer: 'acceptance', expiresIn })
     const producer = a.streams.produce(Ticks, { requireTicket: guard })
     b.streams.consume(Ticks)
-    b.discovery.addTicket(issueJwt({ key, peer: a.local.id, issuer: 'acceptance' })) // somebody else's
+    b.discovery.addTicket(issueJwt({ key, peer: a.local.id, issuer: 'acceptance' })) // a ticket for another peer
     b.discovery.replaceTicket(ticket('1500ms'))
     await producer.when.subscribed({ signal: soon() })
     const channel = producer.consumers[0]!
@@ -300,7 +300,7 @@ describe('strangers on the wire', () => {
     const name = randomId()
     const victim = await start(name)
     await using stranger = await createEndpoint(name, { listen: [] })
-    for (const protocol of PROTOCOLS) await stranger.open(victim.local.addresses[0]!, protocol, { signal: soon() }) // and never read
+    for (const protocol of PROTOCOLS) await stranger.open(victim.local.addresses[0]!, protocol, { signal: soon() }) // the streams are never read
     const begun = performance.now()
     await victim.close({ timeout: '500ms' })
     latencyBound(performance.now() - begun, 3_000)

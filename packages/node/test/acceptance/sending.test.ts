@@ -153,8 +153,8 @@ describe('lagging', () => {
       expect(got).toEqual(Array.from({ length: sent }, (_, n) => n))
       await pass(100)
       const kept = drain(slow)
-      expect(kept).toEqual(kept.map((_, n) => n)) // what had arrived stays, without a gap
-      await producer.when.subscribed({ minimumOf: 2 }) // and it comes back
+      expect(kept).toEqual(kept.map((_, n) => n)) // the items already received are kept, without a gap
+      await producer.when.subscribed({ minimumOf: 2 }) // the consumer subscribes again
     }))
 
   it('disconnect: a sole consumer without room is cut off after 10 s of waiting, not before, and not when it reads', () =>
@@ -162,7 +162,7 @@ describe('lagging', () => {
       const { producer, consumer } = await subscribed(scene)
       const channel = producer.consumers[0]!
       let next = fill(producer)
-      await scene.pass(30_000) // nothing waits: nobody is cut off
+      await scene.pass(30_000) // no items are pending, so no consumer is disconnected
       expect(channel.state).toBe('connected')
       const sent = producer.send(next++)
       await scene.pass(9_900)
@@ -175,7 +175,7 @@ describe('lagging', () => {
       await scene.pass(200)
       expect(channel.state).toBe('terminated')
       expect(await channel.closed).toMatchObject({ code: 10413 })
-      const kept = drain(consumer) // makes room for what comes with the next subscription
+      const kept = drain(consumer) // makes room for the items of the next subscription
       await again
       expect([...kept, await consumer.receive()].at(-1)).toBe(next - 1)
     }))
@@ -204,7 +204,7 @@ describe('lagging', () => {
       expect(await slow.receive()).toBe(1000)
       expect([slow.stats.dropped, slow.producers[0]!.stats.dropped]).toEqual([8, 8])
       expect(slow.producers[0]!.stats.datums).toBe(alone + 1)
-      expect(lost).toEqual([]) // full queues are not the same as nobody
+      expect(lost).toEqual([]) // full queues are not reported as a lack of consumers
     }))
 
   it('wait: one consumer without room holds up send, a closed one does not', () =>
@@ -253,7 +253,7 @@ describe('undelivered', () => {
       await producer.send({ pair: 'y', price: 20 })
       expect(await consumer.receive()).toEqual({ pair: 'y', price: 10 })
       expect(lost.map(({ price }) => price)).toEqual([1, 2, 9.5, 20])
-      expect(consumer.stats.dropped).toBe(0) // what does not match is no gap
+      expect(consumer.stats.dropped).toBe(0) // items that do not match the filter do not count as dropped
       expect(producer.stats.datums).toBe(1)
     }))
 })
@@ -272,7 +272,7 @@ describe('a datum that does not fit', () => {
       const [a, b] = await nodes(2)
       const Evens = defineStream<number>('evens', even)
       const producer = a!.streams.produce(Evens)
-      expect(await outcome(producer.send(3))).toMatchObject({ code: 'ERR_INVALID_DATUM', datum: 3 }) // offline too
+      expect(await outcome(producer.send(3))).toMatchObject({ code: 'ERR_INVALID_DATUM', datum: 3 }) // also while offline
       const consumer = b!.streams.consume(Evens)
       await producer.when.online()
       expect(await outcome(producer.send(5))).toMatchObject({
@@ -313,7 +313,7 @@ describe('a datum that does not fit', () => {
         '~standard': { version: 1 as const, vendor: 'own', validate: async (value: unknown) => ({ value: value as number }) },
       }
       const Later = defineStream<number>('later', later)
-      // a promise of another realm or library is one too
+      // a thenable from another realm or library counts as a promise
       const thenable = {
         // oxlint-disable-next-line unicorn/no-thenable
         '~standard': { ...later['~standard'], validate: () => ({ then: (answer: (result: object) => void) => answer({}) }) as never },

@@ -9,13 +9,13 @@ export interface Stage {
   readonly world: SimWorld
   /** Another node of the network; it knows the address of the first one. */
   node(options?: SimNodeOptions): Promise<Network>
-  /** So many nodes, when all of them know each other. */
+  /** Starts `count` nodes, and resolves when all of them know each other. */
   nodes(count: number, options?: SimNodeOptions): Promise<Network[]>
-  /** A sleep. */
+  /** Sleeps in simulated time. */
   pass(ms: number): Promise<void>
 }
 
-/** Runs a test as one program in a simulated world, and closes what it leaves. */
+/** Runs a test as one program in a simulated world, and closes whatever it leaves open. */
 export async function stage(
   seed: string | number,
   play: (stage: Stage) => Promise<void>,
@@ -38,7 +38,7 @@ export async function stage(
   await world.run(() => play({ world, node, nodes, pass: (ms) => world.run(ms) }), { within: '60m' })
 }
 
-/** What a promise came to: its value, or the error. */
+/** Returns a promise's value, or the error that it rejects with. */
 export async function outcome(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     (value) => value,
@@ -56,7 +56,7 @@ export async function codeOf(work: Promise<unknown> | (() => unknown)): Promise<
   }
 }
 
-/** 'pending', or how it ended, after everything that can happen without time has happened. */
+/** Returns a promise's state after everything has run that needs no time to pass. */
 export async function stateOf(promise: Promise<unknown>): Promise<'pending' | 'resolved' | 'rejected'> {
   const settled = promise.then(
     () => 'resolved' as const,
@@ -77,7 +77,7 @@ export function metric(metrics: Metrics, name: string, labels: Readonly<Record<s
   return matching.length === 0 ? undefined : matching.reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' '))), 0)
 }
 
-/** Everything that is there now. */
+/** Returns all items that the consumer has buffered. */
 export function drain<T>(consumer: Consumer<T>): T[] {
   const data: T[] = []
   for (let next = consumer.tryReceive(); next.ok; next = consumer.tryReceive()) data.push(next.datum)
@@ -90,14 +90,14 @@ export async function take<T>(consumer: Consumer<T>, count: number): Promise<T[]
   return data
 }
 
-/** Sends without waiting until that is not possible any more; answers how many went. */
+/** Sends until the producer would have to wait, and returns the number of items sent. */
 export function fill(producer: Producer<number>, from = 0): number {
   let next = from
   while (producer.trySend(next).ok) next += 1
   return next - from
 }
 
-/** Tickets whose text is the moment until which they hold (`never`, or ms since the epoch) and the peer they are for. */
+/** A ticket class whose text holds the expiry (`never`, or ms since the epoch) and the peer that it is for. */
 export const PASS = 'acceptance.pass'
 export const passFor = (peer: PeerId, until: number | 'never'): string => `${until} ${peer}`
 export const passes: TicketValidator & { calls: number } = {

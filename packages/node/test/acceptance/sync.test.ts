@@ -34,7 +34,7 @@ describe('syncWith', () => {
       const error = (await outcome(a.discovery.syncWith(silent.addresses[0]!))) as MosaikError
       expect(world.now - before).toBeLessThan(10_500)
       expect([error.code, error.message.includes(silent.id)]).toEqual(['ERR_TIMEOUT', true])
-      const mute = await world.endpoint('acceptance') // speaks nothing
+      const mute = await world.endpoint('acceptance') // serves no protocol
       const unspoken = (await outcome(a.discovery.syncWith(mute.addresses[0]!))) as MosaikError
       expect([unspoken.code, unspoken.message.includes(mute.id)]).toEqual(['ERR_UNREACHABLE', true])
       const reason = Symbol('mine')

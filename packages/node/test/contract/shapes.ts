@@ -1,5 +1,5 @@
-// What other people's programs rely on, written a second time and apart from the sources: a change of a public type that
-// breaks a program shows here. Brands, and what is compared by them, come from the packages themselves.
+// An independent copy of the public types that users' programs rely on, so that a breaking change fails to compile.
+// Branded types, and types that depend on them, are imported from the packages.
 import type { CloseReason, Duration, PeerId, SecretKey, Ticket, TicketValidator, UniqueId, WaitOptions, Watch } from '@mosaik/core'
 
 type Hash = UniqueId
@@ -278,7 +278,7 @@ export interface NodeOptionsShape extends ListenShape {
   streams?: { backoff?: PatienceShape }
 }
 
-/** Ours, used where the shapes above must meet them. */
+/** The packages' own types that the shapes above must be compatible with. */
 export interface Ours {
   readonly reason: CloseReason
   readonly ticket: Ticket

@@ -1,4 +1,4 @@
-// A program that dials a name and leaves at once. Tells how long its process took to end after that, ms.
+// A program that dials a name and closes at once. It reports how long its process then took to exit, ms.
 import { createNetwork } from '../../src/index.ts'
 
 const network = await createNetwork('leaver', { discovery: { bootstrap: [process.argv[2]!] } })

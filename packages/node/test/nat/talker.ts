@@ -1,4 +1,5 @@
-// A node on a host of the lab that counts for whoever listens, and listens to all others. Started by startProgram.
+// A node on a host of the lab that streams a counter and consumes the counters of all other nodes. Started by
+// `startProgram`.
 import { format } from 'node:util'
 import { createNetwork, defineStream } from '../../src/index.ts'
 
@@ -32,7 +33,10 @@ async function count(): Promise<void> {
 }
 void count()
 
-/** By node, the first count that it has to hear: then the subscription, which is a round trip older, outlives its connection. */
+/**
+ * The first count that each node must have received. By then its subscription, which is a round trip older, survives
+ * the loss of its connection.
+ */
 const awaited = new Map<string, number>()
 for await (const { from, n, heard: theirs } of consumer) {
   const before = heard[from]

@@ -4,7 +4,7 @@ const MIB = 2 ** 20
 export const TOLERANCE = { heapUsed: 4 * MIB, heapData: 1.5 * MIB, external: 1 * MIB, arrayBuffers: 1 * MIB } as const
 /** A run has this many parts of equal length. */
 export const PARTS = 5
-/** Parts at the start that are not judged. */
+/** Number of parts at the start that are not checked. */
 export const WARM_UP_PARTS = 2
 
 /** The median of each part of a series. One sample may include whatever is in flight; a median does not. */

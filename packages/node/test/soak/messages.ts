@@ -1,4 +1,4 @@
-/** What a process of the soak is started with. */
+/** The argument of a soak process. */
 export interface MemberArguments {
   readonly network: string
   readonly bootstrap: readonly string[]
@@ -8,7 +8,7 @@ export interface MemberArguments {
   readonly directory?: string
 }
 
-/** What a process has completed since it started. */
+/** The work that a process has completed since it started. */
 export interface Work {
   writes: number
   items: number
