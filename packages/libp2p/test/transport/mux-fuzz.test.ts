@@ -33,7 +33,7 @@ it('survives arbitrary frames, closes every stream exactly once, and leaves othe
       await Promise.resolve()
     }
     if (side.failure !== undefined) expect(side.failure.message).toMatch(VIOLATION)
-    outcomes.add(side.failure?.message.slice(0, 8) ?? 'open')
+    outcomes.add(side.failure?.message.replace(/^received /, '').slice(0, 8) ?? 'open')
     side.mux.end(new Error('gone'))
     await setImmediate()
     for (const { events } of heard) expect(events.filter((event) => event !== 'end')).toHaveLength(1)
